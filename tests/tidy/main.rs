@@ -77,12 +77,14 @@ const SIDEWAYS: &[(&str, &str, &str)] = &[
 /// Raise a number only for a step of an existing operation that needs a name and an explanation.
 const METHOD_COUNTS: &[(&str, &[&str], usize)] = &[
     ("store", &["BlockStore", "FileStore", "MemoryStore"], 198),
-    ("jetstream", &["Stream"], 155),
+    ("jetstream", &["Stream"], 151),
+    ("jetstream", &["Consumer"], 101),
     ("jetstream-server", &["StreamOwner"], 48),
 ];
 
 /// Crates, and how many of their files may import each other in a circle.
-const CIRCLE_FILES_MAX: [(&str, usize); 3] = [("jetstream-server", 10), ("store", 15), ("store-scan", 10)];
+const CIRCLE_FILES_MAX: &[(&str, usize)] =
+    &[("jetstream", 15), ("jetstream-server", 10), ("store", 15), ("store-scan", 10)];
 
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("the package is in the workspace").to_owned()
@@ -413,7 +415,10 @@ type ItemPath = Vec<String>;
 
 /// The words and punctuation of a source file, without its comment lines and its tests.
 fn tokens(text: &str) -> Vec<&str> {
-    let code = text.split("#[cfg(test)]\nmod ").next().unwrap_or_default();
+    // Tests in a file of their own are declared above the imports, which must still count.
+    let is_inline =
+        |(at, start): &(usize, &str)| text[at + start.len()..].lines().next().is_some_and(|it| it.ends_with('{'));
+    let code = text.match_indices("#[cfg(test)]\nmod ").find(is_inline).map_or(text, |(at, _)| &text[..at]);
     let is_word = |letter: char| letter.is_alphanumeric() || letter == '_';
     let mut found = Vec::new();
     for mut rest in code.lines().map(str::trim).filter(|line| !line.starts_with("//")) {
@@ -517,7 +522,7 @@ fn reachable<'a>(edges: &'a BTreeMap<&ItemPath, BTreeSet<ItemPath>>, start: &Ite
 /// It follows paths, so it does not see the call of a method that another file adds to a type.
 #[test]
 fn import_circles_stay_small() {
-    for (package, files_max) in CIRCLE_FILES_MAX {
+    for &(package, files_max) in CIRCLE_FILES_MAX {
         check_circles(package, files_max);
     }
 }

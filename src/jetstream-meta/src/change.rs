@@ -124,7 +124,9 @@ pub(crate) struct EntryWriter(Vec<u8>);
 impl EntryWriter {
     pub(crate) fn of(changes: impl IntoIterator<Item = impl Borrow<Change>>) -> Self {
         let mut entry = Self(vec![Level::FIRST.0]);
-        changes.into_iter().for_each(|change| entry.push(change.borrow()));
+        for change in changes {
+            entry.push(change.borrow());
+        }
         entry
     }
 

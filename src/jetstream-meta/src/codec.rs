@@ -145,7 +145,9 @@ fn nested(out: &mut Vec<u8>, put: impl FnOnce(&mut Vec<u8>)) {
 impl<T: Field> Field for Vec<T> {
     fn put(&self, out: &mut Vec<u8>) {
         put_uvarint(out, self.len() as u64);
-        self.iter().for_each(|value| value.put(out));
+        for value in self.iter() {
+            value.put(out);
+        }
     }
 
     /// The count alone reserves no memory.

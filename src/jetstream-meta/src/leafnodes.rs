@@ -62,7 +62,8 @@ impl ClusterMetadata {
     /// The other servers would not accept an item. The caller closes the connection, because only it can make the link begin again.
     pub fn filter_items(
         &self,
-        (leafnode, incarnation): (ServerId, Incarnation),
+        leafnode: ServerId,
+        incarnation: Incarnation,
         items: &mut Vec<Item>,
     ) -> Result<Filtered, String> {
         if !items.iter().all(|item| is_of_incarnation(item, incarnation)) {
@@ -154,7 +155,7 @@ mod tests {
         let (stream, member, stranger) = (record.id, record.assignment.servers_with_data[0], ServerId(999));
         let metadata = ClusterMetadata::of(vec![record], Vec::new());
         let passes = |from, item: &Item| {
-            metadata.filter_items((from, Incarnation(1)), &mut vec![item.clone()]).is_ok_and(|it| !it.is_changed)
+            metadata.filter_items(from, Incarnation(1), &mut vec![item.clone()]).is_ok_and(|it| !it.is_changed)
         };
         let raft = |stream, body| {
             let message = RaftMessage { group: GroupId(1), from: PeerId(1), to: PeerId(2), term: 1, body };

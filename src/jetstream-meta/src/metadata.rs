@@ -82,8 +82,12 @@ impl ClusterMetadata {
     #[doc(hidden)]
     pub fn of(streams: Vec<StreamRecord>, dropped: Vec<Dropped>) -> Self {
         let mut metadata = Self::default();
-        dropped.into_iter().for_each(|it| metadata.apply(Change::DropStream(Arc::new(it))));
-        streams.into_iter().for_each(|it| metadata.apply(Change::PutStream(Arc::new(it))));
+        for record in dropped {
+            metadata.apply(Change::DropStream(Arc::new(record)));
+        }
+        for record in streams {
+            metadata.apply(Change::PutStream(Arc::new(record)));
+        }
         metadata
     }
 
@@ -163,7 +167,9 @@ impl ClusterMetadata {
         let own = account.streams.get(name);
         let mut all = Sums::default();
         for (&replicas, &(mut sums)) in account.tiers.iter().filter(|(it, _)| tier.is_none_or(|tier| tier == **it)) {
-            own.iter().filter(|own| own.config.num_replicas == replicas).for_each(|own| sums.add(own, -1));
+            if let Some(own) = own.filter(|own| own.config.num_replicas == replicas) {
+                sums.add(own, -1);
+            }
             let copies = if tier.is_some() { 1 } else { i128::from(replicas) };
             all.streams += sums.streams;
             all.memory_bytes = all.memory_bytes.saturating_add(sums.memory_bytes.saturating_mul(copies));
@@ -410,7 +416,9 @@ impl ClusterMetadata {
                 all.remove(&key);
             }
         }
-        record.assignment.voters.iter().for_each(|server| add(&mut self.loads, *server, record, sign));
+        for server in &record.assignment.voters {
+            add(&mut self.loads, *server, record, sign);
+        }
         if let Some(account) = self.accounts.get_mut(&record.account) {
             add(&mut account.tiers, record.config.num_replicas, record, sign);
             if let Some(mirror) = record.config.mirror.as_ref().filter(|_| record.config.mirror_direct) {

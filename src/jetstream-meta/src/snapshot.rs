@@ -134,7 +134,9 @@ impl MetaFiles {
                 && entry.point.index > snapshot.point.index
                 && !data.is_empty()
             {
-                decode_entry(data, Level::SUPPORTED)?.into_iter().for_each(|change| metadata.apply(change));
+                for change in decode_entry(data, Level::SUPPORTED)? {
+                    metadata.apply(change);
+                }
             }
         }
         Ok(Some(metadata))
@@ -211,7 +213,9 @@ pub(crate) fn decode_content(bytes: &[u8], supported: Level) -> Decoded<(RaftSna
     let mut input = Cursor::new(bytes);
     let snapshot = RaftSnapshot::read(&mut input)?;
     let mut metadata = ClusterMetadata::default();
-    decode_entry(input.rest(), supported)?.into_iter().for_each(|change| metadata.apply(change));
+    for change in decode_entry(input.rest(), supported)? {
+        metadata.apply(change);
+    }
     Ok((snapshot, metadata))
 }
 
@@ -222,7 +226,9 @@ pub fn reencode(bytes: &[u8]) -> [Option<Vec<u8>>; 3] {
     let entry = decode_entry(bytes, Level::SUPPORTED).map(|changes| {
         let entry = EntryWriter::of(&changes);
         let mut metadata = ClusterMetadata::default();
-        changes.into_iter().for_each(|change| metadata.apply(change));
+        for change in changes {
+            metadata.apply(change);
+        }
         entry.bytes().to_vec()
     });
     let content =

@@ -29,7 +29,7 @@ pub(crate) struct LoggedLosses {
 impl LoggedLosses {
     /// Says what damage has taken whenever that has grown, and when space runs out and returns. Whether there is new damage.
     pub(crate) fn report(&mut self, account: &str, stream: &Stream) -> bool {
-        let lost = stream.lost();
+        let lost = stream.store().lost();
         let name = &stream.config().name;
         let is_new = self.lost != (lost.seqs.len(), lost.bytes);
         if is_new {
@@ -59,7 +59,7 @@ impl LoggedLosses {
         {
             tracing::error!("JetStream stream '{account} > {name}' cannot read its messages: {reason}");
         }
-        let lack = stream.obstacle();
+        let lack = stream.store().obstacle();
         if lack.is_some() != std::mem::replace(&mut self.is_full, lack.is_some()) {
             match lack {
                 Some(reason) => tracing::error!("JetStream stream '{account} > {name}' rejects messages: {reason}"),

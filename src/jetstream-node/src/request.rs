@@ -267,7 +267,7 @@ impl UpdateCheck {
             if moves && !allows_switches && stream.consumers().any(Consumer::has_switches) {
                 return Err(ErrorCode::ClusterUnSupportFeature.error());
             }
-            check_consumers(stream, new).map(|()| (stream.held_bytes(), moves))
+            check_consumers(stream, new).map(|()| (stream.store().held_bytes(), moves))
         };
         let (stored_bytes, moves) = runner.read(host, check).ok_or_else(not_leading)??;
         Ok(Self { stored_bytes, consumers: if moves { runner.local_offline_consumers() } else { Vec::new() } })

@@ -300,11 +300,13 @@ impl Standalone {
         }
         host.perform(Effect::Count(stream.config().storage, stream.footprint()));
         let mut deadline = stream.next_deadline(now).map(|(at, _)| at);
-        if let Some(at) = deadline.as_mut().filter(|_| stream.failure().is_some()) {
+        if let Some(at) = deadline.as_mut().filter(|_| stream.store().failure().is_some()) {
             // What is due cannot be done, now or soon, and each attempt is logged.
             *at = (*at).max(now.wall + FAILED_PAUSE);
         }
-        if stream.obstacle().is_some() && (waiters.has_answers() || self.unreported.is_some() || stream.has_waiting()) {
+        if stream.store().obstacle().is_some()
+            && (waiters.has_answers() || self.unreported.is_some() || stream.has_waiting())
+        {
             // Only another attempt shows that there is space again.
             deadline = deadline.into_iter().chain([now.wall + FULL_PAUSE]).min();
         }
@@ -331,7 +333,7 @@ impl Standalone {
     pub(crate) fn answer(&mut self, waiters: &mut Waiters, host: &mut impl Host) {
         let stream = &self.stream;
         let outcome = |position| {
-            let failed = || Some(Err(ErrorCode::StreamStoreFailed.because(stream.failure()?)));
+            let failed = || Some(Err(ErrorCode::StreamStoreFailed.because(stream.store().failure()?)));
             if stream.is_durable(position) { Some(Ok(())) } else { failed() }
         };
         if waiters.has_answers() {
@@ -359,7 +361,7 @@ impl Standalone {
         }
         self.update(config, host)?;
         // Only the removals that lower limits cause are still to be synced; the next start repeats them.
-        self.unreported = Some(Box::new((self.stream.assigned(), id, config_version)));
+        self.unreported = Some(Box::new((self.stream.store().assigned(), id, config_version)));
         Ok(())
     }
 
@@ -504,7 +506,7 @@ impl Standalone {
                 Ok(true) if has_time() => {}
                 Ok(has_more) => return has_more,
                 // The log has the reason already.
-                Err(error) if error.is_disk_full() && self.stream.obstacle().is_some() => return false,
+                Err(error) if error.is_disk_full() && self.stream.store().obstacle().is_some() => return false,
                 Err(error) => {
                     log_error(host, error);
                     return false;

@@ -35,7 +35,7 @@ pub struct LeaderParts {
 ///
 /// Its owner runs the stream as any other, but needs no syncs. Instead it proposes what [`StreamLeader::take_entries`] returns, and passes
 /// committed entries to [`StreamLeader::apply`]. Everything that is durable on return elsewhere, such as a new consumer, is durable here
-/// when [`Stream::is_durable`] says so of [`Stream::assigned`].
+/// when [`Stream::is_durable`] says so of the newest position of [`Stream::store`].
 #[derive(Debug)]
 pub struct StreamLeader {
     stream: Stream,
@@ -197,7 +197,7 @@ impl StreamLeader {
 
     /// Frees the memory that only a busy stream needs.
     pub fn rest(&mut self) {
-        self.stream.rest_if_idle(Some(self.stream.assigned()));
+        self.stream.rest_if_idle(Some(self.stream.store().assigned()));
         self.store().shrink();
     }
 

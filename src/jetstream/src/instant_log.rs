@@ -41,7 +41,9 @@ impl InstantLog {
         self.push(Vec::new());
         let store = MemoryStore::new(store_config(&self.config, false, Durability::Synced));
         let mut applied = Applied::new(self.config.clone(), Box::new(store)).expect("memory");
-        self.entries.iter().for_each(|(id, bytes)| _ = applied.apply(*id, bytes).expect("a leader has written it"));
+        for (id, bytes) in &self.entries {
+            _ = applied.apply(*id, bytes).expect("a leader has written it");
+        }
         Box::new(LeaderStore::new(applied))
     }
 

@@ -12,7 +12,8 @@ use clock::{Moment, Timestamp};
 #[derive(Debug, Default)]
 pub struct LogClock {
     /// A time of the log, and when the leader saw it.
-    anchor: (Timestamp, Moment),
+    anchor: Timestamp,
+    anchored_at: Moment,
     floor: Timestamp,
     /// How far that was ahead of the wall clock when both were last compared.
     lead: Duration,
@@ -22,10 +23,12 @@ impl LogClock {
     /// Takes the time of the last applied entry, and the monotonic time.
     #[inline]
     pub fn advance(&mut self, log_time: Timestamp, now: Moment) {
-        let elapsed = u64::try_from(now.since(self.anchor.1).as_nanos()).unwrap_or(u64::MAX);
-        self.floor = self.floor.max(self.anchor.0 + Duration::from_nanos(elapsed - elapsed / 10));
+        let elapsed = u64::try_from(now.since(self.anchored_at).as_nanos()).unwrap_or(u64::MAX);
+        self.floor = self.floor.max(self.anchor + Duration::from_nanos(elapsed - elapsed / 10));
         if log_time > self.floor {
-            (self.anchor, self.floor) = ((log_time, now), log_time);
+            self.anchor = log_time;
+            self.anchored_at = now;
+            self.floor = log_time;
         }
     }
 

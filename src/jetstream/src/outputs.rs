@@ -106,9 +106,16 @@ impl Outputs {
         );
         self.bytes.extend_from_slice(END);
         let end = self.bytes.len();
-        let (to_length, subject_length, reply_length) = (to.len(), subject.len(), reply.len());
         let is_request = false;
-        self.entries.push(Entry { start, to_length, subject_length, reply_length, header_length, end, is_request });
+        self.entries.push(Entry {
+            start,
+            to_length: to.len(),
+            subject_length: subject.len(),
+            reply_length: reply.len(),
+            header_length,
+            end,
+            is_request,
+        });
     }
 
     /// Moves the messages of `other` to the end.

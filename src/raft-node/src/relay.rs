@@ -308,7 +308,7 @@ impl LeafnodeReceiver {
             return Ok(());
         };
         let mut items = decode_content(&content).map_err(|error| error.to_string())?;
-        let filtered = metadata.filter_items((from, incarnation), &mut items)?;
+        let filtered = metadata.filter_items(from, incarnation, &mut items)?;
         if filtered.has_dropped_claims {
             node.relay.state.lock().dropped_claims.record(carrier, &metadata);
         }

@@ -115,7 +115,9 @@ impl MetaLeader {
             Ok(done) => done,
             Err(error) => return self.replies.after_spread(revision, Effect::Respond(id, Err(error))),
         };
-        done.plan.risks.iter().for_each(|risk| tracing::warn!("JetStream cluster, on request: {risk}"));
+        for risk in &done.plan.risks {
+            tracing::warn!("JetStream cluster, on request: {risk}");
+        }
         for record in done.streams.iter().filter(|record| self.draft.metadata.stream(record.id).is_none()) {
             self.replies.fail(record.id, revision, &ErrorCode::StreamNotFound.error());
         }
@@ -241,8 +243,14 @@ impl MetaLeader {
         self.has_server_events = true;
     }
 
-    pub(crate) fn handle_recovery_report(&mut self, context: Context<'_>, report: (StreamId, ServerId, Report)) {
-        self.recoveries.handle_report((&mut self.draft, &mut self.replies), context, report);
+    pub(crate) fn handle_recovery_report(
+        &mut self,
+        context: Context<'_>,
+        stream: StreamId,
+        from: ServerId,
+        report: Report,
+    ) {
+        self.recoveries.handle_report(&mut self.draft, &mut self.replies, context, stream, from, report);
     }
 
     /// Records that a server has connected, gone offline or changed.
@@ -262,7 +270,9 @@ impl MetaLeader {
             let leaderless = self.watch.review_streams(&mut self.draft, context, members().as_deref());
             self.recoveries.set(&leaderless, &mut self.draft, context);
             self.watch.review_slowly(&mut self.draft, context);
-            self.replies.awaited().into_iter().for_each(|stream| self.review_waiting(context, stream));
+            for stream in self.replies.awaited() {
+                self.review_waiting(context, stream);
+            }
             self.offers.expire(now);
             self.refusals.expire(now);
             self.failed_starts.expire(&self.draft.metadata);

@@ -59,9 +59,12 @@ impl QuorumRecoveries {
 
     pub(super) fn handle_report(
         &mut self,
-        (draft, replies): (&mut Draft, &mut Replies),
+        draft: &mut Draft,
+        replies: &mut Replies,
         context: Context<'_>,
-        (stream, from, report): (StreamId, ServerId, Report),
+        stream: StreamId,
+        from: ServerId,
+        report: Report,
     ) {
         if let Some(decide) = self.0.get_mut(&stream) {
             decide.missing.retain(|server| *server != from);

@@ -15,7 +15,9 @@ impl Subjects {
     pub(super) fn of(&mut self, metadata: &ClusterMetadata, account: &str) -> &Sublist<u64> {
         self.0.entry(account.to_owned()).or_insert_with(|| {
             let mut list = Sublist::new();
-            metadata.streams_of(account).for_each(|record| insert(&mut list, record));
+            for record in metadata.streams_of(account) {
+                insert(&mut list, record);
+            }
             list
         })
     }
@@ -27,7 +29,9 @@ impl Subjects {
             return;
         }
         if let Some(old) = old {
-            old.config.subjects.iter().for_each(|subject| _ = list.remove(subject, None, &old.id.0));
+            for subject in &old.config.subjects {
+                _ = list.remove(subject, None, &old.id.0);
+            }
         }
         if let Some(new) = new {
             insert(list, new);
@@ -37,5 +41,7 @@ impl Subjects {
 
 fn insert(list: &mut Sublist<u64>, record: &StreamRecord) {
     // Configurations with invalid subjects are refused.
-    record.config.subjects.iter().for_each(|subject| _ = list.insert(subject, None, record.id.0));
+    for subject in &record.config.subjects {
+        _ = list.insert(subject, None, record.id.0);
+    }
 }

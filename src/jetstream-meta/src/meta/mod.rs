@@ -223,7 +223,7 @@ impl Meta {
     pub fn handle_recovery_report(&mut self, turn: MetaContext<'_>, stream: StreamId, from: ServerId, report: Report) {
         let context = Context { settings: &self.settings, peers: &self.discovery.peers, turn };
         if let Some(leader) = &mut self.leader {
-            leader.handle_recovery_report(context, (stream, from, report));
+            leader.handle_recovery_report(context, stream, from, report);
         }
     }
 
@@ -286,9 +286,9 @@ impl Meta {
                     self.leave(MemberState::Failed(error.to_string()));
                 }
             } else if !self.own_controls.is_empty() {
-                std::mem::take(&mut self.own_controls)
-                    .into_iter()
-                    .for_each(|control| self.handle_control(turn, turn.own(), control));
+                for control in std::mem::take(&mut self.own_controls) {
+                    self.handle_control(turn, turn.own(), control);
+                }
             } else if was_reviewed {
                 return None;
             } else {
@@ -403,7 +403,7 @@ impl Meta {
         snapshot: Option<RaftSnapshot>,
     ) {
         let write = |snapshot: &RaftSnapshot, metadata: &ClusterMetadata| self.replica.receive(snapshot, metadata);
-        match self.transfers.handle_piece((transfer, number), entry, snapshot, self.settings.tuning.level, write) {
+        match self.transfers.handle_piece(transfer, number, entry, snapshot, self.settings.tuning.level, write) {
             Ok(true) => {
                 if let (Some(group), Some(snapshot)) = (self.replica.group_mut(), self.transfers.fetched()) {
                     group.handle_snapshot_fetched(snapshot.clone());
@@ -575,11 +575,19 @@ impl Meta {
             self.replica.group().filter(|_| !self.behind.is_empty()).and_then(|group| group.snapshot())
         {
             for to in std::mem::take(&mut self.behind) {
-                let content = (snapshot.clone(), self.replica.metadata.clone());
-                self.transfers.start(to, self.rng.next_u64(), content, self.settings.tuning.piece_bytes);
+                let metadata = self.replica.metadata.clone();
+                self.transfers.start(
+                    to,
+                    self.rng.next_u64(),
+                    snapshot.clone(),
+                    metadata,
+                    self.settings.tuning.piece_bytes,
+                );
             }
         }
-        self.transfers.take_due(turn.now.mono).into_iter().for_each(|(to, control)| self.send(to, control));
+        for (to, control) in self.transfers.take_due(turn.now.mono) {
+            self.send(to, control);
+        }
         for (peer, snapshot) in self.transfers.take_ended() {
             if let Some(group) = self.replica.group_mut() {
                 group.handle_snapshot_sent(turn.raft(), peer, snapshot.clone());
@@ -599,7 +607,9 @@ impl Meta {
             // After a refusal, the next leader does it.
             let _ = group.propose(Bytes::new());
         }
-        effects.into_iter().for_each(|effect| self.perform_effect(effect));
+        for effect in effects {
+            self.perform_effect(effect);
+        }
     }
 
     fn review_discovery(&mut self, turn: MetaContext<'_>, has_leader: bool, is_tick: bool) {
@@ -650,7 +660,9 @@ impl Meta {
             self.reported.revision = None;
             self.outputs.push_back(MetaOutput::Cluster(self.cluster_id()));
         }
-        controls.into_iter().for_each(|(to, control)| self.send(to, control));
+        for (to, control) in controls {
+            self.send(to, control);
+        }
         self.name_own_streams(turn);
         self.replica.follow(&self.discovery);
     }
@@ -661,7 +673,9 @@ impl Meta {
         let removed: Vec<_> =
             self.discovery.peers.iter().map(|(it, _)| it).filter(|it| metadata.has_removed(*it)).collect();
         let cluster = metadata.head.cluster;
-        removed.into_iter().for_each(|server| self.send(server, MetaMessage::Removed(cluster)));
+        for server in removed {
+            self.send(server, MetaMessage::Removed(cluster));
+        }
     }
 
     fn perform_effect(&mut self, effect: Effect) {
@@ -692,7 +706,9 @@ impl Meta {
         self.behind.clear();
         self.seal_due = None;
         let effects = self.leader.take().into_iter().flat_map(|leader| leader.end(self.reported.revision.unwrap_or(0)));
-        effects.collect::<Vec<_>>().into_iter().for_each(|effect| self.perform_effect(effect));
+        for effect in effects.collect::<Vec<_>>() {
+            self.perform_effect(effect);
+        }
     }
 
     /// Takes no further part in this incarnation. The log and the snapshot stay.

@@ -56,7 +56,8 @@ impl Transfers {
         &mut self,
         to: Member,
         transfer: u64,
-        (snapshot, metadata): (RaftSnapshot, ClusterMetadata),
+        snapshot: RaftSnapshot,
+        metadata: ClusterMetadata,
         piece_bytes: usize,
     ) {
         self.abandon(|server| server == to.server);
@@ -120,7 +121,8 @@ impl Transfers {
     /// the transfer is forgotten.
     pub(super) fn handle_piece(
         &mut self,
-        (transfer, number): (u64, u64),
+        transfer: u64,
+        number: u64,
         entry: &[u8],
         snapshot: Option<RaftSnapshot>,
         supported: Level,
@@ -131,7 +133,9 @@ impl Transfers {
         }
         let Some(incoming) = self.incoming.as_mut().filter(|it| it.transfer == transfer) else { return Ok(false) };
         if number == incoming.pieces + 1 {
-            decode_entry(entry, supported)?.into_iter().for_each(|change| incoming.metadata.apply(change));
+            for change in decode_entry(entry, supported)? {
+                incoming.metadata.apply(change);
+            }
             incoming.pieces = number;
             if let Some(snapshot) = snapshot {
                 let metadata = std::mem::take(&mut incoming.metadata);
@@ -167,7 +171,9 @@ impl Outgoing {
             }
         }
         if self.position.is_none() {
-            self.metadata.last_changes().for_each(|change| entry.push(&change));
+            for change in self.metadata.last_changes() {
+                entry.push(&change);
+            }
         }
         let entry = Bytes::copy_from_slice(entry.bytes());
         self.number += 1;

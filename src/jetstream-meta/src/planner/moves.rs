@@ -234,7 +234,9 @@ impl Planner<'_> {
         let assignment = Arc::make_mut(&mut record.assignment);
         assignment.reassign(voters, Vec::new());
         assignment.servers_with_data.retain(|server| !lost.contains(server));
-        lost.iter().for_each(|server| evict(&mut record, *server));
+        for server in lost.iter() {
+            evict(&mut record, *server);
+        }
         Ok(self.put(record))
     }
 
@@ -254,7 +256,9 @@ impl Planner<'_> {
     /// Lets members that should leave do so without a successor, because their servers are lost.
     pub(crate) fn evict_lost(&mut self, old: &StreamRecord, lost: &[ServerId]) {
         let mut record = old.clone();
-        lost.iter().filter(|server| old.involves(**server)).for_each(|server| evict(&mut record, *server));
+        for server in lost.iter().filter(|server| old.involves(**server)) {
+            evict(&mut record, *server);
+        }
         self.put(record);
     }
 

@@ -57,8 +57,9 @@ impl Planner<'_> {
             self.check_leafnode(id, hello)?;
         }
         let known = self.metadata.server(id);
-        let (is_voter, is_leaving) =
-            known.or(namesake.as_ref()).map_or((false, false), |it| (it.is_voter, it.is_leaving));
+        let earlier = known.or(namesake.as_ref());
+        let is_voter = earlier.is_some_and(|it| it.is_voter);
+        let is_leaving = earlier.is_some_and(|it| it.is_leaving);
         let record = ServerRecord { id, info: hello.info.clone(), level: hello.level, is_voter, is_leaving };
         let was_renamed = known.is_some_and(|known| known.info.cluster != hello.info.cluster);
         if known != Some(&record) {
@@ -228,7 +229,9 @@ impl Planner<'_> {
             }
         }
         if let Some(origin) = &mut record.origin {
-            Arc::make_mut(origin).servers.iter_mut().filter(|server| **server == lost).for_each(|server| *server = new);
+            for server in Arc::make_mut(origin).servers.iter_mut().filter(|server| **server == lost) {
+                *server = new;
+            }
         }
         self.put(record);
     }

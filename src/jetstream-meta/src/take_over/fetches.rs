@@ -94,7 +94,8 @@ impl Fetches {
     pub fn handle_part(
         &mut self,
         from: ServerId,
-        (offset, total): (u64, u64),
+        offset: u64,
+        total: u64,
         part: &[u8],
         now: Moment,
     ) -> Option<InventoryMessage> {

@@ -135,12 +135,12 @@ fn an_inventory_arrives_in_parts_although_notes_are_lost_and_repeated() {
     let (mut fetches, server, now) = (Fetches::default(), ServerId(1), Moment::default());
     let later = |seconds| now + Duration::from_secs(seconds);
     assert_eq!(fetches.take_due(&[server], now), [(server, InventoryMessage::Want(0))]);
-    assert_eq!(fetches.handle_part(server, (0, 5), b"abc", now), Some(InventoryMessage::Want(3)));
-    assert_eq!(fetches.handle_part(server, (0, 5), b"abc", now), None);
+    assert_eq!(fetches.handle_part(server, 0, 5, b"abc", now), Some(InventoryMessage::Want(3)));
+    assert_eq!(fetches.handle_part(server, 0, 5, b"abc", now), None);
     assert!(fetches.take_due(&[server], now).is_empty());
     assert_eq!(fetches.take_due(&[server], later(1)), [(server, InventoryMessage::Want(3))]);
     assert!(fetches.is_waiting(&[server], later(29)) && !fetches.is_waiting(&[server], later(30)));
-    assert_eq!(fetches.handle_part(server, (3, 5), b"de", now), None);
+    assert_eq!(fetches.handle_part(server, 3, 5, b"de", now), None);
     assert_eq!(fetches.take_complete(), [(server, b"abcde".to_vec())]);
     assert!(!fetches.is_waiting(&[server], now) && fetches.take_due(&[server], later(9)).is_empty());
     let part = InventoryMessage::Part { offset: 3, total: 5, bytes: "de".into() };

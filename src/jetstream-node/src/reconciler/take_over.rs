@@ -102,11 +102,12 @@ impl TakeOver {
     pub fn handle_part(
         &mut self,
         from: ServerId,
-        span: (u64, u64),
+        offset: u64,
+        total: u64,
         part: &[u8],
         now: Moment,
     ) -> Option<InventoryMessage> {
-        self.fetches.handle_part(from, span, part, now)
+        self.fetches.handle_part(from, offset, total, part, now)
     }
 
     /// Fetches inventories, between two rounds. Returns the messages to send, and the names to reconcile again.

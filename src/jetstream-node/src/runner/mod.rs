@@ -364,9 +364,9 @@ impl StreamRunner {
         act: impl FnOnce(&mut Stream, &mut StreamContext<'_>) -> T,
     ) -> Option<(T, Receipt)> {
         let stream = self.stream(host)?;
-        let before = stream.assigned();
+        let before = stream.store().assigned();
         let acted = act(stream, &mut host.context());
-        let position = stream.assigned();
+        let position = stream.store().assigned();
         let has_interest_retention = stream.config().retention == RetentionPolicy::Interest;
         match &mut self.role {
             Role::Standalone(standalone) => _ = standalone.changing(),
@@ -541,7 +541,7 @@ impl StreamRunner {
             return standalone.stream.last_unsettled();
         }
         let stream = self.stream(host)?;
-        Some(stream.assigned()).filter(|position| !stream.is_durable(*position))
+        Some(stream.store().assigned()).filter(|position| !stream.is_durable(*position))
     }
 
     /// Describes the replica; `None` if there is none.

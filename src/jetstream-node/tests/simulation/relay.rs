@@ -198,9 +198,9 @@ impl World {
     fn take_leafnode_frame(&mut self, slot: usize, carrier: CarrierId, to: ServerId, content: &Bytes) {
         let process = self.process(slot);
         let sender = process.relay.table.leafnode(carrier).and_then(|it| Some((it.server, it.attachment?.0)));
-        let (Some(sender), Some(metadata)) = (sender, process.metadata.clone()) else { return };
+        let (Some((leafnode, incarnation)), Some(metadata)) = (sender, process.metadata.clone()) else { return };
         let mut items = decode_content(content).expect("the frame is valid");
-        let filtered = metadata.filter_items(sender, &mut items).expect("the leafnode greets correctly");
+        let filtered = metadata.filter_items(leafnode, incarnation, &mut items).expect("the leafnode greets correctly");
         if filtered.has_dropped_claims {
             process.relay.dropped_claims.record(carrier, &metadata);
         }
@@ -210,7 +210,7 @@ impl World {
         }
         self.check_relayed(other_end(carrier), &metadata, &items);
         if let Some(content) = content_of(&items) {
-            self.take_frame(slot, carrier, (sender.0, to), content);
+            self.take_frame(slot, carrier, (leafnode, to), content);
         }
     }
 

@@ -298,7 +298,7 @@ impl StreamReplica {
     pub(super) fn resign(&mut self, has_quorum: bool, context: &mut StreamContext<'_>) {
         self.contents = match std::mem::replace(&mut self.contents, Contents::Ended) {
             Contents::Leading(mut leader) => {
-                self.position = leader.stream().assigned();
+                self.position = leader.stream().store().assigned();
                 let (applied, changes) = leader.resign(context);
                 self.outputs.push_back(ReplicaOutput::Resigned { has_quorum });
                 self.outputs.extend(changes.into_iter().map(ReplicaOutput::Subscription));

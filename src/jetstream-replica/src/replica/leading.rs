@@ -90,10 +90,10 @@ impl StreamLeader {
     pub(super) fn run(&mut self, context: &mut StreamContext<'_>) -> Result<Delivered, LocalFault> {
         self.store().advance_clock(context.now.mono).compare(context.now.wall);
         if self.proposals.timer_due.take_if(|due| *due <= context.now.wall).is_some() {
-            let before = self.stream().assigned();
+            let before = self.stream().store().assigned();
             self.stream().handle_timer(context)?;
             // The next step of an expiry waits for this one.
-            self.proposals.is_urgent |= self.stream().assigned() != before;
+            self.proposals.is_urgent |= self.stream().store().assigned() != before;
         }
         let stream = self.stream();
         if stream.has_waiting() {
@@ -161,7 +161,7 @@ impl StreamLeader {
 
     /// Whether all changes are applied, and so is the configuration of the meta log.
     pub(super) fn is_idle(&mut self, spec: &StreamSpec) -> bool {
-        let assigned = self.stream().assigned();
+        let assigned = self.stream().store().assigned();
         self.proposals.config_version >= Some(spec.config_version)
             && self.recorded_bytes() == 0
             && self.stream().is_durable(assigned)

@@ -182,7 +182,7 @@ impl Backup {
                 }
             }
         }
-        let lost = self.owner.with_stream(batch, |stream, _| stream.lost().seqs.len()).ok_or_else(ended)?;
+        let lost = self.owner.with_stream(batch, |stream, _| stream.store().lost().seqs.len()).ok_or_else(ended)?;
         let found = || failed(format!("snapshot check detected {lost} bad messages"));
         if lost == 0 { Ok(()) } else { Err(found()) }
     }

@@ -27,7 +27,7 @@ impl Cluster {
                 .inspect_err(|error| tracing::warn!("JetStream cannot send its inventory: {error}"))
                 .ok(),
             InventoryMessage::Part { offset, total, bytes } => {
-                self.take_over.lock().handle_part(from, (offset, total), &bytes, batch.now.mono)
+                self.take_over.lock().handle_part(from, offset, total, &bytes, batch.now.mono)
             }
         };
         if let Some(response) = response {

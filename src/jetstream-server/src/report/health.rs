@@ -209,8 +209,8 @@ impl Search<'_> {
                 return runner.read(shell, |stream| {
                     missing.retain(|name| stream.consumer(name).is_none());
                     *has_consumer |= stream.consumer(&asked.consumer).is_some();
-                    warn_of(stream.lost());
-                    Found::Standalone(stream.failure().or_else(|| stream.obstacle()))
+                    warn_of(stream.store().lost());
+                    Found::Standalone(stream.store().failure().or_else(|| stream.store().obstacle()))
                 });
             };
             if let Some(applied) = runner.applied() {

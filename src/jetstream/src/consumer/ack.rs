@@ -28,11 +28,6 @@ pub const REDELIVER_ALL: &[u8] = b"-NAK all";
 const FAILURE_PAUSE: Duration = Duration::from_secs(1);
 
 impl Consumer {
-    /// Whether deliveries are to be acknowledged.
-    pub fn expects_acks(&self) -> bool {
-        self.settings.expects_acks()
-    }
-
     /// Takes the answer to a delivery. Where an answer is wanted, it follows the moment in which the acknowledgement and the
     /// removal that it causes are durable; see [`Consumer::answer_acks`].
     ///
@@ -71,10 +66,13 @@ impl Consumer {
             self.history.record_ack_time(ack, &*self.store, &self.settings, &self.clock, now);
         }
         match kind {
+            // Only the target's proof ends a dying message. Ending it here could remove it from the stream before its
+            // copy is stored.
             Some(AckKind::Ack | AckKind::Term(_)) if self.store.state().is_dying(ack.stream_seq) => {
                 self.answer_when_durable(Some(self.store.assigned()), reply, upstream);
             }
-            // Another worker has the message and may finish it, or the consumer has given it up and can no longer copy it.
+            // The termination is of an earlier delivery. Another worker has the message and may finish it, so it would
+            // become the dead letter of a job that is done. Or the consumer has given it up and can no longer copy it.
             Some(AckKind::Term(_)) if self.dead_letters.is_some() && self.is_superseded(ack) => {
                 self.answer_when_durable(Some(self.store.assigned()), reply, upstream);
             }
@@ -181,7 +179,8 @@ impl Consumer {
     pub(super) fn end_message(&mut self, stream_seq: u64, upstream: &mut Upstream<'_>) -> Option<Position> {
         let state = self.store.state();
         let pending = state.pending.get(&stream_seq).copied();
-        // Only what the consumer was sent is its to release; whoever can write to the subject could name any message.
+        // Any client that may publish to the subject can name any sequence. So only a message that this consumer has
+        // sent is released: the stream would otherwise remove one that no consumer has received.
         let was_sent = pending.is_some() || state.redelivered.contains_key(&stream_seq);
         self.redelivery.remove(stream_seq);
         // The delivery that counts is the first; 0 forgets only how often it was delivered.
@@ -379,7 +378,9 @@ impl Consumer {
         self.activity.record_ack(now);
         let deliveries = deliveries(self.store.state(), stream_seq);
         self.redelivery.remove(stream_seq);
-        self.dead_letters.iter_mut().for_each(|letters| letters.remove(stream_seq));
+        if let Some(letters) = &mut self.dead_letters {
+            letters.remove(stream_seq);
+        }
         if let Some(keys) = &mut self.keys {
             keys.end_later(stream_seq, End::Gone);
         } else {

@@ -1,8 +1,13 @@
 //! [`AckReplies`]: clients that wait until their acknowledgement is durable.
+//!
+//! A client takes the response for the promise that the message never comes again. If the response left before the
+//! sync, a power failure could lose the acknowledgement, and the consumer would deliver a finished message again. With
+//! interest or work queue retention, the response also waits for the removal of the message, which another store
+//! records.
 
 use std::collections::VecDeque;
 
-use store::Position;
+use store::{Position, StreamStore};
 
 use crate::outputs::Outputs;
 
@@ -43,10 +48,10 @@ impl AckReplies {
         self.replies.extend_from_slice(reply);
     }
 
-    /// Answers everyone whose acknowledgement and removal are durable. `stream` is up to where the stream's store has
-    /// changes, and up to where they are durable.
-    pub(super) fn release(&mut self, durable: Position, stream: (Position, Position), outputs: &mut Outputs) {
-        let (assigned, stream_durable) = stream;
+    /// Responds to the clients whose acknowledgements are `durable`, and whose removals are durable in `stream`.
+    pub(super) fn release(&mut self, durable: Position, stream: &dyn StreamStore, outputs: &mut Outputs) {
+        let assigned = stream.assigned();
+        let stream_durable = stream.durable();
         for waiting in self.waiting.iter_mut().rev() {
             if waiting.removal.is_some() {
                 break;

@@ -123,7 +123,9 @@ impl DeadLetters {
     /// Forgets all messages that are no longer dying.
     pub(super) fn retain(&mut self, is_dying: impl Fn(u64) -> bool) {
         let gone: Vec<u64> = self.letters.keys().copied().filter(|seq| !is_dying(*seq)).collect();
-        gone.into_iter().for_each(|seq| self.remove(seq));
+        for seq in gone {
+            self.remove(seq);
+        }
     }
 
     /// Takes a letter out of the queue, the flight or its pause.
@@ -253,7 +255,8 @@ impl DeadLetters {
     /// Notes a request that carries a copy or asks for it.
     fn record_sent(&mut self, seq: u64, bytes: usize, now: Moment) {
         let Some(letter) = self.take_out(seq) else { return };
-        (letter.bytes, letter.timer) = (Some(bytes), Some(now + TIMEOUT));
+        letter.bytes = Some(bytes);
+        letter.timer = Some(now + TIMEOUT);
         self.timers.insert((now + TIMEOUT, seq));
         self.in_flight += 1;
         self.in_flight_bytes += bytes;

@@ -130,7 +130,9 @@ impl Consumer {
     fn deliver_next(&mut self, now: Moment, upstream: &mut Upstream<'_>, context: &mut StreamContext<'_>) -> Step {
         let is_open = if self.settings.is_pull { !self.pulls.waiting().is_empty() } else { self.push.is_open() };
         if !is_open || self.pause.is_paused(now) {
-            self.keys.iter_mut().for_each(|keys| keys.stop_searching());
+            if let Some(keys) = &mut self.keys {
+                keys.stop_searching();
+            }
             return Step::Blocked;
         }
         if !self.pacing.is_clear(now) {
@@ -190,7 +192,9 @@ impl Consumer {
         }
         let out = self.store.state().pending.len();
         if self.settings.ack_pending_max.is_some_and(|max| out >= max) {
-            self.keys.iter_mut().for_each(|keys| keys.stop_searching());
+            if let Some(keys) = &mut self.keys {
+                keys.stop_searching();
+            }
             return Ok(Found::TooManyOut);
         }
         if let Some(found) = self.with_keys(upstream.store, |keys, lent| keys.find_next(lent, message)) {
@@ -230,6 +234,8 @@ impl Consumer {
             }
         }
         let delivery = Delivery { consumer_seq, stream_seq: message.seq, count, at: self.clock.to_wall(now) };
+        // The delivery is recorded before it is sent. A message that left without that record would not be pending, so
+        // no timeout would repeat it if the client failed.
         let noted = self.store.update_delivered(delivery);
         if self.note(noted).is_none() {
             return Step::Later;

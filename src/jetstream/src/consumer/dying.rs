@@ -69,7 +69,8 @@ pub(super) fn send_copy(
     upstream: &Upstream<'_>,
     context: &mut StreamContext<'_>,
 ) -> Result<(), String> {
-    let (subject, seq) = (copy_subject(message, consumer, upstream), message.seq);
+    let subject = copy_subject(message, consumer, upstream);
+    let seq = message.seq;
     let deaths = earlier_deaths(&message.headers);
     if deaths >= DEATHS_MAX {
         return Err(format!("message {seq} has been a dead letter {deaths} times, and is not copied again"));
@@ -82,6 +83,8 @@ pub(super) fn send_copy(
     let mut block = Vec::new();
     let mut fields = FieldWriter::begin(&mut block, &original_headers(&message.headers));
     fields.add_text(headers::MSG_ID, subject.as_bytes());
+    // The target forgets the ID after its duplicate window, and would then store a repeated copy again. The condition
+    // does not expire.
     if !Mistake::IdOnly.is_on() {
         fields.add_number(headers::EXPECTED_LAST_SUBJECT_SEQUENCE, 0);
     }
@@ -100,7 +103,8 @@ pub(super) fn send_copy(
     fields.add_number(dead_letter::COUNT, deaths + 1);
     fields.end();
     // A leafnode connection would be closed for it, at each attempt, and no client could publish it again.
-    let (len, payload_max) = (block.len() + message.payload.len(), context.environment.publish_limits().payload_max);
+    let len = block.len() + message.payload.len();
+    let payload_max = context.environment.publish_limits().payload_max;
     if len > payload_max {
         return Err(format!("the copy of message {seq} has {len} bytes, and max_payload is {payload_max}"));
     }
@@ -162,6 +166,8 @@ fn judge_publish(payload: &[u8]) -> Option<Verdict> {
     let Some(error) = error else { return (seq > 0).then_some(Verdict::Stored) };
     // The rejection names no domain, so a target in another one cannot be asked.
     if error.is(ErrorCode::StreamWrongLastSequence) && is_valid_name(&stream) {
+        // Conditions also see messages that are not durable. If this rejection counted as proof, the original would be
+        // acknowledged, and a crash of the target could then lose the only copy.
         let verdict = Verdict::Unproven(format!("{API_PREFIX}.STREAM.MSG.GET.{stream}"));
         return Some(if Mistake::RejectionTrusted.is_on() { Verdict::Stored } else { verdict });
     }

@@ -116,7 +116,9 @@ impl History {
         now: Moment,
     ) {
         let Some(events) = &mut self.events else { return };
-        let (counted, state, wall) = (&mut events.counted, store.state(), clock.to_wall(now));
+        let counted = &mut events.counted;
+        let state = store.state();
+        let wall = clock.to_wall(now);
         counted.acks += u64::from(counted.late_acks.count > 0);
         // Without timeouts, it is a client that sends both a NAK and an acknowledgement.
         if counted.timeouts.age(wall).is_none() {

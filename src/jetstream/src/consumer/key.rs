@@ -78,7 +78,8 @@ fn intersect(mut one: &[&[u8]], mut other: &[&[u8]]) -> Option<Vec<u8>> {
             _ => return None,
         };
         common.push(token);
-        (one, other) = (&one[1..], &other[1..]);
+        one = &one[1..];
+        other = &other[1..];
     }
     Some(common.join(&b'.'))
 }

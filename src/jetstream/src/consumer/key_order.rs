@@ -138,11 +138,9 @@ impl KeyOrder {
         }
         order.review(None, lent)?;
         if Mistake::KeyNotStored.is_on() {
-            order
-                .keys
-                .values_mut()
-                .filter(|key| order.ending.contains_key(&key.head))
-                .for_each(|key| key.last_passed = key.head);
+            for key in order.keys.values_mut().filter(|key| order.ending.contains_key(&key.head)) {
+                key.last_passed = key.head;
+            }
         }
         Ok(order)
     }
@@ -153,7 +151,8 @@ impl KeyOrder {
     /// # Errors
     /// The stream can't be read.
     pub(super) fn review(&mut self, purged: Option<&Filter>, lent: &mut Lent<'_>) -> Result<()> {
-        let (state, scan) = (lent.store.state(), lent.cursor.next_seq().saturating_sub(1));
+        let state = lent.store.state();
+        let scan = lent.cursor.next_seq().saturating_sub(1);
         let is_counting = !self.pass.uncounted().is_empty();
         let mut lowest = None;
         for (head, name) in heads(state) {
@@ -257,7 +256,8 @@ impl KeyOrder {
         if self.opened_at.is_some() || !lent.cursor.is_counted() || heads(lent.store.state()).len() == 0 {
             return Ok(false);
         }
-        let (mut work, work_max) = (0, steps.saturating_mul(STEP_WORK));
+        let mut work = 0;
+        let work_max = steps.saturating_mul(STEP_WORK);
         while lent.cursor.num_pending() > 0 && waiting_heads(lent.store.state()) < AHEAD_MAX {
             if work >= work_max {
                 return Ok(true);
@@ -288,12 +288,15 @@ impl KeyOrder {
                 return Ok(if waiting_heads(lent.store.state()) > 0 { Found::Held } else { Found::Nothing });
             }
             *work += work_of(message);
-            let (seq, name) = (message.seq, key_of(&self.by, &message.subject));
+            let seq = message.seq;
+            let name = key_of(&self.by, &message.subject);
             if let Some(key) = self.keys.get_mut(&*name).filter(|key| key.head > 0) {
                 if key.is_listed(&self.pass) {
                     key.upcoming.offer(seq, &mut self.room, key_count);
                 }
-                (key.last_passed, key.behind, self.behind) = (seq, key.behind + 1, self.behind + 1);
+                key.last_passed = seq;
+                key.behind += 1;
+                self.behind += 1;
                 lent.cursor.record_delivered(seq);
                 continue;
             }
@@ -302,7 +305,8 @@ impl KeyOrder {
             lent.store.update_switches(head)?;
             lent.cursor.record_delivered(seq);
             let key = self.keys.entry(name).or_default();
-            (key.head, key.last_passed) = (seq, seq);
+            key.head = seq;
+            key.last_passed = seq;
             key.upcoming.restart_after(seq, &mut self.room);
             if key.ended_at.is_some() {
                 break;
@@ -376,9 +380,15 @@ impl KeyOrder {
             self.ending.remove(&head);
             return Ok(lent.store.assigned());
         };
-        let (scan, is_given_up) = (lent.cursor.next_seq().saturating_sub(1), why == End::GivenUp);
+        let scan = lent.cursor.next_seq().saturating_sub(1);
         let next_key = next.map(|_| name.clone()).unwrap_or_default();
-        let change = SwitchChange::Head { scan, ended: head, is_given_up, next: next.unwrap_or(0), key: next_key };
+        let change = SwitchChange::Head {
+            scan,
+            ended: head,
+            is_given_up: why == End::GivenUp,
+            next: next.unwrap_or(0),
+            key: next_key,
+        };
         let position = record_end(lent.store, change)?;
         self.ending.remove(&head);
         self.ready.remove(head);
@@ -389,7 +399,9 @@ impl KeyOrder {
             None => std::mem::take(&mut key.behind),
         };
         if Mistake::NoWait.is_on() || (Mistake::FreeKeyForgotten.is_on() && next.is_none()) {
-            next.into_iter().for_each(|next| self.ready.insert(next));
+            if let Some(next) = next {
+                self.ready.insert(next);
+            }
         } else if key.ended_at.replace(position).is_none() {
             self.held.push_back((position, name));
         }
@@ -414,7 +426,7 @@ impl KeyOrder {
         }
         match successor {
             Successor::Known(next) => Ok(next),
-            Successor::Within(seqs) => search((&self.by, name), seqs, &mut self.loaded, lent),
+            Successor::Within(seqs) => search(&self.by, name, seqs, &mut self.loaded, lent),
         }
     }
 
@@ -450,7 +462,8 @@ impl KeyOrder {
             self.pass.for_key = None;
             return Ok(false);
         }
-        let (scan, key_count) = (lent.cursor.next_seq().saturating_sub(1), self.keys.len());
+        let scan = lent.cursor.next_seq().saturating_sub(1);
+        let key_count = self.keys.len();
         let mut work = 0;
         while work < steps.saturating_mul(STEP_WORK) {
             let Some(seq) = lent.stream.first_match(&lent.settings.filters, self.pass.read_to + 1, scan)? else {
@@ -499,14 +512,16 @@ impl Key {
 
 /// Returns the first message of a key that the filters match.
 fn search(
-    (by, name): (&OrderBy, &[u8]),
+    by: &OrderBy,
+    name: &[u8],
     seqs: RangeInclusive<u64>,
     loaded: &mut StoredMessage,
     lent: &mut Lent<'_>,
 ) -> Result<Option<u64>> {
     #[cfg(test)]
     SEARCHES.set(SEARCHES.get() + 1);
-    let (filters, (mut from, to)) = (filters_of(by, name, &lent.settings.filters), seqs.into_inner());
+    let filters = filters_of(by, name, &lent.settings.filters);
+    let (mut from, to) = seqs.into_inner();
     while !filters.is_empty()
         && let Some(seq) = lent.stream.first_match(&filters, from, to)?
     {
@@ -531,8 +546,9 @@ fn load_alone(stream: &mut dyn StreamStore, seq: u64, message: &mut StoredMessag
 }
 
 fn record_end(store: &mut dyn ConsumerStore, change: SwitchChange) -> Result<Position> {
-    if let (SwitchChange::Head { scan, ended, is_given_up, .. }, true) = (&change, Mistake::TwoChanges.is_on()) {
-        let (scan, ended, is_given_up) = (*scan, *ended, *is_given_up);
+    if Mistake::TwoChanges.is_on()
+        && let SwitchChange::Head { scan, ended, is_given_up, .. } = change
+    {
         store.update_switches(SwitchChange::Head { scan, ended, is_given_up, next: 0, key: Arc::default() })?;
         store.stop()?;
     }

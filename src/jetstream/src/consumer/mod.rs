@@ -143,9 +143,12 @@ impl Consumer {
     fn open(parts: ConsumerParts, upstream: &mut Upstream<'_>, context: &mut StreamContext<'_>) -> store::Result<Self> {
         let ConsumerParts { config, created, mut store } = parts;
         let settings = Settings::new(&config);
-        let (clock, now) = (ConsumerClock::new(context.now), context.now.mono);
+        let clock = ConsumerClock::new(context.now);
+        let now = context.now.mono;
         let mut may_have_strays = false;
         let switches;
+        // A consumer applies its deliver policy only once. Applied again after a restart, `new` or `last` would skip
+        // the messages that were stored meanwhile.
         let cursor = if store.has_state() {
             switches = stored_state::adapt_state(&mut *store, &config, context)?;
             may_have_strays = stored_state::reconcile(&mut *store, &settings, upstream.store)?;
@@ -289,6 +292,10 @@ impl Consumer {
     }
 
     /// Whether a message has to stay for this consumer, in a stream that keeps what consumers need.
+    ///
+    /// The stream removes a message for good when no consumer needs it, so every unfinished one must count: those that
+    /// are pending or still ahead, those that have reached `max_deliver` without an acknowledgement, and with order by
+    /// key those that the scan has passed over.
     pub fn needs(&self, seq: u64, subject: &[u8]) -> bool {
         if !self.settings.matches(subject) || self.is_leaving() {
             return false;
@@ -349,8 +356,7 @@ impl Consumer {
         if let Some(held) = &mut self.uncommitted {
             held.release(self.store.durable(), context.outputs);
         }
-        let stream = (upstream.store.assigned(), upstream.store.durable());
-        self.replies.release(self.store.durable(), stream, context.outputs);
+        self.replies.release(self.store.durable(), &*upstream.store, context.outputs);
     }
 
     /// Frees the keys and the dead letters that have waited for a sync. Returns whether [`Consumer::deliver`] is due for them.

@@ -120,7 +120,8 @@ impl Cursor {
 
     /// Notes that the count is out of date. A leader counts only for the consumers that are used, so that it serves at once.
     fn forget_count(&mut self, filters: &[Filter], store: &mut dyn StreamStore) -> Result<()> {
-        (self.is_exhausted, self.search_from) = (false, 0);
+        self.is_exhausted = false;
+        self.search_from = 0;
         if matches!(self.count, Count::Wanted | Count::Queued) {
             return Ok(());
         }
@@ -155,7 +156,8 @@ impl Cursor {
 
     fn set_count(&mut self, matches: u64) {
         self.num_pending = matches + self.skip.as_ref().map_or(0, |skip| skip.seqs.len() as u64);
-        (self.count, self.is_exhausted) = (Count::Exact, false);
+        self.count = Count::Exact;
+        self.is_exhausted = false;
     }
 
     /// The sequence from which on all matching messages are pending.

@@ -122,7 +122,8 @@ impl Push {
     /// Forgets what is on its way: everything starts anew.
     pub(super) fn reset(&mut self) {
         if let Some(window) = &mut self.window {
-            (window.outstanding, window.covered) = (0, 0);
+            window.outstanding = 0;
+            window.covered = 0;
             window.request.clear();
         }
     }

@@ -79,7 +79,8 @@ impl SeqList {
     }
 
     fn take_number(&mut self) -> u64 {
-        let (mut number, mut shift) = (0, 0);
+        let mut number = 0;
+        let mut shift = 0;
         while let Some(byte) = self.between.pop_front() {
             number |= u64::from(byte & 0x7f) << shift;
             shift += 7;

@@ -23,6 +23,9 @@ pub(super) fn keep_start(store: &mut dyn ConsumerStore, config: &ConsumerConfig,
 }
 
 /// Messages that are out and have left the stream; `see` is shown the others.
+///
+/// A message that a replica has to fetch from its peers has not left. Forgetting it would count it as acknowledged, and
+/// it would not be delivered after the repair.
 pub(super) fn vanished(
     state: &ConsumerState,
     stream: &mut dyn StreamStore,
@@ -50,6 +53,8 @@ pub(super) fn forget(store: &mut dyn ConsumerStore, gone: &[u64]) -> store::Resu
     for (index, seq) in gone.iter().enumerate() {
         let state = store.state();
         let Some(pending) = state.pending.get(seq) else { continue };
+        // With the policy `all`, acknowledging this message would also acknowledge the earlier ones, which still wait
+        // for their client and would never be delivered again. So the state is rewritten without it.
         if is_cumulative && state.pending.first_key_value().is_some_and(|(first, _)| first < seq) {
             let rest = gone.get(index..).unwrap_or_default();
             return store.force_update(without(state, rest)).map(|_| ());
@@ -97,6 +102,8 @@ pub(super) fn reconcile(
     stream: &mut dyn StreamStore,
 ) -> store::Result<bool> {
     let stream_state = stream.state();
+    // The stream has lost its last messages and will assign their sequences again. A consumer that stayed ahead would
+    // take the new messages for delivered, and skip them.
     if store.state().delivered.stream_seq > stream_state.last_seq {
         store.force_update(cut_back(store.state(), stream_state.last_seq))?;
     }
@@ -149,14 +156,16 @@ pub(super) fn adapt_state(
     if !is_other_order && state.switches.is_none() == switches.is_empty() {
         return Ok(switches);
     }
-    // Only the ack floor means the same with other keys, or without any.
+    // Only the ack floor means the same with other keys, or without any. A scan position lies beyond the messages that
+    // wait behind a head, so a consumer that continued there would never deliver them.
     let mut adapted = if is_other_order { state.at_ack_floor() } else { state.clone() };
     for seq in adapted.switches.take().into_iter().flat_map(|old| old.dying.into_keys()) {
         // It is given up, as after `max_deliver`.
         adapted.pending.remove(&seq);
         *adapted.redelivered.entry(seq).or_default() += 1;
     }
-    let (is_ordered, positions) = (positions.is_some(), positions.unwrap_or_default());
+    let is_ordered = positions.is_some();
+    let positions = positions.unwrap_or_default();
     adapted.switches =
         (!switches.is_empty()).then(|| Box::new(SwitchState { is_ordered, positions, ..SwitchState::default() }));
     store.force_update(adapted)?;

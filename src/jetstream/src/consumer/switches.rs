@@ -47,27 +47,38 @@ impl Consumer {
     /// Starts the switches that are new, and stops those that are gone. The cursor must follow the state.
     pub(super) fn set_switches(&mut self, switches: Switches, stream: &mut dyn StreamStore) -> store::Result<()> {
         let Some(stored) = &self.store.state().switches else {
-            (self.keys, self.dead_letters) = (None, None);
+            self.keys = None;
+            self.dead_letters = None;
             return Ok(());
         };
         let dying: Vec<u64> = stored.dying.keys().copied().collect();
-        // What a new leader finds is committed. What a start finds may have been written without a sync; a change makes one due.
+        // What a new leader finds is committed. What a start finds may have been written without a sync, and a power
+        // failure could still take it back after a successor was delivered or a dead letter was sent. A change makes a
+        // sync due, and both wait for that.
         if self.keys.is_none() && self.dead_letters.is_none() && !stream.holds_rounds_together() {
             self.store.force_update(self.store.state().clone())?;
         }
         if let Some(by) = switches.order_by.filter(|_| self.keys.is_none()) {
-            let (store, cursor, settings) = (&mut *self.store, &mut self.cursor, &self.settings);
-            self.keys = Some(Box::new(KeyOrder::open(by, &mut Lent { store, stream, cursor, settings })?));
+            self.keys = Some(Box::new(KeyOrder::open(
+                by,
+                &mut Lent { store: &mut *self.store, stream, cursor: &mut self.cursor, settings: &self.settings },
+            )?));
         }
         match (switches.dead_letter, &mut self.dead_letters) {
             (Some(causes), Some(letters)) => letters.set_causes(causes),
             (Some(causes), None) => {
                 let letters = self.dead_letters.insert(Box::new(DeadLetters::new(causes)));
-                dying.into_iter().for_each(|seq| letters.add(seq, self.store.assigned()));
+                for seq in dying {
+                    letters.add(seq, self.store.assigned());
+                }
             }
             (None, _) => {
                 self.dead_letters = None;
-                self.keys.iter_mut().for_each(|keys| dying.iter().for_each(|seq| keys.end_later(*seq, End::GivenUp)));
+                if let Some(keys) = &mut self.keys {
+                    for seq in dying {
+                        keys.end_later(seq, End::GivenUp);
+                    }
+                }
             }
         }
         Ok(())
@@ -80,14 +91,18 @@ impl Consumer {
         stream: &mut dyn StreamStore,
         act: impl FnOnce(&mut KeyOrder, &mut Lent<'_>) -> store::Result<T>,
     ) -> Option<store::Result<T>> {
-        let (keys, store) = (self.keys.as_deref_mut()?, &mut *self.store);
-        Some(act(keys, &mut Lent { store, stream, cursor: &mut self.cursor, settings: &self.settings }))
+        let keys = self.keys.as_deref_mut()?;
+        Some(act(
+            keys,
+            &mut Lent { store: &mut *self.store, stream, cursor: &mut self.cursor, settings: &self.settings },
+        ))
     }
 
     /// Ends some of the heads that wait for that. Returns whether any are left; nothing may be delivered then.
     #[inline]
     pub(super) fn end_heads(&mut self, steps: usize, upstream: &mut Upstream<'_>) -> store::Result<bool> {
-        let (releases, released) = (upstream.asks_consumers(), &mut *upstream.released);
+        let releases = upstream.asks_consumers();
+        let released = &mut *upstream.released;
         let release = |seq| released.extend(releases.then_some(seq));
         self.with_keys(upstream.store, |keys, lent| keys.end_heads(steps * SEARCH_WORK, lent, release))
             .unwrap_or(Ok(false))

@@ -124,11 +124,13 @@ impl Consumer {
         self.activity.reset();
         self.place_cursor(start, upstream).map_err(|error| refusal(&error))?;
         if self.has_switches() {
-            (self.keys, self.dead_letters) = (None, None);
+            self.keys = None;
+            self.dead_letters = None;
             let switches = Switches::of(&self.config).unwrap_or_default();
             self.set_switches(switches, upstream.store).map_err(|error| refusal(&error))?;
         }
         // The response waits only for the stream's store, and no acknowledgement may follow that would sync this one.
+        // Without this sync, a crash would undo a reset that the client has seen confirmed.
         self.store.stop().map_err(|error| refusal(&error))?;
         Ok(start)
     }
@@ -149,7 +151,8 @@ impl Consumer {
     }
 
     fn place_cursor(&mut self, next_seq: u64, upstream: &mut Upstream<'_>) -> store::Result<()> {
-        let (config, filters) = (&self.config, &self.settings.filters);
+        let config = &self.config;
+        let filters = &self.settings.filters;
         self.cursor = Cursor::resume(config, filters, self.created, next_seq, upstream.store)?;
         Ok(())
     }
@@ -170,12 +173,17 @@ impl Consumer {
     fn forget_purged(&mut self, filter: &Filter, upstream: &mut Upstream<'_>) -> store::Result<()> {
         let first_seq = upstream.store.state().first_seq;
         let gone = vanished(self.store.state(), upstream.store, &mut self.loaded, |_| ())?;
-        gone.iter().for_each(|seq| self.redelivery.remove(*seq));
-        self.dead_letters.iter_mut().for_each(|letters| letters.retain(|seq| gone.binary_search(&seq).is_err()));
+        for seq in gone.iter() {
+            self.redelivery.remove(*seq);
+        }
+        if let Some(letters) = &mut self.dead_letters {
+            letters.retain(|seq| gone.binary_search(&seq).is_err());
+        }
         forget(&mut *self.store, &gone)?;
         self.store.remove_redelivered_below(first_seq)?;
         // A purge of all that the filters match leaves the consumer at the end of the stream, so that it reports no lag.
-        let (own, filters) = (self.config.filters(), &self.settings.filters);
+        let own = self.config.filters();
+        let filters = &self.settings.filters;
         let is_emptied = !filter.is_all()
             && !own.is_empty()
             && own.iter().all(|own| filter.matches(own.as_bytes()))

@@ -191,8 +191,12 @@ impl Waiting {
 
     /// Takes all requests out.
     pub(super) fn drain(&mut self, mut tell: impl FnMut(&Request)) {
-        self.queue.drain(..).for_each(|request| tell(&request));
-        (self.no_wait, self.bytes, self.check_at) = (0, 0, None);
+        for request in self.queue.drain(..) {
+            tell(&request);
+        }
+        self.no_wait = 0;
+        self.bytes = 0;
+        self.check_at = None;
     }
 }
 

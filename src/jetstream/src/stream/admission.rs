@@ -35,7 +35,8 @@ impl Stream {
     /// Takes the room for a message, as far as it has none yet.
     #[inline]
     pub(super) fn admit_message(&self, message: &mut Message<'_>, context: &StreamContext<'_>) -> Result<(), ApiError> {
-        let (cost, covered) = (self.cost_of(message), message.covered);
+        let cost = self.cost_of(message);
+        let covered = message.covered;
         let more = Footprint {
             message_bytes: cost.message_bytes.saturating_sub(covered.message_bytes),
             batch_bytes: 0,

@@ -57,7 +57,8 @@ fn members(entries: impl Iterator<Item = String>) -> Option<Box<RawValue>> {
 impl ShownState {
     fn new(state: &ConsumerState, last_seq: u64) -> Self {
         let pending = state.pending.range(..=last_seq).map(|(seq, pending)| {
-            let (sequence, time) = (pending.consumer_seq, pending.delivered_at.nanos());
+            let sequence = pending.consumer_seq;
+            let time = pending.delivered_at.nanos();
             format!("\"{seq}\":{{\"Sequence\":{sequence},\"Timestamp\":{time}}}")
         });
         let redelivered = state.redelivered.range(..=last_seq).map(|(seq, times)| format!("\"{seq}\":{times}"));
@@ -95,7 +96,9 @@ impl Stream {
         to: u64,
         bytes_max: usize,
     ) -> Result<Vec<StoredMessage>, store::Error> {
-        let (mut messages, mut bytes, mut next) = (Vec::new(), 0, from);
+        let mut messages = Vec::new();
+        let mut bytes = 0;
+        let mut next = from;
         let all = [Filter::all()];
         while bytes < bytes_max && next <= to {
             let Some(message) = self.store.load_next(&all, next)?.filter(|message| message.seq <= to) else { break };

@@ -87,7 +87,8 @@ pub struct ConsumerCounts {
 impl ConsumerCounts {
     /// What one consumer counts; an update can't change that.
     pub fn of(config: &jetstream_api::ConsumerConfig) -> Self {
-        let (listed, limited) = (!config.direct, !config.direct && !config.sourcing);
+        let listed = !config.direct;
+        let limited = !config.direct && !config.sourcing;
         Self { all: 1, listed: u64::from(listed), limited: u64::from(limited) }
     }
 

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use clock::{Moment, Timestamp};
+use clock::Timestamp;
 use jetstream_api::api_subjects::{AckSubject, parse_flow_control};
 use jetstream_api::headers::{self, is_api_level_met};
-use jetstream_api::{API_LEVEL, ApiError, ConsumerConfig, RetentionPolicy, StreamConfig};
+use jetstream_api::{API_LEVEL, AckPolicy, ApiError, ConsumerConfig, RetentionPolicy, StreamConfig};
 use store::{Filter, Removal, RemovedMessage, SyncOutcome, SyncRequest, header_value};
 
 use super::Stream;
@@ -72,18 +72,9 @@ impl Consumers {
         &self.account
     }
 
-    pub(super) fn len(&self) -> usize {
-        self.set.len()
-    }
-
-    /// Tells a message that became durable.
-    pub(super) fn handle_stored(&mut self, seq: u64, subject: &[u8]) {
-        self.set.handle_stored(seq, subject);
-    }
-
     /// Notes that a message leaves on request, so that no consumer counts it as lost.
     pub(super) fn record_deleting(&mut self, seq: u64) {
-        if self.len() > 0 && self.deleting.insert(seq) && self.deleting.len() > DELETING_MAX {
+        if self.set.len() > 0 && self.deleting.insert(seq) && self.deleting.len() > DELETING_MAX {
             self.deleting.pop_first();
         }
     }
@@ -103,16 +94,6 @@ impl Consumers {
     /// Whether some consumer needs a message.
     pub(super) fn need(&self, seq: u64, subject: &[u8]) -> bool {
         self.set.any_of(subject, |consumer| consumer.needs(seq, subject))
-    }
-
-    /// When a consumer's timer is due.
-    pub(super) fn next_deadline(&mut self) -> Option<Moment> {
-        self.set.next_deadline()
-    }
-
-    /// When a consumer's state is to be written.
-    pub(super) fn next_maintenance(&mut self) -> Option<Timestamp> {
-        self.set.next_maintenance()
     }
 
     /// Whether an acknowledgement waits for a sync.
@@ -156,6 +137,7 @@ impl Stream {
         self.store.end_read_run();
         let schedules = &self.publishing.schedules;
         let reads_message = self.consumers.set.reads_subjects() || schedules.scan.is_some();
+        // Without the subject, the filters cannot say who needs the message. One that cannot be read therefore stays.
         if reads_message && !self.store.load_seq_into(seq, &mut self.loaded).unwrap_or(false) {
             return;
         }
@@ -212,14 +194,17 @@ impl Stream {
     ///
     /// The consumer goes last. If it went first, a crash or a new leader would leave its other messages in the stream for good.
     pub fn prepare_consumer_deletion(&mut self, name: &str, context: &mut StreamContext<'_>) -> bool {
-        let (consumers, now) = (&mut self.consumers, context.now.mono);
+        let consumers = &mut self.consumers;
+        let now = context.now.mono;
         let is_long = consumers.decide_by_interest(&self.config) && self.store.state().msgs > RELEASE_STEP;
         let Some(id) = consumers.set.id(name).filter(|_| is_long) else { return false };
         let Some(consumer) = consumers.set.give_out(id) else { return false };
         let from = consumer.activity().kept_from();
         consumer.activity().set_leaving(from, now);
         let (next_seq, has_more) = self.release_unneeded(from, RELEASE_STEP);
-        self.consumers.set.give_out(id).into_iter().for_each(|consumer| consumer.activity().set_leaving(next_seq, now));
+        if let Some(consumer) = self.consumers.set.give_out(id) {
+            consumer.activity().set_leaving(next_seq, now);
+        }
         self.handle_removed(context);
         has_more
     }
@@ -365,7 +350,7 @@ impl Stream {
                 let handled = ack.and_then(|ack| {
                     self.with_consumer(ack.consumer, context, |consumer, upstream, context| {
                         consumer.handle_ack(&ack, input.payload, input.reply, upstream, context);
-                        consumer.expects_acks()
+                        consumer.config().ack_policy != AckPolicy::None
                     })
                 });
                 if handled != Some(true) {
@@ -402,7 +387,8 @@ impl Stream {
     /// Lets every consumer that may have something send it, at most `budget` messages each. Continues to count the pending
     /// messages of those that wait for that.
     pub fn deliver(&mut self, budget: usize, context: &mut StreamContext<'_>) -> Delivered {
-        let (mut counts, mut copying) = (self.consumers.counts.take(), Vec::new());
+        let mut counts = self.consumers.counts.take();
+        let mut copying = Vec::new();
         let mut delivered = self.lend(context, |set, upstream, context| {
             let mut result = Delivered::Idle;
             for id in set.take_ready() {
@@ -428,7 +414,7 @@ impl Stream {
         self.handle_released(context);
         let Consumers { set, counts, .. } = &mut self.consumers;
         let Some(pending) = counts else { return delivered };
-        if !pending.step(set, (self.store.as_mut(), &mut self.loaded), self.durable_seq, context.now.mono) {
+        if !pending.step(set, self.store.as_mut(), &mut self.loaded, self.durable_seq, context.now.mono) {
             *counts = None;
         }
         Delivered::More
@@ -464,7 +450,7 @@ impl Stream {
 
     /// Answers acknowledgements whose removal from the stream became durable.
     pub(super) fn answer_acks(&mut self, context: &mut StreamContext<'_>) {
-        if self.consumers.len() == 0 {
+        if self.consumers.set.len() == 0 {
             return;
         }
         self.lend(context, |set, upstream, context| {

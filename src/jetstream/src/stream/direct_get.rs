@@ -307,7 +307,8 @@ impl DirectGets<'_> {
         no_headers: bool,
         context: &mut StreamContext<'_>,
     ) {
-        let (loaded, name) = (&self.loaded, self.config.name.as_bytes());
+        let loaded = &self.loaded;
+        let name = self.config.name.as_bytes();
         context.outputs.send_with(reply, b"", |body| {
             let start = body.len();
             if !no_headers {

@@ -74,7 +74,7 @@ impl Stream {
             self.rounds.next_expiry(self.store.as_ref(), now)
         };
         let upstream = self.sourcing.next_deadline().map(|due_at| (wall(due_at), "upstream"));
-        let consumer = self.consumers.next_deadline().map(|due_at| (wall(due_at), "consumer"));
+        let consumer = self.consumers.set.next_deadline().map(|due_at| (wall(due_at), "consumer"));
         [expiry, batch, schedule, ids, upstream, consumer].into_iter().flatten().min()
     }
 
@@ -127,7 +127,8 @@ impl Stream {
     /// a crash would bring it back.
     fn handle_entry(&mut self, in_flight: &InFlight, entry: Entry, context: &mut StreamContext<'_>) {
         debug_assert!(self.is_durable(entry.position), "a message is acknowledged only when it is durable");
-        let (seq, reply) = (entry.seq, in_flight.texts(&entry).1);
+        let seq = entry.seq;
+        let reply = in_flight.reply(&entry);
         if entry.outcome != Outcome::Duplicate
             && let Err(error) = self.follow_up(in_flight, &entry, context)
         {
@@ -158,7 +159,8 @@ impl Stream {
         entry: &Entry,
         context: &mut StreamContext<'_>,
     ) -> Result<(), store::Error> {
-        let (subject, seq) = (in_flight.texts(entry).0, entry.seq);
+        let subject = in_flight.subject(entry);
+        let seq = entry.seq;
         self.durable_seq = self.durable_seq.max(seq);
         let extra = entry.extra.as_deref();
         let replaced = extra.map_or(Ok(()), |extra| self.replace(seq, subject, extra));
@@ -174,7 +176,7 @@ impl Stream {
                     context,
                 );
             }
-            self.consumers.handle_stored(seq, subject);
+            self.consumers.set.handle_stored(seq, subject);
         }
         replaced
     }
@@ -216,10 +218,14 @@ impl Stream {
             self.last.advance(from - 1, b"");
             self.publishing.schedules.revoke_from(from, context.now.wall);
         }
+        // The publishers of these messages receive an error and try again. If the IDs stayed, they would receive the
+        // acknowledgement of a duplicate for a message that is not stored. Likewise, the next increment must not build
+        // on a revoked one.
         self.dedupe.revoke_from(from.max(self.durable_seq + 1));
         self.counters.retain(|_, counter| counter.seq < from);
         let refusal = store_error(error);
-        // The disk may have taken the beginning of a batch, in the block before.
+        // The disk may have taken the beginning of an atomic batch, in the block before. Its publisher receives an
+        // error, so that part must go too, or readers would see half a batch.
         let torn_batch = self.in_flight.batch_across(from);
         self.refuse_in_flight(from, &refusal, context);
         if let Some(first) = torn_batch {
@@ -240,7 +246,7 @@ impl Stream {
         }
         let mut in_flight = std::mem::take(&mut self.in_flight);
         while let Some(entry) = in_flight.pop_from(from) {
-            self.refuse(in_flight.texts(&entry).1, refusal.clone(), context);
+            self.refuse(in_flight.reply(&entry), refusal.clone(), context);
         }
         in_flight.forget_done();
         self.in_flight = in_flight;

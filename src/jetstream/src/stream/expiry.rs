@@ -12,6 +12,9 @@ use crate::environment::StreamContext;
 
 impl Stream {
     /// Lets messages expire. The last one of a subject is replaced by a marker, where subjects get them.
+    ///
+    /// The message goes only when its marker is durable. Otherwise a reader in between, or after a crash, would find a
+    /// subject that seems never to have had a message, and a watcher would miss the deletion.
     pub(super) fn expire_messages(&mut self, context: &mut StreamContext<'_>) -> Result<(), store::Error> {
         if self.publishing.markers.are_awaited(self.durable_seq, &self.in_flight) {
             return Ok(());
@@ -41,7 +44,7 @@ impl Stream {
                 self.store.subject_totals(&Filter::new(&subject)).iter().any(|(_, msgs)| *msgs > expiring.msgs);
             if !expiring.ends_with_marker && !is_left && self.in_flight.count_on(&subject) == 0 {
                 // Without room, the messages go without a marker: expiry is how a full account gets room again.
-                let _ = self.publish_internal((&subject, &marker_headers(&self.config), b""), expiring.bytes, context);
+                let _ = self.publish_internal(&subject, &marker_headers(&self.config), b"", expiring.bytes, context);
             }
         }
         let has_put = self.last.seq > before;

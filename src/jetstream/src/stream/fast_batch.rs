@@ -191,7 +191,8 @@ impl FastBatches {
     pub fn take_changes(&mut self) -> Vec<(Vec<u8>, FastBatchProgress)> {
         let mut changes = Vec::new();
         for (id, batch) in self.open.iter_mut().filter(|(_, batch)| batch.is_changed) {
-            (batch.is_recorded, batch.is_changed) = (true, false);
+            batch.is_recorded = true;
+            batch.is_changed = false;
             changes.push((id.clone(), batch.progress()));
         }
         changes
@@ -199,7 +200,9 @@ impl FastBatches {
 
     /// Lets [`Self::take_changes`] return all open batches.
     pub fn repeat_all(&mut self) {
-        self.open.values_mut().for_each(|batch| batch.is_changed = true);
+        for batch in self.open.values_mut() {
+            batch.is_changed = true;
+        }
     }
 
     /// Returns the open batches by ID.
@@ -459,7 +462,8 @@ impl FastBatches {
             reply.clone_into(&mut batch.end_reply);
             return;
         }
-        let (stream_seq, count) = (batch.stream_seq, batch.last);
+        let stream_seq = batch.stream_seq;
+        let count = batch.last;
         self.close(id, context);
         ack_text.send(reply, stream_seq, &batch_tail(id, count), context.outputs);
     }
@@ -492,7 +496,8 @@ impl FastBatches {
             batch.check_flow(batches, reply, context.outputs);
         }
         if batch.is_ending && batch.last == batch.durable {
-            let (count, reply) = (batch.last, std::mem::take(&mut batch.end_reply));
+            let count = batch.last;
+            let reply = std::mem::take(&mut batch.end_reply);
             if ending.remove(number).is_none() {
                 self.close(id, context);
             }

@@ -40,7 +40,8 @@ impl OpenedStream {
     /// The disk fails, or the keys do not fit.
     pub fn from_disk(on_disk: StreamOnDisk<'_>, context: &mut StreamContext<'_>) -> Result<Self, store::Error> {
         let StreamOnDisk { directory, account, config, created, domain, store: settings, drops_expired } = on_disk;
-        let (name, first_seq) = (config.name.clone(), config.first_seq);
+        let name = config.name.clone();
+        let first_seq = config.first_seq;
         // Only the stream can write delete markers.
         let drops_expired = drops_expired && config.subject_delete_marker_ttl.is_zero();
         let now = if drops_expired { context.now.wall } else { Timestamp::EPOCH };

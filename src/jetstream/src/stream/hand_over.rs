@@ -39,6 +39,8 @@ impl Stream {
         let fast_batches = self.publishing.fast.progress();
         self.abandon_batches(context.environment);
         self.publishing.schedules.keep(&self.config, self.store.as_mut(), &self.rounds);
+        // A replica takes its message IDs from this list and reads no messages for them. Any that were missing would
+        // let a duplicate in.
         if self.dedupe.take_unread() {
             let from = self.dedupe.first_of_window(self.store.as_mut(), self.last.seq, context.now.wall)?;
             self.read_from(from, u64::MAX, context.now.wall)?;
@@ -64,6 +66,8 @@ impl Stream {
     /// Replaces the message IDs of a stream in memory by those of the replica that it continues, oldest first.
     pub fn set_message_ids(&mut self, ids: &[MessageId]) {
         self.dedupe = super::Dedupe::new(self.dedupe.window());
-        ids.iter().for_each(|id| self.dedupe.insert(&id.id, id.seq, id.time));
+        for id in ids.iter() {
+            self.dedupe.insert(&id.id, id.seq, id.time);
+        }
     }
 }

@@ -76,14 +76,17 @@ pub(super) struct InFlight {
 impl InFlight {
     pub(super) fn push(
         &mut self,
-        (seq, position): (u64, Position),
-        (subject, reply): (&[u8], &[u8]),
+        seq: u64,
+        position: Position,
+        subject: &[u8],
+        reply: &[u8],
         outcome: Outcome,
         extra: Option<Box<Extra>>,
     ) {
         let length = |text: &[u8]| u32::try_from(text.len()).unwrap_or(0);
         let start = self.dropped + self.bytes.len() as u64;
-        let (subject_length, reply_length) = (length(subject), length(reply));
+        let subject_length = length(subject);
+        let reply_length = length(reply);
         self.bytes.extend_from_slice(subject);
         self.bytes.extend_from_slice(reply);
         self.entries.push_back(Entry { position, seq, outcome, extra, start, subject_length, reply_length });
@@ -126,8 +129,15 @@ impl InFlight {
         self.entries.remove(place)
     }
 
-    /// Subject and reply subject of an entry.
-    pub(super) fn texts(&self, entry: &Entry) -> (&[u8], &[u8]) {
+    pub(super) fn subject(&self, entry: &Entry) -> &[u8] {
+        self.texts(entry).0
+    }
+
+    pub(super) fn reply(&self, entry: &Entry) -> &[u8] {
+        self.texts(entry).1
+    }
+
+    fn texts(&self, entry: &Entry) -> (&[u8], &[u8]) {
         debug_assert!(entry.start >= self.dropped, "the acknowledgement would go to another message's publisher");
         let start = usize::try_from(entry.start.saturating_sub(self.dropped)).unwrap_or(usize::MAX);
         let rest = self.bytes.get(start..).unwrap_or_default();
@@ -152,20 +162,20 @@ impl InFlight {
     /// The last message in flight on the subjects of a filter.
     pub(super) fn last_matching(&self, filter: &Filter) -> Option<u64> {
         let mut stored = self.entries.iter().rev().filter(|entry| entry.outcome == Outcome::Stored);
-        stored.find(|entry| filter.matches(self.texts(entry).0)).map(|entry| entry.seq)
+        stored.find(|entry| filter.matches(self.subject(entry))).map(|entry| entry.seq)
     }
 
     /// How many messages in flight there are on a subject.
     pub(super) fn count_on(&self, subject: &[u8]) -> u64 {
         let stored = self.entries.iter().filter(|entry| entry.outcome == Outcome::Stored);
-        stored.filter(|entry| self.texts(entry).0 == subject).count() as u64
+        stored.filter(|entry| self.subject(entry) == subject).count() as u64
     }
 
     /// Notes that messages were purged; whoever sent them is still acknowledged.
     pub(super) fn purge(&mut self, is_purged: impl Fn(u64, &[u8]) -> bool) {
         for place in 0..self.entries.len() {
             let Some(entry) = self.entries.get(place) else { return };
-            if entry.outcome == Outcome::Stored && is_purged(entry.seq, self.texts(entry).0) {
+            if entry.outcome == Outcome::Stored && is_purged(entry.seq, self.subject(entry)) {
                 self.entries[place].outcome = Outcome::Gone;
             }
         }
@@ -208,7 +218,8 @@ pub(super) struct AckText(Vec<u8>);
 
 impl AckText {
     pub(super) fn new(stream: &str, domain: Option<&str>) -> Self {
-        let (stream, domain) = (serde_json::Value::from(stream), domain.map(serde_json::Value::from));
+        let stream = serde_json::Value::from(stream);
+        let domain = domain.map(serde_json::Value::from);
         let domain = domain.map(|domain| format!("\"domain\":{domain},")).unwrap_or_default();
         Self(format!("{{\"stream\":{stream},{domain}\"seq\":").into_bytes())
     }
@@ -240,8 +251,7 @@ mod tests {
         let mut in_flight = InFlight::default();
         for seq in 1..=100_u64 {
             let subject = format!("subject.{seq}");
-            let texts = (subject.as_bytes(), b"reply".as_slice());
-            in_flight.push((seq, Position::default()), texts, Outcome::Stored, None);
+            in_flight.push(seq, Position::default(), subject.as_bytes(), b"reply", Outcome::Stored, None);
         }
         assert_eq!(in_flight.last_matching(&Filter::new(b"subject.7")), Some(7));
         for seq in 1..=100_u64 {

@@ -55,7 +55,9 @@ impl Stream {
     /// need room only for what they take beyond the `replaced_bytes` that go with them.
     pub(super) fn publish_internal(
         &mut self,
-        (subject, headers, payload): (&[u8], &[u8], &[u8]),
+        subject: &[u8],
+        headers: &[u8],
+        payload: &[u8],
         replaced_bytes: u64,
         context: &mut StreamContext<'_>,
     ) -> Result<u64, ApiError> {
@@ -90,12 +92,14 @@ impl Stream {
         if reply.is_empty() || self.config.no_ack {
             return;
         }
+        // The publisher stops repeating when it has this acknowledgement. If it came while the first copy was still in
+        // flight, a crash would lose a message that was acknowledged.
         if seq <= self.durable_seq && self.is_durable(self.removed) {
             self.ack_text.send(reply, seq, tail, context.outputs);
         } else {
             let extra = Box::new(Extra { ack_tail: tail.to_vec(), ..Extra::default() });
             let position = self.store.assigned();
-            self.in_flight.push((seq, position), (b"", reply), Outcome::Duplicate, Some(extra));
+            self.in_flight.push(seq, position, b"", reply, Outcome::Duplicate, Some(extra));
         }
     }
 
@@ -159,6 +163,7 @@ impl Stream {
         if fields.msg_id.is_empty() || self.config.mirror.is_some() {
             return Ok(());
         }
+        // If the IDs of the window cannot be read, the message is refused. Storing it unchecked could store it twice.
         self.read_ids(context.now.wall)?;
         self.dedupe.find(fields.msg_id, context.now.wall).map_or(Ok(()), |seq| Err(Refused::Duplicate(seq)))
     }
@@ -188,7 +193,8 @@ impl Stream {
             self.remember_id(message.fields.msg_id, context);
             record_counter(&mut self.counters, self.last.seq, &message.subject, &mut extra);
             if self.config.allow_msg_schedules {
-                let (schedules, now) = (&mut self.publishing.schedules, context.now.wall);
+                let schedules = &mut self.publishing.schedules;
+                let now = context.now.wall;
                 // No later start will see this message, so the schedule that it cancels must go before it is acknowledged.
                 if schedules.is_cancelled_by(self.last.seq, &message.subject, &message.fields.schedule) {
                     extra.get_or_insert_default().ended_schedule = message.subject.to_vec();
@@ -197,7 +203,7 @@ impl Stream {
                 schedules.await_durable(ended);
             }
             self.replace_in_round(&message.subject, &mut extra)?;
-            self.in_flight.push((self.last.seq, position), (&message.subject, reply), Outcome::Skipped, extra);
+            self.in_flight.push(self.last.seq, position, &message.subject, reply, Outcome::Skipped, extra);
             return Ok(self.last.seq);
         }
         if self.rules.republish.is_some() {
@@ -215,22 +221,26 @@ impl Stream {
         self.remember_id(message.fields.msg_id, context);
         record_counter(&mut self.counters, self.last.seq, &message.subject, &mut extra);
         if self.config.allow_msg_schedules {
-            let (schedules, fields) = (&mut self.publishing.schedules, &message.fields.schedule);
+            let schedules = &mut self.publishing.schedules;
+            let fields = &message.fields.schedule;
             let ended = schedules.record(appended.seq, appended.timestamp, &message.subject, fields, context.now.wall);
             schedules.await_durable(ended);
         }
         self.replace_in_round(&message.subject, &mut extra)?;
-        let texts = (message.subject.as_ref(), reply);
-        self.in_flight.push((appended.seq, appended.position), texts, Outcome::Stored, extra);
+        self.in_flight.push(appended.seq, appended.position, &message.subject, reply, Outcome::Stored, extra);
         Ok(appended.seq)
     }
 
     /// Purges what the last message replaces, if the store makes both durable together.
+    ///
+    /// A new leader does not repeat what the old one still had to do. A purge in a later round could be lost between
+    /// the two, and the replaced messages would stay.
     #[inline]
     fn replace_in_round(&mut self, subject: &[u8], extra: &mut Option<Box<Extra>>) -> Result<(), ApiError> {
         let Some(extra) = extra.as_deref_mut().filter(|_| self.rounds.are_held()) else { return Ok(()) };
         self.replace(self.last.seq, subject, extra).map_err(|error| store_error(&error))?;
-        (extra.rollup, extra.ended_schedule) = (None, Vec::new());
+        extra.rollup = None;
+        extra.ended_schedule = Vec::new();
         Ok(())
     }
 

@@ -29,7 +29,9 @@ impl Stream {
         self.publishing.atomic = AtomicBatches::default();
         self.publishing.fast = FastBatches::default();
         for (kind, count) in open {
-            (0..count).for_each(|_| environment.close_batch(kind));
+            for _ in 0..count {
+                environment.close_batch(kind);
+            }
         }
     }
 
@@ -108,7 +110,8 @@ impl Stream {
                 }
             }
         }
-        // The whole batch is admitted before any part of it is stored.
+        // The whole batch is admitted before any part of it is stored. Otherwise another stream of the account could
+        // take the remaining room in the middle of it.
         let mut cost = Footprint::default();
         for (message, _) in &mut checked {
             cost = cost.plus(self.cost_of(message));

@@ -45,7 +45,9 @@ impl LeftIds {
         }
         aged.get_or_insert(now);
         // In a cluster, another server's clock has dated the stream. Earlier ids count as those of an earlier stream.
-        new.iter_mut().for_each(|id| id.time = id.time.max(created));
+        for id in new.iter_mut() {
+            id.time = id.time.max(created);
+        }
         *has_failed = *has_failed || store.append_message_ids(new, now, is_synced).is_err();
         new.clear();
     }

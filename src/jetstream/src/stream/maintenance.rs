@@ -1,7 +1,7 @@
 //! Periodic work of a stream's owner: background work on the stores, and accounting.
 
 use clock::Timestamp;
-use store::{Filter, Lost, Position, Purge, ScrubStep, SyncRequest};
+use store::{Filter, Position, Purge, ScrubStep, SyncRequest};
 
 use super::Stream;
 use super::rounds::PendingPurge;
@@ -49,11 +49,6 @@ impl Stream {
         self.store.scrub(bytes_max)
     }
 
-    /// What damage has taken, as far as it was noticed since the stream was opened.
-    pub fn lost(&self) -> &Lost {
-        self.store.lost()
-    }
-
     /// Hands what consumers have noted to the operating system, and makes the files of one shorter if that is due: that waits for
     /// the disk, and so do all threads that need the stream. Returns the errors, each with the consumer's name.
     pub fn maintain_consumers(&mut self, now: Timestamp) -> Vec<(String, store::Error)> {
@@ -63,7 +58,7 @@ impl Stream {
     /// When [`Stream::start_state_writes`] or [`Stream::maintain_consumers`] has something to do.
     #[must_use]
     pub fn next_consumer_maintenance(&mut self) -> Option<Timestamp> {
-        self.consumers.next_maintenance()
+        self.consumers.set.next_maintenance()
     }
 
     /// Lets a new stream begin at a sequence; 0 and 1 are where it begins anyway. Durable on return, or with its round.
@@ -97,25 +92,5 @@ impl Stream {
     /// Whether messages are not durable, or what they have replaced is not gone for good.
     pub(super) fn has_unfinished(&self) -> bool {
         !self.in_flight.is_empty() || !self.is_durable(self.removed)
-    }
-
-    /// Bytes of all messages, also of those that are not durable yet.
-    pub fn held_bytes(&self) -> u64 {
-        self.store.held_bytes()
-    }
-
-    /// The position of the newest change; see [`Stream::is_durable`].
-    pub fn assigned(&self) -> Position {
-        self.store.assigned()
-    }
-
-    /// Why the store refuses every change, if it does.
-    pub fn failure(&self) -> Option<String> {
-        self.store.failure()
-    }
-
-    /// Why messages are refused for now: the disk is full, or a file can't be made.
-    pub fn obstacle(&self) -> Option<String> {
-        self.store.obstacle()
     }
 }

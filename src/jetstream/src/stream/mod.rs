@@ -195,6 +195,11 @@ impl Stream {
         self.created
     }
 
+    /// The store, for its positions, its size and its faults.
+    pub fn store(&self) -> &dyn StreamStore {
+        self.store.as_ref()
+    }
+
     /// The last sequence that was assigned, durable or not.
     pub fn last_seq(&self) -> u64 {
         self.last.seq

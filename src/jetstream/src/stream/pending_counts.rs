@@ -79,7 +79,8 @@ impl PendingCounts {
     pub(super) fn step(
         &mut self,
         set: &mut ConsumerSet,
-        (store, loaded): (&mut dyn StreamStore, &mut StoredMessage),
+        store: &mut dyn StreamStore,
+        loaded: &mut StoredMessage,
         durable_seq: u64,
         now: Moment,
     ) -> bool {
@@ -91,7 +92,9 @@ impl PendingCounts {
                 Ok(false) => {}
                 Ok(true) => {
                     for id in &scan.members {
-                        set.give_out(*id).into_iter().for_each(|it| it.cursor().finish_scan(scan.next_seq));
+                        if let Some(it) = set.give_out(*id) {
+                            it.cursor().finish_scan(scan.next_seq);
+                        }
                         set.set_ready(*id);
                     }
                     self.scan = None;
@@ -123,14 +126,17 @@ impl PendingCounts {
         if std::mem::take(&mut self.was_interrupted) || is_slower {
             self.queue.extend(waiting.iter().map(|(id, _)| *id));
             if let Some(id) = self.queue.pop_front() {
-                set.give_out(id).into_iter().for_each(|consumer| consumer.count_now(store, now));
+                if let Some(consumer) = set.give_out(id) {
+                    consumer.count_now(store, now);
+                }
                 set.set_ready(id);
             }
             self.counted_at = Some(now);
             return;
         }
         self.queue.extend(far.iter().map(|(id, _)| *id));
-        let (mut members, mut filters) = (Vec::new(), FilterIndex::default());
+        let mut members = Vec::new();
+        let mut filters = FilterIndex::default();
         for (id, _) in near {
             let Some(consumer) = set.give_out(id) else { continue };
             // A consumer that was reset while it waited is in the queue twice.
@@ -173,7 +179,9 @@ impl Scan {
     fn tally(&mut self, set: &mut ConsumerSet, seq: u64, subject: &[u8], change: i64) -> usize {
         self.filters.find_filtered(subject, &mut self.found);
         for id in self.filters.unfiltered().iter().chain(&self.found.plain) {
-            set.give_out(*id).into_iter().for_each(|consumer| consumer.tally(seq, subject, change));
+            if let Some(consumer) = set.give_out(*id) {
+                consumer.tally(seq, subject, change);
+            }
         }
         self.filters.unfiltered().len() + self.found.plain.len()
     }

@@ -32,7 +32,8 @@ impl Stream {
     pub(super) fn recover(&mut self, now: Timestamp) -> Result<(), store::Error> {
         let identity = self.first_identity();
         if let Err(error) = self.store.read_positions(identity.as_bytes()) {
-            let (account, name) = (self.consumers.account(), &self.config.name);
+            let account = self.consumers.account();
+            let name = &self.config.name;
             tracing::error!(
                 "JetStream stream '{account} > {name}' may repeat or skip messages of its sources: {error}"
             );
@@ -138,7 +139,9 @@ impl Stream {
                 }
             }
         }
-        left.for_each(|id| self.dedupe.insert_left(&id));
+        for id in left {
+            self.dedupe.insert_left(&id);
+        }
         self.loaded = loaded;
         self.follow_removals();
         Ok(())

@@ -23,8 +23,12 @@ pub struct Purged {
 /// The error for a message that the stream does not have.
 fn missing(config: &StreamConfig, store: &dyn StreamStore, seq: u64) -> ApiError {
     let state = store.state();
-    let (messages, first_seq, last_seq) = (state.msgs, state.first_seq, state.last_seq);
-    let state = StreamState { messages, first_seq, last_seq, ..StreamState::default() };
+    let state = StreamState {
+        messages: state.msgs,
+        first_seq: state.first_seq,
+        last_seq: state.last_seq,
+        ..StreamState::default()
+    };
     missing_message(config.storage, &state, seq)
 }
 
@@ -53,7 +57,8 @@ impl Stream {
         let all_below =
             (filter.is_all() && request.keep == 0).then_some(if request.seq == 0 { u64::MAX } else { request.seq });
         if let Some(seq) = all_below {
-            // Whole blocks go at once: the ids come first.
+            // Whole blocks go at once, and the message IDs in them. So the IDs are synced first. The other way round, a
+            // power failure in between would lose them, and a repeated message would be stored again.
             self.record_left_below(seq);
             self.left_ids.keep(self.store.as_mut(), self.created, context.now.wall, true);
         }
@@ -64,6 +69,7 @@ impl Stream {
             (seq, 0) => seq,
             _ => 0,
         };
+        // Otherwise the next increment would continue from a value that the purge has removed.
         self.counters.retain(|subject, counter| counter.seq >= below || !filter.matches(subject));
         let is_of_all = matches!(what, Purge::All);
         if self.rounds.are_held() {
@@ -136,7 +142,7 @@ impl Stream {
     /// Has the store report messages that leave the stream, if consumers or message ids need that.
     pub(super) fn follow_removals(&mut self) {
         let has_schedules = self.config.allow_msg_schedules;
-        self.store.set_reports_removed(self.consumers.len() > 0 || self.keeps_ids() || has_schedules);
+        self.store.set_reports_removed(self.consumers.set.len() > 0 || self.keeps_ids() || has_schedules);
     }
 
     /// Takes note of a message that has left the stream.

@@ -40,7 +40,8 @@ impl<'a> Republisher<'a> {
             return;
         }
         let headers_only = self.config.republish.as_ref().is_some_and(|rule| rule.headers_only);
-        let (loaded, name) = (&*self.loaded, self.config.name.as_bytes());
+        let loaded = &*self.loaded;
+        let name = self.config.name.as_bytes();
         context.outputs.send_with(&to, b"", |body| {
             let start = body.len();
             let mut fields = FieldWriter::begin(body, &loaded.headers);

@@ -47,6 +47,9 @@ pub(super) struct Schedules {
 }
 
 /// A schedule that has fired for the last time, or was cancelled or replaced, by a message that is not durable yet.
+///
+/// It is kept until then, because a full disk can revoke that message. The schedule would be gone without having
+/// published anything.
 #[derive(Debug)]
 pub(super) struct Ended {
     by_seq: u64,
@@ -187,7 +190,10 @@ impl Schedules {
         }
         match seqs.last().filter(|_| seqs.len() == budget) {
             Some(last) => self.replanned_seq = last + 1,
-            None => (self.planned_at, self.replanned_seq) = (now, 0),
+            None => {
+                self.planned_at = now;
+                self.replanned_seq = 0;
+            }
         }
     }
 }
@@ -241,7 +247,8 @@ pub(super) fn check(config: &StreamConfig, message: &mut Message<'_>, now: Times
 }
 
 fn check_subjects(config: &StreamConfig, subject: &[u8], fields: &ScheduleFields<'_>) -> Result<(), ApiError> {
-    let (target, source) = (fields.target, fields.source);
+    let target = fields.target;
+    let source = fields.source;
     let is_of_stream = |wanted: &[u8]| config.subjects.iter().any(|filter| filters_overlap(filter, wanted));
     let bad_target = || Err(ErrorCode::MessageSchedulesTargetInvalid.error());
     let bad_source = || Err(ErrorCode::MessageSchedulesSourceInvalid.error());

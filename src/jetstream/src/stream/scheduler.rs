@@ -107,7 +107,7 @@ impl Stream {
         // A schedule that is over goes with its message. So delayed messages also reach their consumers in a full account.
         let is_replaced = !schedule.repeats() && may_roll_up(&self.config);
         let freed = if is_replaced { stored_bytes(&message.subject, &message.headers, &message.payload) } else { 0 };
-        let is_stored = self.publish_internal((fields.target, &block, &content.payload), freed, context).is_ok();
+        let is_stored = self.publish_internal(fields.target, &block, &content.payload, freed, context).is_ok();
         match (schedule.repeats(), is_stored) {
             (true, _) => self.publishing.schedules.put_off(&message.subject, next),
             (false, true) => self.publishing.schedules.remove_subject(&message.subject),

@@ -41,7 +41,8 @@ impl ConsumerSet {
         consumers: &mut impl Iterator<Item = ConsumerId>,
         now: Option<Timestamp>,
     ) -> StateWrites {
-        let (mut started, mut bytes) = (StateWrites::default(), 0);
+        let mut started = StateWrites::default();
+        let mut bytes = 0;
         while started.writes.len() < STATES_MAX && bytes < BYTES_MAX {
             let Some(id) = consumers.next() else { break };
             if let Some(write) = self.give_out(id).and_then(|consumer| consumer.start_state_write(now)) {

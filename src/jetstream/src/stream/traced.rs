@@ -37,7 +37,8 @@ impl Stream {
             return TraceResult { subject: text(input.subject), ..TraceResult::default() };
         }
         self.rules.transform_subject(&mut message, context);
-        let (subject, reply) = (text(&message.subject), message.reply);
+        let subject = text(&message.subject);
+        let reply = message.reply;
         let has_no_interest = !self.wants(&message);
         let taken = if is_only {
             self.check_single(&mut message, context).and_then(|_| Ok(self.admit_message(&mut message, context)?))

@@ -48,13 +48,11 @@ impl Stream {
         let before = self.store.config();
         let durability =
             if self.config.persist_mode == PersistMode::Async { Durability::Synced } else { before.durability };
-        let (cache_len_max, checkpoint_interval) = (before.cache_len_max, before.checkpoint_interval);
-        let (block_len, record_len_max) = (before.block_len, before.record_len_max);
         let wanted = StoreConfig {
-            cache_len_max,
-            checkpoint_interval,
-            block_len,
-            record_len_max,
+            cache_len_max: before.cache_len_max,
+            checkpoint_interval: before.checkpoint_interval,
+            block_len: before.block_len,
+            record_len_max: before.record_len_max,
             ..store_config(&config, false, durability)
         };
         let updated = self.store.update_config(wanted);

@@ -71,7 +71,7 @@ impl<'a> MirrorEnd<'a> {
             let purge = Purge::Below(delivered_seq.saturating_add(1));
             let purged = self.store.purge(&purge).map_err(|error| store_error(&error))?;
             self.last.advance(delivered_seq, b"");
-            self.in_flight.push((delivered_seq, purged.position), (b"", b""), Outcome::Skipped, None);
+            self.in_flight.push(delivered_seq, purged.position, b"", b"", Outcome::Skipped, None);
         }
         self.skip_to(delivered_seq, context.now.wall)?;
         Ok(self.last.seq)
@@ -85,7 +85,7 @@ impl<'a> MirrorEnd<'a> {
         }
         let position = self.store.skip(count, time).map_err(|error| store_error(&error))?;
         self.last.advance(seq, b"");
-        self.in_flight.push((seq, position), (b"", b""), Outcome::Skipped, None);
+        self.in_flight.push(seq, position, b"", b"", Outcome::Skipped, None);
         Ok(())
     }
 

@@ -226,7 +226,8 @@ impl Stream {
     pub(super) fn handle_heard(&mut self, listener: Listener, input: &Input<'_>, context: &mut StreamContext<'_>) {
         let mut sourcing = std::mem::take(&mut self.sourcing);
         let Sourcing { sourcing: all, subscription_changes, has_unsaved_identity, .. } = &mut sourcing;
-        let (mut is_caught_up, mut is_in_doubt) = (false, false);
+        let mut is_caught_up = false;
+        let mut is_in_doubt = false;
         if let Some(upstream) = all.iter_mut().find(|upstream| upstream.listens(listener)) {
             let checks_origin =
                 upstream.role == Role::Mirror && (upstream.is_asking() || upstream.origin.awaited.is_some());
@@ -352,11 +353,15 @@ impl Stream {
             }
             upstream.ask(&self.ask_for(upstream), &mut sourcing.subscription_changes, context);
         }
-        sourcing.sourcing.iter_mut().for_each(|upstream| upstream.log_problems(self.asker(), context));
+        for upstream in &mut sourcing.sourcing {
+            upstream.log_problems(self.asker(), context);
+        }
         self.sourcing = sourcing;
     }
 
-    /// Begins anew from what the store holds, since it doesn't hold everything that was taken.
+    /// Begins again from what the store holds, after it has refused or revoked messages.
+    ///
+    /// The positions in memory count those messages as taken. Continuing from there would skip them for good.
     pub(super) fn restart_sourcing(
         &mut self,
         revoked_from: Option<u64>,

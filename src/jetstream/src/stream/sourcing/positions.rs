@@ -98,7 +98,8 @@ impl<'a> Positions<'a> {
     /// The store can't be read; nothing has changed.
     pub(super) fn recover(&mut self, sourcing: &mut [Upstream], identity: &str) -> Result<(), store::Error> {
         let Sources { stamp, entries } = self.store.sources();
-        let (had_entries, emptied) = (!entries.is_empty(), find_emptied(&entries));
+        let had_entries = !entries.is_empty();
+        let emptied = find_emptied(&entries);
         let mut since = entries.iter().find(|entry| entry.name == SOURCES_SINCE).map(|entry| entry.seq);
         let of_sources = entries.into_iter().filter(|entry| entry.name.contains(&b' '));
         let mut known: BTreeMap<String, SourceEntry> =
@@ -163,7 +164,8 @@ impl<'a> Positions<'a> {
         mut wanted: Wanted<'_>,
         mut seqs: Range<u64>,
     ) -> Result<BTreeMap<String, SourceEntry>, store::Error> {
-        let (mut found, mut filters) = (BTreeMap::new(), self.filters_of(&wanted));
+        let mut found = BTreeMap::new();
+        let mut filters = self.filters_of(&wanted);
         while seqs.end > seqs.start.max(1) && !wanted.is_empty() {
             let message = self.store.load_previous(&filters, seqs.end - 1)?;
             let Some(message) = message.filter(|message| message.seq >= seqs.start) else { break };

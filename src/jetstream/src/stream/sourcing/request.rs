@@ -103,7 +103,8 @@ pub(in crate::stream) fn reply_subject(rng: &mut Rng) -> String {
 
 /// A random subject to get messages on.
 pub(super) fn deliver_subject(role: Role, source: &StreamSource, rng: &mut Rng) -> String {
-    let (letter, suffix) = (role.letter(), rng.alphanumeric(SUFFIX_LENGTH));
+    let letter = role.letter();
+    let suffix = rng.alphanumeric(SUFFIX_LENGTH);
     match source.external.as_ref().map(|external| external.deliver.as_str()).filter(|prefix| !prefix.is_empty()) {
         Some(prefix) => format!("{prefix}.{letter}.{suffix}").replace("..", "."),
         None => format!("$JS.{letter}.{suffix}"),

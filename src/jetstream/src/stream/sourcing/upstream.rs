@@ -234,7 +234,9 @@ impl Upstream {
             *check_at = now + REACH_CHECK;
             if context.environment.is_reachable(subject.as_bytes()) {
                 self.stop(subscription_changes);
-                (self.state, self.unreached, self.failures) = (State::Resting { due_at: now, probe: None }, None, 0);
+                self.state = State::Resting { due_at: now, probe: None };
+                self.unreached = None;
+                self.failures = 0;
                 self.unanswered = 0;
             }
         }
@@ -386,8 +388,16 @@ impl Upstream {
             None => {
                 let deliver_subject = request::deliver_subject(self.role, &self.config, context.rng);
                 let Ask { asker, needs_index, start } = *ask;
-                let (role, source, subject) = (self.role, &self.config, deliver_subject.as_str());
-                let wanted = Wanted { role, asker, source, needs_index, start, offer, deliver_subject: subject };
+                let subject = deliver_subject.as_str();
+                let wanted = Wanted {
+                    role: self.role,
+                    asker,
+                    source: &self.config,
+                    needs_index,
+                    start,
+                    offer,
+                    deliver_subject: subject,
+                };
                 let request::Creation { subject, body } = wanted.request(context.rng);
                 (subject, body, deliver_subject, CREATION_WAIT)
             }
@@ -565,15 +575,19 @@ impl Upstream {
         self.flow.open.is_some()
     }
 
-    /// Answers a flow control request once everything before it is durable. The answer acknowledges it where the other
-    /// stream keeps messages until they are stored here.
+    /// Answers a flow control request once everything before it is durable.
+    ///
+    /// The answer acknowledges those messages, and a work queue or an interest stream then deletes them. If it left
+    /// earlier, a crash here would lose the only copy. An origin in doubt gets no answer, because the same sequences
+    /// may be other messages there.
     pub(super) fn answer_flow(&mut self, durable: Position, context: &mut StreamContext<'_>) {
         let Some(request) = self.flow.open.take_if(|open| open.position <= durable) else { return };
         if self.origin.is_in_doubt() {
             return;
         }
         let FlowRequest { reply, consumer_seq, stream_seq, .. } = request;
-        let (consumer, stream) = (headers::LAST_CONSUMER, headers::LAST_STREAM);
+        let consumer = headers::LAST_CONSUMER;
+        let stream = headers::LAST_STREAM;
         let headers = format!("NATS/1.0\r\n{consumer}: {consumer_seq}\r\n{stream}: {stream_seq}\r\n\r\n");
         // The other stream has named the subject. If that is no answer to flow control, it must not become a request of ours.
         if reply.starts_with(FLOW_CONTROL_PREFIX.as_bytes()) {
@@ -630,7 +644,8 @@ impl Upstream {
         self.progress.consumer_seq = ack.consumer_seq;
         self.progress.newest_ns = self.progress.newest_ns.max(Some(ack.timestamp_ns));
         self.progress.lag = ack.pending.saturating_sub(1);
-        (self.error, self.logged) = (None, None);
+        self.error = None;
+        self.logged = None;
     }
 
     /// Logs a new error, and that the position has gone back.

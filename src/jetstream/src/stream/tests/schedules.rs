@@ -66,8 +66,11 @@ fn an_update_that_allows_schedules_starts_those_that_are_stored() {
         // A mirror stores such messages as they come.
         let mut store = |subject: &str, headers: &str| {
             let block = format!("NATS/1.0\r\n{headers}\r\n\r\n");
-            let message = (subject.as_bytes(), block.as_bytes(), b"".as_slice());
-            bench.context(|stream, context| _ = stream.publish_internal(message, 0, context).expect("there is room"));
+            bench.context(|stream, context| {
+                _ = stream
+                    .publish_internal(subject.as_bytes(), block.as_bytes(), b"", 0, context)
+                    .expect("there is room")
+            });
         };
         for name in ["open", "fired", "cancelled"] {
             store(&format!("s.{name}"), &at(0, &format!("s.to.{name}")));
