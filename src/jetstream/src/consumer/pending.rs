@@ -15,7 +15,7 @@ const QUICK_SUBJECTS_MAX: usize = 1024;
 /// takes it through `Queued` and perhaps `Scanning` to `Exact`. The consumer delivers nothing meanwhile, because each delivery
 /// names the number.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Count {
+enum Count {
     /// It is kept up to date.
     Exact,
     /// No client has needed it yet.
@@ -50,7 +50,7 @@ pub(crate) struct Cursor {
     skip: Option<SkipList>,
     num_pending: u64,
     /// `num_pending` means nothing unless this is [`Count::Exact`].
-    pub(crate) count: Count,
+    count: Count,
     /// A scan has found no match between `next_seq` and this sequence.
     search_from: u64,
     /// Whether there was nothing at the last look, and nothing was stored since.
@@ -120,7 +120,8 @@ impl Cursor {
 
     /// Notes that the count is out of date. A leader counts only for the consumers that are used, so that it serves at once.
     fn forget_count(&mut self, filters: &[Filter], store: &mut dyn StreamStore) -> Result<()> {
-        (self.is_exhausted, self.search_from) = (false, 0);
+        self.is_exhausted = false;
+        self.search_from = 0;
         if matches!(self.count, Count::Wanted | Count::Queued) {
             return Ok(());
         }
@@ -155,7 +156,8 @@ impl Cursor {
 
     fn set_count(&mut self, matches: u64) {
         self.num_pending = matches + self.skip.as_ref().map_or(0, |skip| skip.seqs.len() as u64);
-        (self.count, self.is_exhausted) = (Count::Exact, false);
+        self.count = Count::Exact;
+        self.is_exhausted = false;
     }
 
     /// The sequence from which on all matching messages are pending.
@@ -166,6 +168,43 @@ impl Cursor {
     /// Whether a client waits for the count.
     pub(super) fn is_counting(&self) -> bool {
         !matches!(self.count, Count::Exact | Count::Unknown)
+    }
+
+    pub(crate) fn is_counted(&self) -> bool {
+        self.count == Count::Exact
+    }
+
+    /// Whether the count waits for its turn in the stream.
+    pub(crate) fn is_queued(&self) -> bool {
+        self.count == Count::Queued
+    }
+
+    /// Leaves the count to the stream, if a client has begun to wait for it. Returns whether the stream must queue it.
+    #[inline]
+    pub(crate) fn queue_count(&mut self) -> bool {
+        let is_wanted = self.count == Count::Wanted;
+        if is_wanted {
+            self.count = Count::Queued;
+        }
+        is_wanted
+    }
+
+    /// Joins a scan of the stream, if the count is queued. Returns whether it has.
+    pub(crate) fn join_scan(&mut self) -> bool {
+        let is_queued = self.is_queued();
+        if is_queued {
+            self.count = Count::Scanning { matches: 0, first_seq: None };
+        }
+        is_queued
+    }
+
+    /// Leaves a scan that was given up. Returns whether the stream must queue the count again.
+    pub(crate) fn leave_scan(&mut self) -> bool {
+        let is_scanning = matches!(self.count, Count::Scanning { .. });
+        if is_scanning {
+            self.count = Count::Queued;
+        }
+        is_scanning
     }
 
     /// Takes a matching message that a scan has read, or with a negative `change`, one that has left the stream since.
@@ -315,4 +354,26 @@ fn skip_list(filters: &[Filter], to: u64, from: u64, store: &mut dyn StreamStore
     seqs.sort_unstable();
     seqs.dedup();
     Ok((!seqs.is_empty()).then(|| SkipList { seqs: seqs.into(), resume_after: to }))
+}
+
+/// What is next.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Found {
+    /// A message, for the `count`th time.
+    Message {
+        /// How often it is delivered, this time included.
+        count: u64,
+    },
+    /// A message that is delivered no more, or not yet; another one may follow.
+    Gone,
+    /// The end of the stream.
+    Nothing,
+    /// As many messages are out as are allowed.
+    TooManyOut,
+    /// The stream must first count the pending messages.
+    Uncounted,
+    /// With order by key: the next message waits for a sync.
+    Held,
+    /// With order by key: many heads must end first.
+    Ending,
 }

@@ -1,14 +1,17 @@
 //! Changes of a consumer from outside: another configuration, another start, a stream that lost messages.
 
+use clock::Timestamp;
 use jetstream_api::switches::Switches;
-use jetstream_api::{ApiError, ConsumerConfig, DeliverPolicy, ErrorCode, check_consumer_reset};
-use store::{ConsumerStore, Filter, StoredMessage, StreamStore};
-use store_format::consumer::{ConsumerState, SequencePair};
+use jetstream_api::{ApiError, ConsumerConfig, DeliverPolicy, ErrorCode, Nanos, check_consumer_reset};
+use store::Filter;
 
+use super::dead_letters::log_switching_off;
+use super::pause::Pause;
 use super::pending::Cursor;
 use super::settings::{Settings, consumer_store_config};
-use super::switches::adapt_state;
-use super::{Consumer, Upstream, no_message, refusal};
+use super::stored_state::{adapt_state, forget, raise_floor, vanished};
+use super::upstream::Upstream;
+use super::{Consumer, refusal};
 use crate::environment::StreamContext;
 
 impl Consumer {
@@ -34,7 +37,7 @@ impl Consumer {
         let old = std::mem::replace(&mut self.config, config);
         self.settings = Settings::new(&self.config);
         self.is_updated = true;
-        self.log_switching_off(&old, upstream);
+        log_switching_off(&old, &self.config, self.store.state(), upstream);
         let switches = adapt_state(&mut *self.store, &self.config, context)?;
         if switches.order_by.is_some() && self.keys.is_none() {
             self.redelivery.clear();
@@ -44,20 +47,20 @@ impl Consumer {
         if old.deliver_subject != self.config.deliver_subject {
             self.redeliver_all(upstream, context);
             self.push.end_watch();
-            self.record_interest(now, upstream, context);
+            self.check_interest(now, upstream, context);
         }
         if old.ack_wait != self.config.ack_wait || old.backoff != self.config.backoff {
             self.redelivery.check_by(now);
         }
         if old.rate_limit_bps != self.config.rate_limit_bps {
-            self.push.set_rate(self.config.rate_limit_bps, now, upstream);
+            self.pacing.set_rate(self.config.rate_limit_bps, now, upstream);
         }
         if old.inactive_threshold != self.config.inactive_threshold {
             self.activity.set_threshold(&self.settings, now, context.rng);
         }
         if old.pause_until != self.config.pause_until {
-            self.record_pause(now);
-            self.advise_pause(upstream, context);
+            self.pause.set(&self.config, &self.clock, now);
+            self.pause.advise(&self.config, upstream, context);
         }
         if old.filters() != self.config.filters() {
             self.may_have_strays = true;
@@ -66,6 +69,41 @@ impl Consumer {
             self.with_keys(upstream.store, |keys, lent| keys.review(None, lent)).transpose()?;
         }
         Ok(())
+    }
+
+    /// Pauses the consumer, or lets it go on (`None`, or a time that has passed). `meta` is what the store keeps of the
+    /// configuration from now on. Durable on return.
+    pub fn pause(
+        &mut self,
+        until: Option<Timestamp>,
+        meta: &[u8],
+        upstream: &Upstream<'_>,
+        context: &mut StreamContext<'_>,
+    ) -> store::Result<Pause> {
+        let now = self.read_time(context);
+        let config = *self.store.config();
+        self.store.update_config(config, meta)?;
+        let until = until.map(Into::into);
+        if self.config.pause_until != until {
+            self.config.pause_until = until;
+            self.pause.set(&self.config, &self.clock, now);
+            self.pause.advise(&self.config, upstream, context);
+        }
+        Ok(self.pause_state(context.now.wall))
+    }
+
+    /// Tells that the consumer is paused, if it is: to be called when somebody has asked for it.
+    pub fn announce_pause(&self, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
+        if self.pause.deadline().is_some() {
+            self.pause.advise(&self.config, upstream, context);
+        }
+    }
+
+    /// Whether the consumer is paused at a time.
+    pub fn pause_state(&self, wall: Timestamp) -> Pause {
+        let until = self.config.paused_until();
+        let left = until.filter(|until| *until > wall).map(|until| until.since(wall));
+        Pause { is_paused: left.is_some(), until, remaining: left.map(Nanos::from).unwrap_or_default() }
     }
 
     /// Starts again at a sequence, or behind the ack floor with 0. Everything that is out is forgotten. Returns where it
@@ -82,14 +120,17 @@ impl Consumer {
         self.store.reset(start - 1).map_err(|error| refusal(&error))?;
         self.redelivery.clear();
         self.push.reset();
-        (self.activity.last_delivered, self.activity.last_ack) = (None, None);
+        self.pacing.end_wait();
+        self.activity.reset();
         self.place_cursor(start, upstream).map_err(|error| refusal(&error))?;
         if self.has_switches() {
-            (self.keys, self.dead_letters) = (None, None);
+            self.keys = None;
+            self.dead_letters = None;
             let switches = Switches::of(&self.config).unwrap_or_default();
             self.set_switches(switches, upstream.store).map_err(|error| refusal(&error))?;
         }
         // The response waits only for the stream's store, and no acknowledgement may follow that would sync this one.
+        // Without this sync, a crash would undo a reset that the client has seen confirmed.
         self.store.stop().map_err(|error| refusal(&error))?;
         Ok(start)
     }
@@ -110,7 +151,8 @@ impl Consumer {
     }
 
     fn place_cursor(&mut self, next_seq: u64, upstream: &mut Upstream<'_>) -> store::Result<()> {
-        let (config, filters) = (&self.config, &self.settings.filters);
+        let config = &self.config;
+        let filters = &self.settings.filters;
         self.cursor = Cursor::resume(config, filters, self.created, next_seq, upstream.store)?;
         Ok(())
     }
@@ -124,23 +166,28 @@ impl Consumer {
         // What vanishes counts as acknowledged.
         if waited && self.store.state().pending.is_empty() {
             let now = self.read_time(context);
-            self.activity.last_ack = Some(now);
+            self.activity.record_purged(now);
         }
     }
 
     fn forget_purged(&mut self, filter: &Filter, upstream: &mut Upstream<'_>) -> store::Result<()> {
         let first_seq = upstream.store.state().first_seq;
-        let gone = vanished(self.store.state(), upstream.store, &mut self.scratch.message, |_| ())?;
-        gone.iter().for_each(|seq| self.redelivery.remove(*seq));
-        self.dead_letters.iter_mut().for_each(|letters| letters.retain(|seq| gone.binary_search(&seq).is_err()));
+        let gone = vanished(self.store.state(), upstream.store, &mut self.loaded, |_| ())?;
+        for seq in gone.iter() {
+            self.redelivery.remove(*seq);
+        }
+        if let Some(letters) = &mut self.dead_letters {
+            letters.retain(|seq| gone.binary_search(&seq).is_err());
+        }
         forget(&mut *self.store, &gone)?;
         self.store.remove_redelivered_below(first_seq)?;
         // A purge of all that the filters match leaves the consumer at the end of the stream, so that it reports no lag.
-        let (own, filters) = (self.config.filters(), &self.settings.filters);
+        let own = self.config.filters();
+        let filters = &self.settings.filters;
         let is_emptied = !filter.is_all()
             && !own.is_empty()
             && own.iter().all(|own| filter.matches(own.as_bytes()))
-            && matches!(upstream.store.load_next_into(filters, first_seq, &mut self.scratch.message), Ok(false));
+            && matches!(upstream.store.load_next_into(filters, first_seq, &mut self.loaded), Ok(false));
         let needed_seq = if is_emptied { upstream.store.state().last_seq + 1 } else { first_seq };
         self.cursor.raise(needed_seq, filters, upstream.store)?;
         match self.with_keys(upstream.store, |keys, lent| keys.review(Some(filter), lent)) {
@@ -148,111 +195,4 @@ impl Consumer {
             None => raise_floor(&mut *self.store, needed_seq),
         }
     }
-}
-
-/// Messages that are out and have left the stream; `see` is shown the others.
-fn vanished(
-    state: &ConsumerState,
-    stream: &mut dyn StreamStore,
-    message: &mut StoredMessage,
-    mut see: impl FnMut(&StoredMessage),
-) -> store::Result<Vec<u64>> {
-    let mut gone = Vec::new();
-    for seq in state.pending.keys() {
-        if stream.load_seq_into(*seq, message)? {
-            see(message);
-        } else if !stream.is_being_fetched(*seq) {
-            gone.push(*seq);
-        }
-    }
-    Ok(gone)
-}
-
-/// Waits no longer for messages, ascending, and for them alone, whatever an acknowledgement of them would stand for. Heads are
-/// left to the keys, which must name their successors.
-pub(super) fn forget(store: &mut dyn ConsumerStore, gone: &[u64]) -> store::Result<()> {
-    if store.state().ordered().is_some() {
-        return Ok(());
-    }
-    let is_cumulative = store.config().ack_policy.is_cumulative();
-    for (index, seq) in gone.iter().enumerate() {
-        let state = store.state();
-        let Some(pending) = state.pending.get(seq) else { continue };
-        if is_cumulative && state.pending.first_key_value().is_some_and(|(first, _)| first < seq) {
-            let rest = gone.get(index..).unwrap_or_default();
-            return store.force_update(without(state, rest)).map(|_| ());
-        }
-        let consumer_seq = pending.consumer_seq;
-        match store.update_acks(consumer_seq, *seq) {
-            Ok(_) | Err(store::Error::ConsumerRefused(_)) => {}
-            Err(error) => return Err(error),
-        }
-    }
-    Ok(())
-}
-
-fn without(state: &ConsumerState, gone: &[u64]) -> ConsumerState {
-    let mut left = state.clone();
-    for seq in gone {
-        left.pending.remove(seq);
-        left.redelivered.remove(seq);
-    }
-    if left.pending.is_empty() {
-        left.ack_floor = left.delivered;
-    }
-    left
-}
-
-/// Lets both edges of a consumer that has nothing out follow the first message that it may need.
-fn raise_floor(store: &mut dyn ConsumerStore, first_seq: u64) -> store::Result<()> {
-    let state = store.state();
-    let edge = first_seq.saturating_sub(1);
-    if !state.pending.is_empty() || state.ack_floor.stream_seq >= edge {
-        return Ok(());
-    }
-    let stream_seq = state.delivered.stream_seq.max(edge);
-    let delivered = SequencePair { consumer_seq: state.delivered.consumer_seq, stream_seq };
-    store.update(ConsumerState { delivered, ack_floor: delivered, ..state.clone() })?;
-    Ok(())
-}
-
-/// Brings the state of a consumer in line with a stream that changed while the consumer was away: messages that are gone
-/// are not waited for, and where the stream lost its end the consumer goes back to it. Whether messages are out that its filters
-/// don't stand for.
-pub(super) fn reconcile(
-    store: &mut dyn ConsumerStore,
-    settings: &Settings,
-    stream: &mut dyn StreamStore,
-) -> store::Result<bool> {
-    let stream_state = stream.state();
-    if store.state().delivered.stream_seq > stream_state.last_seq {
-        store.force_update(cut_back(store.state(), stream_state.last_seq))?;
-    }
-    let mut message = no_message();
-    let mut has_strays = false;
-    let note = |message: &StoredMessage| has_strays |= !settings.matches(&message.subject);
-    let gone = vanished(store.state(), stream, &mut message, note)?;
-    forget(store, &gone)?;
-    store.remove_redelivered_below(stream_state.first_seq)?;
-    Ok(has_strays)
-}
-
-/// A state that doesn't reach behind the end of the stream; sequences of deliveries are not used again.
-fn cut_back(state: &ConsumerState, last_seq: u64) -> ConsumerState {
-    let mut cut = state.clone();
-    cut.pending.split_off(&(last_seq + 1));
-    cut.redelivered.split_off(&(last_seq + 1));
-    cut.delivered.stream_seq = last_seq;
-    if let Some(switches) = &mut cut.switches {
-        switches.heads.split_off(&(last_seq + 1));
-        switches.dying.split_off(&(last_seq + 1));
-    }
-    if cut.ordered().is_some() {
-        cut.index_pending();
-        cut.follow_heads();
-    } else if cut.ack_floor.stream_seq > last_seq || cut.pending.is_empty() {
-        cut.ack_floor = cut.delivered;
-        cut.pending.clear();
-    }
-    cut
 }

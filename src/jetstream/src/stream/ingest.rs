@@ -5,118 +5,22 @@
 
 use std::borrow::Cow;
 
-use clock::Timestamp;
-use jetstream_api::headers::{self, MessageTtl, Rollup, parse_ttl};
+use jetstream_api::headers::{self, MessageTtl, parse_ttl};
 use jetstream_api::{ApiError, ErrorCode, PubAckResponse, RetentionPolicy, StreamConfig};
-use store::{NewMessage, Refusal};
+use store::NewMessage;
 
-use super::admission::stored_bytes;
-use super::checks::{check_sizes, may_roll_up};
-use super::counter::{Decimal, record_counter};
+use super::Stream;
+use super::checks::check_sizes;
+use super::counter::{Decimal, Running, RunningCounters};
 use super::dead_letters::remove_transport_headers;
 use super::fast_batch::FastReply;
-use super::header_block::{self, Fields, text};
 use super::in_flight::{Extra, Outcome};
-use super::{Rules, Stream};
+use super::message::{Message, Place, Refused, parse_rollup, store_error, stored_headers};
+use super::rules::may_roll_up;
 use crate::environment::{Footprint, StreamContext};
+use crate::header_block::{self, Fields, text};
 use crate::input::Input;
 use crate::occurrence::Occurrence;
-
-/// A message on its way in; what changes on the way is owned.
-#[derive(Debug, Clone)]
-pub(super) struct Message<'a> {
-    pub(super) subject: Cow<'a, [u8]>,
-    pub(super) reply: &'a [u8],
-    pub(super) headers: Cow<'a, [u8]>,
-    pub(super) payload: Cow<'a, [u8]>,
-    /// What the headers said when it came.
-    pub(super) fields: Fields<'a>,
-    /// The room that it need not ask for: it was admitted before, or what the message replaces frees it.
-    pub(super) covered: Footprint,
-}
-
-impl<'a> Message<'a> {
-    /// A message for which no publisher waits.
-    pub(super) fn new(subject: Cow<'a, [u8]>, headers: &'a [u8], payload: &'a [u8]) -> Self {
-        Self {
-            subject,
-            reply: b"",
-            headers: Cow::Borrowed(headers),
-            payload: Cow::Borrowed(payload),
-            fields: Fields::read(headers),
-            covered: Footprint::default(),
-        }
-    }
-
-    /// A message as it was published, with the headers that are stored of it.
-    pub(super) fn published(input: &Input<'a>, block: &'a [u8]) -> Self {
-        Self {
-            subject: Cow::Borrowed(input.subject),
-            reply: input.reply,
-            headers: Cow::Borrowed(block),
-            payload: Cow::Borrowed(input.payload),
-            fields: Fields::read(block),
-            covered: Footprint::default(),
-        }
-    }
-
-    /// Whether it belongs to a batch of either kind.
-    pub(super) fn is_of_batch(&self) -> bool {
-        !self.fields.batch.id.is_empty() || FastReply::read(self.reply).is_some()
-    }
-
-    /// Bytes of headers and payload.
-    pub(super) fn len(&self) -> usize {
-        self.headers.len() + self.payload.len()
-    }
-
-    /// Bytes in a store.
-    pub(super) fn stored_bytes(&self) -> u64 {
-        stored_bytes(&self.subject, &self.headers, &self.payload)
-    }
-}
-
-/// Under which sequence a message is stored.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Place {
-    /// The next one, at the time of the turn.
-    Next,
-    /// That of the stream that this one is a mirror of.
-    At {
-        /// The sequence; has to be the next.
-        seq: u64,
-        /// When the message was stored there.
-        timestamp: Timestamp,
-    },
-}
-
-/// Why a message is not stored.
-#[derive(Debug)]
-pub(super) enum Refused {
-    /// The publisher is told.
-    Because(ApiError),
-    /// It was stored before, under this sequence.
-    Duplicate(u64),
-}
-
-impl From<ApiError> for Refused {
-    fn from(error: ApiError) -> Self {
-        Self::Because(error)
-    }
-}
-
-impl Rules {
-    /// Applies the stream's transform; a subject that it doesn't match stays.
-    #[inline]
-    pub(super) fn transform_subject(&self, message: &mut Message<'_>, context: &mut StreamContext<'_>) {
-        let Some(transform) = &self.transform else { return };
-        let mut subject = Vec::new();
-        let mut random = || context.rng.next_u64();
-        if transform.match_into(&message.subject, &mut subject, &mut random).is_ok() {
-            message.subject = Cow::Owned(subject);
-        }
-    }
-}
 
 impl Stream {
     /// Takes a message. It is acknowledged once it is durable; see [`Stream::start_sync`].
@@ -151,7 +55,9 @@ impl Stream {
     /// need room only for what they take beyond the `replaced_bytes` that go with them.
     pub(super) fn publish_internal(
         &mut self,
-        (subject, headers, payload): (&[u8], &[u8], &[u8]),
+        subject: &[u8],
+        headers: &[u8],
+        payload: &[u8],
         replaced_bytes: u64,
         context: &mut StreamContext<'_>,
     ) -> Result<u64, ApiError> {
@@ -186,12 +92,14 @@ impl Stream {
         if reply.is_empty() || self.config.no_ack {
             return;
         }
+        // The publisher stops repeating when it has this acknowledgement. If it came while the first copy was still in
+        // flight, a crash would lose a message that was acknowledged.
         if seq <= self.durable_seq && self.is_durable(self.removed) {
             self.ack_text.send(reply, seq, tail, context.outputs);
         } else {
             let extra = Box::new(Extra { ack_tail: tail.to_vec(), ..Extra::default() });
             let position = self.store.assigned();
-            self.in_flight.push((seq, position), (b"", reply), Outcome::Duplicate, Some(extra));
+            self.in_flight.push(seq, position, b"", reply, Outcome::Duplicate, Some(extra));
         }
     }
 
@@ -255,6 +163,7 @@ impl Stream {
         if fields.msg_id.is_empty() || self.config.mirror.is_some() {
             return Ok(());
         }
+        // If the IDs of the window cannot be read, the message is refused. Storing it unchecked could store it twice.
         self.read_ids(context.now.wall)?;
         self.dedupe.find(fields.msg_id, context.now.wall).map_or(Ok(()), |seq| Err(Refused::Duplicate(seq)))
     }
@@ -284,7 +193,8 @@ impl Stream {
             self.remember_id(message.fields.msg_id, context);
             record_counter(&mut self.counters, self.last.seq, &message.subject, &mut extra);
             if self.config.allow_msg_schedules {
-                let (schedules, now) = (&mut self.publishing.schedules, context.now.wall);
+                let schedules = &mut self.publishing.schedules;
+                let now = context.now.wall;
                 // No later start will see this message, so the schedule that it cancels must go before it is acknowledged.
                 if schedules.is_cancelled_by(self.last.seq, &message.subject, &message.fields.schedule) {
                     extra.get_or_insert_default().ended_schedule = message.subject.to_vec();
@@ -293,7 +203,7 @@ impl Stream {
                 schedules.await_durable(ended);
             }
             self.replace_in_round(&message.subject, &mut extra)?;
-            self.in_flight.push((self.last.seq, position), (&message.subject, reply), Outcome::Skipped, extra);
+            self.in_flight.push(self.last.seq, position, &message.subject, reply, Outcome::Skipped, extra);
             return Ok(self.last.seq);
         }
         if self.rules.republish.is_some() {
@@ -311,22 +221,26 @@ impl Stream {
         self.remember_id(message.fields.msg_id, context);
         record_counter(&mut self.counters, self.last.seq, &message.subject, &mut extra);
         if self.config.allow_msg_schedules {
-            let (schedules, fields) = (&mut self.publishing.schedules, &message.fields.schedule);
+            let schedules = &mut self.publishing.schedules;
+            let fields = &message.fields.schedule;
             let ended = schedules.record(appended.seq, appended.timestamp, &message.subject, fields, context.now.wall);
             schedules.await_durable(ended);
         }
         self.replace_in_round(&message.subject, &mut extra)?;
-        let texts = (message.subject.as_ref(), reply);
-        self.in_flight.push((appended.seq, appended.position), texts, Outcome::Stored, extra);
+        self.in_flight.push(appended.seq, appended.position, &message.subject, reply, Outcome::Stored, extra);
         Ok(appended.seq)
     }
 
     /// Purges what the last message replaces, if the store makes both durable together.
+    ///
+    /// A new leader does not repeat what the old one still had to do. A purge in a later round could be lost between
+    /// the two, and the replaced messages would stay.
     #[inline]
     fn replace_in_round(&mut self, subject: &[u8], extra: &mut Option<Box<Extra>>) -> Result<(), ApiError> {
         let Some(extra) = extra.as_deref_mut().filter(|_| self.rounds.are_held()) else { return Ok(()) };
         self.replace(self.last.seq, subject, extra).map_err(|error| store_error(&error))?;
-        (extra.rollup, extra.ended_schedule) = (None, Vec::new());
+        extra.rollup = None;
+        extra.ended_schedule = Vec::new();
         Ok(())
     }
 
@@ -375,15 +289,6 @@ fn settle_ttl(config: &StreamConfig, message: &mut Message<'_>) -> Result<(), Ap
     Ok(())
 }
 
-/// What is stored of a header block: not a status, nor what servers have noted of the client.
-pub(super) fn stored_headers(block: &[u8]) -> Cow<'_, [u8]> {
-    let block = header_block::without_status(block);
-    if !block.is_empty() && Fields::read(&block).has_client_info {
-        return header_block::without(&block, |name| name == headers::CLIENT_INFO.as_bytes()).into();
-    }
-    block
-}
-
 /// The increment of a counter that another stream sent.
 fn parse_counted(fields: &Fields<'_>) -> Result<Decimal, ApiError> {
     if fields.increment.is_empty() {
@@ -392,39 +297,10 @@ fn parse_counted(fields: &Fields<'_>) -> Result<Decimal, ApiError> {
     Decimal::parse(text(fields.increment)).ok_or_else(|| ErrorCode::MessageIncrInvalid.error())
 }
 
-pub(super) fn parse_rollup(value: &[u8]) -> Result<Option<Rollup>, ApiError> {
-    if value.is_empty() {
-        return Ok(None);
-    }
-    let value = String::from_utf8_lossy(value).to_ascii_lowercase();
-    let invalid = || ErrorCode::StreamRollupFailed.because(format!("rollup value invalid: {value:?}"));
-    Rollup::parse(&value).map(Some).ok_or_else(invalid)
-}
-
-/// What a publisher is told when the store doesn't take a message.
-pub(super) fn store_error(error: &store::Error) -> ApiError {
-    match error {
-        store::Error::TooLarge { .. } => ErrorCode::StreamStoreFailed.because("message too large"),
-        store::Error::Refused(Refusal::MaxMsgs | Refusal::MaxBytes | Refusal::MaxMsgsPerSubject) => {
-            ErrorCode::StreamStoreFailed.because(error)
-        }
-        _ if error.is_disk_full() => ErrorCode::StorageResourcesExceeded.error(),
-        store::Error::Disk(_)
-        | store::Error::Full { .. }
-        | store::Error::Poisoned { .. }
-        | store::Error::Format { .. }
-        | store::Error::Key { .. }
-        | store::Error::BadSubject
-        | store::Error::TooManyResults { .. }
-        | store::Error::Damaged { .. }
-        | store::Error::OutOfOrder { .. }
-        | store::Error::BeginsTooHigh { .. }
-        | store::Error::ConsumerRefused(_)
-        | store::Error::Meta { .. }
-        | store::Error::BadName { .. }
-        | store::Error::Missing { .. }
-        | store::Error::AlreadyThere { .. }
-        | store::Error::Backup(_)
-        | store::Error::NotAsWritten { .. } => ErrorCode::StreamStoreFailed.because(error),
+/// Lets the next increment continue from the last message. One that was rejected must not count.
+#[inline]
+fn record_counter(counters: &mut RunningCounters, seq: u64, subject: &[u8], extra: &mut Option<Box<Extra>>) {
+    if let Some(counter) = extra.as_deref_mut().and_then(|extra| extra.counter.take()) {
+        counters.insert(subject.to_vec(), Running { seq, ..*counter });
     }
 }

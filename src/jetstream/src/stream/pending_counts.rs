@@ -12,7 +12,6 @@ use subject::MatchResult;
 
 use super::consumer_set::{ConsumerId, ConsumerSet};
 use super::filter_index::FilterIndex;
-use crate::consumer::Count;
 
 /// The work of one turn. A message counts 1, and so does each KiB of it and each consumer that it matches.
 const STEP_WORK: usize = 1024;
@@ -30,7 +29,7 @@ const BYTES_PER_SUBJECT: u64 = 128;
 /// The consumers that wait for their counts.
 #[derive(Debug, Default)]
 pub(super) struct PendingCounts {
-    /// The longest waiting first. Entries whose consumers are no longer [`Count::Queued`] are ignored.
+    /// The longest waiting first. Entries whose consumers are no longer queued are ignored.
     queue: VecDeque<ConsumerId>,
     scan: Option<Scan>,
     /// Whether the last scan was given up. The store then counts for one consumer, so that frequent purges starve none.
@@ -52,7 +51,7 @@ struct Scan {
 }
 
 impl PendingCounts {
-    /// Takes a consumer whose count is now [`Count::Queued`].
+    /// Takes a consumer whose count is now queued.
     pub(super) fn push(&mut self, id: ConsumerId) {
         self.queue.push_back(id);
     }
@@ -68,10 +67,7 @@ impl PendingCounts {
     pub(super) fn interrupt(&mut self, set: &mut ConsumerSet) {
         for id in self.scan.take().into_iter().flat_map(|scan| scan.members).rev() {
             self.was_interrupted = true;
-            if let Some(cursor) = set.give_out(id).map(|consumer| consumer.cursor())
-                && matches!(cursor.count, Count::Scanning { .. })
-            {
-                cursor.count = Count::Queued;
+            if set.give_out(id).is_some_and(|consumer| consumer.cursor().leave_scan()) {
                 self.queue.push_front(id);
             }
         }
@@ -83,7 +79,8 @@ impl PendingCounts {
     pub(super) fn step(
         &mut self,
         set: &mut ConsumerSet,
-        (store, loaded): (&mut dyn StreamStore, &mut StoredMessage),
+        store: &mut dyn StreamStore,
+        loaded: &mut StoredMessage,
         durable_seq: u64,
         now: Moment,
     ) -> bool {
@@ -95,7 +92,9 @@ impl PendingCounts {
                 Ok(false) => {}
                 Ok(true) => {
                     for id in &scan.members {
-                        set.give_out(*id).into_iter().for_each(|it| it.cursor().finish_scan(scan.next_seq));
+                        if let Some(it) = set.give_out(*id) {
+                            it.cursor().finish_scan(scan.next_seq);
+                        }
                         set.set_ready(*id);
                     }
                     self.scan = None;
@@ -113,7 +112,7 @@ impl PendingCounts {
         let backlog = |from: u64| (durable_seq + 1).saturating_sub(from).min(state.msgs);
         let queued = |id| {
             let cursor = set.give_out(id)?.cursor();
-            (cursor.count == Count::Queued).then(|| (id, cursor.count_from()))
+            cursor.is_queued().then(|| (id, cursor.count_from()))
         };
         let waiting: Vec<(ConsumerId, u64)> = self.queue.drain(..).filter_map(queued).collect();
         let Some(shortest) = waiting.iter().map(|(_, from)| backlog(*from)).min() else { return };
@@ -127,19 +126,21 @@ impl PendingCounts {
         if std::mem::take(&mut self.was_interrupted) || is_slower {
             self.queue.extend(waiting.iter().map(|(id, _)| *id));
             if let Some(id) = self.queue.pop_front() {
-                set.give_out(id).into_iter().for_each(|consumer| consumer.count_now(store, now));
+                if let Some(consumer) = set.give_out(id) {
+                    consumer.count_now(store, now);
+                }
                 set.set_ready(id);
             }
             self.counted_at = Some(now);
             return;
         }
         self.queue.extend(far.iter().map(|(id, _)| *id));
-        let (mut members, mut filters) = (Vec::new(), FilterIndex::default());
+        let mut members = Vec::new();
+        let mut filters = FilterIndex::default();
         for (id, _) in near {
             let Some(consumer) = set.give_out(id) else { continue };
             // A consumer that was reset while it waited is in the queue twice.
-            if consumer.cursor().count == Count::Queued {
-                consumer.cursor().count = Count::Scanning { matches: 0, first_seq: None };
+            if consumer.cursor().join_scan() {
                 filters.insert(id, consumer.config().filters());
                 members.push(id);
             }
@@ -178,7 +179,9 @@ impl Scan {
     fn tally(&mut self, set: &mut ConsumerSet, seq: u64, subject: &[u8], change: i64) -> usize {
         self.filters.find_filtered(subject, &mut self.found);
         for id in self.filters.unfiltered().iter().chain(&self.found.plain) {
-            set.give_out(*id).into_iter().for_each(|consumer| consumer.tally(seq, subject, change));
+            if let Some(consumer) = set.give_out(*id) {
+                consumer.tally(seq, subject, change);
+            }
         }
         self.filters.unfiltered().len() + self.found.plain.len()
     }

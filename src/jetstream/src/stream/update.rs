@@ -5,8 +5,9 @@ use std::sync::Arc;
 use jetstream_api::{ApiError, DiscardPolicy, ErrorCode, PersistMode, RetentionPolicy, StoreCompression, StreamConfig};
 use store::{Durability, Limits, Position, StoreConfig};
 
+use super::Stream;
+use super::rules::Rules;
 use super::schedule_scan::ScheduleScan;
-use super::{Rules, Stream};
 use crate::environment::StreamContext;
 
 /// What a store has to know of a stream's configuration. `durability` is the server's choice for all streams; one with
@@ -47,13 +48,11 @@ impl Stream {
         let before = self.store.config();
         let durability =
             if self.config.persist_mode == PersistMode::Async { Durability::Synced } else { before.durability };
-        let (cache_len_max, checkpoint_interval) = (before.cache_len_max, before.checkpoint_interval);
-        let (block_len, record_len_max) = (before.block_len, before.record_len_max);
         let wanted = StoreConfig {
-            cache_len_max,
-            checkpoint_interval,
-            block_len,
-            record_len_max,
+            cache_len_max: before.cache_len_max,
+            checkpoint_interval: before.checkpoint_interval,
+            block_len: before.block_len,
+            record_len_max: before.record_len_max,
             ..store_config(&config, false, durability)
         };
         let updated = self.store.update_config(wanted);
