@@ -86,11 +86,32 @@ const METHOD_COUNTS: &[(&str, &[&str], usize)] = &[
     ("jetstream", &["Stream"], 151),
     ("jetstream", &["Consumer"], 101),
     ("jetstream-server", &["StreamOwner"], 48),
+    ("server-core", &["ClientSession"], 131),
+    ("client", &["JetStream"], 114),
+    ("store", &["FileBacking"], 114),
 ];
 
-/// Crates, and how many of their files may import each other in a circle.
-const CIRCLE_FILES_MAX: &[(&str, usize)] =
-    &[("jetstream", 15), ("jetstream-server", 10), ("store", 15), ("store-scan", 10)];
+/// A type with more methods needs a row in [`METHOD_COUNTS`].
+const METHODS_MAX: usize = 100;
+
+/// Files of one crate that may import each other in a circle.
+const CIRCLE_FILES_MAX: usize = 15;
+
+/// Crates with another limit, each with its reason. Lower a number when a circle shrinks.
+const CIRCLE_LIMITS: &[(&str, usize, &str)] = &[
+    ("account", 35, "`AccountName`, which all parts use, is defined beside `AccountConfig`, which uses all parts"),
+    ("client", 19, "the rules of `doctor` use their parent module, and `Error` names the faults of its own users"),
+    ("cmd-auth", 17, "the commands share the types of the crate's root, which calls them"),
+    ("cmd-server", 18, "the reports use their parent modules, which call them"),
+    ("jetstream-node", 16, "the runner and the reconciler use each other's types"),
+    ("jetstream-server", 10, "it has no larger circle"),
+    ("mqtt", 30, "sessions use the service that they share, and the service holds their stored state"),
+    ("options", 21, "`Options` has a field for each block, and the table of each block fills `Options`"),
+    ("server", 10, "it has no larger circle"),
+    ("server-core", 38, "connections, subscriptions and accounts refer to each other, and a delivery uses all of them"),
+    ("store-scan", 10, "it has no larger circle"),
+    ("tui", 19, "the pollers and the state use each other's types"),
+];
 
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("the package is in the workspace").to_owned()
@@ -280,6 +301,32 @@ fn declares(parent: &Path, module: &str) -> bool {
     })
 }
 
+/// The crates of the program, each with its `src` directory.
+fn crates() -> impl Iterator<Item = (&'static str, PathBuf)> {
+    LAYERS
+        .iter()
+        .filter(|(package, _)| *package != "tests")
+        .map(|(package, _)| (*package, folder_of(package).join("src")))
+}
+
+fn folder_of(package: &str) -> PathBuf {
+    match package.strip_prefix("cmd-") {
+        Some(name) => root().join("cmd").join(name),
+        None if package == "nats-rs" => root().join("cmd"),
+        None if package == "tui" => root().join("tui"),
+        None => root().join("src").join(package),
+    }
+}
+
+/// The Rust files below a folder, without those of tests.
+fn sources_without_tests(folder: &Path) -> Vec<PathBuf> {
+    let mut paths = Vec::new();
+    sources(folder, &mut paths);
+    paths.retain(|path| !is_test(path) && !relative(path).ends_with("_tests.rs"));
+    assert!(!paths.is_empty(), "{} has no sources", folder.display());
+    paths
+}
+
 /// The packages of the workspace with those they depend on, tests left out.
 fn dependencies() -> BTreeMap<String, Vec<String>> {
     let mut manifests: Vec<PathBuf> = ["cmd", "tui", "tests"].iter().map(|name| root().join(name)).collect();
@@ -343,12 +390,7 @@ fn files_in_configs_equal_those_in_packaging() {
 #[test]
 fn the_workspace_holds_no_copies_of_lints() {
     for (folder, _) in LAYERS.iter().filter(|(name, _)| !["nats-rs", "tests", "jetstream"].contains(name)) {
-        let path = match folder.strip_prefix("cmd-") {
-            Some(name) => root().join("cmd").join(name),
-            None if *folder == "tui" => root().join("tui"),
-            None => root().join("src").join(folder),
-        };
-        let Ok(manifest) = fs::read_to_string(path.join("Cargo.toml")) else { continue };
+        let Ok(manifest) = fs::read_to_string(folder_of(folder).join("Cargo.toml")) else { continue };
         assert!(manifest.contains("[lints]\nworkspace = true"), "{folder} has to take the lints of the workspace");
     }
 }
@@ -365,10 +407,11 @@ fn implemented_type(line: &str) -> Option<&str> {
     path.split(['<', ' ']).next()?.rsplit("::").next()
 }
 
-/// The `fn` items in all `impl` blocks of a type, also those of traits. It relies on the indentation that rustfmt produces, and
+/// Counts the `fn` items in all `impl` blocks of each type, also those of traits. It relies on the indentation that rustfmt produces, and
 /// does not expand macros.
-fn count_methods(text: &str, names: &[&str]) -> usize {
-    let (mut count, mut is_inside, mut is_for_tests) = (0, false, false);
+fn count_methods(text: &str, counts: &mut BTreeMap<String, usize>) {
+    let mut inside = None;
+    let mut is_for_tests = false;
     for line in text.lines() {
         let item = line.trim_start();
         if item.starts_with("#[") || item.starts_with("//") {
@@ -376,30 +419,40 @@ fn count_methods(text: &str, names: &[&str]) -> usize {
             continue;
         }
         if !line.starts_with(' ') && !["", "where", "{"].contains(&line) {
-            is_inside = !is_for_tests && implemented_type(line).is_some_and(|name| names.contains(&name));
-        } else if is_inside && !is_for_tests && line.len() - item.len() == 4 {
+            inside = implemented_type(line).filter(|_| !is_for_tests);
+        } else if let Some(name) = inside
+            && !is_for_tests
+            && line.len() - item.len() == 4
+        {
             let is_qualifier =
                 |word: &&str| word.starts_with("pub") || word.ends_with(')') || ["const", "async"].contains(word);
-            count += usize::from(item.split(' ').find(|word| !is_qualifier(word)) == Some("fn"));
+            *counts.entry(name.to_owned()).or_default() +=
+                usize::from(item.split(' ').find(|word| !is_qualifier(word)) == Some("fn"));
         }
         is_for_tests = false;
     }
-    count
 }
 
 #[test]
 fn large_types_only_lose_methods() {
     let mut wrong = Vec::new();
-    for (package, names, listed) in METHOD_COUNTS {
-        let mut paths = Vec::new();
-        sources(&root().join("src").join(package), &mut paths);
-        paths.retain(|path| !is_test(path) && !relative(path).ends_with("_tests.rs"));
-        let count_in = |path| count_methods(&fs::read_to_string(path).expect("sources are UTF-8"), names);
-        let (name, count) = (names[0], paths.iter().map(count_in).sum::<usize>());
-        if count > *listed {
-            wrong.push(format!("{name} has {count} methods, {listed} are allowed: give the feature its own struct"));
-        } else if count < *listed {
-            wrong.push(format!("{name} has only {count} methods: lower its entry in METHOD_COUNTS from {listed}"));
+    for (package, folder) in crates() {
+        let mut counts = BTreeMap::new();
+        for path in sources_without_tests(&folder) {
+            count_methods(&fs::read_to_string(path).expect("sources are UTF-8"), &mut counts);
+        }
+        for (_, names, listed) in METHOD_COUNTS.iter().filter(|(owner, _, _)| *owner == package) {
+            let name = names[0];
+            let count: usize = names.iter().filter_map(|name| counts.remove(*name)).sum();
+            if count > *listed {
+                wrong
+                    .push(format!("{name} has {count} methods, {listed} are allowed: give the feature its own struct"));
+            } else if count < *listed {
+                wrong.push(format!("{name} has only {count} methods: lower its entry in METHOD_COUNTS from {listed}"));
+            }
+        }
+        for (name, count) in counts.into_iter().filter(|(_, count)| *count > METHODS_MAX) {
+            wrong.push(format!("{name} of {package} has {count} methods: split it, or add it to METHOD_COUNTS"));
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
@@ -517,35 +570,44 @@ fn reachable<'a>(edges: &'a BTreeMap<&ItemPath, BTreeSet<ItemPath>>, start: &Ite
 /// It follows paths, so it does not see the call of a method that another file adds to a type.
 #[test]
 fn import_circles_stay_small() {
-    for &(package, files_max) in CIRCLE_FILES_MAX {
-        check_circles(package, files_max);
+    let mut wrong = Vec::new();
+    for (package, folder) in crates() {
+        let listed = CIRCLE_LIMITS.iter().find(|(name, _, _)| *name == package);
+        let files_max = listed.map_or(CIRCLE_FILES_MAX, |(_, files_max, _)| *files_max);
+        let circle = largest_circle(&folder);
+        if circle.len() > files_max {
+            wrong.push(format!(
+                "{package}: {} files import each other, {files_max} may: {}",
+                circle.len(),
+                circle.join(", ")
+            ));
+        } else if files_max > CIRCLE_FILES_MAX && circle.len() <= CIRCLE_FILES_MAX {
+            // This also fails if the imports are no longer understood.
+            wrong.push(format!("{package} needs no entry in CIRCLE_LIMITS any more"));
+        }
     }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-fn check_circles(package: &str, files_max: usize) {
-    let folder = root().join("src").join(package).join("src");
-    let mut paths = Vec::new();
-    sources(&folder, &mut paths);
+/// The names of the largest set of modules that all import each other, directly or not.
+fn largest_circle(folder: &Path) -> Vec<String> {
     let mut modules = BTreeMap::new();
-    for path in paths.iter().filter(|path| !is_test(path) && !relative(path).ends_with("_tests.rs")) {
-        let name = path.strip_prefix(&folder).expect("it was found there").with_extension("");
+    for path in sources_without_tests(folder) {
+        let name = path.strip_prefix(folder).expect("it was found there").with_extension("");
         let segments = name.iter().map(|segment| segment.to_string_lossy().into_owned());
-        let module: ItemPath = segments.filter(|segment| segment != "mod" && segment != "lib").collect();
+        let module: ItemPath = segments.filter(|segment| !["mod", "lib", "main"].contains(&segment.as_str())).collect();
         modules.insert(module, Imports::of(&fs::read_to_string(path).expect("sources are UTF-8")));
     }
     let mut edges = BTreeMap::new();
     for (module, imports) in &modules {
-        edges.insert(module, imports.paths.iter().filter_map(|path| defining_module(&modules, module, path)).collect());
+        // A path through `tests` is only compiled for tests.
+        let paths = imports.paths.iter().filter(|path| !path.iter().any(|segment| segment == "tests"));
+        edges.insert(module, paths.filter_map(|path| defining_module(&modules, module, path)).collect());
     }
     let reached: BTreeMap<_, _> = modules.keys().map(|module| (module, reachable(&edges, module))).collect();
-    assert!(reached.values().any(|others| others.len() > files_max), "the imports were not understood");
-    let mut large = BTreeSet::new();
-    for (module, others) in &reached {
+    let circles = reached.iter().map(|(module, others)| {
         let circle = others.iter().filter(|other| reached[**other].contains(module));
-        let names: Vec<_> = circle.map(|other| other.join("::")).collect();
-        if names.len() > files_max {
-            large.insert(format!("{} files import each other: {}", names.len(), names.join(", ")));
-        }
-    }
-    assert!(large.is_empty(), "{package}: {files_max} are allowed, but\n{}", Vec::from_iter(large).join("\n"));
+        circle.map(|other| other.join("::")).collect::<Vec<_>>()
+    });
+    circles.max_by_key(Vec::len).unwrap_or_default()
 }
