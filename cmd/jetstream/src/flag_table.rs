@@ -120,7 +120,8 @@ impl<C: 'static> Table<C> {
             set(config);
             Ok(())
         };
-        self.push(flag.action(ArgAction::SetTrue), Box::new(effect));
+        // Without a parser, the program would hide its empty list of possible values, which clap forbids for such a flag.
+        self.push(flag.action(ArgAction::SetTrue).value_parser(value_parser!(bool)), Box::new(effect));
     }
 
     /// Adds `--NAME[=BOOL]`, and the hidden `--no-NAME` of the official tool. If both are given, the latter wins.
