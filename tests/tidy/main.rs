@@ -11,7 +11,8 @@ const FILE_LINES_MAX: usize = 800;
 const LIB_LINES_MAX: usize = 150;
 
 /// Files that may be longer, each with its reason.
-const LONG_FILES: &[(&str, &str)] = &[];
+const LONG_FILES: &[(&str, &str)] =
+    &[("src/server-core/src/imports.rs", "it has both directions of a service import: the request and its replies")];
 
 /// Names that say nothing about what a file owns.
 const EMPTY_NAMES: [&str; 6] = ["util", "common", "helpers", "types", "misc", "v2"];
