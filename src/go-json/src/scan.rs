@@ -40,7 +40,7 @@ pub fn only_value(text: &[u8]) -> Result<Range<usize>, JsonProblem> {
         ScanFault::Nothing | ScanFault::Truncated => JsonProblem::new("unexpected end of JSON input"),
         ScanFault::Syntax { problem, .. } => JsonProblem::new(problem),
     })?;
-    let mut rest = Scanner { text, at: value.end, parts: None };
+    let mut rest = Scanner { text, at: value.end };
     match rest.skip_white_space() {
         Ok(byte) => Err(JsonProblem::new(format!("invalid character {} after top-level value", quote_byte(byte)))),
         Err(_) => Ok(value),
@@ -49,36 +49,36 @@ pub fn only_value(text: &[u8]) -> Result<Range<usize>, JsonProblem> {
 
 /// Returns where the next value begins and ends.
 pub(crate) fn next_value(text: &[u8], from: usize) -> Result<Range<usize>, ScanFault> {
-    let mut scanner = Scanner { text, at: from, parts: None };
-    let start = match scanner.skip_white_space() {
-        Ok(_) => scanner.at,
-        Err(_) => return Err(ScanFault::Nothing),
-    };
-    scanner.value(0)?;
-    Ok(start..scanner.at)
+    let mut scanner = Scanner { text, at: from };
+    scanner.skip_white_space().map_err(|_| ScanFault::Nothing)?;
+    scanner.value(0)
 }
 
-/// Returns the keys and values of an object as they are written, and none for `null`. Returns `None` for any other text.
+/// Calls `each` with the keys and values of an object as they are written. Returns whether the text is an object or `null`; if
+/// not, `each` may have seen a part of it.
+pub(crate) fn visit_members<'a>(text: &'a str, mut each: impl FnMut(&'a str, &'a str)) -> bool {
+    let mut scanner = Scanner { text: text.as_bytes(), at: 0 };
+    let scanned = match scanner.skip_white_space() {
+        // Keys and values start and end with ASCII, so the text can be sliced there.
+        Ok(b'{') => scanner.object(0, |key, value| each(&text[key], &text[value])),
+        Ok(b'n') => scanner.literal("null"),
+        Ok(_) | Err(_) => return false,
+    };
+    scanned.is_ok() && scanner.skip_white_space().is_err()
+}
+
+/// Collects what [`visit_members`] finds.
 pub(crate) fn members(text: &str) -> Option<Vec<(&str, &str)>> {
-    if !text.trim_ascii_start().starts_with(['{', 'n']) {
-        return None;
-    }
-    let parts = parts(text)?;
-    let member = |[key, value]: &[Range<usize>; 2]| (&text[key.clone()], &text[value.clone()]);
-    Some(parts.as_chunks().0.iter().map(member).collect())
+    let mut found = Vec::new();
+    visit_members(text, |key, value| found.push((key, value))).then_some(found)
 }
 
 /// Returns the elements of an array that is known to be valid, as they are written.
 pub(crate) fn elements(text: &str) -> Vec<&str> {
-    parts(text).unwrap_or_default().into_iter().map(|element| &text[element]).collect()
-}
-
-/// Scans a text that has only one value. Each part starts and ends with ASCII, so the text can be sliced there.
-fn parts(text: &str) -> Option<Vec<Range<usize>>> {
-    let mut scanner = Scanner { text: text.as_bytes(), at: 0, parts: Some(Vec::with_capacity(32)) };
-    scanner.value(0).ok()?;
-    let is_at_end = scanner.skip_white_space().is_err();
-    scanner.parts.filter(|_| is_at_end)
+    let mut found = Vec::new();
+    let scanned = Scanner { text: text.as_bytes(), at: 0 }.array(0, |element| found.push(&text[element]));
+    debug_assert_eq!(scanned, Ok(()));
+    found
 }
 
 /// Replaces what is not UTF-8, as Go does. Valid text is the rule, and `from_utf8` checks it much faster.
@@ -131,8 +131,6 @@ fn unquote_unicode<'a>(rest: &'a str, out: &mut String) -> &'a str {
 struct Scanner<'a> {
     text: &'a [u8],
     at: usize,
-    /// If wanted: the elements of the outermost array, or the keys and values of the outermost object in turn.
-    parts: Option<Vec<Range<usize>>>,
 }
 
 type Scanned<T> = Result<T, ScanFault>;
@@ -157,15 +155,15 @@ impl Scanner<'_> {
         Err(ScanFault::Syntax { problem, offset: self.at + 1 })
     }
 
-    fn value(&mut self, depth: usize) -> Scanned<()> {
+    fn value(&mut self, depth: usize) -> Scanned<Range<usize>> {
         if depth > DEPTH_MAX {
             return Err(ScanFault::Syntax { problem: "exceeded max depth".to_owned(), offset: self.at + 1 });
         }
         let first = self.skip_white_space()?;
         let start = self.at;
         match first {
-            b'{' => self.object(depth),
-            b'[' => self.array(depth),
+            b'{' => self.object(depth, |_, _| {}),
+            b'[' => self.array(depth, |_| {}),
             b'"' => self.string(),
             b'-' | b'0'..=b'9' => self.number(),
             b't' => self.literal("true"),
@@ -173,18 +171,10 @@ impl Scanner<'_> {
             b'n' => self.literal("null"),
             _ => self.fault("looking for beginning of value"),
         }?;
-        self.record(depth, start);
-        Ok(())
+        Ok(start..self.at)
     }
 
-    /// Records the key or value that ends here.
-    fn record(&mut self, depth: usize, start: usize) {
-        if let (1, Some(parts)) = (depth, &mut self.parts) {
-            parts.push(start..self.at);
-        }
-    }
-
-    fn object(&mut self, depth: usize) -> Scanned<()> {
+    fn object(&mut self, depth: usize, mut each: impl FnMut(Range<usize>, Range<usize>)) -> Scanned<()> {
         self.at += 1;
         if self.skip_white_space()? == b'}' {
             self.at += 1;
@@ -196,12 +186,12 @@ impl Scanner<'_> {
             }
             let start = self.at;
             self.string()?;
-            self.record(depth + 1, start);
+            let key = start..self.at;
             if self.skip_white_space()? != b':' {
                 return self.fault("after object key");
             }
             self.at += 1;
-            self.value(depth + 1)?;
+            each(key, self.value(depth + 1)?);
             match self.skip_white_space()? {
                 b',' => self.at += 1,
                 b'}' => {
@@ -213,14 +203,14 @@ impl Scanner<'_> {
         }
     }
 
-    fn array(&mut self, depth: usize) -> Scanned<()> {
+    fn array(&mut self, depth: usize, mut each: impl FnMut(Range<usize>)) -> Scanned<()> {
         self.at += 1;
         if self.skip_white_space()? == b']' {
             self.at += 1;
             return Ok(());
         }
         loop {
-            self.value(depth + 1)?;
+            each(self.value(depth + 1)?);
             match self.skip_white_space()? {
                 b',' => self.at += 1,
                 b']' => {
@@ -235,8 +225,7 @@ impl Scanner<'_> {
     fn string(&mut self) -> Scanned<()> {
         self.at += 1;
         loop {
-            let rest = self.text.get(self.at..).unwrap_or_default();
-            self.at += rest.iter().position(|byte| matches!(byte, b'"' | b'\\' | 0..=0x1f)).unwrap_or(rest.len());
+            self.at += plain_len(self.text.get(self.at..).unwrap_or_default());
             match self.peek()? {
                 b'"' => {
                     self.at += 1;
@@ -312,6 +301,16 @@ impl Scanner<'_> {
             self.at += 1;
         }
     }
+}
+
+/// Counts the bytes before the first quote, backslash or control character.
+fn plain_len(text: &[u8]) -> usize {
+    const CHUNK: usize = 16;
+    let is_special = |byte: &u8| (*byte == b'"') | (*byte == b'\\') | (*byte < 0x20);
+    // Without an early exit, the compiler tests a whole chunk at once. JWTs and stored messages are long.
+    let is_plain = |chunk: &&[u8; CHUNK]| !chunk.iter().fold(false, |found, byte| found | is_special(byte));
+    let skipped = text.as_chunks().0.iter().take_while(is_plain).count() * CHUNK;
+    skipped + text[skipped..].iter().take_while(|byte| !is_special(byte)).count()
 }
 
 /// A byte in single quotes, as Go's JSON errors show it.
