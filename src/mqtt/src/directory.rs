@@ -79,10 +79,9 @@ struct Claimant {
 
 impl Directory {
     pub(crate) fn new(server_hash: &str, domain: &str) -> Self {
-        let (server_hash, domain) = (server_hash.to_owned(), domain.to_owned());
         Self {
-            server_hash,
-            domain,
+            server_hash: server_hash.to_owned(),
+            domain: domain.to_owned(),
             mailboxes: RwLock::default(),
             sessions: Mutex::default(),
             last_step_response: AtomicU64::new(0),
@@ -106,7 +105,8 @@ impl Directory {
     pub(crate) fn claim(
         &self,
         batch: &mut Batch,
-        (hash, client_id): (&str, &str),
+        hash: &str,
+        client_id: &str,
         mailbox: &Arc<Mailbox>,
         is_clean: bool,
     ) -> Claim {
@@ -225,7 +225,7 @@ impl Sessions {
 impl InternalReceiver for Directory {
     fn receive(&self, batch: &mut Batch, message: &InternalDelivery<'_>) {
         let Some((mailbox_id, tag)) = Tag::read(message.subject) else { return };
-        if tag.0 == Purpose::Step {
+        if tag.purpose == Purpose::Step {
             self.last_step_response.fetch_max(batch.now.mono.nanos(), Ordering::Relaxed);
         }
         if let Some(mailbox) = self.mailboxes.read().get(&mailbox_id) {
@@ -259,9 +259,9 @@ mod tests {
     fn a_client_id_passes_on_when_its_holder_has_ended_and_not_twice_in_a_second() {
         let (directory, mut batch) = (Directory::new("s", ""), Batch::new(0, Rng::seeded(1)));
         let [first, second, third] = [1, 2, 3].map(|id| Arc::new(Mailbox::new(id, Reader::Connection(Weak::new()))));
-        assert_eq!(directory.claim(&mut batch, ("h", "a"), &first, false), Claim::Granted);
-        assert_eq!(directory.claim(&mut batch, ("h", "b"), &second, false), Claim::Collision);
-        assert_eq!(directory.claim(&mut batch, ("h", "a"), &second, true), Claim::Waiting);
+        assert_eq!(directory.claim(&mut batch, "h", "a", &first, false), Claim::Granted);
+        assert_eq!(directory.claim(&mut batch, "h", "b", &second, false), Claim::Collision);
+        assert_eq!(directory.claim(&mut batch, "h", "a", &second, true), Claim::Waiting);
         assert!(matches!(first.take()[..], [Mail::TakenOver { is_clean: true }]) && second.take().is_empty());
         directory.release(
             &mut batch,
@@ -270,9 +270,9 @@ mod tests {
             SavedSessionState { was_replaced: true, ..SavedSessionState::default() },
         );
         assert!(matches!(second.take()[..], [Mail::Granted]));
-        assert_eq!(directory.claim(&mut batch, ("h", "a"), &third, false), Claim::Flapping);
+        assert_eq!(directory.claim(&mut batch, "h", "a", &third, false), Claim::Flapping);
         batch.begin(Now { mono: Moment::default() + FLAPPING_PAUSE, ..Now::default() });
-        assert_eq!(directory.claim(&mut batch, ("h", "a"), &third, false), Claim::Waiting);
+        assert_eq!(directory.claim(&mut batch, "h", "a", &third, false), Claim::Waiting);
         directory.release(&mut batch, "h", &third, SavedSessionState::default());
         directory.release(&mut batch, "h", &second, SavedSessionState::default());
         assert!(directory.claim_if_free("h", &first));

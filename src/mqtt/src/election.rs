@@ -64,7 +64,8 @@ impl Leaders {
     #[inline]
     pub(crate) fn note(&mut self, account: &AccountSessions) {
         if self.may_have_changed(account) {
-            (self.generation, self.receivers) = (Some(generation(account)), receivers(account));
+            self.generation = Some(generation(account));
+            self.receivers = receivers(account);
         }
     }
 

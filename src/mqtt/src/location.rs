@@ -19,7 +19,8 @@ pub(crate) struct Location {
 
 impl Location {
     pub(crate) fn of(server: &Server, account: &AccountName) -> Self {
-        let (options, mapped) = (server.options(), mapped_domain(server, account));
+        let options = server.options();
+        let mapped = mapped_domain(server, account);
         let own = options.jetstream.domain.as_deref();
         let of_account = options.accounts.default_js_domains.get(account).map(String::as_str);
         let chosen = of_account
@@ -48,7 +49,8 @@ fn token(domain: &str) -> String {
 /// Observed: nats-server 2.15.1 maps the requests of sessions, and needs both mappings for that.
 fn mapped_domain(server: &Server, account: &AccountName) -> Option<String> {
     const REQUEST: &str = ".API.STREAM.INFO._";
-    let (options, view) = (server.options(), server.published.view());
+    let options = server.options();
+    let view = server.published.view();
     let mappings = view.accounts.get(account)?.view.mappings();
     let map = |subject: String| match mappings.map(subject.as_bytes(), view.cluster(), 0) {
         Mapped::To(subject) => String::from_utf8(subject).ok(),

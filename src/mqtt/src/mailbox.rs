@@ -83,7 +83,11 @@ impl Mailbox {
                 drop(state);
                 connection.inspect(|connection| connection.outbound.wake());
             }
-            Reader::Offline(owner) => owner.upgrade().into_iter().for_each(|owner| batch.touch_owner(owner)),
+            Reader::Offline(owner) => {
+                if let Some(owner) = owner.upgrade() {
+                    batch.touch_owner(owner);
+                }
+            }
             Reader::Session(mailbox) => {
                 let mailbox = mailbox.upgrade();
                 drop(state);

@@ -86,15 +86,17 @@ impl Claims {
     /// The claims with these acknowledgement subjects, of a session that ends after `lifetime`.
     pub(crate) fn new(subjects: Vec<Box<[u8]>>, lifetime: Duration, ack_wait: Duration, now: Moment) -> Option<Self> {
         let longest = ack_wait.saturating_mul(CLAIM_ACK_WAITS);
-        let (until, ends_session) = (now + lifetime.min(longest), lifetime <= longest);
-        (!subjects.is_empty()).then_some(Self { subjects, renew_at: now, until, ends_session })
+        let until = now + lifetime.min(longest);
+        (!subjects.is_empty()).then_some(Self { subjects, renew_at: now, until, ends_session: lifetime <= longest })
     }
 
     /// Does what is due; `true` if they have ended.
     fn advance(&mut self, batch: &mut Batch, requests: &Requests) -> bool {
         let now = batch.now.mono;
         if self.until <= now && self.ends_session {
-            self.subjects.iter().for_each(|subject| requests.acknowledge(batch, subject, None, b""));
+            for subject in &self.subjects {
+                requests.acknowledge(batch, subject, None, b"");
+            }
         } else if self.renew_at <= now {
             requests.renew_claims(batch, &self.subjects);
             self.renew_at = now + requests.account.server.claim_pause();
@@ -174,7 +176,8 @@ impl OfflineSession {
     /// Runs a session until it has nothing left to do, then releases its client ID.
     pub(crate) fn start(batch: &mut Batch, offline: Offline) {
         let requests = &offline.stored.requests;
-        let (account, mailbox) = (Arc::clone(&requests.account), Arc::clone(&requests.mailbox));
+        let account = Arc::clone(&requests.account);
+        let mailbox = Arc::clone(&requests.mailbox);
         let session = Arc::new(Self(Mutex::new(Some(offline))));
         account.offline.lock().insert(mailbox.id, Arc::clone(&session));
         mailbox.set_reader(Reader::Offline(Arc::<Self>::downgrade(&session)));
@@ -209,7 +212,8 @@ impl OfflineSession {
         let mut offline = Offline::new(batch, account, hash, Duty::Restore(stored.record_seq));
         if will.reservation.is_some() && account.directory.claim_if_free(hash, &offline.stored.requests.mailbox) {
             offline.publications = Publications::new(Version::V5, stored.user);
-            (offline.will, offline.is_will_stored) = (Some((batch.now.mono + will.delay, will)), true);
+            offline.will = Some((batch.now.mono + will.delay, will));
+            offline.is_will_stored = true;
             offline.holder_check = if account.may_lose_requests { HolderCheck::Due } else { HolderCheck::None };
             offline.stored.load_record();
             Self::start(batch, offline);
@@ -294,11 +298,15 @@ impl Offline {
         }
         let now = batch.now.mono;
         let overdue = [self.stored.check_deadline(now), self.publications.check_deadline(batch, &self.stored.requests)];
-        overdue.into_iter().for_each(|result| self.report(result.err()));
+        for result in overdue {
+            self.report(result.err());
+        }
         if self.stored.is_superseded() {
             self.hand_over_claims(batch);
             // The new connection may have published already, and the will must not follow that.
-            (self.will, self.duty, self.saved_state) = (None, Duty::None, SavedSessionState::default());
+            self.will = None;
+            self.duty = Duty::None;
+            self.saved_state = SavedSessionState::default();
             self.publications.end_repeats();
             self.stored.abandon();
         }
@@ -344,17 +352,19 @@ impl Offline {
             && let Some((in_flight, successor)) =
                 self.saved_state.in_flight.as_ref().zip(self.stored.successor.as_ref())
         {
-            in_flight.claims().for_each(|(id, ack)| self.stored.requests.hand_over_claim(batch, successor, id, ack));
+            for (id, ack) in in_flight.claims() {
+                self.stored.requests.hand_over_claim(batch, successor, id, ack);
+            }
         }
     }
 
     fn handle_mail(&mut self, batch: &mut Batch, mail: Mail) -> Option<Failure> {
         match mail {
-            Mail::Response(response) if response.tag.0 == Purpose::Step => {
+            Mail::Response(response) if response.tag.purpose == Purpose::Step => {
                 let failure = self.stored.handle_response(&response, batch.now.mono).err();
                 return failure.filter(|failure| !matches!(failure.source, Error::Conflict));
             }
-            Mail::Response(response) if response.tag.0 == Purpose::Claim => {}
+            Mail::Response(response) if response.tag.purpose == Purpose::Claim => {}
             Mail::Response(response) => {
                 return Some(self.publications.handle_response(batch, &self.stored.requests, &response)?.failure);
             }
@@ -405,13 +415,20 @@ impl Offline {
 
     /// Stores a will that waits, and removes one that has ended. The record must have its final sequence.
     fn store_will(&mut self, batch: &Batch) {
-        let (account, now) = (&self.stored.requests.account, batch.now);
+        let account = &self.stored.requests.account;
+        let now = batch.now;
         match &self.will {
             Some((at, will)) if !self.is_will_stored && *at > now.mono && !account.cannot_store(&will.subject) => {
-                let (record_seq, due, user) =
-                    (self.stored.seq, now.wall + at.since(now.mono), self.publications.user());
-                let (message, expiry_seconds) = (will.message(), will.expiry_seconds);
-                self.stored.replace_will(Some(&StoredWill { message, record_seq, due, expiry_seconds, user }));
+                let due = now.wall + at.since(now.mono);
+                let user = self.publications.user();
+                let message = will.message();
+                self.stored.replace_will(Some(&StoredWill {
+                    message,
+                    record_seq: self.stored.seq,
+                    due,
+                    expiry_seconds: will.expiry_seconds,
+                    user,
+                }));
                 self.is_will_stored = true;
             }
             None if self.is_will_stored => {
@@ -476,7 +493,9 @@ impl Offline {
         if let Some(message) = message
             && let Ok(record) = Record::read(&message.data)
         {
-            (self.stored.record, self.stored.seq, self.saved_state.in_flight) = (record, message.seq, None);
+            self.stored.record = record;
+            self.stored.seq = message.seq;
+            self.saved_state.in_flight = None;
             self.stored.load_log(message.data.len());
             self.duty = Duty::Delete;
             if self.stored.is_idle() {

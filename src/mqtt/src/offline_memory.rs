@@ -33,7 +33,8 @@ pub(crate) struct Reservation {
 impl Reservation {
     /// Reserves memory, unless the account or the server would then have more than its limit of memory storage.
     pub(crate) fn new(account: &AccountSessions, kept: Kept, bytes: usize) -> Option<Box<Self>> {
-        let (server, bytes) = (&account.server, bytes as u64);
+        let server = &account.server;
+        let bytes = bytes as u64;
         let counters = [&account.memory, &server.memory].map(|memory| Arc::clone(&memory.0[kept as usize]));
         let [of_account, of_server] = counters.each_ref().map(|it| it.fetch_add(bytes, Ordering::Relaxed) + bytes);
         let reservation = Box::new(Self { counters, bytes });
@@ -46,13 +47,16 @@ impl Reservation {
 
 impl Drop for Reservation {
     fn drop(&mut self) {
-        self.counters.iter().for_each(|counter| _ = counter.fetch_sub(self.bytes, Ordering::Relaxed));
+        for counter in &self.counters {
+            _ = counter.fetch_sub(self.bytes, Ordering::Relaxed);
+        }
     }
 }
 
 /// The account's limit of memory storage, in its highest tier; `None` if it has none. Its JetStream may be on another server.
 fn memory_max(account: &AccountSessions) -> Option<u64> {
-    let (server, name) = (&account.server, &account.state.name);
+    let server = &account.server;
+    let name = &account.state.name;
     let view = server.published.view();
     let Some(trusted) = view.authenticator.trusted_account(name.as_str()) else {
         return server.options().accounts.jetstream.get(name)?.memory_bytes_max;

@@ -93,9 +93,13 @@ fn milliseconds(time: Timestamp) -> i64 {
 
 /// Appends the properties of a NATS message to `out`. What a packet cannot carry is left out.
 pub(crate) fn from_headers(headers: &[u8], reply: &[u8], now: Timestamp, out: &mut Vec<u8>) {
-    let (mut response, mut is_of_mqtt) = (reply, false);
+    let mut response = reply;
+    let mut is_of_mqtt = false;
     // A client closes its connection if a property is repeated.
-    let (mut is_text, mut content_type, mut correlation, mut expiry) = (false, None, None, None);
+    let mut is_text = false;
+    let mut content_type = None;
+    let mut correlation = None;
+    let mut expiry = None;
     for (name, value) in HeaderBlock::new(headers).fields() {
         match as_text(name).unwrap_or(header::PREFIX) {
             header::PUBLISHED | header::RETAINED_FLAGS => is_of_mqtt = true,

@@ -69,7 +69,8 @@ impl Publication<'_> {
     pub(crate) fn write_retained(
         &self,
         out: &mut Vec<u8>,
-        (server_hash, cluster): (&str, Option<&str>),
+        server_hash: &str,
+        cluster: Option<&str>,
         user: &str,
         now: Timestamp,
     ) {
@@ -82,7 +83,9 @@ impl Publication<'_> {
         add(out, header::RETAINED_ORIGIN, server_hash.as_bytes());
         if !user.is_empty() && !user.contains(char::is_control) {
             add(out, header::RETAINED_SOURCE, user.as_bytes());
-            cluster.iter().for_each(|name| add(out, header::RETAINED_CLUSTER, name.as_bytes()));
+            if let Some(name) = cluster {
+                add(out, header::RETAINED_CLUSTER, name.as_bytes());
+            }
         }
         out.extend_from_slice(self.lines);
         self.end_stored(out, now);

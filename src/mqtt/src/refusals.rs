@@ -12,7 +12,8 @@ const REASON_LENGTH_MAX: usize = 400;
 
 /// Notes one refusal for each reason.
 pub(crate) fn note(batch: &mut Batch, requests: &Requests, client_id: &str, reasons: &[String]) {
-    let (Some(reason), account) = (reasons.last(), &requests.account) else { return };
+    let Some(reason) = reasons.last() else { return };
+    let account = &requests.account;
     let server = account.server.published.view().info.server_name.to_string();
     let mut refusals = account.refusals.lock();
     *refusals = MqttRefusals {

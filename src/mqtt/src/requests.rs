@@ -59,14 +59,26 @@ impl Purpose {
 
 /// How a response is recognized.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Tag(pub(crate) Purpose, pub(crate) u64);
+pub(crate) struct Tag {
+    pub(crate) purpose: Purpose,
+    /// Tells the requests of one purpose apart.
+    pub(crate) number: u64,
+}
+
+impl Purpose {
+    pub(crate) const fn tag(self, number: u64) -> Tag {
+        Tag { purpose: self, number }
+    }
+}
 
 impl Tag {
     /// The mailbox and the tag in the last token of a reply subject.
     pub(crate) fn read(subject: &[u8]) -> Option<(u64, Self)> {
         let mut parts = subject.rsplit(|byte| matches!(byte, b'_' | b'.')).map(number::<u64>);
-        let (count, purpose, mailbox) = (parts.next()??, parts.next()??, parts.next()??);
-        Some((mailbox, Self(*Purpose::ALL.get(usize::try_from(purpose).ok()?)?, count)))
+        let count = parts.next()??;
+        let purpose = parts.next()??;
+        let mailbox = parts.next()??;
+        Some((mailbox, Purpose::ALL.get(usize::try_from(purpose).ok()?)?.tag(count)))
     }
 }
 
@@ -217,7 +229,9 @@ impl Requests {
 
     /// Keeps consumers from giving the deliveries with these acknowledgement subjects to other members of their groups.
     pub(crate) fn renew_claims(&self, batch: &mut Batch, claimed: &[Box<[u8]>]) {
-        claimed.iter().for_each(|subject| self.acknowledge(batch, subject, None, b"+WPI"));
+        for subject in claimed {
+            self.acknowledge(batch, subject, None, b"+WPI");
+        }
     }
 
     /// Gives the claim with this packet ID and acknowledgement subject to the session's next server.
@@ -284,9 +298,11 @@ impl Requests {
     ) -> Request {
         let server = &self.account.server;
         let mut bytes = batch.pool.take();
-        subject.iter().for_each(|part| bytes.extend_from_slice(part));
+        for part in subject {
+            bytes.extend_from_slice(part);
+        }
         let subject_end = bytes.len();
-        if let Some((kind, Tag(purpose, count))) = reply {
+        if let Some((kind, Tag { purpose, number: count })) = reply {
             for part in [RESPONSES, server.hash.as_str(), ".", kind] {
                 bytes.extend_from_slice(part.as_bytes());
             }
@@ -307,7 +323,8 @@ impl Requests {
         let &Request { ref bytes, subject_end, reply_end, header_length } = request;
         let message =
             Message::checked(&bytes[..subject_end], &bytes[subject_end..reply_end], header_length, &bytes[reply_end..]);
-        let (published, messages) = (&self.account.server.published, message.into_iter().zip([is_request]));
+        let published = &self.account.server.published;
+        let messages = message.into_iter().zip([is_request]);
         publish_all(batch, &published.counters, &published.view(), &self.account.state, messages);
     }
 }

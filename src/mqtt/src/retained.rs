@@ -27,7 +27,7 @@ use crate::codec::Qos;
 use crate::names::{RETAINED, RETAINED_STREAM, header};
 use crate::outgoing::{Item, Outgoing, Rule};
 use crate::properties::number;
-use crate::requests::{Error, Purpose, REPEAT_PAUSE, Requests, Response, Tag};
+use crate::requests::{Error, Purpose, REPEAT_PAUSE, Requests, Response};
 
 const PAGE_MESSAGES_MAX: usize = 1024;
 const PAGE_BYTES_MAX: usize = 256 * 1024;
@@ -154,7 +154,9 @@ impl RetainedScans {
 
     pub(crate) fn cancel(&mut self, id: &str) {
         if self.scans.front().is_some_and(|scan| *scan.rule.id == *id) {
-            (self.page, self.request, self.not_before) = (VecDeque::new(), None, None);
+            self.page = VecDeque::new();
+            self.request = None;
+            self.not_before = None;
         }
         self.end_scan(id);
     }
@@ -178,7 +180,8 @@ impl RetainedScans {
 
     /// Repeats a request that may have been lost, and ends all scans if its response is overdue.
     pub(crate) fn check_deadline(&mut self, batch: &mut Batch, requests: &Requests) -> Result<(), Error> {
-        let (Some((request, deadline)), now) = (self.request, batch.now.mono) else { return Ok(()) };
+        let Some((request, deadline)) = self.request else { return Ok(()) };
+        let now = batch.now.mono;
         if deadline <= now {
             return Err(self.abandon(Error::Timeout));
         }
@@ -246,7 +249,7 @@ impl RetainedScans {
     }
 
     fn call(&mut self, batch: &mut Batch, requests: &Requests, request: Request, body: String) {
-        let reply = Some(("MG", Tag(Purpose::Page, self.number)));
+        let reply = Some(("MG", Purpose::Page.tag(self.number)));
         let verb = if request == Request::LeaderSequence { "STREAM.MSG.GET" } else { "DIRECT.GET" };
         requests.call(batch, &format!("{verb}.{RETAINED_STREAM}"), reply, body.as_bytes());
         self.repeat = requests.account.may_lose_requests.then(|| (batch.now.mono + REPEAT_PAUSE, body));
@@ -259,15 +262,18 @@ impl RetainedScans {
         requests: &Requests,
         now: Moment,
     ) -> Result<(), Error> {
-        let Some((request, _)) = self.request.filter(|_| response.tag.1 == self.number) else { return Ok(()) };
+        let Some((request, _)) = self.request.filter(|_| response.tag.number == self.number) else { return Ok(()) };
         if request == Request::LeaderSequence {
             // Without a message or a leader, the replica has to do.
             let seq = response.decode::<serde_json::Value>().ok().and_then(|body| body["message"]["seq"].as_u64());
-            (self.request, self.not_before, self.awaited) = (None, None, Some((seq.unwrap_or(0), now + LAG_MAX)));
+            self.request = None;
+            self.not_before = None;
+            self.awaited = Some((seq.unwrap_or(0), now + LAG_MAX));
             return Ok(());
         }
         let headers = HeaderBlock::new(&response.headers);
-        let (status, seq) = (response.status(), headers.appended(SEQUENCE).and_then(number::<u64>));
+        let status = response.status();
+        let seq = headers.appended(SEQUENCE).and_then(number::<u64>);
         if !matches!(status, Some(END_OF_BATCH | NOT_FOUND)) && seq.is_none() {
             if self.repeat.is_some() && response.is_temporary_error() {
                 return Ok(());
@@ -281,7 +287,9 @@ impl RetainedScans {
                 return Ok(());
             }
             self.awaited = None;
-            self.scans.iter_mut().for_each(|scan| scan.last_seq = scan.last_seq.or(Some(seq.unwrap_or(0))));
+            for scan in &mut self.scans {
+                scan.last_seq = scan.last_seq.or(Some(seq.unwrap_or(0)));
+            }
             return Ok(());
         }
         let Some(scan) = self.scans.front_mut() else { return Ok(()) };
@@ -314,7 +322,10 @@ struct Legacy {
 fn read(response: Response, requests: &Requests, is_late: bool) -> Option<Retained> {
     let Response { headers, mut payload, .. } = response;
     let subject = HeaderBlock::new(&headers).appended(SUBJECT)?.strip_prefix(RETAINED.as_bytes())?.to_vec();
-    let (mut flags, mut origin, mut cluster, mut user) = (None, None, None, None);
+    let mut flags = None;
+    let mut origin = None;
+    let mut cluster = None;
+    let mut user = None;
     for (name, value) in HeaderBlock::new(&headers).fields() {
         match std::str::from_utf8(name).unwrap_or_default() {
             header::RETAINED_FLAGS => flags = std::str::from_utf8(value).ok(),

@@ -68,11 +68,11 @@ impl Mqtt {
         options: Arc<Options>,
         cluster: impl Fn() -> ClusterFacts + Send + Sync + 'static,
     ) -> Self {
-        let (hash, timeout) = (short_hash(&published.view().info.server_name), options.mqtt.api_timeout);
+        let hash = short_hash(&published.view().info.server_name);
         let server = Server {
             published,
             hash,
-            timeout,
+            timeout: options.mqtt.api_timeout,
             memory: OfflineMemory::default(),
             stream_imports: StreamImports::default(),
             accounts: Mutex::default(),
@@ -114,7 +114,9 @@ impl Mqtt {
             accounts.retain(|name, sessions| Arc::strong_count(sessions) > 1 || view.accounts.contains_key(name));
             accounts.values().cloned().collect()
         };
-        accounts.iter().for_each(|account| account.sweep(batch));
+        for account in &accounts {
+            account.sweep(batch);
+        }
         if self.server.options().mqtt.listen.port.is_some() {
             let states = view.accounts.iter().map(|(_, entry)| &entry.state);
             let stored = states.filter(|state| election::can_survey(state)).map(|state| self.server.account(state));

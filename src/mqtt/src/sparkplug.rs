@@ -37,7 +37,8 @@ pub(crate) fn dated_death(subject: &[u8], payload: &[u8], now: Timestamp) -> Opt
 }
 
 fn with_timestamp(payload: &[u8], now: Timestamp) -> Option<Vec<u8>> {
-    let (mut before, mut rest) = (payload, payload);
+    let mut before = payload;
+    let mut rest = payload;
     while !rest.is_empty() {
         let start = payload.len() - rest.len();
         let key = varint(&mut rest)?;

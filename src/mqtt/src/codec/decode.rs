@@ -102,7 +102,9 @@ fn connect<'a>(reader: &mut Reader<'a>) -> Result<Connect<'a>, Error> {
     let client_id = reader.binary()?;
     let mut will = None;
     if has_will {
-        let (properties, topic, payload) = (reader.properties(version, OF_WILL)?, reader.text()?, reader.binary()?);
+        let properties = reader.properties(version, OF_WILL)?;
+        let topic = reader.text()?;
+        let payload = reader.binary()?;
         will = Some(Publish { topic, qos: qos(flags >> 3)?, is_retained, id: 0, properties, payload });
     }
     let user = has_user.then(|| reader.binary()).transpose()?;
@@ -188,6 +190,11 @@ fn options(bits: u8, version: Version, identifier: u32) -> Result<SubscriptionOp
         (2, Version::V5) => RetainHandling::Never,
         _ => return Err(Error::Malformed("the options of a subscription are not valid")),
     };
-    let (no_local, retain_as_published) = (bits & 4 != 0, bits & 8 != 0);
-    Ok(SubscriptionOptions { qos: qos(bits)?, no_local, retain_as_published, retain_handling, identifier })
+    Ok(SubscriptionOptions {
+        qos: qos(bits)?,
+        no_local: bits & 4 != 0,
+        retain_as_published: bits & 8 != 0,
+        retain_handling,
+        identifier,
+    })
 }

@@ -88,7 +88,8 @@ impl<'a> Reader<'a> {
     }
 
     fn all_properties(mut self, allowed: &[u8]) -> Result<Box<Properties<'a>>, Error> {
-        let (mut found, mut seen) = (Box::<Properties<'a>>::default(), 0_u64);
+        let mut found = Box::<Properties<'a>>::default();
+        let mut seen = 0_u64;
         while !self.0.is_empty() {
             let name = self.byte()?;
             if name == property::USER {

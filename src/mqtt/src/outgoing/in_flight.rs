@@ -248,8 +248,12 @@ impl InFlight {
     }
 
     /// What the next connection needs to use the same IDs, and the deliveries that other members of a group can take.
+    ///
+    /// The client may have received these messages. With QoS 2 it recognizes a repetition only by the packet ID, so the
+    /// same message under another ID would reach the application twice.
     pub(super) fn park(self) -> (Option<Self>, Vec<Box<[u8]>>) {
-        let (mut parked, mut shared) = (Self { last_id: self.last_id, ..Self::default() }, Vec::new());
+        let mut parked = Self { last_id: self.last_id, ..Self::default() };
+        let mut shared = Vec::new();
         let released = self.releases.into_iter().filter(|(_, release)| !release.is_sent).map(|(id, release)| {
             (id, Sent { delivery: release.delivery, qos: Qos::ExactlyOnce, is_parked: true, is_received: true })
         });

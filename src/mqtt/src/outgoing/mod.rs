@@ -58,8 +58,14 @@ pub(crate) struct Rule {
 
 impl Rule {
     pub(crate) fn new(target: &Target<'_>, options: SubscriptionOptions) -> Self {
-        let (id, subject, group) = (target.id.as_str().into(), target.subject.into(), target.group.map(Box::from));
-        Self { id, subject, group, options, hides_dollar_topics: topic::hides_dollar_topics(target.subject) }
+        let group = target.group.map(Box::from);
+        Self {
+            id: target.id.as_str().into(),
+            subject: target.subject.into(),
+            group,
+            options,
+            hides_dollar_topics: topic::hides_dollar_topics(target.subject),
+        }
     }
 
     #[inline]
@@ -210,7 +216,8 @@ impl Translator for Outgoing {
     fn deliver(&self, batch: &mut Batch, to: &Recipient<'_>, messages: &mut dyn Iterator<Item = Message<'_>>) -> bool {
         let mut deliveries = self.0.lock();
         let Some(source) = deliveries.sources.get(to.sid).cloned() else { return false };
-        let (mut packets, mut is_taken) = (Packets::new(batch, to.connection), false);
+        let mut packets = Packets::new(batch, to.connection);
+        let mut is_taken = false;
         for message in messages {
             let (headers, rest) = message.body.split_at(message.header_length.unwrap_or(0));
             let payload = &rest[..rest.len().saturating_sub(2)];
@@ -227,7 +234,7 @@ impl Translator for Outgoing {
                     deliveries.check_order(batch, item.reply);
                     item.subject.strip_prefix(MESSAGES.as_bytes()).is_some_and(|subject| {
                         let item = Item { subject, reply: b"", ack: item.reply, ..item };
-                        deliveries.stored(batch, &mut packets, (rule, to.offer), &item)
+                        deliveries.stored(batch, &mut packets, rule, to.offer, &item)
                     })
                 }
                 Source::Releases => deliveries.release(batch, &item).is_some(),
@@ -309,7 +316,7 @@ impl Deliveries {
             }
             return true;
         }
-        self.writer.write(batch, packets, (item, &marks), rule.flags(Qos::AtMostOnce, &marks), rule.options.identifier)
+        self.writer.write(batch, packets, item, &marks, rule.flags(Qos::AtMostOnce, &marks), rule.options.identifier)
     }
 
     fn is_full(&self, connection: &Connection) -> bool {
@@ -328,11 +335,14 @@ impl Deliveries {
         &mut self,
         batch: &mut Batch,
         packets: &mut Packets<'_>,
-        (rule, offer): (&Arc<Rule>, Offer),
+        rule: &Arc<Rule>,
+        offer: Offer,
         item: &Item<'_>,
     ) -> bool {
         let Some((key, is_repeated)) = Key::of(item.ack) else { return false };
         let is_in_flight = matches!(self.in_flight.stage(key), Stage::Sent(_) | Stage::Released(_));
+        // After a gap, this delivery would overtake the missing one. It stays unacknowledged, and comes again in order
+        // when the consumers start over. One that waits here already is not queued twice.
         if !is_in_flight && (self.gap.is_some() || self.held_keys.contains(&key)) {
             return self.gap.is_none();
         }
@@ -347,7 +357,7 @@ impl Deliveries {
                 return true;
             }
         }
-        if may_go && self.send_stored(batch, packets, rule, item, (key, is_repeated)) {
+        if may_go && self.send_stored(batch, packets, rule, item, key, is_repeated) {
             return true;
         }
         // Its owner sends it when the client has read, or returns it to its group.
@@ -384,7 +394,8 @@ impl Deliveries {
         packets: &mut Packets<'_>,
         rule: &Rule,
         item: &Item<'_>,
-        (key, is_repeated): (Key, bool),
+        key: Key,
+        is_repeated: bool,
     ) -> bool {
         let known = match self.in_flight.stage(key) {
             Stage::Released(id) => {
@@ -405,7 +416,7 @@ impl Deliveries {
                 let Some(id) = known.or_else(|| self.in_flight.free_id(Some(key), flags.qos)) else { return false };
                 flags = Flags { id, is_duplicate: is_repeated || known.is_some(), ..flags };
             }
-            if self.writer.write(batch, packets, (item, &marks), flags, rule.options.identifier)
+            if self.writer.write(batch, packets, item, &marks, flags, rule.options.identifier)
                 && flags.qos.is_acknowledged()
             {
                 self.in_flight.record_sent(flags.id, flags.qos, Some((key, item.ack)));
@@ -438,7 +449,7 @@ impl Deliveries {
         {
             let item = Item { subject, reply: b"", headers: &message.headers, payload: &message.data, ack };
             let mut packets = Packets::new(batch, connection);
-            self.send_stored(batch, &mut packets, &rule, &item, (key, true));
+            self.send_stored(batch, &mut packets, &rule, &item, key, true);
             packets.finish(batch);
         } else {
             self.in_flight.remove(id);
@@ -475,7 +486,7 @@ impl Deliveries {
         let mut rules = matching.collect::<BTreeMap<_, _>>().into_values();
         let identifier = rules.find(|rule| rule.admits(packets.connection, subject, &marks))?.options.identifier;
         let item = Item { subject, headers: &headers, ..*item };
-        self.writer.write(batch, packets, (&item, &marks), Flags::default(), identifier).then_some(())
+        self.writer.write(batch, packets, &item, &marks, Flags::default(), identifier).then_some(())
     }
 
     /// The subjects of the messages that were published with RETAIN, and wait for a subscription.
@@ -493,7 +504,8 @@ impl Deliveries {
         rule: &Rule,
         items: impl Iterator<Item = (Item<'a>, Qos)>,
     ) -> usize {
-        let (mut packets, mut count) = (Packets::new(batch, connection), 0);
+        let mut packets = Packets::new(batch, connection);
+        let mut count = 0;
         for (item, qos) in items {
             let marks = Marks::read(item.headers, batch.now.wall);
             if rule.admits(connection, item.subject, &marks) {
@@ -503,7 +515,7 @@ impl Deliveries {
                     let Some(id) = has_room.then(|| self.in_flight.free_id(None, flags.qos)).flatten() else { break };
                     flags.id = id;
                 }
-                if self.writer.write(batch, &mut packets, (&item, &marks), flags, rule.options.identifier)
+                if self.writer.write(batch, &mut packets, &item, &marks, flags, rule.options.identifier)
                     && flags.id != 0
                 {
                     self.in_flight.record_sent(flags.id, flags.qos, None);
@@ -524,12 +536,14 @@ impl Deliveries {
         self.is_paused = false;
         for queued_message in std::mem::take(&mut self.deferred) {
             self.waiting_bytes -= queued_message.len_bytes();
-            let (item, rule) = (queued_message.item(), &queued_message.rule);
+            let item = queued_message.item();
+            let rule = &queued_message.rule;
             let marks = Marks::read(item.headers, batch.now.wall);
             self.writer.write(
                 batch,
                 packets,
-                (&item, &marks),
+                &item,
+                &marks,
                 rule.flags(Qos::AtMostOnce, &marks),
                 rule.options.identifier,
             );
@@ -552,9 +566,9 @@ impl Deliveries {
                 && !has_backlog(connection)
                 && let Some((key, queued_message)) = self.held.pop_front()
             {
-                let (item, is_repeated) =
-                    (queued_message.item(), Key::of(queued_message.item().ack).is_some_and(|(_, again)| again));
-                if !self.send_stored(batch, &mut packets, &queued_message.rule, &item, (key, is_repeated)) {
+                let item = queued_message.item();
+                let is_repeated = Key::of(queued_message.item().ack).is_some_and(|(_, again)| again);
+                if !self.send_stored(batch, &mut packets, &queued_message.rule, &item, key, is_repeated) {
                     self.held.push_front((key, queued_message));
                     break;
                 }
@@ -586,7 +600,9 @@ impl Deliveries {
     pub(crate) fn close(&mut self) -> (Option<InFlight>, Vec<Box<[u8]>>) {
         let (parked, mut shared) = std::mem::take(&mut self.in_flight).park();
         shared.extend(self.drop_held_if(|_, _| true));
-        (self.sources, self.held_keys, self.deferred) = Default::default();
+        self.sources = HashMap::new();
+        self.held_keys = HashSet::new();
+        self.deferred = VecDeque::new();
         self.release_memory();
         (parked, shared)
     }

@@ -60,7 +60,8 @@ impl Order {
             return false;
         }
         expected.owed = if is_in_order { expected.owed.saturating_sub(1) } else { 0 };
-        (expected.last_seq, expected.attempts) = (ack.consumer_seq, 0);
+        expected.last_seq = ack.consumer_seq;
+        expected.attempts = 0;
         true
     }
 }

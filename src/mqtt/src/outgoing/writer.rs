@@ -62,12 +62,12 @@ pub(super) struct Writer {
 
 impl Writer {
     pub(super) fn new(version: Version, packet_bytes_max: usize, aliases_max: u16) -> Self {
-        let (aliases, aliases_max) = (Vec::new(), aliases_max.min(ALIASES_MAX).into());
+        let aliases_max = aliases_max.min(ALIASES_MAX).into();
         Self {
             version,
             packet_bytes_max,
             aliases_max,
-            aliases,
+            aliases: Vec::new(),
             subject: Vec::new(),
             topic: Vec::new(),
             properties: Vec::new(),
@@ -80,7 +80,8 @@ impl Writer {
         &mut self,
         batch: &mut Batch,
         packets: &mut Packets<'_>,
-        (item, marks): (&Item<'_>, &Marks<'_>),
+        item: &Item<'_>,
+        marks: &Marks<'_>,
         mut flags: Flags,
         identifier: u32,
     ) -> bool {
@@ -146,7 +147,9 @@ impl Writer {
     }
 
     pub(super) fn release_memory(&mut self) {
-        (self.subject, self.topic, self.properties) = Default::default();
+        self.subject = Vec::new();
+        self.topic = Vec::new();
+        self.properties = Vec::new();
     }
 }
 
@@ -164,7 +167,8 @@ fn permit_response(batch: &Batch, connection: &Connection, response: &[u8]) {
 #[cold]
 pub(crate) fn trace_publish(connection: &Connection, arrow: &str, topic: &[u8], flags: Flags, size: usize) {
     let Flags { qos, is_retained, is_duplicate, id } = flags;
-    let (topic, qos) = (topic.escape_ascii(), qos as u8);
+    let topic = topic.escape_ascii();
+    let qos = qos as u8;
     let arguments = format!("{topic} dup={is_duplicate} QoS={qos} retain={is_retained} size={size} pi={id}");
     connection.log_trace(&wire_trace::operation(arrow, "PUBLISH", arguments.as_bytes()));
 }

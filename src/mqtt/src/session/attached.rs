@@ -24,7 +24,7 @@ use crate::mailbox::{Mail, Reader};
 use crate::offline::{Claims, Duty, HolderCheck, Offline, OfflineSession};
 use crate::offline_memory::{Kept, Reservation};
 use crate::outgoing::{Outgoing, Received};
-use crate::requests::{Error, NAK, Purpose, REPEAT_PAUSE, Requests, Response, Tag};
+use crate::requests::{Error, NAK, Purpose, REPEAT_PAUSE, Requests, Response};
 use crate::retained::RetainedScans;
 use crate::stored::publications::{Publications, Receipt};
 use crate::stored::{Failure, Findings, StoredSession};
@@ -219,6 +219,9 @@ impl Attached {
             return Ok(Taken::Later);
         }
         if let Packet::Publish(publish) = &packet {
+            // Earlier messages may have been lost with a leader, and are about to be sent again. This one would be
+            // stored before them: subscribers would see them out of order, and an older retained message would replace
+            // a newer one.
             if (publish.qos.is_acknowledged() || publish.is_retained)
                 && self.publications.could_be_overtaken(&self.stored.requests.account)
             {
@@ -234,6 +237,8 @@ impl Attached {
         if let Packet::Disconnect { keeps_will, session_expiry } = packet {
             self.record_disconnect(keeps_will, session_expiry)?;
         }
+        // Other packets wait until the earlier messages are stored. A DISCONNECT would end the connection before their
+        // acknowledgements, and a SUBSCRIBE could miss a retained message that the client has just published.
         if !matches!(packet, Packet::Ack { .. } | Packet::Ping) && !self.publications.is_empty() {
             self.task = Task::Draining;
             return Ok(Taken::Later);
@@ -288,6 +293,9 @@ impl Attached {
     }
 
     /// PUBREC: stores a PUBREL, which comes back from its consumer.
+    ///
+    /// The client keeps the packet ID until the PUBREL comes, and takes another message with that ID for a repetition.
+    /// A PUBREL that existed only in memory would be lost in a restart, and the client would drop that later message.
     fn handle_received(&mut self, batch: &mut Batch, client: &ClientSession, id: u16) {
         let received = self.outgoing.lock().in_flight.handle_received(id);
         match received {
@@ -316,7 +324,8 @@ impl Attached {
 
     /// Handles all mail, also after the first that ends the connection.
     pub(super) fn handle_mail(&mut self, batch: &mut Batch, client: &mut ClientSession) -> Result<(), Refusal> {
-        let (mut result, mail) = (Ok(()), self.stored.requests.mailbox.take());
+        let mut result = Ok(());
+        let mail = self.stored.requests.mailbox.take();
         if !mail.is_empty() && !self.takes_packets() {
             self.last_input = batch.now.mono;
         }
@@ -368,8 +377,8 @@ impl Attached {
         response: Response,
     ) -> Result<(), Refusal> {
         let requests = &self.stored.requests;
-        match response.tag {
-            Tag(Purpose::Step, _) => match self.stored.handle_response(&response, batch.now.mono) {
+        match response.tag.purpose {
+            Purpose::Step => match self.stored.handle_response(&response, batch.now.mono) {
                 Err(Failure { source: Error::Conflict, .. })
                     if matches!(self.task, Task::LoadingLog | Task::Saving { .. }) && self.reloads < RELOADS_MAX =>
                 {
@@ -379,7 +388,7 @@ impl Attached {
                 Err(Failure { source: Error::Conflict, .. }) if self.stored.is_superseded() => {}
                 result => result?,
             },
-            Tag(Purpose::Message | Purpose::Retained | Purpose::Unreleased | Purpose::Deletion, _) => {
+            Purpose::Message | Purpose::Retained | Purpose::Unreleased | Purpose::Deletion => {
                 match self.publications.handle_response(batch, requests, &response) {
                     Some(problem) if problem.is_fatal => return Err(problem.failure.into()),
                     Some(problem) => {
@@ -390,12 +399,10 @@ impl Attached {
                     None => {}
                 }
             }
-            Tag(Purpose::Release, _) => self.releases.handle_stored(&response, &self.stored)?,
-            Tag(Purpose::Confirmation, _) => self.releases.handle_confirmed(&response, &self.stored),
-            Tag(Purpose::Claim, _) => self.shared.handle_claim(batch, &response, &self.stored, &self.outgoing),
-            Tag(Purpose::Page, _) => {
-                log_scan(client, self.retained.handle_response(response, requests, batch.now.mono))
-            }
+            Purpose::Release => self.releases.handle_stored(&response, &self.stored)?,
+            Purpose::Confirmation => self.releases.handle_confirmed(&response, &self.stored),
+            Purpose::Claim => self.shared.handle_claim(batch, &response, &self.stored, &self.outgoing),
+            Purpose::Page => log_scan(client, self.retained.handle_response(response, requests, batch.now.mono)),
         }
         Ok(())
     }
@@ -421,7 +428,8 @@ impl Attached {
         }
         if matches!(self.task, Task::Electing(at) if at <= now) {
             // Earlier messages may have been lost with the old leader, and must not be overtaken.
-            (self.task, self.last_input) = (Task::Draining, now);
+            self.task = Task::Draining;
+            self.last_input = now;
         }
         if matches!(self.task, Task::Claiming(at) if at <= now) {
             return Err(Failure { action: "take over the session".to_owned(), source: Error::Timeout }.into());
@@ -440,7 +448,8 @@ impl Attached {
         self.send_receipts(batch, client);
         if self.stored.is_superseded() && self.duty != Duty::None {
             // The new connection may have published already, and the will must not follow that.
-            (self.duty, self.hello.will) = (Duty::None, None);
+            self.duty = Duty::None;
+            self.hello.will = None;
             return self.yield_session(client, false, "a connection to another server");
         }
         while self.stored.is_idle() && self.continue_task(batch, client)? {}
@@ -450,11 +459,13 @@ impl Attached {
         }
         self.send_receipts(batch, client);
         self.send_releases(batch, client);
-        let (requests, connection) = (&self.stored.requests, client.connection());
+        let requests = &self.stored.requests;
+        let connection = client.connection();
         let settings = requests.account.server.options();
         self.outgoing.lock().window = self.hello.limits.receive_max.min(settings.mqtt.ack_pending_max).into();
         self.retained.advance(batch, requests, &self.outgoing, connection);
-        let (mut deliveries, mut returned) = (self.outgoing.lock(), Vec::new());
+        let mut deliveries = self.outgoing.lock();
+        let mut returned = Vec::new();
         let ends_pause = self.retained.is_empty() && !matches!(self.task, Task::Reclaiming(_));
         let retry_at = deliveries.advance(batch, connection, ends_pause);
         let mut return_at =
@@ -465,7 +476,9 @@ impl Attached {
         let needs_restart = deliveries.needs_restart();
         drop(deliveries);
         self.held_check_at = retry_at.into_iter().chain(return_at).min();
-        returned.iter().for_each(|subject| requests.acknowledge(batch, subject, None, NAK));
+        for subject in &returned {
+            requests.acknowledge(batch, subject, None, NAK);
+        }
         if needs_restart && matches!(self.task, Task::Serving) {
             self.restart_consumers(batch, client);
             return self.advance(batch, client);
@@ -480,15 +493,20 @@ impl Attached {
             .map(|config| config.deliver_subject.clone())
             .filter(|subject| self.outgoing.lock().has_source(subject))
             .collect();
-        subjects.iter().for_each(|subject| client.unsubscribe(batch, subject));
+        for subject in &subjects {
+            client.unsubscribe(batch, subject);
+        }
         self.stored.resume();
         self.task = Task::Restarting(subjects);
     }
 
     /// Takes what the steps have found out, and follows the deliveries of the consumers from there.
     pub(super) fn take_findings(&mut self) -> Findings {
-        let (findings, is_remote) = (self.stored.take_findings(), self.stored.requests.account.location.is_remote);
-        findings.positions.iter().for_each(|position| self.outgoing.lock().order.expect(position, is_remote));
+        let findings = self.stored.take_findings();
+        let is_remote = self.stored.requests.account.location.is_remote;
+        for position in &findings.positions {
+            self.outgoing.lock().order.expect(position, is_remote);
+        }
         findings
     }
 
@@ -499,7 +517,8 @@ impl Attached {
     }
 
     fn repeat_claimed(&mut self, batch: &mut Batch, client: &ClientSession, ack: &[u8]) {
-        let (message, name) = (self.stored.take_findings().message, parse_ack(ack).map(|ack| ack.consumer));
+        let message = self.stored.take_findings().message;
+        let name = parse_ack(ack).map(|ack| ack.consumer);
         let config = self.stored.record.consumers().find(|config| Some(config.durable_name.as_str()) == name);
         let loaded = config.map(|config| config.deliver_subject.as_str()).zip(message.as_ref());
         self.outgoing.lock().repeat_claimed(batch, client.connection(), ack, loaded);
@@ -556,7 +575,9 @@ impl Attached {
                 let subjects = std::mem::take(subjects);
                 self.take_findings();
                 self.outgoing.lock().end_dropping();
-                subjects.iter().for_each(|subject| client.subscribe_unchecked(batch, subject, None));
+                for subject in &subjects {
+                    client.subscribe_unchecked(batch, subject, None);
+                }
                 Task::Serving
             }
             Task::Releasing(_) if self.publications.could_be_overtaken(&self.stored.requests.account) => {
@@ -574,7 +595,8 @@ impl Attached {
         if self.publications.is_empty() {
             return;
         }
-        let (mut packets, connection) = (batch.pool.take(), client.connection());
+        let mut packets = batch.pool.take();
+        let connection = client.connection();
         self.publications.write_receipts(&mut packets, |receipt| match receipt {
             Receipt::None => {}
             Receipt::Ack(kind, id, _) => trace(connection, "->>", kind.name(), || format!("pi={id}")),
@@ -591,11 +613,14 @@ impl Attached {
         self.send_receipts(batch, client);
         self.publications.end_repeats();
         let (in_flight, shared) = self.outgoing.lock().close();
-        shared.iter().for_each(|subject| self.stored.requests.acknowledge(batch, subject, None, NAK));
+        for subject in &shared {
+            self.stored.requests.acknowledge(batch, subject, None, NAK);
+        }
         let was_replaced = matches!(self.ending, Ending::TakenOver { .. });
         // Observed: nats-server 2.15.1 drops the will in a takeover. MQTT 5 has the will delay for that.
         let has_will = self.is_connected() && !(was_replaced && self.version() == Version::V3);
-        let (record, now) = (&self.stored.record, batch.now.mono);
+        let record = &self.stored.record;
+        let now = batch.now.mono;
         let lifetime = if record.is_clean { 0 } else { record.expiry_seconds.unwrap_or(u32::MAX) };
         let will = self.hello.will.filter(|_| has_will).and_then(|mut will| {
             will.subject = super::publish::admit(batch, client, Word::new(&will.subject)?, Word::EMPTY).ok()?.to_vec();

@@ -53,7 +53,9 @@ pub(super) struct Hello {
 
 impl Hello {
     pub(super) fn new(batch: &mut Batch, connect: &Connect<'_>, settings: &MqttOptions) -> Result<Self, Refusal> {
-        let (version, asked, mut granted) = (connect.version, &connect.properties, Vec::new());
+        let version = connect.version;
+        let asked = &connect.properties;
+        let mut granted = Vec::new();
         if asked.has_authentication_method {
             return Err(Refusal::new(
                 Reason::BadAuthenticationMethod,
@@ -108,7 +110,8 @@ fn will(message: &Publish<'_>, settings: &MqttOptions) -> Result<Box<Will>, Refu
     if settings.rejects_qos2_publish && message.qos == Qos::ExactlyOnce {
         return Err(Refusal::new(Reason::QosNotSupported, "server does not accept QoS2 for Will messages"));
     }
-    let (mut subject, asked) = (Vec::new(), message.properties.as_deref().cloned().unwrap_or_default());
+    let mut subject = Vec::new();
+    let asked = message.properties.as_deref().cloned().unwrap_or_default();
     let Some(mut lines) = properties::to_lines(&asked).filter(|_| topic::to_subject(message.topic, &mut subject))
     else {
         return Err(Refusal::new(Reason::TopicNameInvalid, "a topic of the will is not valid"));
@@ -134,8 +137,14 @@ fn collision() -> Refusal {
 impl Attached {
     /// Asks for the client ID.
     pub(super) fn claim(&mut self, batch: &mut Batch) -> Result<Task, Refusal> {
-        let (requests, names) = (&self.stored.requests, (self.stored.hash.as_str(), self.hello.client_id.as_str()));
-        match requests.account.directory.claim(batch, names, &requests.mailbox, self.hello.is_clean) {
+        let requests = &self.stored.requests;
+        match requests.account.directory.claim(
+            batch,
+            &self.stored.hash,
+            &self.hello.client_id,
+            &requests.mailbox,
+            self.hello.is_clean,
+        ) {
             Claim::Granted => Ok(self.load()),
             Claim::Waiting => Ok(Task::Claiming(batch.now.mono + requests.account.server.timeout * CLAIM_TIMEOUTS)),
             Claim::Flapping => Ok(Task::Flapping(batch.now.mono + FLAPPING_PAUSE)),
@@ -154,7 +163,9 @@ impl Attached {
 
     /// Starts the login, or starts it over.
     pub(super) fn load(&mut self) -> Task {
-        (self.stored.record, self.stored.seq, self.duty) = (Record::default(), 0, Duty::None);
+        self.stored.record = Record::default();
+        self.stored.seq = 0;
+        self.duty = Duty::None;
         self.stored.log.reset();
         self.stored.load_record();
         Task::Loading
@@ -162,8 +173,11 @@ impl Attached {
 
     /// Takes the record that was loaded, and loads its log.
     pub(super) fn read_record(&mut self, batch: &mut Batch, client: &mut ClientSession) -> Result<Task, Refusal> {
-        let (findings, account) = (self.stored.take_findings(), Arc::clone(&self.stored.requests.account));
-        findings.warnings.into_iter().for_each(|warning| client.log(LogLine::Warning(warning)));
+        let findings = self.stored.take_findings();
+        let account = Arc::clone(&self.stored.requests.account);
+        for warning in findings.warnings {
+            client.log(LogLine::Warning(warning));
+        }
         self.reserve_will(&account)?;
         if let Some(last) = findings.last_record
             && !account.is_surveyed.swap(true, Ordering::Relaxed)
@@ -177,7 +191,8 @@ impl Attached {
             if old.client_id != self.hello.client_id {
                 return Err(collision());
             }
-            (self.stored.record, self.stored.seq) = (old, message.seq);
+            self.stored.record = old;
+            self.stored.seq = message.seq;
             self.stored.fence_log();
             self.stored.load_log(message.data.len());
         }
@@ -186,8 +201,9 @@ impl Attached {
 
     /// Resumes or replaces the session that was loaded, or starts a new one.
     pub(super) fn open(&mut self, batch: &mut Batch) -> Task {
-        let (account, old, exists) =
-            (Arc::clone(&self.stored.requests.account), &self.stored.record, self.stored.seq > 0);
+        let account = Arc::clone(&self.stored.requests.account);
+        let old = &self.stored.record;
+        let exists = self.stored.seq > 0;
         let is_present =
             exists && !self.hello.is_clean && !old.is_clean && old.expires_at().is_none_or(|at| at > batch.now.wall);
         let mut record = if is_present { old.clone() } else { Record::default() };
@@ -234,7 +250,9 @@ impl Attached {
         self.outgoing.lock().pause();
         let findings = self.take_findings();
         self.report_refusals(batch, client, findings.refused.iter().map(|(_, failure)| failure.to_string()).collect());
-        findings.settled.iter().for_each(|consumer| self.outgoing.lock().in_flight.forget(consumer, true));
+        for consumer in &findings.settled {
+            self.outgoing.lock().in_flight.forget(consumer, true);
+        }
         self.restore_subscriptions(batch, client);
         batch.append_protocol(client.connection(), &encode::accept(self.hello.limits.version, is_present, &granted));
         trace(client.connection(), "->>", "CONNACK", || format!("sp={is_present} rc=0"));

@@ -262,7 +262,8 @@ impl MqttSession {
                 && let Phase::LoggingIn(hello) = std::mem::replace(&mut self.phase, Phase::Closed)
             {
                 if !account.has_had_client.swap(true, Ordering::Relaxed) {
-                    let (replicas, name) = (account.server.stream_replicas(), account.state.name.as_str());
+                    let replicas = account.server.stream_replicas();
+                    let name = account.state.name.as_str();
                     let text = format!("Creating MQTT streams/consumers with replicas {replicas} for account {name:?}");
                     self.client.log(LogLine::Info(text));
                 }
@@ -292,7 +293,8 @@ impl MqttSession {
 
     /// Handles the packets at the front of `input`; returns how many bytes they took.
     fn decode(&mut self, batch: &mut Batch, input: &[u8]) -> usize {
-        let (mut workspace, mut taken) = (Workspace::new(batch), 0);
+        let mut workspace = Workspace::new(batch);
+        let mut taken = 0;
         while self.takes_bytes() {
             match self.decode_one(batch, &mut workspace, &input[taken..]) {
                 Ok(0) => break,

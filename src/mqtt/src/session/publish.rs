@@ -139,7 +139,8 @@ impl Attached {
             trace_publish(client.connection(), "<<-", publish.topic.as_bytes(), flags, payload.len());
         }
         self.topics.find_subject(publish, &mut workspace.subject)?;
-        let (mut lines, mut reply) = (Vec::new(), Vec::new());
+        let mut lines = Vec::new();
+        let mut reply = Vec::new();
         if let Some(asked) = &publish.properties {
             lines = properties::to_lines(asked)
                 .ok_or_else(|| Refusal::new(Reason::TopicNameInvalid, "the response topic is not valid"))?;
@@ -158,7 +159,8 @@ impl Attached {
         let message = Publication { subject, qos, is_retained, lines: &lines, payload };
         let start = bodies.len();
         let header_length = write_body(&message, bodies);
-        let (size, max) = (header_length + payload.len(), client.payload_max());
+        let size = header_length + payload.len();
+        let max = client.payload_max();
         if size > max {
             let text = format!("maximum payload exceeded: {size} vs {max}");
             if self.version() == Version::V3 {
@@ -217,7 +219,7 @@ impl Attached {
             return Ok(());
         }
         if message.qos == Qos::ExactlyOnce {
-            self.publications.store_unreleased(batch, &self.stored, (&mapped, message.subject), id);
+            self.publications.store_unreleased(batch, &self.stored, &mapped, message.subject, id);
         } else {
             // Stored first, so that a subscription that misses the live message finds the retained one.
             let line = self.publications.store(batch, &self.stored, &mapped, receipt(Reason::Success), None);
@@ -259,6 +261,9 @@ impl Attached {
     }
 
     /// PUBREL: loads the message. Later packets wait for that, so that they do not overtake it.
+    ///
+    /// A PUBREL whose release is in progress only gets its PUBCOMP. The message is still in its stream then, and
+    /// loading it again would publish it twice to live subscribers.
     pub(super) fn handle_release(&mut self, id: u16) {
         if self.publications.is_releasing(id) {
             return self.publications.respond(Receipt::Ack(AckKind::Complete, id, Reason::Success));
@@ -290,7 +295,8 @@ impl Attached {
 ///
 /// [`Publications::store`]: crate::stored::publications::Publications::store
 fn publish_live(batch: &mut Batch, client: &mut ClientSession, message: &Publication<'_>, line: &[u8], reply: &[u8]) {
-    let (lines, mut body) = ([message.lines, line].concat(), Vec::new());
+    let lines = [message.lines, line].concat();
+    let mut body = Vec::new();
     let header_length = write_body(&Publication { lines: &lines, ..*message }, &mut body);
     if let Some(live) = Message::checked(message.subject, reply, Some(header_length), &body) {
         client.publish_admitted(batch, &live);

@@ -14,7 +14,7 @@ use crate::election::Leaders;
 use crate::names::{RELEASES, header};
 use crate::outgoing::Outgoing;
 use crate::properties::{FIRST_LINE, LINE_END, add};
-use crate::requests::{Error, Purpose, Request, Response, Tag};
+use crate::requests::{Error, Purpose, Request, Response};
 use crate::stored::{Failure, StoredSession};
 
 /// How often the waiting PUBRELs are looked at.
@@ -100,7 +100,8 @@ impl Releases {
             }
             out.extend_from_slice(LINE_END);
         };
-        let (subject, tag) = ([RELEASES.as_bytes(), session.hash.as_bytes()], Tag(Purpose::Release, id.into()));
+        let subject = [RELEASES.as_bytes(), session.hash.as_bytes()];
+        let tag = Purpose::Release.tag(id.into());
         let request = requests.send_repeatable(batch, subject, Some(("MS", tag)), headers, b"");
         self.push(id, Stage::Storing(request), batch.now.mono);
     }
@@ -112,7 +113,7 @@ impl Releases {
         }
         response.check().map_err(failure)?;
         if session.requests.account.may_lose_requests
-            && let Some(Waiting { stage: Stage::Storing(request), .. }) = self.find(response.tag.1)
+            && let Some(Waiting { stage: Stage::Storing(request), .. }) = self.find(response.tag.number)
         {
             *request = None;
         }
@@ -127,15 +128,19 @@ impl Releases {
         outgoing: &Outgoing,
         id: u16,
     ) {
-        let (message, now) = (outgoing.lock().in_flight.released_message(id), batch.now.mono);
+        let message = outgoing.lock().in_flight.released_message(id);
+        let now = batch.now.mono;
         let waits = message.is_some() && !session.record.is_clean;
         if let Some(subject) = message {
-            session.requests.acknowledge(batch, &subject, waits.then_some(Tag(Purpose::Confirmation, id.into())), b"");
+            session.requests.acknowledge(batch, &subject, waits.then_some(Purpose::Confirmation.tag(id.into())), b"");
         }
         let stage = if waits { Stage::Confirming } else { Stage::Ready };
         match self.find(id.into()) {
             Some(Waiting { stage: Stage::Confirming, .. }) if waits => {}
-            Some(waiting) => (waiting.stage, waiting.since) = (stage, now),
+            Some(waiting) => {
+                waiting.stage = stage;
+                waiting.since = now;
+            }
             None => {
                 if !self.waiting.iter().any(|waiting| waiting.id == id) {
                     self.push(id, stage, now);
@@ -149,7 +154,7 @@ impl Releases {
         // "No responders" during an election confirms nothing.
         if (response.status().is_none() || !session.requests.account.may_lose_requests)
             && let Some(waiting) =
-                self.find(response.tag.1).filter(|waiting| matches!(waiting.stage, Stage::Confirming))
+                self.find(response.tag.number).filter(|waiting| matches!(waiting.stage, Stage::Confirming))
         {
             waiting.stage = Stage::Ready;
         }
@@ -162,7 +167,8 @@ impl Releases {
         session: &StoredSession,
         outgoing: &Outgoing,
     ) -> Result<(), Failure> {
-        let (requests, now) = (&session.requests, batch.now.mono);
+        let requests = &session.requests;
+        let now = batch.now.mono;
         if self.check_at.take_if(|at| *at <= now).is_none() {
             return Ok(());
         }
@@ -171,8 +177,10 @@ impl Releases {
             return Ok(());
         }
         self.check_at = Some(now + CHECK_PAUSE);
-        let (may_be_lost, timeout) = (requests.account.may_lose_requests, requests.account.server.timeout);
-        let (has_new_leader, mut redelivers) = (may_be_lost && self.leaders.have_changed(&requests.account), false);
+        let may_be_lost = requests.account.may_lose_requests;
+        let timeout = requests.account.server.timeout;
+        let has_new_leader = may_be_lost && self.leaders.have_changed(&requests.account);
+        let mut redelivers = false;
         for waiting in &mut self.waiting {
             let waited = now.since(waiting.since);
             match &waiting.stage {
@@ -186,11 +194,11 @@ impl Releases {
                     waiting.stage = Stage::Ready;
                 }
                 Stage::Confirming if may_be_lost && waited >= CHECK_PAUSE => {
-                    let (message, tag) = (
-                        outgoing.lock().in_flight.released_message(waiting.id),
-                        Tag(Purpose::Confirmation, waiting.id.into()),
-                    );
-                    message.iter().for_each(|subject| requests.acknowledge(batch, subject, Some(tag), b""));
+                    let message = outgoing.lock().in_flight.released_message(waiting.id);
+                    let tag = Purpose::Confirmation.tag(waiting.id.into());
+                    if let Some(subject) = &message {
+                        requests.acknowledge(batch, subject, Some(tag), b"");
+                    }
                 }
                 Stage::Storing(_) | Stage::Confirming | Stage::Ready => {}
             }

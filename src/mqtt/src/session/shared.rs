@@ -39,7 +39,8 @@ impl SharedSubscriptions {
 
     /// Notes a subscription that starts, and returns its queue group if it is shared.
     pub(super) fn start(&mut self, key: &str, session: &StoredSession, now: Moment) -> Option<String> {
-        let (group, account) = (split_key(key).1?, &session.requests.account);
+        let group = split_key(key).1?;
+        let account = &session.requests.account;
         self.renew_at.get_or_insert(now + account.server.claim_pause());
         let Some(queue) = separate_queue(key).filter(|_| !has_plain_group(key, &account.state.interest)) else {
             return Some(group.to_owned());
@@ -57,7 +58,8 @@ impl SharedSubscriptions {
         session: &StoredSession,
         outgoing: &Outgoing,
     ) {
-        let (Ok(id), ack) = (u16::try_from(claim.tag.1), claim.payload.as_slice()) else { return };
+        let Ok(id) = u16::try_from(claim.tag.number) else { return };
+        let ack = claim.payload.as_slice();
         if !is_valid_publish_subject(ack) || !outgoing.lock().in_flight.park_claim(id, ack) {
             return;
         }
@@ -81,7 +83,8 @@ impl SharedSubscriptions {
         session: &StoredSession,
         outgoing: &Outgoing,
     ) {
-        let (account, now) = (&session.requests.account, batch.now.mono);
+        let account = &session.requests.account;
+        let now = batch.now.mono;
         if self.renew_at.take_if(|at| *at <= now).is_some() {
             let claimed = outgoing.lock().in_flight.claimed();
             session.requests.renew_claims(batch, &claimed);
@@ -102,7 +105,8 @@ impl SharedSubscriptions {
 }
 
 fn has_plain_group(key: &str, interest: &Interest) -> bool {
-    let ((subject, group), mut matches) = (split_key(key), Matches::default());
+    let (subject, group) = split_key(key);
+    let mut matches = Matches::default();
     interest.matches(subject.as_bytes(), &mut matches);
     group.is_some_and(|group| matches.has_group(group))
 }

@@ -80,8 +80,10 @@ impl Attached {
             return Err(Refusal::new(Reason::ProtocolError, "a shared subscription cannot have No Local"));
         }
         let keys: Vec<_> = found.iter().filter_map(|(found, _)| Some(found.as_ref().ok()?.0.clone())).collect();
-        let (old, mut results, mut refusals, mut added) =
-            (self.stored.record.state_of(&keys), Vec::new(), Vec::new(), 0);
+        let old = self.stored.record.state_of(&keys);
+        let mut results = Vec::new();
+        let mut refusals = Vec::new();
+        let mut added = 0;
         for (found, mut options) in found {
             if settings.mqtt.downgrades_qos2_subscribe {
                 options.qos = options.qos.min(Qos::AtLeastOnce);
@@ -203,7 +205,9 @@ impl Attached {
                 deliveries.order.forget(&config.durable_name);
                 let shared = deliveries.drop_held(&target.id);
                 drop(deliveries);
-                shared.iter().for_each(|subject| self.stored.requests.acknowledge(batch, subject, None, NAK));
+                for subject in &shared {
+                    self.stored.requests.acknowledge(batch, subject, None, NAK);
+                }
             }
             match new.subscription(key) {
                 None => {

@@ -66,10 +66,14 @@ impl Copies {
         batch: &mut Batch,
         own: &Requests,
         message: &Publication<'_>,
-        (publication, released): (u64, Option<u64>),
+        publication: u64,
+        released: Option<u64>,
     ) -> (usize, Vec<u8>) {
-        let (server, now) = (&own.account.server, batch.now);
-        let (mut awaited, mut hashes, mut shared_payload) = (0, Vec::new(), None);
+        let server = &own.account.server;
+        let now = batch.now;
+        let mut awaited = 0;
+        let mut hashes = Vec::new();
+        let mut shared_payload = None;
         for (state, subject) in importers::find(&own.account, message.subject, &mut batch.rng) {
             // An account that was removed and added again has another state. It gets copies when the old ones have ended.
             if let Some(old) = self.0.get(&state.name).filter(|old| !Arc::ptr_eq(&old.requests.account.state, &state)) {
@@ -87,12 +91,14 @@ impl Copies {
                 continue;
             }
             hashes.push(short_hash(state.name.as_str()));
-            let (number, mut headers) = (queue.next_number, Vec::new());
+            let number = queue.next_number;
+            let mut headers = Vec::new();
             queue.next_number += 1;
             // With an ID, neither a repeated release nor a repetition for a new leader stores a copy twice.
             let id = match released {
                 Some(seq) => {
-                    let (name, domain) = (&own.account.state.name, &own.account.location.domain);
+                    let name = &own.account.state.name;
+                    let domain = &own.account.location.domain;
                     Some(format!("i2-{seq}-{}", short_hash(&format!("{name} {domain} {}", subject.escape_ascii()))))
                 }
                 None => importer.may_lose_requests.then(|| format!("i1-{:x}-{number}", queue.requests.mailbox.id)),
@@ -121,7 +127,9 @@ impl Copies {
     #[inline]
     pub(super) fn advance(&mut self, batch: &mut Batch) -> Vec<u64> {
         let mut ended = Vec::new();
-        self.0.values_mut().for_each(|queue| queue.advance(batch, &mut ended));
+        for queue in self.0.values_mut() {
+            queue.advance(batch, &mut ended);
+        }
         ended
     }
 
@@ -136,17 +144,27 @@ impl Copies {
 
 impl Queue {
     fn new(requests: Requests) -> Self {
-        let (copies, leaders, resume_at, check_at) = Default::default();
-        Self { requests, copies, sent: 0, next_number: 0, leaders, resume_at, check_at }
+        Self {
+            requests,
+            copies: VecDeque::new(),
+            sent: 0,
+            next_number: 0,
+            leaders: Leaders::default(),
+            resume_at: Moment::default(),
+            check_at: Moment::default(),
+        }
     }
 
     fn advance(&mut self, batch: &mut Batch, ended: &mut Vec<u64>) {
         let now = batch.now.mono;
         for mail in self.requests.mailbox.take() {
             let Mail::Response(response) = mail else { continue };
-            let Ok(place) = self.copies.binary_search_by_key(&response.tag.1, |copy| copy.number) else { continue };
+            let Ok(place) = self.copies.binary_search_by_key(&response.tag.number, |copy| copy.number) else {
+                continue;
+            };
             if self.requests.account.may_lose_requests && response.is_temporary_error() {
-                (self.sent, self.resume_at) = (0, now + CHECK_PAUSE);
+                self.sent = 0;
+                self.resume_at = now + CHECK_PAUSE;
                 continue;
             }
             if let Err(error) = response.check() {
@@ -167,13 +185,14 @@ impl Queue {
 
     /// Sends the copies that the present leader has not got. A new leader gets all of them, so that none overtakes a lost one.
     fn send(&mut self, batch: &mut Batch) {
-        let (account, now) = (&self.requests.account, batch.now.mono);
+        let account = &self.requests.account;
+        let now = batch.now.mono;
         if self.leaders.update(account) {
             self.sent = 0;
         }
         if self.sent < self.copies.len() && self.resume_at <= now && account.state.has_mqtt_leader() {
             for copy in self.copies.iter().skip(self.sent) {
-                copy.send(batch, &self.requests, Some(Tag(Purpose::Message, copy.number)));
+                copy.send(batch, &self.requests, Some(Purpose::Message.tag(copy.number)));
             }
             self.sent = self.copies.len();
         }
@@ -183,13 +202,15 @@ impl Queue {
 
 impl MessageCopy {
     fn send(&self, batch: &mut Batch, requests: &Requests, tag: Option<Tag>) {
-        let (subject, reply) = ([MESSAGES.as_bytes(), &self.subject], tag.map(|tag| ("MS", tag)));
+        let subject = [MESSAGES.as_bytes(), &self.subject];
+        let reply = tag.map(|tag| ("MS", tag));
         requests.send(batch, subject, reply, |out| out.extend_from_slice(&self.headers), &self.payload);
     }
 }
 
 fn report(importer: &AccountSessions, error: &Error) {
     // A user of the importer may have written the response.
-    let (name, reason) = (&importer.state.name, error.to_string().escape_debug().to_string());
+    let name = &importer.state.name;
+    let reason = error.to_string().escape_debug().to_string();
     importer.server.report(format!("MQTT in account {name}: unable to store an imported message: {reason:.200}"));
 }

@@ -74,7 +74,8 @@ impl Log {
 
     /// After a failure, the record in memory may lack consumers that still exist, and must not be stored for its changes.
     pub(super) fn forget_changes(&mut self) {
-        (self.changes, self.save_at) = (0, None);
+        self.changes = 0;
+        self.save_at = None;
     }
 }
 
@@ -82,10 +83,12 @@ impl StoredSession {
     /// Adds or changes a subscription in memory. Returns the limit that it would exceed, and then changes nothing.
     pub(crate) fn subscribe(&mut self, key: &str, options: SubscriptionOptions, rng: &mut Rng) -> Result<(), String> {
         let settings = self.requests.account.server.options();
-        let (old, had_releases, before) =
-            (self.record.excerpt([key]), self.record.releases.is_some(), self.record.counts());
+        let old = self.record.excerpt([key]);
+        let had_releases = self.record.releases.is_some();
+        let before = self.record.counts();
         self.record.subscribe(key, options, &settings.mqtt, rng);
-        let (after, bytes) = (self.record.counts(), self.record.excerpt([key]).to_json().len());
+        let after = self.record.counts();
+        let bytes = self.record.excerpt([key]).to_json().len();
         // Observed: nats-server 2.15.1 grants consumers while their `max_ack_pending` adds up to 65,535.
         let adds_many = after.consumers > before.consumers
             && after.consumers.saturating_mul(settings.mqtt.ack_pending_max.into()) > usize::from(u16::MAX);
@@ -128,7 +131,8 @@ impl StoredSession {
     /// Stores the whole session.
     pub(crate) fn save_all(&mut self) {
         self.record.log = None;
-        let (mut bodies, old) = (vec![self.record.to_json()], self.log.generation);
+        let mut bodies = vec![self.record.to_json()];
+        let old = self.log.generation;
         if !self.is_small(bodies[0].len()) && self.may_have_log() {
             // The ID is random, so no entry that an interrupted attempt has left is taken for one of this generation.
             self.log.generations += 1;
@@ -136,7 +140,8 @@ impl StoredSession {
             bodies = self.record.split(self.bytes_max());
         }
         self.log.reset();
-        (self.log.generation, self.log.is_record_whole) = (self.record.log, bodies.len() == 1);
+        self.log.generation = self.record.log;
+        self.log.is_record_whole = bodies.len() == 1;
         let record = bodies.remove(0);
         self.append(bodies);
         self.steps.push_back(Step::SaveRecord(record));
@@ -164,7 +169,11 @@ impl StoredSession {
         }
     }
 
-    /// Sends an entry, which is only stored while the record is still this holder's. A repetition replaces it with itself.
+    /// Sends an entry, which is only stored while the record is still this holder's. A repetition replaces it with
+    /// itself.
+    ///
+    /// Without that condition, a server that has lost the session could append to the log after the next one has read
+    /// it, and a later login would find subscriptions that differ from those its client was granted.
     pub(super) fn save_entry(&self, batch: &mut Batch, tag: Tag, subject: &str, body: &[u8]) {
         let guard = |out: &mut Vec<u8>| {
             // The streams of another domain may be on nats-server 2.10, which cannot check another subject.

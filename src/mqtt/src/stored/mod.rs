@@ -242,17 +242,16 @@ fn loaded(response: &Response) -> Result<Option<StoredMessage>, Error> {
 
 impl StoredSession {
     pub(crate) fn new(requests: Requests, hash: String) -> Self {
-        let (record, steps) = (Record::default(), VecDeque::new());
         Self {
             requests,
             hash,
-            record,
+            record: Record::default(),
             log: Log::default(),
             seq: 0,
             seq_elsewhere: 0,
             successor: None,
             findings: None,
-            steps,
+            steps: VecDeque::new(),
             deadline: None,
             send_at: None,
             retries: 0,
@@ -271,7 +270,8 @@ impl StoredSession {
 
     pub(crate) fn record_stored_elsewhere(&mut self, seq: u64, successor: Option<RemoteMailbox>) {
         if seq > self.seq_elsewhere {
-            (self.seq_elsewhere, self.successor) = (seq, successor.map(Box::new));
+            self.seq_elsewhere = seq;
+            self.successor = successor.map(Box::new);
         }
     }
 
@@ -296,7 +296,10 @@ impl StoredSession {
     }
 
     fn clear(&mut self) {
-        (self.steps, self.deadline, self.send_at, self.retries) = (VecDeque::new(), None, None, 0);
+        self.steps = VecDeque::new();
+        self.deadline = None;
+        self.send_at = None;
+        self.retries = 0;
     }
 
     pub(crate) fn take_findings(&mut self) -> Findings {
@@ -372,25 +375,35 @@ impl StoredSession {
     /// Stores another record, and deletes and creates the consumers in which it differs.
     pub(crate) fn replace(&mut self, new: Record) {
         let old = std::mem::replace(&mut self.record, new);
-        consumers_beyond(&old, &self.record).iter().for_each(|config| self.leave(config));
+        for config in &consumers_beyond(&old, &self.record) {
+            self.leave(config);
+        }
         self.save_all();
-        consumers_beyond(&self.record, &old).into_iter().for_each(|config| self.enter(config));
+        for config in consumers_beyond(&self.record, &old) {
+            self.enter(config);
+        }
     }
 
     /// The same for a record that has been changed in place. `old` and `new` are its [`Record::state_of`] these keys.
     pub(crate) fn change(&mut self, keys: &[String], [old, new]: [&Record; 2], now: Moment) {
-        consumers_beyond(old, new).iter().for_each(|config| self.leave(config));
+        for config in &consumers_beyond(old, new) {
+            self.leave(config);
+        }
         if old.releases == new.releases {
             self.save_changes(keys, now);
         } else {
             self.save_all();
         }
-        consumers_beyond(new, old).into_iter().for_each(|config| self.enter(config));
+        for config in consumers_beyond(new, old) {
+            self.enter(config);
+        }
     }
 
     /// Deletes the consumers, then the record.
     pub(crate) fn delete(&mut self) {
-        std::mem::take(&mut self.record).consumers().for_each(|config| self.leave(config));
+        for config in std::mem::take(&mut self.record).consumers() {
+            self.leave(config);
+        }
         self.delete_log();
         self.steps.push_back(Step::DeleteRecord);
     }
@@ -426,7 +439,9 @@ impl StoredSession {
 
     /// Has the consumer of PUBRELs deliver again what is not acknowledged.
     pub(crate) fn redeliver_releases(&self, batch: &mut Batch) {
-        self.record.releases.iter().for_each(|config| self.redeliver(batch, config));
+        if let Some(config) = &self.record.releases {
+            self.redeliver(batch, config);
+        }
     }
 
     /// Has a consumer deliver again what is not acknowledged. A nats-server waits for `ack_wait` instead.
@@ -441,7 +456,8 @@ impl StoredSession {
 
     /// Starts the next request unless one is running, and repeats one that may have been lost.
     pub(crate) fn advance(&mut self, batch: &mut Batch) {
-        let (account, now) = (&self.requests.account, batch.now.mono);
+        let account = &self.requests.account;
+        let now = batch.now.mono;
         let is_running = self.deadline.is_some();
         if self.steps.is_empty() || self.send_at.map_or(is_running, |at| at > now) {
             return;
@@ -449,7 +465,8 @@ impl StoredSession {
         self.send_at = account.may_lose_requests.then(|| now + REPEAT_PAUSE);
         if !is_running {
             self.deadline = Some(now + account.server.timeout);
-            (self.number, self.extensions) = (self.number + 1, 0);
+            self.number += 1;
+            self.extensions = 0;
         } else if self.extensions == 0 && now.since(account.directory.last_step_response()) < REPEAT_PAUSE {
             // It is probably waiting for its turn, and copies would only lengthen the queue.
             return;
@@ -461,8 +478,9 @@ impl StoredSession {
 
     fn send(&self, batch: &mut Batch) {
         let Some(step) = self.steps.front() else { return };
-        let (requests, account) = (&self.requests, &self.requests.account);
-        let tag = Tag(Purpose::Step, self.number);
+        let requests = &self.requests;
+        let account = &self.requests.account;
+        let tag = Purpose::Step.tag(self.number);
         let load = |stream: &str, request: Value| ("ML", format!("STREAM.MSG.GET.{stream}"), Some(request));
         let of_consumer = |verb, config| format!("CONSUMER.{verb}.{}.{}", stream_of(config), config.durable_name);
         let (kind, request, body) = match step {
@@ -497,7 +515,8 @@ impl StoredSession {
                 return requests.send(batch, [subject.as_bytes(), b""], Some(("MS", tag)), |_| {}, b"{}");
             }
             Step::SaveWill(parts) => {
-                let (subject, [headers, payload]) = (will::subject(&self.hash, &account.server.hash), &**parts);
+                let subject = will::subject(&self.hash, &account.server.hash);
+                let [headers, payload] = &**parts;
                 let write_headers = |out: &mut Vec<u8>| out.extend_from_slice(headers);
                 return requests.send(batch, [subject.as_bytes(), b""], Some(("MS", tag)), write_headers, payload);
             }
@@ -512,14 +531,15 @@ impl StoredSession {
     }
 
     fn save(&self, batch: &mut Batch, tag: Tag, body: &[u8]) {
-        let (subject, guard) = (self.record_subject(), |out: &mut Vec<u8>| write_guard(out, self.seq, None));
+        let subject = self.record_subject();
+        let guard = |out: &mut Vec<u8>| write_guard(out, self.seq, None);
         // Other servers see the hash in the response, and close their connection with the same client ID.
         self.requests.send(batch, [subject.as_bytes(), b""], Some((&format!("SP.{}", self.hash), tag)), guard, body);
     }
 
     /// Takes the response to the running request. After a failure, the other steps are dropped.
     pub(crate) fn handle_response(&mut self, response: &Response, now: Moment) -> Result<(), Failure> {
-        if response.tag.1 != self.number || self.deadline.take().is_none() {
+        if response.tag.number != self.number || self.deadline.take().is_none() {
             return Ok(());
         }
         self.send_at = None;
@@ -547,7 +567,8 @@ impl StoredSession {
         let account = &self.requests.account;
         let extended = account.directory.last_step_response() + account.server.timeout;
         if self.deadline.is_some_and(|at| at <= now) && extended > now && self.extensions < EXTENSIONS_MAX {
-            (self.deadline, self.extensions) = (Some(now + account.server.timeout), self.extensions + 1);
+            self.deadline = Some(now + account.server.timeout);
+            self.extensions += 1;
             self.send_at = account.may_lose_requests.then_some(now);
         }
         let overdue = self.deadline.take_if(|at| *at <= now).and_then(|_| self.steps.pop_front());
@@ -568,6 +589,9 @@ impl StoredSession {
         }
     }
 
+    /// A refused write may be this session's own repetition, whose first attempt was stored without a response. Taking
+    /// that for another server's record would end the connection for no reason. Taking another server's record for ours
+    /// would leave two connections with one client ID. So the stored bytes decide.
     fn verify_record(&mut self, refused: &Step, message: Option<&StoredMessage>, now: Moment) -> Result<(), Error> {
         let seq = message.map_or(0, |message| message.seq);
         if seq == self.seq && self.pause(now) {
@@ -625,12 +649,19 @@ impl StoredSession {
             }
             Step::SaveRecord(_) => self.seq = response.decode::<PubAck>()?.seq,
             Step::VerifyRecord(refused) => self.verify_record(refused, loaded(response)?.as_ref(), now)?,
-            Step::CheckHolder => _ = loaded(response)?.map(|message| self.note_writer(&message)),
+            Step::CheckHolder => {
+                if let Some(message) = loaded(response)? {
+                    self.note_writer(&message);
+                }
+            }
             Step::SaveRemains(remains) => self.take_remains(remains, response, now),
             Step::FindLog => self.take_log(loaded(response)?.as_ref()),
             Step::LoadEntry => self.take_entry(loaded(response)?.as_ref())?,
             // It fails if the record is gone, or another server has replaced it.
-            Step::DeleteRecord => (self.seq, self.seq_elsewhere) = (0, 0),
+            Step::DeleteRecord => {
+                self.seq = 0;
+                self.seq_elsewhere = 0;
+            }
             Step::FindConsumer(config) if is_refused(ErrorCode::ConsumerNotFound) => {
                 findings.settled.push(config.durable_name.clone());
                 next.push(Step::CreateConsumer(config.clone()));
@@ -673,7 +704,9 @@ impl StoredSession {
                 response.check()?;
             }
         }
-        next.into_iter().rev().for_each(|step| self.steps.push_front(step));
+        for step in next.into_iter().rev() {
+            self.steps.push_front(step);
+        }
         if step.prepares_stream() && !self.steps.front().is_some_and(Step::prepares_stream) {
             has_streams.store(true, Ordering::Relaxed);
         }

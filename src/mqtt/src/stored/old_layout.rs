@@ -83,7 +83,8 @@ impl Migration {
         Ok(match (&self.stage, response.check()) {
             (Stage::Find, _) => {
                 let Some(message) = loaded(response)? else { return Ok(Some(Stage::Limit)) };
-                let (seq, old) = (message.seq, serde_json::from_slice::<Old>(&message.data).ok());
+                let seq = message.seq;
+                let old = serde_json::from_slice::<Old>(&message.data).ok();
                 let is_valid = |subject: &str| is_valid_publish_subject(subject) && !subject.contains(char::is_control);
                 if let Some(Old { subject }) = old.filter(|old| is_valid(&old.subject)) {
                     Some(Stage::Copy { seq, subject, body: message.data })

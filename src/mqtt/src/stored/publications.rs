@@ -54,8 +54,16 @@ struct Pending {
 
 impl Pending {
     fn new(receipt: Receipt) -> Self {
-        let (deadline, requests) = (Moment::default(), Vec::new());
-        Self { receipt, awaited: 0, copies: 0, deadline, payload_bytes: 0, released: None, requests, check_at: None }
+        Self {
+            receipt,
+            awaited: 0,
+            copies: 0,
+            deadline: Moment::default(),
+            payload_bytes: 0,
+            released: None,
+            requests: Vec::new(),
+            check_at: None,
+        }
     }
 
     /// Waits for the response to a request that has just been sent.
@@ -70,7 +78,10 @@ impl Pending {
         self.awaited == 0 && self.copies == 0
     }
 
-    /// Starts to delete the released message when all else is stored. Until then, a repeated release finds it.
+    /// Starts to delete the released message when all else is stored.
+    ///
+    /// It is the only copy until then: the client has its PUBREC, and repeats only the PUBREL. If the deletion came
+    /// first, a kill in between would lose the message.
     fn end_release(&mut self, batch: &mut Batch, requests: &Requests, number: u64) {
         if self.is_stored() && self.released.is_some() {
             self.delete_released(batch, requests, number);
@@ -81,7 +92,7 @@ impl Pending {
     /// Deletes the released message, if there is one.
     fn delete_released(&self, batch: &mut Batch, requests: &Requests, number: u64) {
         if let Some(seq) = self.released {
-            requests.delete_message(batch, UNRELEASED_STREAM, seq, Some(Tag(Purpose::Deletion, number)));
+            requests.delete_message(batch, UNRELEASED_STREAM, seq, Some(Purpose::Deletion.tag(number)));
         }
     }
 }
@@ -117,17 +128,16 @@ pub(crate) struct Publications {
 
 impl Publications {
     pub(crate) fn new(version: Version, user: &str) -> Self {
-        let (pending, unreleased) = (VecDeque::new(), BTreeSet::new());
         Self {
             version,
             user: user.into(),
-            pending,
+            pending: VecDeque::new(),
             first: 0,
             pending_bytes: 0,
             copies: Copies::default(),
             leaders: Leaders::default(),
             may_be_lost: false,
-            unreleased,
+            unreleased: BTreeSet::new(),
         }
     }
 
@@ -162,7 +172,8 @@ impl Publications {
         for pending in &mut self.pending {
             pending.requests = Vec::new();
             if std::mem::take(&mut pending.copies) > 0 {
-                (pending.receipt, pending.released) = (Receipt::None, None);
+                pending.receipt = Receipt::None;
+                pending.released = None;
             }
         }
     }
@@ -187,7 +198,7 @@ impl Publications {
     }
 
     fn tag(&self, purpose: Purpose) -> Option<(&'static str, Tag)> {
-        Some(("MS", Tag(purpose, self.first + self.pending.len() as u64)))
+        Some(("MS", purpose.tag(self.first + self.pending.len() as u64)))
     }
 
     fn push(&mut self, pending: Pending) {
@@ -206,7 +217,8 @@ impl Publications {
         receipt: Receipt,
         released: Option<u64>,
     ) -> Vec<u8> {
-        let (requests, now) = (&session.requests, batch.now.wall);
+        let requests = &session.requests;
+        let now = batch.now.wall;
         let mut pending = self.begin(&requests.account, receipt);
         let certificate;
         let mut retained = message.is_retained.then_some(*message);
@@ -223,7 +235,7 @@ impl Publications {
             let server = &requests.account.server;
             let view = server.published.view();
             let headers =
-                |out: &mut Vec<u8>| retained.write_retained(out, (&server.hash, view.cluster()), &self.user, now);
+                |out: &mut Vec<u8>| retained.write_retained(out, &server.hash, view.cluster(), &self.user, now);
             let subject = [RETAINED.as_bytes(), retained.subject];
             let request =
                 requests.send_repeatable(batch, subject, self.tag(Purpose::Retained), headers, message.payload);
@@ -244,7 +256,7 @@ impl Publications {
                 requests.send_repeatable(batch, subject, self.tag(Purpose::Message), headers, message.payload);
             pending.expect(Purpose::Message, request, &requests.account, batch.now.mono);
             let number = self.first + self.pending.len() as u64;
-            (pending.copies, line) = self.copies.store(batch, requests, message, (number, released));
+            (pending.copies, line) = self.copies.store(batch, requests, message, number, released);
         }
         self.push(Pending { payload_bytes: message.payload.len(), released, ..pending });
         line
@@ -262,15 +274,21 @@ impl Publications {
         }
     }
 
-    /// Stores a message with QoS 2 until its release. The stream rejects a repeated one.
+    /// Stores a message with QoS 2 until its release.
+    ///
+    /// A client that misses the PUBREC sends the message again with the same packet ID. The ID is part of the subject,
+    /// and the stream keeps one message on each, so the repetition is rejected instead of being published a second
+    /// time.
     pub(crate) fn store_unreleased(
         &mut self,
         batch: &mut Batch,
         session: &StoredSession,
-        (message, original): (&Publication<'_>, &[u8]),
+        message: &Publication<'_>,
+        original: &[u8],
         id: u16,
     ) {
-        let (requests, subject) = (&session.requests, format!("{}{id}", unreleased_prefix(&session.record.client_id)));
+        let requests = &session.requests;
+        let subject = format!("{}{id}", unreleased_prefix(&session.record.client_id));
         let mut pending = self.begin(&requests.account, Receipt::Ack(AckKind::Received, id, Reason::Success));
         let headers = |out: &mut Vec<u8>| message.write_unreleased(out, original);
         let tag = self.tag(Purpose::Unreleased);
@@ -294,7 +312,7 @@ impl Publications {
         requests: &Requests,
         response: &Response,
     ) -> Option<Problem> {
-        let Tag(purpose, number) = response.tag;
+        let Tag { purpose, number } = response.tag;
         let index = usize::try_from(number.checked_sub(self.first)?).ok()?;
         let pending = self.pending.get_mut(index).filter(|pending| pending.awaited & bit(purpose) != 0)?;
         let is_kept = pending.requests.iter().any(|(of_request, _)| *of_request == purpose);
@@ -324,12 +342,14 @@ impl Publications {
                     && self.version == Version::V5
                     && *kind != AckKind::Complete
                 {
-                    (*reason, is_fatal) = (Reason::Unspecified, false);
+                    *reason = Reason::Unspecified;
+                    is_fatal = false;
                     self.unreleased.remove(id);
                 }
                 if is_fatal {
                     // The client sends it again, and its release then finds the message.
-                    (pending.receipt, pending.released) = (Receipt::None, None);
+                    pending.receipt = Receipt::None;
+                    pending.released = None;
                 }
                 let action = if purpose == Purpose::Retained { "store a retained message" } else { "store a message" };
                 problem = Some(Problem { failure: Failure { action: action.to_owned(), source }, is_fatal });
@@ -376,12 +396,18 @@ impl Publications {
             return Ok(());
         }
         self.first += self.pending.len() as u64;
-        (self.pending, self.pending_bytes, self.copies) = (VecDeque::new(), 0, Copies::default());
+        self.pending = VecDeque::new();
+        self.pending_bytes = 0;
+        self.copies = Copies::default();
         requests.account.has_streams.store(false, Ordering::Relaxed);
         Err(Failure { action: "store a message".to_owned(), source: Error::Timeout })
     }
 
     /// Appends the packets that are due, and passes each receipt to `note`.
+    ///
+    /// A client forgets a message when it has its PUBACK or PUBREC. If that left before the stream's own
+    /// acknowledgement, a crash would lose a message that the client never sends again. MQTT also requires the order of
+    /// the packets, so a later receipt waits for an earlier one.
     pub(crate) fn write_receipts(&mut self, out: &mut Vec<u8>, note: impl Fn(Receipt)) {
         while let Some(pending) = self.pending.pop_front_if(|pending| pending.is_stored()) {
             self.first += 1;

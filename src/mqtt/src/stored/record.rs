@@ -231,7 +231,9 @@ impl Record {
             return vec![whole];
         }
         let mut first = self.clone();
-        self.keys().for_each(|key| _ = first.unsubscribe(key));
+        for key in self.keys() {
+            _ = first.unsubscribe(key);
+        }
         self.spread(self.keys(), Some(first), bytes_max)
     }
 
@@ -243,7 +245,8 @@ impl Record {
         bytes_max: usize,
     ) -> Vec<Vec<u8>> {
         let mut bytes = first.as_ref().map_or(0, |first| first.to_json().len());
-        let (mut bodies, mut part) = (Vec::new(), first.unwrap_or_default());
+        let mut bodies = Vec::new();
+        let mut part = first.unwrap_or_default();
         for excerpt in keys.map(|key| self.excerpt([key])) {
             let length = excerpt.to_json().len();
             if bytes > 0 && bytes + length > bytes_max {
@@ -345,7 +348,8 @@ impl Record {
     pub(crate) fn unsubscribe(&mut self, key: &str) -> bool {
         self.options.remove(key);
         let (subscriptions, consumers) = self.tables(key.contains(GROUP_MARK));
-        let (existed, was_stored) = (subscriptions.remove(key).is_some(), consumers.contains_key(key));
+        let existed = subscriptions.remove(key).is_some();
+        let was_stored = consumers.contains_key(key);
         for target in targets(key) {
             consumers.remove(target.id.as_str());
         }

@@ -42,7 +42,10 @@ impl StoredSession {
             return;
         }
         let waiting = self.steps.split_off(usize::from(self.deadline.is_some()));
-        let (mut groups, mut group, mut bytes, mut others) = (Vec::new(), Vec::new(), RECORD_BYTES, VecDeque::new());
+        let mut groups = Vec::new();
+        let mut group = Vec::new();
+        let mut bytes = RECORD_BYTES;
+        let mut others = VecDeque::new();
         for step in waiting {
             let Some(config) = deleted(&step) else {
                 others.push_back(step);
@@ -61,7 +64,8 @@ impl StoredSession {
             let client_id = batch.rng.alphanumeric(ID_LENGTH);
             let hash = short_hash(&client_id);
             let mut record = Record::with_consumers(consumers);
-            (record.client_id, record.is_clean) = (client_id, true);
+            record.client_id = client_id;
+            record.is_clean = true;
             record.origin.clone_from(&self.requests.account.server.hash);
             record.set_expires_at(Some(batch.now.wall));
             self.steps.push_back(Step::SaveRemains(Box::new(Remains { hash, record })));

@@ -32,7 +32,8 @@ pub(super) fn config(name: &str, account: &AccountSessions) -> Value {
 
 /// A warning if an existing stream does not have the configured `stream_replicas`, which only applies to new streams.
 pub(super) fn compare_replicas(name: &str, config: &Value, account: &AccountSessions) -> Option<String> {
-    let (current, wanted) = (config["num_replicas"].as_i64()?, account.server.options().mqtt.stream_replicas);
+    let current = config["num_replicas"].as_i64()?;
+    let wanted = account.server.options().mqtt.stream_replicas;
     (wanted > 0 && wanted != current).then(|| {
         format!(
             "MQTT stream replicas mismatch: current is {current} but configuration is {wanted} for '{} > {name}'; \

@@ -33,7 +33,8 @@ impl<'a> StoredWill<'a> {
         let expiry = self.expiry_seconds.map_or("-".to_owned(), |seconds| seconds.to_string());
         let value =
             format!("{},{},{},{expiry},{}", self.record_seq, self.due.nanos(), self.message.qos as u8, self.user);
-        let (mut lines, mut headers) = (Vec::new(), Vec::new());
+        let mut lines = Vec::new();
+        let mut headers = Vec::new();
         properties::add(&mut lines, header::WILL, value.as_bytes());
         lines.extend_from_slice(self.message.lines);
         Publication { lines: &lines, ..self.message }.write_unreleased(&mut headers, self.message.subject);
@@ -49,9 +50,11 @@ impl<'a> StoredWill<'a> {
         let value = properties::find(message.lines, header::WILL)?;
         let lines = message.lines.strip_prefix(header::WILL.as_bytes())?.get(1 + value.len() + LINE_END.len()..)?;
         let mut parts = std::str::from_utf8(value).ok()?.splitn(5, ',');
-        let (record_seq, due) = (parts.next()?.parse().ok()?, Timestamp::from_nanos(parts.next()?.parse().ok()?));
+        let record_seq = parts.next()?.parse().ok()?;
+        let due = Timestamp::from_nanos(parts.next()?.parse().ok()?);
         let qos = Qos::from_number(parts.next()?.parse().ok()?)?;
-        let (expiry_seconds, user) = (parts.next()?.parse().ok(), parts.next()?);
+        let expiry_seconds = parts.next()?.parse().ok();
+        let user = parts.next()?;
         Some((hash, Self { message: Publication { qos, lines, ..message }, record_seq, due, expiry_seconds, user }))
     }
 }
