@@ -3,11 +3,21 @@
 use std::borrow::Cow;
 use std::ops::Range;
 
+use serde::de::IgnoredAny;
+
 use crate::problem::JsonProblem;
 use crate::quote::go_quote;
 
 /// How deep values may nest. No shape needs more than a few levels; the bound protects the stack.
 const DEPTH_MAX: usize = 500;
+
+/// What happens to a value that is nested deeper than [`DEPTH_MAX`].
+#[derive(Clone, Copy)]
+pub(crate) enum TooDeep {
+    Rejected,
+    /// Only for a caller that never looks into nested values.
+    Skipped,
+}
 
 /// Why no value could be read.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,7 +50,7 @@ pub fn only_value(text: &[u8]) -> Result<Range<usize>, JsonProblem> {
         ScanFault::Nothing | ScanFault::Truncated => JsonProblem::new("unexpected end of JSON input"),
         ScanFault::Syntax { problem, .. } => JsonProblem::new(problem),
     })?;
-    let mut rest = Scanner { text, at: value.end };
+    let mut rest = Scanner { text, at: value.end, too_deep: TooDeep::Rejected };
     match rest.skip_white_space() {
         Ok(byte) => Err(JsonProblem::new(format!("invalid character {} after top-level value", quote_byte(byte)))),
         Err(_) => Ok(value),
@@ -49,15 +59,15 @@ pub fn only_value(text: &[u8]) -> Result<Range<usize>, JsonProblem> {
 
 /// Returns where the next value begins and ends.
 pub(crate) fn next_value(text: &[u8], from: usize) -> Result<Range<usize>, ScanFault> {
-    let mut scanner = Scanner { text, at: from };
+    let mut scanner = Scanner { text, at: from, too_deep: TooDeep::Rejected };
     scanner.skip_white_space().map_err(|_| ScanFault::Nothing)?;
     scanner.value(0)
 }
 
 /// Calls `each` with the keys and values of an object as they are written. Returns whether the text is an object or `null`; if
 /// not, `each` may have seen a part of it.
-pub(crate) fn visit_members<'a>(text: &'a str, mut each: impl FnMut(&'a str, &'a str)) -> bool {
-    let mut scanner = Scanner { text: text.as_bytes(), at: 0 };
+pub(crate) fn visit_members<'a>(text: &'a str, too_deep: TooDeep, mut each: impl FnMut(&'a str, &'a str)) -> bool {
+    let mut scanner = Scanner { text: text.as_bytes(), at: 0, too_deep };
     let scanned = match scanner.skip_white_space() {
         // Keys and values start and end with ASCII, so the text can be sliced there.
         Ok(b'{') => scanner.object(0, |key, value| each(&text[key], &text[value])),
@@ -70,13 +80,14 @@ pub(crate) fn visit_members<'a>(text: &'a str, mut each: impl FnMut(&'a str, &'a
 /// Collects what [`visit_members`] finds.
 pub(crate) fn members(text: &str) -> Option<Vec<(&str, &str)>> {
     let mut found = Vec::new();
-    visit_members(text, |key, value| found.push((key, value))).then_some(found)
+    visit_members(text, TooDeep::Rejected, |key, value| found.push((key, value))).then_some(found)
 }
 
 /// Returns the elements of an array that is known to be valid, as they are written.
 pub(crate) fn elements(text: &str) -> Vec<&str> {
     let mut found = Vec::new();
-    let scanned = Scanner { text: text.as_bytes(), at: 0 }.array(0, |element| found.push(&text[element]));
+    let mut scanner = Scanner { text: text.as_bytes(), at: 0, too_deep: TooDeep::Rejected };
+    let scanned = scanner.array(0, |element| found.push(&text[element]));
     debug_assert_eq!(scanned, Ok(()));
     found
 }
@@ -131,6 +142,7 @@ fn unquote_unicode<'a>(rest: &'a str, out: &mut String) -> &'a str {
 struct Scanner<'a> {
     text: &'a [u8],
     at: usize,
+    too_deep: TooDeep,
 }
 
 type Scanned<T> = Result<T, ScanFault>;
@@ -157,7 +169,7 @@ impl Scanner<'_> {
 
     fn value(&mut self, depth: usize) -> Scanned<Range<usize>> {
         if depth > DEPTH_MAX {
-            return Err(ScanFault::Syntax { problem: "exceeded max depth".to_owned(), offset: self.at + 1 });
+            return self.deep_value();
         }
         let first = self.skip_white_space()?;
         let start = self.at;
@@ -172,6 +184,18 @@ impl Scanner<'_> {
             _ => self.fault("looking for beginning of value"),
         }?;
         Ok(start..self.at)
+    }
+
+    #[cold]
+    fn deep_value(&mut self) -> Scanned<Range<usize>> {
+        let start = self.at;
+        // serde_json skips a value without recursion.
+        let mut rest = serde_json::Deserializer::from_slice(&self.text[start..]).into_iter::<IgnoredAny>();
+        if matches!(self.too_deep, TooDeep::Skipped) && matches!(rest.next(), Some(Ok(_))) {
+            self.at += rest.byte_offset();
+            return Ok(start..self.at);
+        }
+        Err(ScanFault::Syntax { problem: "exceeded max depth".to_owned(), offset: start + 1 })
     }
 
     fn object(&mut self, depth: usize, mut each: impl FnMut(Range<usize>, Range<usize>)) -> Scanned<()> {

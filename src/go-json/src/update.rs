@@ -1,7 +1,7 @@
 //! Reading an object into fields that have values already, for texts that contain secrets.
 
 use crate::problem::JsonProblem;
-use crate::scan::{text_of, unquote, visit_members};
+use crate::scan::{TooDeep, text_of, unquote, visit_members};
 
 /// A field that [`update_fields`] may overwrite.
 pub enum Target<'a> {
@@ -18,7 +18,7 @@ pub enum Target<'a> {
 /// words, these never repeat a part of the text.
 pub fn update_fields(text: &[u8], fields: &mut [(&'static str, Target<'_>)]) -> Result<(), JsonProblem> {
     let mut wrong = None;
-    let is_object = visit_members(&text_of(text), |key, raw| {
+    let is_object = visit_members(&text_of(text), TooDeep::Skipped, |key, raw| {
         let key = unquote(key);
         if let Some((name, target)) = fields.iter_mut().find(|(name, _)| name.eq_ignore_ascii_case(&key))
             && target.read(raw).is_none()

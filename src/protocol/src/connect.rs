@@ -183,6 +183,17 @@ mod tests {
     }
 
     #[test]
+    fn an_unknown_field_may_nest_to_any_depth() {
+        for depth in [499, 500, 501, 100_000] {
+            let nested = format!("{}1{}", "[".repeat(depth), "]".repeat(depth));
+            let mut options = ConnectOptions::default();
+            options.update(format!(r#"{{"x":{nested},"user":"u"}}"#).as_bytes()).expect("valid");
+            assert_eq!(options.user, "u");
+            assert!(options.update(format!(r#"{{"x":[{nested}}}"#).as_bytes()).is_err());
+        }
+    }
+
+    #[test]
     fn a_text_cut_anywhere_changes_nothing() {
         let json = br#"{"user":"a\u00e9","pass":"b","verbose":false,"protocol":1,"name":null,"x":[{"y":1e3}]}"#;
         for cut in 0..json.len() {
