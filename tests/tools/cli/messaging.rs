@@ -153,6 +153,20 @@ fn refusals_of_the_server_fail_the_command() {
 }
 
 #[test]
+fn a_denied_direct_get_is_no_timeout() {
+    let store = tempfile::tempdir().expect("a folder");
+    let user = r#"{user: u, password: p, permissions: {publish: {deny: ["$JS.API.DIRECT.>"]}}}"#;
+    let config = format!("jetstream {{ store_dir: {:?} }}\nauthorization {{ users: [{user}] }}", store.path());
+    let server = go_server(&config);
+    let tool = Tool::of(&server);
+    let run = |line: &str| tool.run(&format!("{line} --user u --password p"), &[]);
+    run("stream add S --subjects s --allow-direct").succeeds();
+    for start in ["--all", "--last-per-subject"] {
+        run(&format!("sub --stream S --direct {start}")).fails(7, "Permissions Violation for Publish");
+    }
+}
+
+#[test]
 fn a_user_without_an_inbox_can_still_publish() {
     let permissions = "permissions: {publish: [\"ok.>\"], subscribe: [\"ok.>\"]}";
     let server = go_server(&format!("authorization {{ users: [{{user: u, password: p, {permissions}}}] }}"));

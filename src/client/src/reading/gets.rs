@@ -19,6 +19,9 @@ pub(super) struct GetReader {
     method: ReadMethod,
     stream: String,
     cursors: Vec<Cursor>,
+    /// The request for the last message of each subject, until it has been made. It waits for the first read like all direct
+    /// gets, because only then does the caller watch for a denied permission, which the server does not send as a response.
+    first_request: Option<MsgGetRequest>,
 }
 
 /// The position of one filter.
@@ -40,7 +43,7 @@ impl GetReader {
         let filters = if options.filters.is_empty() { vec![">".to_owned()] } else { options.filters };
         let end = async || jetstream.stream(stream).await.map(|info| info.state.last_seq.saturating_add(1));
         let mut start = MsgGetRequest::default();
-        let mut found = Vec::new();
+        let mut first_request = None;
         match options.start {
             ReadStart::First => start.seq = 1,
             ReadStart::Sequence(seq) => start.seq = seq.max(1),
@@ -58,21 +61,27 @@ impl GetReader {
             }
             ReadStart::LastPerSubject => {
                 start.seq = end().await?;
-                let request = MsgGetRequest { multi_last: filters.clone(), ..MsgGetRequest::default() };
-                found = jetstream.read_batch(stream, &request).await?;
+                first_request = Some(MsgGetRequest { multi_last: filters.clone(), ..MsgGetRequest::default() });
             }
         }
         let cursor = |filter| Cursor {
             request: MsgGetRequest { next_by_subj: filter, ..start.clone() },
-            found: found.iter().cloned().collect(),
+            found: VecDeque::new(),
             is_at_end: false,
         };
         let cursors = filters.into_iter().map(cursor).collect();
-        Ok(Self { jetstream: jetstream.clone(), method, stream: stream.to_owned(), cursors })
+        Ok(Self { jetstream: jetstream.clone(), method, stream: stream.to_owned(), cursors, first_request })
     }
 
     /// Returns the next message, or `None` if there is none now. A later call looks again.
     pub(super) async fn next(&mut self) -> Result<Option<ReadMessage>, Error> {
+        if let Some(request) = &self.first_request {
+            let found = self.jetstream.read_batch(&self.stream, request).await?;
+            for cursor in &mut self.cursors {
+                cursor.found.extend(found.iter().cloned());
+            }
+            self.first_request = None;
+        }
         for cursor in self.cursors.iter_mut().filter(|cursor| cursor.found.is_empty() && !cursor.is_at_end) {
             if self.method == ReadMethod::DirectGets {
                 let request = MsgGetRequest { batch: BATCH_LEN, ..cursor.request.clone() };
