@@ -52,7 +52,9 @@ fn services_are_found_shown_measured_and_asked() {
     assert!(ping.status == 0 && ping.stdout.starts_with("calc I1 ") && ping.stdout.contains("rtt="), "{ping:?}");
     let stats = run_as("a", &server, &["service", "stats", "calc"]);
     assert!(stats.stdout.contains("3 requests, 1 error, 3.00ms of processing"), "{stats:?}");
-    let info = run_as("a", &server, &["service", "info", "calc", "-o", "json"]).json();
+    let info = run_as("a", &server, &["service", "info", "calc", "-o", "json"]);
+    assert!(info.stdout.contains(r#""data": {"z":1}"#), "{info:?}");
+    let info = info.json();
     assert_eq!(
         (&info["info"]["description"], &info["stats"]["endpoints"][0]["data"]["z"]),
         (&"adds".into(), &1.into())

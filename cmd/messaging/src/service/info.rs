@@ -6,12 +6,12 @@ use std::time::Duration;
 use client::{EndpointStats, ServiceInfo, ServiceSelection, ServiceStats, service_infos, service_stats};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Fields, View};
+use cmd_base::output::{Block, Fields, OutputFormat, View};
 use cmd_base::quantity;
 use regex::Regex;
 use serde::Serialize;
 
-use super::{none_found, service_error};
+use super::{none_found, print_json, service_error};
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -45,7 +45,11 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         info.endpoints.retain(|endpoint| wanted.is_match(&endpoint.name));
         stats.endpoints.retain(|endpoint| wanted.is_match(&endpoint.name));
     }
-    Ok(invocation.output.show(&Information { info, stats })?)
+    let information = Information { info, stats };
+    if invocation.output.format() == OutputFormat::Json {
+        return print_json(&information, invocation);
+    }
+    Ok(invocation.output.show(&information)?)
 }
 
 impl View for Information {

@@ -13,6 +13,7 @@ use clap::Subcommand;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::lookup::Lookup;
+use serde::Serialize;
 
 /// Service subcommands.
 #[derive(Debug, Subcommand)]
@@ -44,6 +45,12 @@ pub async fn run(command: Command, invocation: &mut Invocation) -> Result<(), Co
         Command::Req(args) => req::run(*args, invocation).await,
         Command::Serve(args) => serve::run(&args, invocation).await,
     }
+}
+
+/// Prints statistics as JSON. Unlike the usual output, it leaves a service's own `data` as the service wrote it.
+fn print_json(value: &impl Serialize, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let json = serde_json::to_string_pretty(value).map_err(std::io::Error::from)?;
+    Ok(invocation.output.text(&(json + "\n"))?)
 }
 
 /// Nobody hears a discovery subject: there is no such service.

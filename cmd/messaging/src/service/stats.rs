@@ -5,10 +5,10 @@ use std::time::Duration;
 use client::{ServiceSelection, ServiceStats, service_stats};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Columns};
+use cmd_base::output::{Block, Columns, OutputFormat};
 use cmd_base::quantity;
 
-use super::{none_found, service_error};
+use super::{none_found, print_json, service_error};
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -26,6 +26,9 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let stats = service_stats(&connection, services).await.map_err(service_error)?;
     if stats.is_empty() {
         return Err(none_found());
+    }
+    if invocation.output.format() == OutputFormat::Json {
+        return print_json(&stats, invocation);
     }
     Ok(invocation.output.show_list(&stats, |stats| view(stats, &args.service))?)
 }
