@@ -78,8 +78,19 @@ impl<'a> Follower<'a> {
         let feeds = Feeds::open(source, target, &state.leaf, &state.id).await?;
         let id = state.id.clone();
         let earlier = state.replaced.clone();
-        let (trim_due, ahead, stalls, told, listing) = Default::default();
-        Ok(Self { source, target, feeds, id, earlier, trim_due, ahead, began: Instant::now(), stalls, told, listing })
+        Ok(Self {
+            source,
+            target,
+            feeds,
+            id,
+            earlier,
+            trim_due: RefCell::default(),
+            ahead: RefCell::default(),
+            began: Instant::now(),
+            stalls: RefCell::default(),
+            told: RefCell::default(),
+            listing: Mutex::default(),
+        })
     }
 
     /// Returns when all mirrors are connected and current.

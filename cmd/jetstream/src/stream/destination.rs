@@ -12,13 +12,20 @@ use jetstream_api::{DiscardPolicy, RetentionPolicy, StorageType, StreamConfig, k
 use subject::overlap::matches_filter;
 use subject::transform::SubjectTransform;
 
+/// What a dry run would have added so far.
+#[derive(Debug, Default)]
+struct Planned {
+    by_subject: BTreeMap<String, u64>,
+    messages: u64,
+    bytes: u64,
+}
+
 /// The stream that stores the messages of a redrive.
 #[derive(Debug)]
 pub(super) struct Destination {
     config: StreamConfig,
     transform: Option<SubjectTransform>,
-    /// What a dry run would have added so far: the messages by subject, their number and their bytes.
-    planned: (BTreeMap<String, u64>, u64, u64),
+    planned: Planned,
     /// The limit at which a stream with limits retention removes its oldest messages.
     reached: Option<&'static str>,
 }
@@ -59,7 +66,7 @@ impl Destination {
             })
         });
         let transform = transform.transpose()?;
-        Ok(Self { config, transform, planned: Default::default(), reached: None })
+        Ok(Self { config, transform, planned: Planned::default(), reached: None })
     }
 
     pub(super) fn config(&self) -> &StreamConfig {
@@ -105,12 +112,12 @@ impl Destination {
             return Ok(None);
         }
         let state = jetstream.stream_with_subjects(name, subject).await?.state;
-        let (subjects, messages, bytes) = &self.planned;
+        let Planned { by_subject, messages, bytes } = &self.planned;
         let of_subject = |counts: &BTreeMap<String, u64>| counts.get(subject).copied().unwrap_or(0);
         let limits = [
             ("max_msgs", msgs_max, state.messages, messages + 1),
             ("max_bytes", bytes_max, state.bytes, bytes + self.stored_bytes(subject, len)),
-            ("max_msgs_per_subject", subject_max, of_subject(&state.subjects), of_subject(subjects) + 1),
+            ("max_msgs_per_subject", subject_max, of_subject(&state.subjects), of_subject(by_subject) + 1),
         ];
         let exceeded =
             limits.into_iter().find(|(_, max, used, more)| max.is_some_and(|max| used.saturating_add(*more) > max));
@@ -127,9 +134,9 @@ impl Destination {
 
     /// Counts a message of a dry run towards the limits.
     pub(super) fn plan(&mut self, subject: &str, len: usize) {
-        self.planned.2 += self.stored_bytes(subject, len);
-        self.planned.1 += 1;
-        *self.planned.0.entry(subject.to_owned()).or_default() += 1;
+        self.planned.bytes += self.stored_bytes(subject, len);
+        self.planned.messages += 1;
+        *self.planned.by_subject.entry(subject.to_owned()).or_default() += 1;
     }
 
     /// Returns a note if the messages replace older ones.

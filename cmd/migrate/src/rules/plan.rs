@@ -19,9 +19,12 @@ use super::state::{SavedStream, created_ns, opening_waves};
 use super::stream::{self, Method};
 use super::{Facts, consumer};
 
-/// What the estimate of the pause assumes, in milliseconds: for any cutover, and for each stream, consumer and copy.
-const PAUSE_MS: (u64, u64, u64, u64) = (100, 20, 5, 300);
-/// The bytes that it assumes to be copied in a millisecond.
+// What the estimate of the pause assumes.
+const CUTOVER_MS: u64 = 100;
+const STREAM_MS: u64 = 20;
+const CONSUMER_MS: u64 = 5;
+const COPY_MS: u64 = 300;
+/// In bytes.
 const COPIED_PER_MS: u64 = 20_000;
 
 /// What both sides have.
@@ -115,7 +118,7 @@ impl Survey<'_> {
     }
 
     pub(crate) fn plan(&self) -> Plan {
-        let mut plan = Plan { estimated_pause_ms: PAUSE_MS.0, ..Plan::default() };
+        let mut plan = Plan { estimated_pause_ms: CUTOVER_MS, ..Plan::default() };
         if self.target.max_payload < self.source.max_payload {
             let source = self.source.max_payload;
             let target = self.target.max_payload;
@@ -129,8 +132,8 @@ impl Survey<'_> {
             self.add_losses(&mut plan, &self.intended(info), &saved);
             let method = saved.method;
             let consumers = saved.consumers.len() as u64;
-            let copying = if method == Method::Copy { PAUSE_MS.3 + info.state.bytes / COPIED_PER_MS } else { 0 };
-            plan.estimated_pause_ms += PAUSE_MS.1 + PAUSE_MS.2 * consumers + copying;
+            let copying = if method == Method::Copy { COPY_MS + info.state.bytes / COPIED_PER_MS } else { 0 };
+            plan.estimated_pause_ms += STREAM_MS + CONSUMER_MS * consumers + copying;
             let messages = info.state.messages;
             let bytes = info.state.bytes;
             plan.streams.push(PlannedStream { name: name.clone(), method, messages, bytes, consumers });
