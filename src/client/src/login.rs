@@ -81,7 +81,10 @@ impl Login {
         let mut auth = Auth::new();
         match &self.identity {
             Identity::Address => match url_login(address) {
-                Some((user, Some(password))) => (auth.username, auth.password) = (Some(user), Some(password)),
+                Some((user, Some(password))) => {
+                    auth.username = Some(user);
+                    auth.password = Some(password);
+                }
                 Some((token, None)) => auth.token = Some(token),
                 None => {}
             },

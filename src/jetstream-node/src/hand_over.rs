@@ -307,7 +307,9 @@ impl HandOver {
     fn send_to_members(&self, replica: &StreamReplica, step: HandOverStep<'_>, host: &mut impl Host) {
         let own = host.servers().server();
         let others = members(replica).filter(|server| *server != own && Some(*server) != self.partner);
-        others.chain(self.partner).for_each(|to| send(to, HandOverMessage { token: self.token, step }, host));
+        for to in others.chain(self.partner) {
+            send(to, HandOverMessage { token: self.token, step }, host);
+        }
     }
 }
 

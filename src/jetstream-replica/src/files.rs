@@ -174,7 +174,8 @@ impl ReplicaFiles {
         domain: Option<String>,
         context: &mut StreamContext<'_>,
     ) -> Result<Stream, LocalFault> {
-        let (config, ids): (_, Vec<_>) = (applied.config().clone(), applied.message_ids().collect());
+        let config = applied.config().clone();
+        let ids: Vec<_> = applied.message_ids().collect();
         let fast_batches = OpenFastBatches::take(&mut applied.fast_batches);
         let mut unfiled = Vec::new();
         for (_, consumer) in applied.consumers() {
@@ -329,7 +330,9 @@ impl ReplicaFiles {
         let store = applied.store_mut();
         left.retain(|id| !store.contains(id.seq));
         // The stream ignores IDs from before its creation, which another server's clock has dated.
-        left.iter_mut().for_each(|id| id.time = id.time.max(self.created));
+        for id in &mut left {
+            id.time = id.time.max(self.created);
+        }
         store.age_message_ids().and_then(|()| store.age_message_ids())?;
         if !left.is_empty() {
             store.append_message_ids(&left, now, true)?;

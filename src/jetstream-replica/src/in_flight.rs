@@ -165,7 +165,9 @@ impl InFlight {
             // Also release the share if a limit or purge has removed the message first. Otherwise its room would count
             // twice.
             let deleted = self.removals.iter_mut().filter(|removal| !exists(removal.seq));
-            deleted.filter_map(|removal| removal.share.take()).for_each(|share| self.freed.subtract(share));
+            for share in deleted.filter_map(|removal| removal.share.take()) {
+                self.freed.subtract(share);
+            }
         }
         debug_assert!(self.removed_seqs.len() == self.removals.len(), "each removal can be found by its sequence");
         while let Some(removal) = self.removals.pop_front_if(|removal| removal.position <= applied) {

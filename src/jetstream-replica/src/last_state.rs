@@ -77,7 +77,9 @@ impl LastState {
             if round.last().is_some_and(|last| !last.is_continued) {
                 for entry in round.drain(..) {
                     state.time = state.time.max(entry.time);
-                    entry.changes.iter().for_each(|change| state.record(change, &hasher));
+                    for change in &entry.changes {
+                        state.record(change, &hasher);
+                    }
                 }
             }
         }

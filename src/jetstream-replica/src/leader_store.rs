@@ -453,7 +453,9 @@ impl StreamStore for LeaderStore {
 
     fn set_schedules(&mut self, schedules: Vec<ScheduleEntry>) {
         self.record(&Change::ClearSchedules);
-        schedules.iter().for_each(|entry| self.set_schedule(&entry.subject, entry.seq, entry.due_at));
+        for entry in &schedules {
+            self.set_schedule(&entry.subject, entry.seq, entry.due_at);
+        }
     }
 
     fn set_schedule(&mut self, subject: &[u8], seq: u64, due_at: Timestamp) {
@@ -483,7 +485,9 @@ impl StreamStore for LeaderStore {
     fn set_sources(&mut self, sources: Vec<SourceEntry>) {
         self.record(&Change::ClearSources);
         self.sources = SourcePositions { are_current: true, ..SourcePositions::default() };
-        sources.iter().for_each(|source| self.set_source(&source.name, source.seq, &source.identity));
+        for source in &sources {
+            self.set_source(&source.name, source.seq, &source.identity);
+        }
     }
 
     fn set_source(&mut self, name: &[u8], seq: u64, identity: &[u8]) {

@@ -179,7 +179,8 @@ impl JsAccount {
     }
 
     fn may_report(&self, reported_at: &AtomicI64) -> bool {
-        let (now, last) = (self.context.clock.wall(), reported_at.load(Ordering::Relaxed));
+        let now = self.context.clock.wall();
+        let last = reported_at.load(Ordering::Relaxed);
         now.since(Timestamp::from_nanos(last)) >= LOG_PAUSE
             && reported_at.compare_exchange(last, now.nanos(), Ordering::Relaxed, Ordering::Relaxed).is_ok()
     }

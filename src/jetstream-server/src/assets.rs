@@ -21,7 +21,8 @@ impl JsAccount {
         identity: (StreamConfig, Timestamp),
         batch: &mut Batch,
     ) -> Result<Arc<StreamOwner>, ApiError> {
-        let (context, domain) = (self.context(), self.context().settings().domain.clone());
+        let context = self.context();
+        let domain = self.context().settings().domain.clone();
         let stream = context.storage().create_stream(self.name(), identity, domain, context.clock.wall());
         let stream = stream.map_err(|error| ErrorCode::StreamStoreFailed.because(error))?;
         let owner = StreamOwner::new(stream, Arc::clone(self));
@@ -38,7 +39,8 @@ impl JsAccount {
     pub(crate) fn delete_stream(&self, name: &str, batch: &mut Batch) -> Result<bool, ApiError> {
         let Some(owner) = self.stream(name) else { return Ok(false) };
         if let Err(error) = owner.end(EndKind::Drop, batch) {
-            let (config, reason) = (Some((*owner.config()).clone()), format!("it can't be deleted: {error}"));
+            let config = Some((*owner.config()).clone());
+            let reason = format!("it can't be deleted: {error}");
             self.insert_offline(name, OfflineStream { config, reason });
             return Err(ErrorCode::StreamDelete.because(error));
         }

@@ -112,7 +112,8 @@ impl JetStreamContext {
 
     /// Returns a source of the time that streams see: in a cluster, that of [`Node::correct_time`].
     pub(crate) fn stream_clock(&self) -> impl Fn() -> Now + Send + use<> {
-        let (clock, node) = (self.clock.clone(), self.membership().map(|cluster| Arc::clone(cluster.node())));
+        let clock = self.clock.clone();
+        let node = self.membership().map(|cluster| Arc::clone(cluster.node()));
         move || node.as_ref().map_or_else(|| clock.now(), |node| node.correct_time(clock.now()))
     }
 
@@ -163,10 +164,9 @@ impl JetStreamContext {
         log_end: Option<[u64; 3]>,
     ) -> store::Result<()> {
         let deletion = Deletion { time: self.stream_clock()().wall, applied: None, log_end };
-        self.storage()
-            .end_files(names, end_kind, deletion)?
-            .into_iter()
-            .for_each(|it| self.deleted.add(it, &self.directory));
+        for it in self.storage().end_files(names, end_kind, deletion)? {
+            self.deleted.add(it, &self.directory);
+        }
         Ok(())
     }
 

@@ -125,7 +125,8 @@ impl JetStream {
 
     /// Returns why this server of a cluster cannot stand in for another one yet. A single server always can.
     pub fn unreadiness(&self) -> Option<String> {
-        let (cluster, mut batch) = (self.cluster()?, self.report_batch.lock());
+        let cluster = self.cluster()?;
+        let mut batch = self.report_batch.lock();
         batch.begin(self.context.clock.now());
         let ready = cluster.readiness(&mut batch);
         ready
@@ -150,7 +151,9 @@ impl JetStream {
 
     /// Begins to hand this server's leaderships to the other servers of its cluster.
     pub fn begin_drain(&self) {
-        self.cluster().into_iter().for_each(|cluster| cluster.begin_drain());
+        if let Some(cluster) = self.cluster() {
+            cluster.begin_drain();
+        }
     }
 
     /// Whether an account has JetStream.
@@ -189,7 +192,8 @@ impl JetStream {
             let place = place.display();
             tracing::warn!("JetStream starts as a new server; the files from before its removal were moved to {place}");
         }
-        let (store, level) = ((&*settings.store_dir, settings.keys.as_ref()), crate::settings::supported_level());
+        let store = (&*settings.store_dir, settings.keys.as_ref());
+        let level = crate::settings::supported_level();
         let node = Node::is_wanted(options).then(|| Node::open(options, store, level, published, clock));
         let node = node.transpose()?;
         let system_account = options.system_account().map(|name| name.to_string());
@@ -259,7 +263,8 @@ impl JetStream {
     /// Answers requests in all accounts with an error, until the streams are recovered.
     pub fn answer_unrecovered(&self) {
         // The recovery may have opened accounts since the caller has ceased to wait. Those respond themselves.
-        let (view, accounts) = (self.context.published.view(), self.accounts.read());
+        let view = self.context.published.view();
+        let accounts = self.accounts.read();
         self.disabled_responders.configure(&self.api, &view, |name| accounts.contains_key(name));
     }
 
@@ -315,7 +320,8 @@ impl JetStream {
         view: &ServerView,
         wanted: impl Iterator<Item = (&'a ::account::AccountName, AccountLimits, Option<&'a AccountJetStreamOptions>)>,
     ) {
-        let (_opening, mut new) = (self.api.opening.lock(), Vec::new());
+        let _opening = self.api.opening.lock();
+        let mut new = Vec::new();
         for (name, limits, options) in wanted {
             let state: Option<&Arc<AccountState>> = view
                 .accounts
@@ -342,7 +348,11 @@ impl JetStream {
             self.accounts.write().insert(account.name().to_owned(), Arc::clone(account));
         }
         match self.cluster() {
-            Some(cluster) => new.iter().for_each(|account| cluster.open_account(account.name())),
+            Some(cluster) => {
+                for account in &new {
+                    cluster.open_account(account.name());
+                }
+            }
             None => self.start_sourcing(&new),
         }
     }
@@ -391,7 +401,9 @@ impl JetStream {
         }
         self.context.set_settings(settings);
         self.scrubber.signal.wake();
-        self.cluster().into_iter().for_each(|cluster| cluster.reload(options, &self.context));
+        if let Some(cluster) = self.cluster() {
+            cluster.reload(options, &self.context);
+        }
         self.configure(options);
     }
 
@@ -425,7 +437,9 @@ impl JetStream {
         self.janitor.signal.stop();
         self.disabled_responders.close();
         self.close(|_| true);
-        self.cluster().into_iter().for_each(|cluster| cluster.close());
+        if let Some(cluster) = self.cluster() {
+            cluster.close();
+        }
         context.transfer_pool.stop();
         context.workers.stop();
         for thread in self.threads.lock().drain(..).flatten() {

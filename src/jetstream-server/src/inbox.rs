@@ -110,9 +110,12 @@ impl Inbox {
         // Nothing that a connection takes in is near 4 GiB.
         let Ok([subject, reply, headers, payload]) = lengths(parts) else { return };
         self.bytes.reserve(parts.iter().map(|part| part.len()).sum());
-        parts.iter().for_each(|part| self.bytes.extend_from_slice(part));
+        for part in parts {
+            self.bytes.extend_from_slice(part);
+        }
         if let Some(trace) = message.trace {
-            let (place, is_only) = (self.messages.len(), trace.is_only());
+            let place = self.messages.len();
+            let is_only = trace.is_only();
             self.traced.push(Awaited { place, is_only, verdict: trace.await_stream() });
         }
         self.messages.push(Waiting { kind, subject, reply, headers, payload });

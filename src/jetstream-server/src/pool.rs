@@ -75,7 +75,9 @@ impl Pool {
     /// The system starts no more threads.
     pub(super) fn start(self: &Arc<Self>, clock: &Clock, node: Option<&Arc<Node>>) -> std::io::Result<Threads> {
         let start = |index| {
-            let (pool, clock, node) = (Arc::clone(self), clock.clone(), node.cloned());
+            let pool = Arc::clone(self);
+            let clock = clock.clone();
+            let node = node.cloned();
             let main = move || pool.serve(index, &clock, node.as_deref());
             threads::tasks::start_plain_thread(format!("{}-{index}", self.plan.name), || {}, main)
         };
@@ -105,7 +107,9 @@ impl Pool {
     /// Ends the threads once nothing waits.
     pub(super) fn stop(&self) {
         self.state.lock().has_stopped = true;
-        self.woken.iter().for_each(|thread| _ = thread.notify_one());
+        for thread in &self.woken {
+            thread.notify_one();
+        }
     }
 
     /// Drops what came after the threads had ended, so that its streams are freed.
@@ -195,7 +199,9 @@ impl Pool {
     fn do_job(&self, owner: Arc<StreamOwner>, job: Job, batch: &mut Batch, clock: &Clock) {
         let result = owner.use_files(|| match job {
             Job::Sync(target, request) => {
-                let (began, outcome, now) = (clock.mono(), request.run(), clock.mono());
+                let began = clock.mono();
+                let outcome = request.run();
+                let now = clock.mono();
                 owner.account().context().sync_latency.record(now, now.since(began));
                 RunnerInput::Synced(target, outcome)
             }

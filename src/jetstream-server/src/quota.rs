@@ -45,7 +45,8 @@ impl JsAccount {
         if let Err(error) = &admitted
             && self.may_report_full()
         {
-            let (kind, name) = (if storage == StorageType::Memory { "memory" } else { "file" }, self.name());
+            let kind = if storage == StorageType::Memory { "memory" } else { "file" };
+            let name = self.name();
             if error.is(ErrorCode::InsufficientResources) {
                 tracing::error!(
                     "JetStream {kind} resource limits exceeded for server: account {name:?} cannot store more"
@@ -84,7 +85,8 @@ impl JsAccount {
         if bytes == 0 {
             return Ok(());
         }
-        let (limits, storage) = (self.limits_of(replicas), old.config.storage);
+        let limits = self.limits_of(replicas);
+        let storage = old.config.storage;
         let competes = |it: &&Scaling| {
             it.stream != old.id && it.storage == storage && (!limits.is_tier || it.replicas == replicas)
         };
@@ -106,7 +108,8 @@ impl JsAccount {
         stream: &StreamConfig,
         consumers: impl Iterator<Item = &'a ConsumerConfig>,
     ) -> BTreeMap<i64, ConsumerCounts> {
-        let (policy, of_stream) = (self.policy(), stream.num_replicas.max(1));
+        let policy = self.policy();
+        let of_stream = stream.num_replicas.max(1);
         let tiers: Vec<_> = (1..of_stream).filter_map(|replicas| policy.select(replicas).ok()?.1).collect();
         let mut counts = BTreeMap::<_, ConsumerCounts>::new();
         for consumer in consumers {
@@ -213,7 +216,8 @@ impl<'a> RestoreRoom<'a> {
     /// # Errors
     /// 10028 or 10047. It has no room then.
     pub(crate) fn resize(&self, bytes: u64) -> Result<(), ApiError> {
-        let (storage, wanted) = (self.config.storage, (Footprint::default(), Footprint::of_messages(bytes)));
+        let storage = self.config.storage;
+        let wanted = (Footprint::default(), Footprint::of_messages(bytes));
         self.account.admit_bytes(&self.usage, storage, wanted).map_err(|_| no_room(storage))
     }
 
@@ -227,7 +231,9 @@ impl<'a> RestoreRoom<'a> {
     /// Returns the most room that it could get now.
     pub(crate) fn most(&self) -> u64 {
         let replicas = self.replicas;
-        let (usage, limits, storage) = (self.account.usage(), self.account.limits_of(replicas), self.config.storage);
+        let usage = self.account.usage();
+        let limits = self.account.limits_of(replicas);
+        let storage = self.config.storage;
         let of_account = usage.left(storage, replicas, &limits).unwrap_or(0) / replicas.unsigned_abs();
         let of_server = limits.server.of(storage).saturating_sub(usage.server().bytes(storage));
         of_account.min(of_server).saturating_add(self.usage.message_bytes())

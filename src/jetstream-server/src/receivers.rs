@@ -67,7 +67,8 @@ pub(super) fn request_queue(context: &ApiContext) -> Option<&'static str> {
 
 impl JsReceiver {
     fn take_request(&self, batch: &mut Batch, message: &InternalDelivery<'_>) {
-        let (account, context) = (&self.account, &*self.context);
+        let account = &self.account;
+        let context = &*self.context;
         if api::route(context, Some(account), batch, message) && !account.take_traffic(batch, message) {
             context.enqueue(Some(account), message);
         }

@@ -62,7 +62,8 @@ pub(super) fn side_by_side<T: Sync>(
     let threads = std::thread::available_parallelism().map_or(2, usize::from) * THREADS_PER_CORE;
     std::thread::scope(|scope| {
         for index in 0..threads.min(THREADS_MAX).min(all.len()) {
-            let (next, work) = (&next, &work);
+            let next = &next;
+            let work = &work;
             let number = first_batch - u16::try_from(index).unwrap_or(0);
             scope.spawn(move || {
                 let mut batch = Batch::new(number, Rng::from_system());
@@ -95,7 +96,7 @@ pub(super) fn open_found(
     batch: &mut Batch,
 ) -> Result<Arc<StreamOwner>, Box<OfflineStream>> {
     let (config, created) = context.storage().admit_found(account.name(), found)?;
-    let opened = open_unlisted(context, account, (config.clone(), created), batch);
+    let opened = open_unlisted(context, account, config.clone(), created, batch);
     let owner = opened.map_err(|error| Box::new(OfflineStream { config: Some(config), reason: error.to_string() }))?;
     account.insert(Arc::clone(&owner));
     Ok(owner)
@@ -113,13 +114,15 @@ fn keep_offline(account: &JsAccount, name: &str, offline: OfflineStream) {
 pub(super) fn open_unlisted(
     context: &Arc<JetStreamContext>,
     account: &Arc<JsAccount>,
-    (config, created): (StreamConfig, Timestamp),
+    config: StreamConfig,
+    created: Timestamp,
     batch: &mut Batch,
 ) -> Result<Arc<StreamOwner>, store::Error> {
     let name = config.name.clone();
     let began = context.clock.mono();
     tracing::info!("  Starting restore for stream '{} > {name}'", account.name());
-    let (identity, domain) = ((Arc::new(config.clone()), created), context.settings().domain.clone());
+    let identity = (Arc::new(config.clone()), created);
+    let domain = context.settings().domain.clone();
     let owner = StreamOwner::open(identity, Arc::clone(account), batch, |runner, shell| {
         runner.open_standalone((config, created), domain, shell)
     })?;

@@ -75,8 +75,8 @@ impl JsAccount {
             }
         } else if tier.is_none_or(|tier| tier == 1) {
             sum.streams = self.stream_count() as u64;
-            (sum.reserved_memory, sum.reserved_storage) =
-                (usage.reserved(StorageType::Memory), usage.reserved(StorageType::File));
+            sum.reserved_memory = usage.reserved(StorageType::Memory);
+            sum.reserved_storage = usage.reserved(StorageType::File);
         }
         sum
     }

@@ -118,7 +118,8 @@ impl JsAccount {
     pub(super) fn prepare_restore(
         &self,
         backup: &Backup,
-        (config, created): (StreamConfig, Timestamp),
+        config: StreamConfig,
+        created: Timestamp,
     ) -> Result<PreparedStream, RestoreError> {
         let context = self.context();
         let directory = &context.directory;
@@ -190,15 +191,13 @@ impl JsAccount {
         match store {
             PreparedStore::File(prepared) => {
                 prepared.place()?;
-                Ok(recover::open_unlisted(self.context(), self, (config, created), batch)?)
+                Ok(recover::open_unlisted(self.context(), self, config, created, batch)?)
             }
             PreparedStore::Kept(kept) => {
                 self.context().storage().undelete(&kept, self.name(), &config, created)?;
-                Ok(recover::open_unlisted(self.context(), self, (config, created), batch)?)
+                Ok(recover::open_unlisted(self.context(), self, config, created, batch)?)
             }
-            PreparedStore::Memory(store, consumers) => {
-                self.place_in_memory(*store, consumers, (config, created), batch)
-            }
+            PreparedStore::Memory(store, consumers) => self.place_in_memory(*store, consumers, config, created, batch),
         }
     }
 
@@ -206,11 +205,13 @@ impl JsAccount {
         self: &Arc<Self>,
         store: MemoryStore,
         consumers: Vec<ConsumerParts>,
-        (config, created): (StreamConfig, Timestamp),
+        config: StreamConfig,
+        created: Timestamp,
         batch: &mut Batch,
     ) -> Result<Arc<StreamOwner>, RestoreError> {
         let context = self.context();
-        let (account, domain) = (self.name().to_owned(), context.settings().domain.clone());
+        let account = self.name().to_owned();
+        let domain = context.settings().domain.clone();
         let parts = StreamParts { config, created, account, domain, store: Box::new(store) };
         let stream = Stream::open(parts, context.clock.wall())?;
         let footprint = stream.footprint();

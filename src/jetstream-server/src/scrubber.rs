@@ -211,7 +211,8 @@ fn place_file(context: &JetStreamContext) -> PathBuf {
 /// Verifies a block of a stream; `None` if it can't be read, or has ended.
 fn scrub(owner: &StreamOwner, batch: &mut Batch) -> Option<ScrubStep> {
     let step = owner.command(batch, |runner, _| runner.scrub(ScrubPace::STEP_LEN))??;
-    let (account, name) = (owner.account().name(), owner.name());
+    let account = owner.account().name();
+    let name = owner.name();
     match step {
         Ok(step) => {
             if step.mended > 0 {

@@ -32,7 +32,8 @@ impl<T: Item> StoredSubjects<T> {
 
     /// Whether some subject is stored already that one of these filters stands for, by a stream that counts.
     pub(super) fn overlap(&self, subjects: &[String], counts: impl Fn(&T) -> bool) -> bool {
-        let (stored, mut found) = (self.0.lock(), MatchResult::new());
+        let stored = self.0.lock();
+        let mut found = MatchResult::new();
         subjects.iter().any(|subject| {
             stored.reverse_match(subject, &mut found);
             found.plain.iter().any(&counts)

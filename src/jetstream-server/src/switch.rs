@@ -81,7 +81,8 @@ impl JetStreamSwitch {
         }
         let jetstream = self.open(options, published, clock)?;
         let (sender, outcome) = mpsc::sync_channel(1);
-        let (switch, options) = (Arc::clone(self), Arc::clone(options));
+        let switch = Arc::clone(self);
+        let options = Arc::clone(options);
         let recover = move || {
             let recovered = jetstream.recover(&options).inspect_err(|_| switch.stop());
             // The receiver is gone if the server stops meanwhile.

@@ -262,7 +262,8 @@ impl AccountUsage {
         let add =
             |counter: &AtomicI64, bytes: i64| _ = (bytes != 0).then(|| counter.fetch_add(bytes, Ordering::Relaxed));
         let growth = |of: fn(Footprint) -> u64| of(new).wrapping_sub(of(old)).cast_signed();
-        let (share, messages) = (&self.shares[counted.tier][column(storage)], growth(|it| it.message_bytes));
+        let share = &self.shares[counted.tier][column(storage)];
+        let messages = growth(|it| it.message_bytes);
         if counted.is_promise {
             add(&share.promised, messages * (counted.tier as i64 + 1));
         } else {

@@ -34,7 +34,9 @@ impl Hello {
         put(&mut fields, &[self.server.0, self.incarnation.0, self.level.0.into(), self.cluster_id.is_some().into()]);
         put(&mut fields, self.cluster_id.as_slice());
         put(&mut fields, &[self.tags.len().min(TAGS_MAX) as u64]);
-        self.tags.iter().take(TAGS_MAX).for_each(|tag| put_bytes(&mut fields, tag.as_bytes()));
+        for tag in self.tags.iter().take(TAGS_MAX) {
+            put_bytes(&mut fields, tag.as_bytes());
+        }
         put_bytes(out, &fields);
     }
 

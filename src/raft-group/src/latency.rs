@@ -65,7 +65,9 @@ impl LatencyRecorder {
         let number = now.nanos() / PERIOD_NANOS;
         let (known, period) = &self.periods[(number % 2) as usize];
         if known.load(Relaxed) < number && known.fetch_max(number, Relaxed) < number {
-            period.counts.iter().chain([&period.sum_micros]).for_each(|count| count.store(0, Relaxed));
+            for count in period.counts.iter().chain([&period.sum_micros]) {
+                count.store(0, Relaxed);
+            }
         }
         let bucket = LATENCY_BOUNDS.partition_point(|bound| *bound < took);
         for buckets in [&self.total, period] {
@@ -119,7 +121,9 @@ impl LagRecorder {
 fn sum<'a>(parts: impl IntoIterator<Item = &'a Buckets>) -> LatencyCounts {
     let mut all = LatencyCounts::default();
     for part in parts {
-        all.counts.iter_mut().zip(&part.counts).for_each(|(sum, count)| *sum += count.load(Relaxed));
+        for (sum, count) in all.counts.iter_mut().zip(&part.counts) {
+            *sum += count.load(Relaxed);
+        }
         all.sum += Duration::from_micros(part.sum_micros.load(Relaxed));
     }
     all

@@ -327,9 +327,13 @@ impl LogTrust {
         put(&mut out, &[unsynced_on.is_some().into()]);
         put(&mut out, unsynced_on.as_slice());
         put(&mut out, &[untrusted.len() as u64]);
-        untrusted.iter().for_each(|peer| put(&mut out, &[peer.0]));
+        for peer in untrusted.iter() {
+            put(&mut out, &[peer.0]);
+        }
         put(&mut out, &[closed.len() as u64]);
-        closed.iter().for_each(|(stream, group)| put(&mut out, &[stream.0, group.0]));
+        for (stream, group) in closed.iter() {
+            put(&mut out, &[stream.0, group.0]);
+        }
         Ok(self.disk.replace(&self.path, &with_checksum(out))?)
     }
 }

@@ -74,7 +74,9 @@ impl Content {
         self.has_failed |= self.fails_next_sync;
         self.check()?;
         if let Some(Device { synced, unsynced }) = &mut self.device {
-            unsynced.drain(..).for_each(|batch| synced.apply(&batch));
+            for batch in unsynced.drain(..) {
+                synced.apply(&batch);
+            }
         }
         self.synced_position += 1;
         Ok(())
@@ -108,7 +110,9 @@ impl MemoryLog {
         let content = &mut *self.0.lock();
         let Some(Device { synced, unsynced }) = &mut content.device else { return content.logs.0.clear() };
         unsynced.truncate(rng.below(unsynced.len() as u64 + 1) as usize);
-        unsynced.drain(..).for_each(|batch| synced.apply(&batch));
+        for batch in unsynced.drain(..) {
+            synced.apply(&batch);
+        }
         content.logs = synced.clone();
     }
 

@@ -163,7 +163,9 @@ fn put_item(out: &mut Vec<u8>, item: &Item) {
             put(out, &[log.is_some().into()]);
             if let Some(LogSummary { group, end, is_trusted, memberships }) = log {
                 put(out, &[group.0, end.term, end.index, (*is_trusted).into(), memberships.len() as u64]);
-                memberships.iter().for_each(|membership| membership.encode(out));
+                for membership in memberships.iter() {
+                    membership.encode(out);
+                }
             }
         }
     }

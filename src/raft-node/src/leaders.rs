@@ -65,7 +65,11 @@ impl Node {
         let announced = Arc::new(announced);
         let input = || HostInput::Leaders(from, Arc::clone(&announced));
         match announced.recipients() {
-            Some(streams) => streams.for_each(|stream| self.notify(stream, input(), batch)),
+            Some(streams) => {
+                for stream in streams {
+                    self.notify(stream, input(), batch);
+                }
+            }
             None => self.notify_all(input),
         }
         let Some(listener) = self.listener() else { return };

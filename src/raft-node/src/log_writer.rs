@@ -196,7 +196,9 @@ impl LogWriter {
     }
 
     fn wake_both(&self) {
-        self.has_work.iter().for_each(|thread| _ = thread.notify_one());
+        for thread in &self.has_work {
+            thread.notify_one();
+        }
     }
 
     fn end_turn(&self, mut queue: MutexGuard<'_, Queue>) {

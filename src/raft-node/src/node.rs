@@ -154,7 +154,8 @@ impl Node {
         if options.cluster.routes.is_empty() && options.system_remotes().next().is_none() {
             return Err(NodeError::NoRoutes);
         }
-        let (disk, directory): (Arc<dyn Disk>, _) = (Arc::new(RealDisk), raft_directory(store_dir));
+        let disk: Arc<dyn Disk> = Arc::new(RealDisk);
+        let directory = raft_directory(store_dir);
         let space = disk_space(store_dir);
         LogTrust::check_format(&*disk, &directory)?;
         let store_bytes_max = options.jetstream.store_bytes_max;
@@ -169,7 +170,9 @@ impl Node {
         let start = Start { time: clock.wall(), syncs_entries, machine_boot: machine_boot() };
         let log_trust = LogTrust::start(disk, &directory, &log, start, &mut Rng::from_system())?;
         let mut found = BTreeMap::<_, Vec<_>>::new();
-        log.states().into_iter().for_each(|state| found.entry(state.identity.stream).or_default().push(state));
+        for state in log.states() {
+            found.entry(state.identity.stream).or_default().push(state);
+        }
         if let Some(cause) = log_trust.cause().filter(|it| *it != DataLossCause::NewServer || !found.is_empty()) {
             report_data_loss(cause);
         }
@@ -288,7 +291,9 @@ impl Node {
         self.logs.disk.stop();
         let threads = std::mem::take(&mut *self.threads.lock());
         // What has ended a thread was logged when it happened.
-        threads.into_iter().for_each(|thread| drop(thread.join()));
+        for thread in threads {
+            drop(thread.join());
+        }
         if self.failure.get().is_none()
             && let Err(error) = self.log_trust.lock().stop(self.logs.disk.log())
         {
@@ -352,7 +357,9 @@ impl Node {
     /// Takes back logs that a replica could not use.
     pub fn keep_logs(&self, states: Vec<raft_group::LogState>) {
         let mut found = self.logs.found.lock();
-        states.into_iter().for_each(|state| found.entry(state.identity.stream).or_default().push(state));
+        for state in states {
+            found.entry(state.identity.stream).or_default().push(state);
+        }
     }
 
     /// Lets streams whose owners have stopped take their logs once more. Waits for the disk.
@@ -388,7 +395,9 @@ impl Node {
     /// Removes the logs of one of these streams.
     pub fn remove_logs(&self, stream: StreamId, batch: &mut Batch) {
         let states = self.logs.found.lock().remove(&stream).unwrap_or_default();
-        states.iter().for_each(|state| self.logs.disk.submit(LogChange::Remove(state.identity.peer), None, batch));
+        for state in &states {
+            self.logs.disk.submit(LogChange::Remove(state.identity.peer), None, batch);
+        }
     }
 
     /// Removes the closed groups of dropped streams from the file `doubt`. Waits for the disk if there are any.

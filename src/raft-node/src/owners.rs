@@ -196,7 +196,9 @@ impl Registration {
     #[inline]
     pub fn perform_postponed(&mut self, batch: &mut Batch) {
         if self.has_postponed() {
-            std::mem::take(&mut self.postponed).into_iter().for_each(|effect| self.perform(effect, batch));
+            for effect in std::mem::take(&mut self.postponed) {
+                self.perform(effect, batch);
+            }
         }
     }
 

@@ -318,7 +318,9 @@ impl LeafnodeReceiver {
         let mut pass_on = |content| node.pass_on(carrier, to, &RelayMessage::Frame { from, to, content }, batch);
         if filtered.is_changed {
             let mut rest = FrameContent::default();
-            items.iter().for_each(|item| rest.push(item));
+            for item in items.iter() {
+                rest.push(item);
+            }
             rest.finish(|content| pass_on(Bytes::copy_from_slice(content)));
         } else {
             pass_on(content);
@@ -354,7 +356,9 @@ impl FrameReceiver for LeafnodeReceiver {
         let ends = state.ends.iter().filter(|(server, _)| state.table.leads_to(self.carrier, **server));
         let ends: Vec<_> = ends.map(|(_, end)| Arc::clone(end)).collect();
         drop(state);
-        ends.iter().for_each(|end| end.receiver.lock().handle_traffic(batch));
+        for end in &ends {
+            end.receiver.lock().handle_traffic(batch);
+        }
     }
 
     fn handle_frame(&mut self, frame: Frame<'_>, batch: &mut Batch) -> Result<(), String> {

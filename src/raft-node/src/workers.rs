@@ -134,7 +134,9 @@ impl Node {
         let mut events = self.workers.events.lock();
         if !events.has_stopped {
             events.batch.begin(self.clock.now());
-            owners.iter().for_each(|owner| Arc::clone(owner).receive(input(), &mut events.batch));
+            for owner in owners {
+                Arc::clone(owner).receive(input(), &mut events.batch);
+            }
             self.workers.has_events.notify_one();
         }
     }

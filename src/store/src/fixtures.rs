@@ -114,7 +114,9 @@ pub(crate) fn mutilate(disk: &SimDisk, path: &Path, rng: &mut Rng) -> String {
             format!("zeros {at}..{until}")
         }
         3 => {
-            bytes[at.min(until)..until].iter_mut().for_each(|byte| *byte = rng.below(256) as u8);
+            for byte in bytes[at.min(until)..until].iter_mut() {
+                *byte = rng.below(256) as u8;
+            }
             format!("noise {at}..{until}")
         }
         4 => {

@@ -278,7 +278,11 @@ impl MetaPair {
             return self.write(json);
         }
         // After a failure, the next attempt takes directories that exist as durable.
-        let sync_names = |_: &Error| other_dirs.iter().for_each(|dir| _ = disk.sync_dir(parent(dir)));
+        let sync_names = |_: &Error| {
+            for dir in &other_dirs {
+                _ = disk.sync_dir(parent(dir));
+            }
+        };
         let (inf, key) = self.seal(json).inspect_err(sync_names)?;
         let copy = LateFile { path: self.copy.clone(), bytes: self.copy_bytes(&inf, Checksum::default()) };
         let hash_name = self.hash_name.clone();

@@ -107,7 +107,9 @@ impl Analysis {
     /// Returns the JSON with only the fields of the official tool.
     pub(crate) fn without_findings(&self) -> serde_json::Value {
         let mut document = serde_json::to_value(self).unwrap_or_default();
-        document.as_object_mut().into_iter().for_each(|fields| fields.retain(|name, _| name != "findings"));
+        if let Some(fields) = document.as_object_mut() {
+            fields.retain(|name, _| name != "findings");
+        }
         document
     }
 

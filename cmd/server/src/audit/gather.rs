@@ -353,7 +353,9 @@ impl Gathering<'_> {
         for server in servers {
             let answer: Option<(ServerInfo, Accountz)> = self.ask(server, ServerRequest::Accountz, &NoOptions {}).await;
             let names = answer.into_iter().flat_map(|(_, accountz)| accountz.accounts);
-            names.for_each(|name| *accounts.entry(name).or_default() += 1);
+            for name in names {
+                *accounts.entry(name).or_default() += 1;
+            }
         }
         self.note(&format!("Collecting monitoring data of {}", counted(accounts.len() as u64, "account")));
         for (account, count) in accounts {

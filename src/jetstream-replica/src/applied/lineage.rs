@@ -60,7 +60,9 @@ impl Lineage {
 
     pub(super) fn encode(&self, out: &mut Vec<u8>) {
         for GroupPoint { group, point } in &self.0 {
-            [group.0, point.term, point.index].into_iter().for_each(|value| put_uvarint(out, value));
+            for value in [group.0, point.term, point.index] {
+                put_uvarint(out, value);
+            }
         }
     }
 

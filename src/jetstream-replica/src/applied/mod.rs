@@ -272,7 +272,9 @@ impl Applied {
     pub(crate) fn take_over(&mut self, consumers: impl Iterator<Item = AppliedConsumer>, ids: &[MessageId]) {
         self.store.set_reports_removed(false);
         while self.store.next_removed().is_some() {}
-        (1..).zip(consumers).for_each(|(slot, consumer)| self.put_consumer(slot, consumer));
+        for (slot, consumer) in (1..).zip(consumers) {
+            self.put_consumer(slot, consumer);
+        }
         for id in ids {
             self.time = self.time.max(id.time);
             self.ids.push(&id.id, id.seq, self.time);

@@ -172,7 +172,9 @@ impl Applied {
     pub(crate) fn damaged(&self) -> SequenceSet {
         let mut damaged = self.store.lost().seqs.clone();
         let missing = self.store.missing().into_iter().flat_map(SequenceSet::ranges);
-        missing.for_each(|(first, last)| damaged.insert_range(first, last));
+        for (first, last) in missing {
+            damaged.insert_range(first, last);
+        }
         damaged
     }
 

@@ -486,7 +486,9 @@ pub(crate) fn consumer_config(fields: &mut Cursor<'_>) -> Result<ConsumerStoreCo
 }
 
 fn numbers(out: &mut Vec<u8>, kind: u8, numbers: &[u64]) -> (u8, &'static [u8]) {
-    numbers.iter().for_each(|number| put_uvarint(out, *number));
+    for number in numbers {
+        put_uvarint(out, *number);
+    }
     (kind, &[])
 }
 

@@ -75,7 +75,9 @@ impl StreamReplica {
                 leader.rest();
                 leader.stream().share_config(&self.spec.config);
             }
-            self.group_mut().into_iter().for_each(raft_group::RaftGroup::rest);
+            if let Some(group) = self.group_mut() {
+                group.rest();
+            }
             self.outputs.shrink_to_fit();
             self.follower_reads.shrink();
         }

@@ -166,7 +166,9 @@ impl<'a> RepairMessage<'a> {
     pub fn encode(&self) -> Vec<u8> {
         let numbers = |kind: u8, numbers: &[u64]| {
             let mut out = vec![kind];
-            numbers.iter().for_each(|number| put_uvarint(&mut out, *number));
+            for number in numbers {
+                put_uvarint(&mut out, *number);
+            }
             out
         };
         match *self {
@@ -210,7 +212,9 @@ impl<'a> RepairMessage<'a> {
                 for StoredMessage { seq, timestamp, subject, headers, payload } in &repair_response.messages {
                     put_uvarint(&mut out, *seq);
                     put_time(&mut out, *timestamp);
-                    [subject, headers, payload].into_iter().for_each(|field| put_counted(&mut out, field));
+                    for field in [subject, headers, payload] {
+                        put_counted(&mut out, field);
+                    }
                 }
                 out
             }

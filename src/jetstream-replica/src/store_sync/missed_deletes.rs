@@ -53,7 +53,9 @@ pub(super) fn list_deleted(group: GroupId, from: u64, context: &Context<'_>) -> 
     deleted.remove_below(from);
     let mut runs = runs_without(deleted.ranges(), &damaged).into_iter();
     let runs_max = context.settings.chunk_len.div_ceil(RUN_LEN_MAX).max(1);
-    runs.by_ref().take(runs_max).for_each(|(first, last)| absent.deleted.insert_range(first, last));
+    for (first, last) in runs.by_ref().take(runs_max) {
+        absent.deleted.insert_range(first, last);
+    }
     absent.next = runs.next().map_or(0, |(first, _)| first);
     absent
 }

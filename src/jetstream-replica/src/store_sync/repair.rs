@@ -274,6 +274,8 @@ fn is_missing(applied: &Applied, seq: u64) -> bool {
 
 fn set_of(seqs: impl Iterator<Item = u64>) -> SequenceSet {
     let mut set = SequenceSet::new();
-    seqs.for_each(|seq| _ = set.insert(seq));
+    for seq in seqs {
+        set.insert(seq);
+    }
     set
 }

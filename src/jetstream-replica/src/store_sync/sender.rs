@@ -112,7 +112,9 @@ impl Sender {
     /// Ends the transfers to a server, because control messages may have been lost.
     pub(super) fn handle_interruption(&mut self, server: ServerId) {
         let interrupted = self.transfers.iter_mut().filter(|transfer| transfer.to.server == server);
-        interrupted.for_each(|transfer| transfer.phase = Phase::Ended(None));
+        for transfer in interrupted {
+            transfer.phase = Phase::Ended(None);
+        }
     }
 
     pub(super) fn handle_step(&mut self, from: ServerId, id: u64, step: Step<'_>, context: &mut Context<'_>) {

@@ -147,7 +147,8 @@ impl Api {
             }
         }
         self.record_answer(message, &answer, batch.now.mono);
-        let (pending, held) = (answer.waits_for.take(), answer.holds.take());
+        let pending = answer.waits_for.take();
+        let held = answer.holds.take();
         let audit = (answer.noted != Noted::Silently).then(|| self.audit(batch, message)).flatten();
         let detour = self.response_detour(message, answer.headers.len() + answer.payload.len());
         let sending = Sending { message: Arc::clone(message), account: account.cloned(), answer, audit, detour };
@@ -196,13 +197,15 @@ impl Deferred {
 
     /// Repeats the request with this state after a pause. Never waits.
     pub(super) fn hold(self, state: RequestState) {
-        let (context, request) = (&self.api.context, self.message.as_delivery());
+        let context = &self.api.context;
+        let request = self.message.as_delivery();
         hold(context, self.account.as_ref(), &request, Envelope { state, ..Envelope::of(context, &request) });
     }
 
     /// Passes the request to the server that handles its next stage. Never waits.
     pub(super) fn pass_on(self, batch: &mut Batch, state: RequestState) {
-        let (context, request) = (&self.api.context, self.message.as_delivery());
+        let context = &self.api.context;
+        let request = self.message.as_delivery();
         let envelope = Envelope { state, ..Envelope::of(context, &request) };
         route_again(context, self.account.as_ref(), batch, &envelope.around(&request));
     }
@@ -222,19 +225,25 @@ struct Sending {
 impl Sending {
     /// Publishes it in the account of the request.
     fn publish(self, result: Result<(), ApiError>, held: Option<Held>, api: &Api, batch: &mut Batch) {
-        let (request, detour, mut outputs) = (Arc::clone(&self.message), self.detour, Outputs::default());
+        let request = Arc::clone(&self.message);
+        let detour = self.detour;
+        let mut outputs = Outputs::default();
         self.finish(result, &mut outputs);
         for output in outputs.iter() {
-            let (headers, payload) = (output.headers(), output.payload());
+            let headers = output.headers();
+            let payload = output.payload();
             let is_response = output.subject == request.reply.as_bytes();
             match detour.filter(|_| is_response) {
-                Some(server) => api.send_response(server, &request, (headers, payload), batch),
+                Some(server) => api.send_response(server, &request, headers, payload, batch),
                 None if is_response && lacks_interest(&api.context, &request.as_delivery()) => {
-                    let (headers, payload, bytes) = (headers.to_vec(), payload.to_vec(), output.body.len());
+                    let headers = headers.to_vec();
+                    let payload = payload.to_vec();
+                    let bytes = output.body.len();
                     after_interest(
                         &api.context,
                         Arc::clone(&request),
-                        (bytes, batch.now.mono),
+                        bytes,
+                        batch.now.mono,
                         move |api, batch, request| {
                             api.publish(batch, &request.account, (request.reply.as_bytes(), b""), &headers, &payload);
                         },
@@ -243,7 +252,9 @@ impl Sending {
                 None => _ = api.publish(batch, &request.account, (output.subject, output.reply), headers, payload),
             }
         }
-        held.iter().for_each(|held| release(held, batch));
+        if let Some(held) = &held {
+            release(held, batch);
+        }
     }
 
     fn finish(mut self, result: Result<(), ApiError>, outputs: &mut Outputs) {

@@ -95,7 +95,9 @@ pub(super) fn list(call: &mut Call<'_>, stream: &str) -> Outcome<ConsumerList> {
         ConsumerList { total, offset, limit, consumers, missing: offline.keys().cloned().collect(), offline };
     locate(call, &owner, &mut list.consumers);
     if !call.may_see_subjects() {
-        list.consumers.iter_mut().for_each(hide_subjects);
+        for consumer in &mut list.consumers {
+            hide_subjects(consumer);
+        }
     }
     Ok(list.into())
 }
@@ -137,7 +139,8 @@ pub(super) fn pending(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome
     if let Some(reason) = owner.offline_consumers(call.batch).remove(name) {
         return Err(ErrorCode::ConsumerOfflineReason.because(reason));
     }
-    let (mut messages, mut read_bytes) = (Vec::new(), 0);
+    let mut messages = Vec::new();
+    let mut read_bytes = 0;
     let next_seq = loop {
         let found = call.run(&owner, |stream, turn| {
             stream.with_consumer(name, turn, |it, upstream, turn| it.next_unacknowledged(first_seq, upstream, turn))
@@ -149,7 +152,8 @@ pub(super) fn pending(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome
         if !call.may_see_subjects() {
             message.subject.clear();
         }
-        (first_seq, read_bytes) = (message.stream_seq.saturating_add(1), read_bytes + bytes);
+        first_seq = message.stream_seq.saturating_add(1);
+        read_bytes += bytes;
         messages.push(message);
     };
     Ok(PendingPage { messages, next_seq }.into())

@@ -87,7 +87,8 @@ fn adapt_to_sourcing(call: &mut Call<'_>, request: &mut CreateConsumerRequest, s
     config.direct = false;
     config.durable_name.clone_from(&config.name);
     config.ack_policy = AckPolicy::FlowControl;
-    (config.ack_wait, config.inactive_threshold) = (Nanos::ZERO, Nanos::ZERO);
+    config.ack_wait = Nanos::ZERO;
+    config.inactive_threshold = Nanos::ZERO;
     config.max_deliver = 0;
 }
 
@@ -133,7 +134,8 @@ fn make(
     changing: &Changing<'_>,
     config: ConsumerConfig,
 ) -> Result<DescribedConsumer, ApiError> {
-    let (name, is_sourcing) = (config.name.clone(), config.sourcing);
+    let name = config.name.clone();
+    let is_sourcing = config.sourcing;
     let has_election = is_replicated(&config, &owner.config());
     let made = owner.create_consumer(changing, config, call.batch, |core, turn| {
         if is_sourcing {
@@ -178,7 +180,8 @@ impl Adding<'_> {
             config.pause_until = there.pause_until;
             if config.sourcing && config.is_durable() {
                 config.deliver_policy = there.deliver_policy;
-                (config.opt_start_seq, config.opt_start_time) = (there.opt_start_seq, there.opt_start_time);
+                config.opt_start_seq = there.opt_start_seq;
+                config.opt_start_time = there.opt_start_time;
             }
         }
         set_consumer_level(&mut config);
@@ -239,7 +242,8 @@ impl Adding<'_> {
         let name = if config.is_durable() { config.durable_name.clone() } else { config.name.clone() };
         config.name.clone_from(&name);
         let existing = core.consumer(&name).ok_or_else(|| ErrorCode::ConsumerDoesNotExist.error())?;
-        let (old, created) = (existing.config().clone(), existing.created());
+        let old = existing.config().clone();
+        let created = existing.created();
         if action == ConsumerAction::Create {
             copy_level(&mut config.metadata, &old.metadata);
             // Observed: only in a cluster does nats-server 2.15.1 disregard the defaults that the existing consumer has got.
@@ -261,7 +265,8 @@ impl Adding<'_> {
         check_work_queue_update(self.stream, &config, others.map(|consumer| consumer.config().filters()))?;
         let has_receiver = !old.is_pull() && turn.environment.has_interest(old.deliver_subject.as_bytes());
         check_consumer_update(&old, &config, has_receiver)?;
-        let (is_sourcing, meta) = (config.sourcing, consumer_meta(&config, created));
+        let is_sourcing = config.sourcing;
+        let meta = consumer_meta(&config, created);
         let updated = core.update_consumer(config, &meta, turn);
         let updated = updated.ok_or_else(|| ErrorCode::ConsumerDoesNotExist.error())?;
         updated.map_err(|error| ErrorCode::ConsumerCreate.because(error))?;

@@ -49,7 +49,8 @@ impl Creations {
         batch.begin(api.clock().now());
         for Waiting { account, message, mut answer, failure } in waiting {
             if committed.is_err() && answer.noted == Noted::Granted {
-                (answer.payload, answer.noted) = ((answer.refuse)(failure()), Noted::Refused);
+                answer.payload = (answer.refuse)(failure());
+                answer.noted = Noted::Refused;
             }
             api.send(batch, account.as_ref(), &message, answer);
         }

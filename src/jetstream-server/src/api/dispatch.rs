@@ -103,8 +103,8 @@ fn answer_system(call: &mut Call<'_>, request: ApiRequest<'_>) -> Option<Answer>
         },
         ApiRequest::System(SystemVerb::Orphan(verb)) => orphans::answer(call, verb),
         ApiRequest::System(verb) => members::system(call, cluster?, verb),
-        ApiRequest::AccountStreamMove(of, stream) => members::move_stream(call, cluster?, (of, stream)),
-        ApiRequest::AccountStreamCancelMove(of, stream) => members::cancel_move(call, cluster?, (of, stream)),
+        ApiRequest::AccountStreamMove(of, stream) => members::move_stream(call, cluster?, of, stream),
+        ApiRequest::AccountStreamCancelMove(of, stream) => members::cancel_move(call, cluster?, of, stream),
         ApiRequest::StreamNames
         | ApiRequest::StreamList
         | ApiRequest::DeletedStreams
@@ -119,7 +119,8 @@ fn answer_system(call: &mut Call<'_>, request: ApiRequest<'_>) -> Option<Answer>
 }
 
 fn answer(call: &mut Call<'_>, request: ApiRequest<'_>) -> Option<Answer> {
-    let (cluster, own) = (call.api.cluster(), call.state().name.as_str());
+    let cluster = call.api.cluster();
+    let own = call.state().name.as_str();
     match (request, cluster) {
         // That an account has no JetStream counts as an answer.
         (ApiRequest::AccountInfo, None) => Some(Answer::of(account::info(call))),
@@ -140,10 +141,10 @@ fn answer(call: &mut Call<'_>, request: ApiRequest<'_>) -> Option<Answer> {
         (ApiRequest::DirectGet(_) | ApiRequest::DirectGetLast(..), _) => pass_to_stream(call),
         // An account may move its own streams.
         (ApiRequest::AccountStreamMove(of, stream), Some(cluster)) if of == own => {
-            members::move_stream(call, cluster, (of, stream))
+            members::move_stream(call, cluster, of, stream)
         }
         (ApiRequest::AccountStreamCancelMove(of, stream), Some(cluster)) if of == own => {
-            members::cancel_move(call, cluster, (of, stream))
+            members::cancel_move(call, cluster, of, stream)
         }
         (ApiRequest::System(_) | ApiRequest::AccountPurge(_), _)
         | (ApiRequest::AccountStreamMove(..) | ApiRequest::AccountStreamCancelMove(..), _) => None,
@@ -190,14 +191,14 @@ fn answer_stream_in(cluster: &Cluster, call: &mut Call<'_>, verb: StreamVerb, na
         StreamVerb::LeaderStepDown => Some(Answer::of(members::step_down_stream(call, cluster, name))),
         StreamVerb::PeerRemove => {
             let request = |account, stream, peer| Request::RemovePeer { account, stream, peer };
-            members::move_peer(call, cluster, (name, StreamPeerRemoved::DONE), request)
+            members::move_peer(call, cluster, name, StreamPeerRemoved::DONE, request)
         }
         StreamVerb::PeerEvacuate => {
             let request = |account, stream, peer| Request::EvacuatePeer { account, stream, peer };
-            members::move_peer(call, cluster, (name, StreamPeerEvacuated::DONE), request)
+            members::move_peer(call, cluster, name, StreamPeerEvacuated::DONE, request)
         }
         StreamVerb::CancelMove => match call.admit() {
-            Ok(account) => members::cancel_move(call, cluster, (account.name(), name)),
+            Ok(account) => members::cancel_move(call, cluster, account.name(), name),
             Err(error) => Some(Answer::of::<StreamMoveCancelled>(Err(error))),
         },
         StreamVerb::PeerPlan => Answer::unless_deferred::<Plan>(members::plan_peer(call, cluster, name)),

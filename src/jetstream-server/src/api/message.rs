@@ -57,7 +57,9 @@ fn remove(call: &mut Call<'_>, stream: &str) -> Outcome<MsgDeleted> {
     })?;
     if let Some(message) = deleted? {
         let erasure = Erasure { account: account.name().to_owned(), stream: stream.to_owned(), message };
-        call.api.cluster().into_iter().for_each(|cluster| announce_erasure(cluster, erasure.clone(), call.batch));
+        if let Some(cluster) = call.api.cluster() {
+            announce_erasure(cluster, erasure.clone(), call.batch);
+        }
         account.context().erasures.push(erasure);
     }
     call.record_change(&owner, receipt, ChangeKind::Stream);

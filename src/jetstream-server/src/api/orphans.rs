@@ -47,7 +47,8 @@ fn start<T: ResponseBody>(
     call: &mut Call<'_>,
     work: impl FnOnce(&Api, &OrphanRequest, &mut Batch) -> Outcome<T> + Send + 'static,
 ) -> Option<Answer> {
-    let (api, deferred) = (Arc::clone(call.api), call.defer());
+    let api = Arc::clone(call.api);
+    let deferred = call.defer();
     Answer::unless_deferred::<T>(decode(call).and_then(|request| {
         let is_started =
             call.api.transfers().start("orphans", &call.message.account.name, call.api.clock(), move |batch| {
@@ -67,7 +68,9 @@ fn decode(call: &Call<'_>) -> Result<OrphanRequest, ApiError> {
 }
 
 fn list(api: &Api, request: &OrphanRequest) -> Outcome<Leftovers> {
-    let (context, until, mut page) = (api.context(), api.clock().mono() + PAGE_TIME_MAX, Leftovers::default());
+    let context = api.context();
+    let until = api.clock().mono() + PAGE_TIME_MAX;
+    let mut page = Leftovers::default();
     let found = Orphans { context: &context, cluster: api.cluster() }.find()?;
     let rest = found.range::<str, _>((Bound::Excluded(request.dir.as_str()), Bound::Unbounded));
     for (dir, files) in rest.filter(|(_, it)| request.all || it.kind != LeftoverKind::Deleted).take(PAGE_STREAMS_MAX) {
@@ -82,7 +85,8 @@ fn list(api: &Api, request: &OrphanRequest) -> Outcome<Leftovers> {
 }
 
 fn list_damaged(api: &Api, request: &OrphanRequest) -> Outcome<Leftovers> {
-    let (context, mut page) = (api.context(), Leftovers::default());
+    let context = api.context();
+    let mut page = Leftovers::default();
     for (dir, quarantine) in Quarantine::find(&context.directory)? {
         if dir > request.dir && page.streams.len() < PAGE_STREAMS_MAX {
             page.streams.extend(quarantine.describe()?.map(|it| Leftover { server: request.server.clone(), ..it }));
@@ -103,15 +107,17 @@ fn remove(api: &Api, request: &OrphanRequest, who: &str) -> Outcome<Leftovers> {
 }
 
 fn messages(api: &Api, request: &OrphanRequest, batch: &mut Batch) -> Outcome<MessageStamps> {
-    let (context, mut page, mut bytes) = (api.context(), MessageStamps::default(), 0);
+    let context = api.context();
+    let mut page = MessageStamps::default();
+    let mut bytes = 0;
     let mut add = |message: MessageStamp| {
         page.messages.push(message);
         bytes += message.bytes;
         page.messages.len() < PAGE_MESSAGES_MAX && bytes < PAGE_BYTES_MAX
     };
     if request.dir.is_empty() {
-        let (owner, mut next) =
-            (api.account(&request.account).and_then(|it| it.stream(&request.stream)), request.first_seq);
+        let owner = api.account(&request.account).and_then(|it| it.stream(&request.stream));
+        let mut next = request.first_seq;
         if owner.is_none() && api.cluster().is_none() {
             return Ok(page);
         }

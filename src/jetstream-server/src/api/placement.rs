@@ -57,14 +57,17 @@ impl Placement {
     pub(super) fn finish(
         &self,
         prepared: PreparedStream,
-        (room, restoring): (RestoreRoom<'_>, MutexGuard<'_, ()>),
+        room: RestoreRoom<'_>,
+        restoring: MutexGuard<'_, ()>,
         batch: &mut Batch,
     ) -> Result<StreamCreated, ApiError> {
-        let (account, failed) = (&self.account, |error: RestoreError| error.for_client(""));
+        let account = &self.account;
+        let failed = |error: RestoreError| error.for_client("");
         let context = self.api.context();
         let info = if let (Some(cluster), Some(record)) = (context.cluster(), &self.record) {
             let place = |batch: &mut Batch| {
-                let (owner, now) = (account.place_restored(prepared, batch).map_err(failed)?, batch.now);
+                let owner = account.place_restored(prepared, batch).map_err(failed)?;
+                let now = batch.now;
                 room.pass_to(owner.usage());
                 Ok((Arc::clone(&owner), owner.read_stream(batch, |stream| stream.info(false, now))))
             };

@@ -68,7 +68,8 @@ impl Queued {
 impl Lines {
     /// Puts a request in its place.
     fn insert(&mut self, queued: Queued) {
-        (self.len, self.bytes) = (self.len + 1, self.bytes + queued.len_bytes());
+        self.len += 1;
+        self.bytes += queued.len_bytes();
         let line = self.of.entry(queued.message.account.name.clone()).or_default();
         line.insert(line.partition_point(|other| other.number < queued.number), queued);
     }
@@ -79,7 +80,8 @@ impl Lines {
         if line.is_empty() {
             self.of.remove(account);
         }
-        (self.len, self.bytes) = (self.len - 1, self.bytes - queued.len_bytes());
+        self.len -= 1;
+        self.bytes -= queued.len_bytes();
         Some(queued)
     }
 
@@ -124,7 +126,8 @@ impl Waiting {
 
     fn take_turn(&mut self, account: AccountName) -> Option<Next> {
         let request = self.changing.pop(&account).or_else(|| self.asking.pop(&account))?;
-        (self.served, self.at_work) = (Some(account), self.at_work + 1);
+        self.served = Some(account);
+        self.at_work += 1;
         Some(Next::Request(Box::new(request)))
     }
 }
@@ -183,7 +186,8 @@ impl RequestQueue {
         account: Option<&Arc<JsAccount>>,
         message: &InternalDelivery<'_>,
     ) -> Option<(AccountName, u64)> {
-        let (account, message) = (account.cloned(), message.to_message());
+        let account = account.cloned();
+        let message = message.to_message();
         let is_asking = only_asks(message.subject.as_bytes());
         let mut waiting = self.waiting.lock();
         waiting.last_number += 1;
@@ -251,7 +255,8 @@ impl RequestQueue {
         &self,
         kind: Held,
         account: &AccountName,
-        (delay, bytes): (Duration, usize),
+        delay: Duration,
+        bytes: usize,
         run: impl FnOnce(&Arc<Api>, &mut Batch) + Send + 'static,
     ) -> bool {
         // A large message counts as several, so that one limit bounds the bytes, too.
@@ -429,8 +434,7 @@ mod tests {
     #[test]
     fn held_messages_leave_room_for_other_accounts_and_for_tasks() {
         let queue = RequestQueue::new(Queues { requests_max: 32, ..QUEUES });
-        let hold =
-            |account| queue.hold(super::Held::Request, &AccountName::new(account), (Duration::ZERO, 1), |_, _| {});
+        let hold = |account| queue.hold(super::Held::Request, &AccountName::new(account), Duration::ZERO, 1, |_, _| {});
         assert_eq!(["A", "B"].map(|account| (0..99).filter(|_| hold(account)).count()), [32, 2]);
         assert!(queue.schedule(Duration::ZERO, 0, |_, _| {}).is_some());
     }

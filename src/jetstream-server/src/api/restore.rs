@@ -152,14 +152,17 @@ fn reserve(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Result<(), Api
 }
 
 fn start(call: &mut Call<'_>, config: StreamConfig, record: Option<Arc<StreamRecord>>) -> Outcome<RestoreStarted> {
-    let (account, name) = (call.account()?, config.name.clone());
+    let account = call.account()?;
+    let name = config.name.clone();
     let id = call.batch.rng.alphanumeric(ID_LENGTH);
     let deliver_subject = format!("$JS.SNAPSHOT.RESTORE.{name}.{id}");
     let upload = Arc::new(Upload::default());
     let listening = Listening::start(call.state(), &deliver_subject, Arc::<Upload>::clone(&upload));
-    let (client, start) = (call.api.client_of(call.message), call.batch.now.wall);
+    let client = call.api.client_of(call.message);
+    let start = call.batch.now.wall;
     let file = account.context().directory.upload_path(&id);
-    let (api, account) = (Arc::clone(call.api), Arc::clone(account));
+    let api = Arc::clone(call.api);
+    let account = Arc::clone(account);
     let event =
         Event::RestoreCreate { stream: name.clone(), client: call.api.client_of(call.message), domain: api.domain() };
     tracing::info!("Starting restore for stream '{} > {name}'", account.name());
@@ -183,7 +186,8 @@ impl Restoring {
         let room = RestoreRoom::new(&self.placement.account, &self.placement.config);
         let received = self.receive(&room, batch);
         self.refresh(batch);
-        let (name, account) = (self.placement.config.name.clone(), self.placement.account.name().to_owned());
+        let name = self.placement.config.name.clone();
+        let account = self.placement.account.name().to_owned();
         match received {
             Received::Stalled => {
                 tracing::warn!("restore for stream '{account} > {name}' is stalled");
@@ -191,12 +195,12 @@ impl Restoring {
             }
             Received::Refused(reply, reason) => {
                 drop(room);
-                self.finish(batch, (reply, 0), Err(restore_failed(&reason)));
+                self.finish(batch, reply, 0, Err(restore_failed(&reason)));
             }
             Received::All(reply, bytes) => {
                 let made = self.make(room, batch);
                 self.refresh(batch);
-                self.finish(batch, (reply, bytes), made);
+                self.finish(batch, reply, bytes, made);
             }
         }
         if let Err(error) = self.placement.account.context().directory.disk().remove_file(&self.file)
@@ -253,7 +257,8 @@ impl Restoring {
     }
 
     fn make(&self, room: RestoreRoom<'_>, batch: &mut Batch) -> Result<StreamCreated, ApiError> {
-        let (placement, account) = (&self.placement, &self.placement.account);
+        let placement = &self.placement;
+        let account = &self.placement.account;
         let restoring = account.lock_restores();
         placement.check()?;
         // It does not concern the client where the server keeps the upload.
@@ -261,13 +266,14 @@ impl Restoring {
         let (backup, bytes) = account.admit_backup(&self.file, &self.placement.config, &room).map_err(failed)?;
         placement.check_room_of_others(bytes)?;
         let created = self.placement.record.as_ref().map_or(self.placement.api.clock().wall(), |record| record.created);
-        let prepared = account.prepare_restore(&backup, (self.placement.config.clone(), created)).map_err(failed)?;
+        let prepared = account.prepare_restore(&backup, self.placement.config.clone(), created).map_err(failed)?;
         drop(backup);
-        placement.finish(prepared, (room, restoring), batch)
+        placement.finish(prepared, room, restoring, batch)
     }
 
-    fn finish(&self, batch: &mut Batch, (reply, bytes): (Vec<u8>, u64), made: Result<StreamCreated, ApiError>) {
-        let (stream, domain) = (self.placement.config.name.clone(), self.placement.api.domain());
+    fn finish(&self, batch: &mut Batch, reply: Vec<u8>, bytes: u64, made: Result<StreamCreated, ApiError>) {
+        let stream = self.placement.config.name.clone();
+        let domain = self.placement.api.domain();
         match &made {
             Ok(_) => {
                 self.placement.api.announce_stream(batch, self.placement.account.state(), &stream, Action::Create);
@@ -284,7 +290,9 @@ impl Restoring {
                 );
             }
         }
-        let (start, end, client) = (self.start, batch.now.wall, self.client.clone());
+        let start = self.start;
+        let end = batch.now.wall;
+        let client = self.client.clone();
         let state = self.placement.account.state();
         self.placement.api.advise(batch, state, Event::RestoreComplete { stream, start, end, bytes, client, domain });
         if !reply.is_empty() {

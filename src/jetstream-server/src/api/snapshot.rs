@@ -118,8 +118,9 @@ pub(super) fn begin(call: &mut Call<'_>, name: &str) -> Option<Answer> {
     match prepare(call, name) {
         Err(error) => Some(Answer::of::<SnapshotStarted>(Err(error))),
         Ok((answer, backup)) => {
-            let (api, account, message) =
-                (Arc::clone(call.api), call.account().ok().cloned(), Arc::clone(call.message));
+            let api = Arc::clone(call.api);
+            let account = call.account().ok().cloned();
+            let message = Arc::clone(call.message);
             let answered = Arc::clone(&api);
             let is_started = api.transfers().start("snapshot", &call.message.account.name, api.clock(), move |batch| {
                 let checked = if backup.request.jsck { backup.check(batch) } else { Ok(()) };
@@ -158,8 +159,10 @@ fn prepare(call: &mut Call<'_>, name: &str) -> Result<(Outcome<SnapshotStarted>,
     let mut config = (*owner.config()).clone();
     config.set_first_created(None);
     let body = SnapshotStarted { config: Some(config), state: Some(state.clone()) };
-    let (api, account) = (Arc::clone(call.api), Arc::clone(call.state()));
-    let (client, start) = (call.api.client_of(call.message), call.batch.now.wall);
+    let api = Arc::clone(call.api);
+    let account = Arc::clone(call.state());
+    let client = call.api.client_of(call.message);
+    let start = call.batch.now.wall;
     Ok((Ok(body.into()), Backup { api, account, owner, request, state, consumers, client, start }))
 }
 
@@ -188,10 +191,12 @@ impl Backup {
     }
 
     fn run(mut self, batch: &mut Batch) {
-        let (stream, domain) = (self.owner.name().to_owned(), self.api.domain());
+        let stream = self.owner.name().to_owned();
+        let domain = self.api.domain();
         let account = self.owner.account().name().to_owned();
         tracing::info!("Starting snapshot for stream '{account} > {stream}'");
-        let (state, client) = (self.state.clone(), self.client.clone());
+        let state = self.state.clone();
+        let client = self.client.clone();
         self.api.advise(batch, &self.account, Event::SnapshotCreate { stream: stream.clone(), state, client, domain });
         batch.flush();
         let sent = self.send(batch);
@@ -207,7 +212,10 @@ impl Backup {
         } else {
             tracing::warn!("Snapshot for stream '{account} > {stream}' failed: {error}");
         }
-        let (start, end, client, domain) = (self.start, batch.now.wall, self.client.take(), self.api.domain());
+        let start = self.start;
+        let end = batch.now.wall;
+        let client = self.client.take();
+        let domain = self.api.domain();
         self.api.advise(batch, &self.account, Event::SnapshotComplete { stream, start, end, client, domain, error });
     }
 
@@ -218,7 +226,8 @@ impl Backup {
     fn send(&self, batch: &mut Batch) -> Result<(), Failure> {
         let id = batch.rng.alphanumeric(ID_LENGTH);
         let ack_subject = format!("$JS.SNAPSHOT.ACK.{}.{id}", self.owner.name());
-        let (chunk_len, window_len) = (self.request.chunk_len(), self.request.window_len());
+        let chunk_len = self.request.chunk_len();
+        let window_len = self.request.window_len();
         let window = Arc::new(Window::new(window_len.max(chunk_len) / chunk_len));
         let _listening = Listening::start(&self.account, &format!("{ack_subject}.>"), Arc::<Window>::clone(&window));
         self.await_interest();
@@ -240,7 +249,8 @@ impl Backup {
     /// The official tool chooses a subject that its wildcard subscription for responses matches, which discards unknown messages.
     /// It subscribes to that subject only after it has read the response, so anything sent earlier is lost.
     fn await_interest(&self) {
-        let (subject, until) = (self.request.deliver_subject.as_bytes(), Instant::now() + INTEREST_TIMEOUT);
+        let subject = self.request.deliver_subject.as_bytes();
+        let until = Instant::now() + INTEREST_TIMEOUT;
         while !self.account.has_exact_subscriber(subject) && Instant::now() < until {
             std::thread::sleep(INTEREST_POLL);
         }
@@ -259,7 +269,8 @@ impl Backup {
         }
         let mut next = self.state.first_seq;
         loop {
-            let (last, batch) = (self.state.last_seq, writer.get_mut().batch());
+            let last = self.state.last_seq;
+            let batch = writer.get_mut().batch();
             let load = |stream: &mut jetstream::Stream, _: &mut jetstream::StreamContext<'_>| {
                 stream.messages_between(next, last, LOADED_BYTES_MAX)
             };

@@ -172,13 +172,14 @@ fn show(call: &mut Call<'_>, name: &str) -> Outcome<StreamInfoGiven> {
     let single = ClusterInfo { leader: call.api.server_name(), ..ClusterInfo::default() };
     let cluster = call.cluster_info(&owner).unwrap_or(single);
     let alternates = call.api.cluster().map(|cluster| {
-        alternates(&cluster.metadata(), (account.name(), name), &call.api.domain_name(), &call.envelope.cluster)
+        alternates(&cluster.metadata(), account.name(), name, &call.api.domain_name(), &call.envelope.cluster)
     });
     let now = call.batch.now;
     let body = call.read_stream(&owner, |stream| {
         let mut info = stream.info(request.deleted_details, now);
         add_answer_metadata(&mut info.config.metadata, EMULATED_VERSION);
-        (info.cluster, info.alternates) = (Some(cluster), alternates.unwrap_or_default());
+        info.cluster = Some(cluster);
+        info.alternates = alternates.unwrap_or_default();
         let page = list_subjects(stream, &request, &mut info);
         StreamInfoGiven { page, info: Some(info) }
     })?;
@@ -232,7 +233,9 @@ pub(super) fn purge(call: &mut Call<'_>, name: &str) -> Option<Answer> {
         call.record_change(&owner, receipt, ChangeKind::Stream);
         return Some(Answer::of(Ok(body(count))));
     }
-    let (deferred, stream, context) = (call.defer(), Arc::clone(&owner), call.api.context());
+    let deferred = call.defer();
+    let stream = Arc::clone(&owner);
+    let context = call.api.context();
     let finish = move |result: Result<(), ApiError>, _: &mut Outputs| {
         context.requests.complete(move |_, batch| {
             let count = stream.with_stream(batch, |stream, _| stream.purged_msgs(purged)).unwrap_or(purged.msgs);

@@ -27,7 +27,8 @@ use crate::quota::RestoreRoom;
 /// `STREAM.DELETED`.
 pub(super) fn list(call: &mut Call<'_>) -> Result<(), ApiError> {
     let account = call.admit()?.name().to_owned();
-    let (DeletedStreamsRequest { stream }, deferred) = (call.decode_optional()?, call.defer());
+    let DeletedStreamsRequest { stream } = call.decode_optional()?;
+    let deferred = call.defer();
     let respond = |streams, missing, batch: &mut Batch| {
         deferred.send(batch, Answer::of(Ok(Leftovers { streams, missing }.into())));
     };
@@ -35,7 +36,8 @@ pub(super) fn list(call: &mut Call<'_>) -> Result<(), ApiError> {
         respond(latest_replicas(call.api.deleted_streams(&account, &stream), false), Vec::new(), call.batch);
         return Ok(());
     };
-    let (metadata, question) = (cluster.metadata(), Question { account, deleted: Some(stream), ..Question::default() });
+    let metadata = cluster.metadata();
+    let question = Question { account, deleted: Some(stream), ..Question::default() };
     let questions =
         metadata.servers().filter(|it| cluster.is_live(it.id)).map(|it| (it.id, question.clone())).collect();
     call.api.survey(cluster, call.batch, questions, move |findings, batch| {
@@ -44,7 +46,9 @@ pub(super) fn list(call: &mut Call<'_>) -> Result<(), ApiError> {
         let mut streams = latest_replicas(findings.deleted.into_values().flatten().collect(), !missing.is_empty());
         // A leader of an earlier release would name another identity.
         if metadata.level() >= Level::THIRD {
-            streams.iter_mut().for_each(keep_identity);
+            for stream in &mut streams {
+                keep_identity(stream);
+            }
         }
         respond(streams, missing, batch);
     });
@@ -74,7 +78,8 @@ fn reserve(call: &mut Call<'_>, cluster: &Cluster, name: &str, request: Undelete
     let UndeleteRequest { server, bytes, config, .. } = request;
     let server = cluster.metadata().server_named(&server).map(|server| server.id).ok_or_else(not_kept)?;
     let mut request = call.stream_request(call.account()?, name, StreamConfigRequest { config, pedantic: false });
-    (request.stored_bytes, request.stored_on) = (bytes, Some(server));
+    request.stored_bytes = bytes;
+    request.stored_on = Some(server);
     call.submit_in_stages::<StreamCreated>(cluster, Request::Restore(request));
     Ok(())
 }
@@ -89,12 +94,15 @@ fn start(
     config: StreamConfig,
     record: Option<Arc<StreamRecord>>,
 ) -> Result<(), ApiError> {
-    let (api, account) = (Arc::clone(call.api), Arc::clone(call.account()?));
+    let api = Arc::clone(call.api);
+    let account = Arc::clone(call.account()?);
     // With another configuration, the right to undelete a stream would be the right to create any.
     let stream = api.context().deleted.get(&request.dir).filter(|it| {
         (it.kept.account == account.name() && it.kept.name == config.name) && is_config_of(&it.summary, &request.config)
     });
-    let (placement, deferred, who) = (Placement { api, account, config, record }, call.defer(), call.requester());
+    let placement = Placement { api, account, config, record };
+    let deferred = call.defer();
+    let who = call.requester();
     let is_started =
         call.api.transfers().start("undelete", &call.message.account.name, call.api.clock(), move |batch| {
             let made = stream.ok_or_else(not_kept).and_then(|stream| undelete(&placement, &stream, batch));
@@ -113,17 +121,19 @@ fn start(
 }
 
 fn undelete(placement: &Placement, stream: &DeletedStream, batch: &mut Batch) -> Result<StreamCreated, ApiError> {
-    let (Placement { api, account, config, record }, DeletedStream { kept, summary, .. }) = (placement, stream);
+    let Placement { api, account, config, record } = placement;
+    let DeletedStream { kept, summary, .. } = stream;
     let claimed = stream.claim().ok_or_else(not_kept)?;
-    let (room, restoring) = (RestoreRoom::new(account, config), account.lock_restores());
-    let (bytes, created) =
-        (summary.state.map_or(summary.disk_bytes, |it| it.bytes), summary.created.ok_or_else(not_kept)?);
+    let room = RestoreRoom::new(account, config);
+    let restoring = account.lock_restores();
+    let bytes = summary.state.map_or(summary.disk_bytes, |it| it.bytes);
+    let created = summary.created.ok_or_else(not_kept)?;
     placement.check()?;
     placement.check_room_of_others(bytes)?;
     room.resize(bytes)?;
     // The cluster metadata recognises the files of the deleted stream by its time of creation.
     let identity = (config.clone(), record.as_ref().map_or(created, |record| record.created));
-    let made = placement.finish(account.prepare_undeletion(kept, identity)?, (room, restoring), batch);
+    let made = placement.finish(account.prepare_undeletion(kept, identity)?, room, restoring, batch);
     if kept.directory.stream_names().is_ok_and(|left| left.is_empty()) {
         // The next start removes an empty directory.
         let _ = account.context().deleted.discard(claimed);

@@ -48,7 +48,8 @@ impl Cluster {
     /// Replication has its own connections. After a partition, they may be open before those that carry messages. That of a
     /// leafnode does not count, because only some accounts have a connection to it.
     pub(crate) fn check_routes(&self, accounts: &JsAccounts, view: &ServerView, now: Timestamp) -> Result<(), String> {
-        let (own, metadata) = (self.node.id(), self.metadata());
+        let own = self.node.id();
+        let metadata = self.metadata();
         let own_cluster = metadata.server(own).map(|own| &own.info.cluster);
         let neighbours: Vec<_> =
             metadata.servers().filter(|server| server.id != own && Some(&server.info.cluster) == own_cluster).collect();
@@ -57,7 +58,8 @@ impl Cluster {
             for record in metadata.streams_of(name).filter(|record| record.phase != Phase::Restoring) {
                 let leader = self.leader_of(record).filter(|leader| *leader != own).and_then(|it| metadata.server(it));
                 let Some(leader) = leader else { continue };
-                let (info, subjects) = (&leader.info, &record.config.subjects);
+                let info = &leader.info;
+                let subjects = &record.config.subjects;
                 let gateways =
                     view.gateways.as_ref().filter(|_| !metadata.is_leafnode(leader.id) && !metadata.is_leafnode(own));
                 let missing = if Some(&info.cluster) == own_cluster {
@@ -107,7 +109,8 @@ impl Cluster {
         if !self.reconciler.core().has_settled() {
             return Err("JetStream is starting its streams".to_owned());
         }
-        let (own, metadata) = (self.node.id(), self.metadata());
+        let own = self.node.id();
+        let metadata = self.metadata();
         if metadata.server(own).is_none_or(|server| server.is_voter && !votes(status.group.as_ref(), own)) {
             return Err("JetStream does not vote in the meta group yet".to_owned());
         }

@@ -173,7 +173,8 @@ impl Observations for Cluster {
 
 /// Returns what the meta replica takes from the configuration.
 pub(super) fn settings(options: &Options, context: &JetStreamContext) -> MetaSettings {
-    let (view, settings) = (context.published.view(), context.settings());
+    let view = context.published.view();
+    let settings = context.settings();
     let server = ServerInfo {
         name: view.info.server_name.clone(),
         cluster: view.cluster().unwrap_or_default().to_string(),
@@ -208,7 +209,8 @@ pub(super) fn start(
         last_request: 0,
         batch,
     };
-    let (settings, owner) = (settings(options, context), Arc::clone(&cluster.meta));
+    let settings = settings(options, context);
+    let owner = Arc::clone(&cluster.meta);
     let failed = move || owner.fail("JetStream's meta replica has stopped after an internal fault".to_owned());
     threads::tasks::start_plain_thread("meta".to_owned(), failed, move || driver.run(settings))
 }
@@ -225,8 +227,10 @@ struct Driver {
 
 impl Driver {
     fn run(mut self, settings: MetaSettings) {
-        let (owner, clock) = (Arc::clone(&self.cluster.meta), self.context.clock.clone());
-        let (mut inputs, mut is_last) = (Vec::new(), false);
+        let owner = Arc::clone(&self.cluster.meta);
+        let clock = self.context.clock.clone();
+        let mut inputs = Vec::new();
+        let mut is_last = false;
         while !is_last && !inputs.iter().any(|input| matches!(input, MetaInput::Ready)) {
             let (more, has_stopped) = owner.take(&clock, None);
             inputs.extend(more);
@@ -256,10 +260,12 @@ impl Driver {
     }
 
     fn open(&mut self, settings: MetaSettings) -> Result<Meta, jetstream_meta::Error> {
-        let (node, local) = (&self.cluster.node, self.context.settings());
+        let node = &self.cluster.node;
+        let local = self.context.settings();
         let [_, directory] = store::CLUSTER_DIRECTORIES.map(|dir| local.store_dir.join(dir));
         let files = MetaFiles { disk: Arc::new(RealDisk), directory, keys: local.keys.clone() };
-        let (raft, logs) = (node.group_settings(StreamId::META), node.take_logs(StreamId::META));
+        let raft = node.group_settings(StreamId::META);
+        let logs = node.take_logs(StreamId::META);
         let is_new = logs.is_empty();
         tracing::info!("Creating JetStream metadata controller");
         tracing::info!("JetStream cluster {}", if is_new { "bootstrapping" } else { "recovering state" });
@@ -298,7 +304,8 @@ impl Driver {
                 meta.stop();
             }
             outputs.extend(std::iter::from_fn(|| meta.poll_output(turn)));
-            let (deadline, standing) = (meta.next_deadline(), meta.hub_standing());
+            let deadline = meta.next_deadline();
+            let standing = meta.hub_standing();
             drop((core, liveness));
             self.show_standing(standing);
             let mut job = None;
@@ -352,7 +359,8 @@ impl Driver {
 
     /// Returns a snapshot that is to be written after the batch is flushed.
     fn perform(&mut self, output: MetaOutput) -> Option<jetstream_meta::SnapshotJob> {
-        let (cluster, batch) = (&self.cluster, &mut self.batch);
+        let cluster = &self.cluster;
+        let batch = &mut self.batch;
         match output {
             MetaOutput::Host(effect) => self.registration.perform(effect, batch),
             MetaOutput::Query(to, stream, message) => cluster.node.send_query(to, stream, message, batch),
@@ -390,7 +398,9 @@ impl Driver {
         for server in before.servers().filter(|server| metadata.server(server.id).is_none()) {
             cluster.node.forget(server.id);
         }
-        changed.iter().for_each(|stream| cluster.retire_if_dropped(*stream));
+        for stream in &changed {
+            cluster.retire_if_dropped(*stream);
+        }
         cluster.reconciler.input(|core| core.handle_metadata(changed));
     }
 }

@@ -121,7 +121,8 @@ impl Cluster {
         threads.push(meta_owner::start(self, context, options)?);
         threads.push(reconciler::start(self, context, accounts)?);
         // A route with our own port may lead to this server.
-        let (routes, port) = (&options.cluster.routes, options.cluster.listen.port.map(options::Port::to_bind));
+        let routes = &options.cluster.routes;
+        let port = options.cluster.listen.port.map(options::Port::to_bind);
         let others = routes.len() - usize::from(routes.iter().any(|route| route.port == port));
         self.node.start(Arc::downgrade(self) as Weak<dyn NodeListener>, others.max(1))
     }
@@ -153,7 +154,9 @@ impl Cluster {
     /// Keeps clients from a stream that the latest metadata [`retires`]. The reconciler ends it later.
     fn retire_if_dropped(&self, stream: StreamId) {
         if retires(&self.metadata.load(), stream) {
-            self.owner(stream).into_iter().for_each(|owner| owner.retire());
+            if let Some(owner) = self.owner(stream) {
+                owner.retire();
+            }
         }
     }
 
@@ -245,7 +248,8 @@ impl Cluster {
         }
         self.begin_drain();
         let began = clock.mono();
-        let (mut left, mut progress_at) = (self.transferable(), began);
+        let mut left = self.transferable();
+        let mut progress_at = began;
         if left > 0 {
             tracing::info!("JetStream cluster is transferring its leaderships to other servers ({left})");
         }
@@ -265,7 +269,9 @@ impl Cluster {
     /// Counts the groups that this server leads and that have another voter which is willing to lead. A group counts until
     /// its messages go to the successor.
     fn transferable(&self) -> usize {
-        let (own, metadata, liveness) = (self.node.id(), self.metadata(), self.node.liveness());
+        let own = self.node.id();
+        let metadata = self.metadata();
+        let liveness = self.node.liveness();
         let is_willing =
             |server: &ServerId| *server != own && self.node.is_live(*server) && !liveness.avoids_leadership(*server);
         let followed: Vec<_> = self.owners.read().values().cloned().collect();

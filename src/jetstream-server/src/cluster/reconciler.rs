@@ -137,12 +137,14 @@ impl Cluster {
         place: impl FnOnce(&mut Batch) -> Result<(Arc<StreamOwner>, T), ApiError>,
     ) -> Result<(Arc<StreamOwner>, T), ApiError> {
         let _reconciling = self.reconciler.reconciliation.lock();
-        let (metadata, context) = (self.metadata(), account.context());
+        let metadata = self.metadata();
+        let context = account.context();
         let is_open = accounts.read().get(account.name()).is_some_and(|open| Arc::ptr_eq(open, account));
         let is_free = is_open && self.owner(reserved.id).is_none();
         let reconciliation = self.reconciler.core().begin_restore(reserved.id, Arc::clone(&metadata), is_free)?;
         // The error stays if `place` panics.
-        let (mut place, mut placed) = (Some(place), Err(ErrorCode::StreamRestore.because("internal fault")));
+        let mut place = Some(place);
+        let mut placed = Err(ErrorCode::StreamRestore.because("internal fault"));
         let pass = Pass { cluster: self, context, accounts, metadata: &metadata, uncommitted: Mutex::default() };
         pass.perform(reconciliation, batch, &mut |batch| {
             placed = place.take()?(batch);
@@ -177,7 +179,9 @@ impl Cluster {
     pub(crate) fn close_accounts(&self, closed: &JsAccounts) -> MutexGuard<'_, ()> {
         let guard = self.reconciler.reconciliation.lock();
         self.owners.write().retain(|_, (_, record)| !closed.contains_key(&*record.account));
-        closed.keys().for_each(|account| self.open_account(account));
+        for account in closed.keys() {
+            self.open_account(account);
+        }
         guard
     }
 }
@@ -237,7 +241,8 @@ impl Driver {
     }
 
     fn turn(&mut self) {
-        let (cluster, now) = (Arc::clone(&self.cluster), self.context.clock.mono());
+        let cluster = Arc::clone(&self.cluster);
+        let now = self.context.clock.mono();
         let reconciler = &cluster.reconciler;
         if now >= self.tick_at {
             self.tick_at = now + TICK;
@@ -247,7 +252,9 @@ impl Driver {
             return;
         }
         let round = self.plan();
-        round.reports.into_iter().for_each(|(stream, report)| cluster.report(stream, report));
+        for (stream, report) in round.reports {
+            cluster.report(stream, report);
+        }
         if round.reviews_quorums {
             let lost = self.quorums.review(&cluster.metadata(), &*cluster);
             for owner in lost.into_iter().filter_map(|stream| cluster.owner(stream)) {
@@ -277,7 +284,9 @@ impl Driver {
 
     /// Collects what the core needs for a round.
     fn plan(&mut self) -> ReconcileRound {
-        let (cluster, context, reconciler) = (&self.cluster, &self.context, &self.cluster.reconciler);
+        let cluster = &self.cluster;
+        let context = &self.context;
+        let reconciler = &self.cluster.reconciler;
         let is_first = !reconciler.core().has_started();
         let must_wait = || {
             cluster.exchange_usage(context, &self.accounts.read());
@@ -291,7 +300,8 @@ impl Driver {
         }
         let reconciling = reconciler.reconciliation.lock();
         self.batch.begin(context.clock.now());
-        let (now, again) = (self.batch.now.mono, cluster.review_take_over(&mut self.batch));
+        let now = self.batch.now.mono;
+        let again = cluster.review_take_over(&mut self.batch);
         self.batch.flush();
         let mut found = if is_first { context.storage().stream_names() } else { Vec::new() };
         if is_first && cluster.is_adopting_streams() {
@@ -300,8 +310,11 @@ impl Driver {
         drop(reconciling);
         let running = |stream| cluster.owners.read().get(&stream).map(|(_, record)| name_of(record));
         // The metadata is read under the lock, so that it has all changes that the core has got.
-        let (own, mut core) = (cluster.node.id(), reconciler.core());
-        again.into_iter().for_each(|name| core.revisit(name));
+        let own = cluster.node.id();
+        let mut core = reconciler.core();
+        for name in again {
+            core.revisit(name);
+        }
         core.plan(own, now, cluster.metadata(), running, found)
     }
 

@@ -71,10 +71,12 @@ impl Pass<'_> {
 
 impl Local<'_> {
     fn perform(&mut self, action: Action, place: Place<'_>) -> Outcome<()> {
-        let (Pass { cluster, context, .. }, (account, stream)) = (self.pass, self.name);
+        let Pass { cluster, context, .. } = self.pass;
+        let (account, stream) = self.name;
         match action {
             Action::OpenReplica(record, spec) => {
-                let (account, identity) = (self.account()?, (Arc::clone(&spec.config), spec.created));
+                let account = self.account()?;
+                let identity = (Arc::clone(&spec.config), spec.created);
                 let owner = StreamOwner::open(identity, Arc::clone(&account), self.batch, |runner, shell| {
                     runner.open_replica(spec, shell)
                 })?;
@@ -93,7 +95,8 @@ impl Local<'_> {
                 self.pass.uncommitted.lock().push(record);
             }
             Action::PlaceRestored(record) => {
-                let (account, owner) = (self.account()?, place(self.batch).ok_or("the restore has failed")?);
+                let account = self.account()?;
+                let owner = place(self.batch).ok_or("the restore has failed")?;
                 account.insert(Arc::clone(&owner));
                 cluster.enter(&owner, &record);
             }
@@ -120,7 +123,8 @@ impl Local<'_> {
             Action::LoadAccount => cluster.load_account(account),
             Action::WriteConsumers(consumers) => consumers.write(&context.directory, self.name)?,
             Action::Offer(offer) => {
-                let (weak, name) = (Arc::downgrade(cluster), self.name.clone());
+                let weak = Arc::downgrade(cluster);
+                let name = self.name.clone();
                 let done = move |response: Result<Done, ApiError>, _: &mut Batch| {
                     if let Some(cluster) = weak.upgrade() {
                         cluster.reconciler.input(|core| core.handle_offer_response(name, response.map(drop)));
@@ -138,7 +142,8 @@ impl Local<'_> {
     }
 
     fn apply_logs(&self, id: StreamId) -> Option<[u64; 3]> {
-        let (Pass { cluster, context, .. }, (account, stream)) = (self.pass, self.name);
+        let Pass { cluster, context, .. } = self.pass;
+        let (account, stream) = self.name;
         let logs = cluster.node.take_logs(id);
         cluster.node.keep_logs(logs.iter().map(|log| log.state).collect());
         let log_trust = cluster.node.log_trust().clone();

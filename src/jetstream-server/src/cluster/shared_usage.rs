@@ -85,7 +85,8 @@ impl Cluster {
                 .collect(),
         };
         self.node.set_usage(jetstream_api::json::encode(&own).into());
-        let (before, mut servers) = (self.reconciler.usage.servers.load(), BTreeMap::new());
+        let before = self.reconciler.usage.servers.load();
+        let mut servers = BTreeMap::new();
         for server in self.node.servers().iter().filter(|server| self.node.is_live(server.id)) {
             let known =
                 before.get(&server.id).filter(|(sent, _)| *sent == server.usage).map(|(_, held)| Arc::clone(held));

@@ -49,7 +49,8 @@ impl Cluster {
     /// Fetches inventories and creates consumers, between two rounds of the reconciler. Returns the names to reconcile again.
     pub(super) fn review_take_over(&self, batch: &mut Batch) -> Vec<StreamName> {
         self.create_memory_consumers(batch);
-        let (servers, own) = (self.node.servers(), self.node.id());
+        let servers = self.node.servers();
+        let own = self.node.id();
         let connected: Vec<_> = servers.iter().filter(|it| it.is_linked && it.id != own).map(|it| it.id).collect();
         let name_of = |server| servers.iter().find(|it| it.id == server).map(|it| it.name.clone()).unwrap_or_default();
         let is_idle = |name: &StreamName| self.reconciler.core().idle().contains_key(name);
@@ -61,7 +62,8 @@ impl Cluster {
     }
 
     fn create_memory_consumers(&self, batch: &mut Batch) {
-        let (metadata, streams) = (self.metadata(), self.take_over.lock().take_memory_streams());
+        let metadata = self.metadata();
+        let streams = self.take_over.lock().take_memory_streams();
         for (name, mut stream) in streams {
             if let Some(owner) = stream.served_as(&name, self, &metadata).and_then(|id| self.owner(id)) {
                 let _changing = owner.lock_changes();
@@ -78,7 +80,8 @@ pub(super) fn has_inventory(context: &JetStreamContext) -> bool {
 }
 
 fn read_part(context: &JetStreamContext, offset: u64) -> Result<InventoryMessage, disk::Error> {
-    let (disk, path) = (context.directory.disk(), context.settings().store_dir.join(INVENTORY));
+    let disk = context.directory.disk();
+    let path = context.settings().store_dir.join(INVENTORY);
     if !disk.exists(&path)? {
         return Ok(InventoryMessage::Part { offset, total: 0, bytes: Default::default() });
     }

@@ -32,7 +32,8 @@ pub(crate) struct Messages {
 
 impl LeftoverFiles {
     fn root(&self) -> StoreRoot {
-        let (disk, store_dir) = (Arc::clone(self.directory.disk()), self.directory.root().to_owned());
+        let disk = Arc::clone(self.directory.disk());
+        let store_dir = self.directory.root().to_owned();
         StoreRoot { disk, jetstream: store_dir.join(JETSTREAM_DIR), store_dir }
     }
 
@@ -53,7 +54,8 @@ impl LeftoverFiles {
 
     /// Describes what can be read, without the server.
     pub(crate) fn describe(&self, store: &StoreDirectory) -> Leftover {
-        let (root, Self { directory, account, name, kind }) = (self.root(), self);
+        let root = self.root();
+        let Self { directory, account, name, kind } = self;
         let stored = StoredStream::read(directory, account, name).ok().flatten();
         let is_supported = stored.as_ref().is_some_and(|stored| stored.unsupported.is_none());
         let (config, created) = stored.and_then(|stored| stored.meta.ok()).unzip();

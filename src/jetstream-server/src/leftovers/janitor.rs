@@ -40,10 +40,16 @@ impl Janitor {
         accounts: &Arc<RwLock<JsAccounts>>,
     ) -> std::io::Result<Threads> {
         match context.directory.recover_deleted() {
-            Ok(found) => found.into_iter().for_each(|kept| context.deleted.add(kept, &context.directory)),
+            Ok(found) => {
+                for kept in found {
+                    context.deleted.add(kept, &context.directory);
+                }
+            }
             Err(error) => tracing::error!("Cannot list the deleted streams that are kept: {error}"),
         }
-        let (janitor, context, accounts) = (Arc::clone(self), Arc::clone(context), Arc::clone(accounts));
+        let janitor = Arc::clone(self);
+        let context = Arc::clone(context);
+        let accounts = Arc::clone(accounts);
         let run = move || {
             let mut runs = true;
             while runs {
@@ -68,7 +74,8 @@ fn evict(context: &JetStreamContext, accounts: &RwLock<JsAccounts>) -> bool {
     if all.is_empty() {
         return false;
     }
-    let (settings, space) = (context.settings(), raft_node::disk_space(context.directory.root()));
+    let settings = context.settings();
+    let space = raft_node::disk_space(context.directory.root());
     let eviction = Eviction {
         now: context.stream_clock()().wall,
         keep_for: settings.keep_deleted,
@@ -79,7 +86,8 @@ fn evict(context: &JetStreamContext, accounts: &RwLock<JsAccounts>) -> bool {
     let sizes: Vec<_> = all.iter().map(|stream| size_of(stream, &accounts.read())).collect();
     let superseded = all.iter().position(|stream| stream.is_superseded()).map(|index| (index, "it was undeleted"));
     let Some((index, reason)) = superseded.or_else(|| eviction.next(&sizes)) else { return false };
-    let (account, name) = (&all[index].kept.account, &all[index].kept.name);
+    let account = &all[index].kept.account;
+    let name = &all[index].kept.name;
     match all[index].try_claim().map(|claimed| context.deleted.discard(claimed)) {
         Some(Ok(())) => tracing::info!("Removed the files of the deleted stream '{account} > {name}': {reason}"),
         Some(Err(error)) => tracing::error!("Cannot remove the deleted stream '{account} > {name}': {error}"),

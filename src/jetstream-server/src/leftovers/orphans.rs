@@ -33,7 +33,8 @@ impl Orphans<'_> {
             found.push(LeftoverFiles { directory: store.at(&root), account, name, kind: LeftoverKind::SetAside });
         }
         for (account, name) in self.cluster.map(Cluster::orphan_names).unwrap_or_default() {
-            let (directory, account) = (store.clone(), account.to_string());
+            let directory = store.clone();
+            let account = account.to_string();
             found.push(LeftoverFiles { directory, account, name, kind: LeftoverKind::Orphan });
         }
         Ok(found.into_iter().map(|files| (files.dir(store), files)).collect())
@@ -82,7 +83,8 @@ impl Orphans<'_> {
     /// The files may be of another history, in which the sequence belongs to a message that exists nowhere else. So time and size
     /// must match too. Opening a store repairs it, so files without such a message are only read.
     pub(crate) fn erase(self, files: &LeftoverFiles, erased: &[MessageStamp]) -> Outcome<usize> {
-        let (messages, mut found) = (files.messages()?, Vec::new());
+        let messages = files.messages()?;
+        let mut found = Vec::new();
         for wanted in erased {
             messages.visit(wanted.seq, |message| {
                 found.extend((message == *wanted).then_some(message));

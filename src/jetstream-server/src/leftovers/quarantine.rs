@@ -46,7 +46,8 @@ impl<'a> Quarantine<'a> {
 
     /// Returns `None` if it has no copies.
     pub(crate) fn describe(&self) -> Outcome<Option<Leftover>> {
-        let (files, (account, stream)) = (self.files()?, self.owner());
+        let files = self.files()?;
+        let (account, stream) = self.owner();
         let disk_bytes = files.iter().filter_map(|file| self.store.disk().metadata(file).ok()).map(|it| it.len).sum();
         let summary = Leftover {
             account,

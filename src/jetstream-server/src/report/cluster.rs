@@ -23,7 +23,8 @@ impl JetStream {
     /// Returns the meta group as this server sees it; `None` on a single server.
     pub(super) fn meta_cluster(&self) -> Option<MetaClusterInfo> {
         let cluster = self.cluster()?;
-        let (status, metadata) = (cluster.meta_status().unwrap_or_default(), cluster.metadata());
+        let status = cluster.meta_status().unwrap_or_default();
+        let metadata = cluster.metadata();
         let leader = cluster.meta_leader().and_then(|leader| metadata.server(leader));
         let group = status.group.as_ref();
         let pending = self.requests_pending();
@@ -52,7 +53,8 @@ impl JetStream {
     /// Returns the Raft groups of one account; `None` on a single server.
     pub fn raftz(&self, asked: &RaftzOptions) -> Option<Raftz> {
         let cluster = self.cluster()?;
-        let (view, metadata) = (self.context().published.view(), cluster.metadata());
+        let view = self.context().published.view();
+        let metadata = cluster.metadata();
         let system = view.system_account.as_ref().map_or("", |account| account.name.as_str());
         let account = if asked.account.is_empty() { system } else { &asked.account };
         let is_wanted = |group: &str| asked.group.is_empty() || asked.group == group;
@@ -79,10 +81,14 @@ impl JetStream {
     #[expect(clippy::cast_precision_loss, reason = "the format knows only floating point numbers")]
     pub fn add_cluster_metrics(&self, metrics: &mut Exposition, labels: Labels<'_>) {
         let Some(cluster) = self.cluster() else { return };
-        let (node, metadata) = (cluster.node(), cluster.metadata());
+        let node = cluster.node();
+        let metadata = cluster.metadata();
         let replicated =
             metadata.streams().filter(|record| !record.is_standalone && record.assignment.wants(node.id()));
-        let (mut replicas, mut led, mut behind, mut leaderless) = (0, 0, 0, 0);
+        let mut replicas = 0;
+        let mut led = 0;
+        let mut behind = 0;
+        let mut leaderless = 0;
         for record in replicated {
             let availability = cluster.owner(record.id).map(|owner| owner.availability());
             replicas += 1;
@@ -123,7 +129,8 @@ impl JetStream {
         }
         for (label, cause) in [("no_interest", DropCause::NoInterest), ("too_many", DropCause::TooMany)] {
             let help = "Relayed requests without a response, because their reply subject had no subscriber in time";
-            let (labels, total) = ([labels, &[("cause", label)]].concat(), self.dropped_requests(cause));
+            let labels = [labels, &[("cause", label)]].concat();
+            let total = self.dropped_requests(cause);
             metrics.add("natsrs_relayed_requests_dropped", help, MetricKind::Counter, &labels, total as f64);
         }
         let help = "Duration of the last sync of the Raft log";
@@ -180,13 +187,18 @@ fn group_info(
         condition.is_some() && group.is_some_and(|it| it.leader.is_some_and(|leader| leader != own));
     info.status.condition = condition.unwrap_or_default();
     let Some(group) = group else { return info };
-    (info.status.size, info.status.quorum_needed) = (size(group), quorum(group));
-    (info.status.committed, info.status.applied) = (group.committed, group.applied);
+    info.status.size = size(group);
+    info.status.quorum_needed = quorum(group);
+    info.status.committed = group.committed;
+    info.status.applied = group.applied;
     info.status.observer = !group.members.iter().any(|it| it.member.server == own && it.member.role != Role::Learner);
     info.term.leader = group.leader.map(peer_id).unwrap_or_default();
     info.term.voted_for = group.vote.map(peer_id).unwrap_or_default();
-    (info.term.leader_since, info.term.ever_had_leader) = (leader_since, group.committed > 0);
-    (info.term.term, info.term.pterm, info.term.pindex) = (group.term, group.last_term, group.last);
+    info.term.leader_since = leader_since;
+    info.term.ever_had_leader = group.committed > 0;
+    info.term.term = group.term;
+    info.term.pterm = group.last_term;
+    info.term.pindex = group.last;
     info.log.wal = passed_on(&StreamState {
         messages: group.last.saturating_sub(group.start),
         first_seq: group.start + 1,

@@ -82,7 +82,8 @@ fn meta_fault(cluster: &Cluster, status: &MetaStatus) -> Option<String> {
 }
 
 fn cluster_warnings(cluster: &Cluster, status: &MetaStatus, asked: &HealthzOptions) -> Vec<HealthFinding> {
-    let (node, metadata) = (cluster.node(), cluster.metadata());
+    let node = cluster.node();
+    let metadata = cluster.metadata();
     let health_problem =
         node.health_problem().filter(|health_problem| !matches!(health_problem, HealthProblem::LogFailed(_)));
     let offline = metadata.servers().filter(|server| server.id != node.id() && !node.is_live(server.id));
@@ -137,7 +138,9 @@ impl Search<'_> {
         if !asked.account.is_empty() && wanted.clone().next().is_none() {
             return missing(HealthFindingKind::Account);
         }
-        wanted.for_each(|account| self.account(account, cluster));
+        for account in wanted {
+            self.account(account, cluster);
+        }
         if let Some(cluster) = cluster {
             self.assigned(cluster);
         }
@@ -237,7 +240,8 @@ impl Search<'_> {
 
     /// Finds the streams that are assigned to this server and do not run.
     fn assigned(&mut self, cluster: &Cluster) {
-        let (asked, metadata) = (self.asked, cluster.metadata());
+        let asked = self.asked;
+        let metadata = cluster.metadata();
         for record in metadata
             .streams()
             .filter(|it| is_wanted(&it.account, &asked.account) && is_wanted(it.name(), &asked.stream))
@@ -254,7 +258,9 @@ impl Search<'_> {
 
 fn consumer_loss(account: &str, stream: &str, consumer: &str) -> HealthFinding {
     let text = format!("JetStream consumer '{account} > {stream} > {consumer}' {CONSUMER_IS_MISSING}");
-    let (account, stream, consumer) = (account.to_owned(), stream.to_owned(), consumer.to_owned());
+    let account = account.to_owned();
+    let stream = stream.to_owned();
+    let consumer = consumer.to_owned();
     HealthFinding { account, stream, consumer, ..HealthFinding::new(HealthFindingKind::Consumer, text) }
 }
 

@@ -10,7 +10,8 @@ use super::cluster::server_name;
 use crate::context::JetStreamContext;
 
 pub(super) fn of_server(context: &JetStreamContext) -> ServerLatency {
-    let (now, unused) = (context.clock.mono(), LatencyRecorder::default());
+    let now = context.clock.mono();
+    let unused = LatencyRecorder::default();
     let recorders = context.membership().map_or([&unused; 3], |cluster| cluster.node().latencies());
     let [log_sync, commit, timer_delay] = recorders.map(|recorder| read(recorder, now));
     let lags = context.membership().map(|cluster| {
@@ -36,7 +37,8 @@ pub(super) fn of_stream(status: &ReplicaStatus, metadata: &ClusterMetadata) -> O
     let group = status.raft.as_ref()?;
     let commits = group.commits?;
     let lagging = group.members.iter().filter_map(|it| {
-        let (server, lag) = (it.member.server, it.lag?);
+        let server = it.member.server;
+        let lag = it.lag?;
         // While a replica replaces its peer ID, the old member never catches up.
         if !it.is_reachable && group.members.iter().any(|other| other.member.server == server && other.is_reachable) {
             return None;

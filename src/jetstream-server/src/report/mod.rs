@@ -38,7 +38,8 @@ fn signed(limit: Option<u64>) -> i64 {
 
 /// The configured limits; zero is left out.
 fn limits(options: &JetStreamOptions) -> JetStreamLimits {
-    let (limits, batch) = (&options.limits, &options.limits.batch);
+    let limits = &options.limits;
+    let batch = &options.limits.batch;
     JetStreamLimits {
         max_request_batch: signed(limits.request_batch_max),
         max_ack_pending: signed(limits.ack_pending_max),
@@ -63,7 +64,9 @@ struct Looking<'a> {
 
 impl Looking<'_> {
     fn account(&mut self, account: &JsAccount) -> AccountDetail {
-        let (usage, counters, limits) = (account.info(0), account.api_counters(), account.limits());
+        let usage = account.info(0);
+        let counters = account.api_counters();
+        let limits = account.limits();
         let streams = if self.options.streams { account.streams() } else { Vec::new() };
         let is_limited = !usage.tiers.is_empty() || usage.limits != AccountLimits::UNLIMITED;
         AccountDetail {
@@ -140,7 +143,8 @@ impl Looking<'_> {
 
     /// Returns the stream, unless its files are closed, and its consumers if they were requested.
     fn contents(&mut self, owner: &StreamOwner) -> (Option<StreamInfo>, Vec<ConsumerInfo>) {
-        let (options, now) = (self.options, self.now);
+        let options = self.options;
+        let now = self.now;
         let served = owner.with_stream(self.batch, |stream, turn| {
             let wanted =
                 stream.consumers().filter(|it| options.consumer && (options.direct_consumer || !it.config().direct));
@@ -241,7 +245,8 @@ impl JetStream {
         if asked.leader_only && cluster.is_some_and(|cluster| !cluster.is_meta_leader()) {
             return Err(monitor_api::Error::NotLeader);
         }
-        let (asked, accounts) = (asked.clone().normalised(), self.accounts());
+        let asked = asked.clone().normalised();
+        let accounts = self.accounts();
         let mut batch = self.report_batch.lock();
         batch.begin(self.context().clock.now());
         let mut looking = self.looking(&asked, &mut batch);
@@ -303,7 +308,8 @@ impl JetStream {
 
     fn looking<'a>(&'a self, options: &'a JszOptions, batch: &'a mut Batch) -> Looking<'a> {
         let server_name = self.context().published.view().info.server_name.clone();
-        let (cluster, now) = (self.cluster().map(|cluster| &**cluster), self.context().clock.wall());
+        let cluster = self.cluster().map(|cluster| &**cluster);
+        let now = self.context().clock.wall();
         Looking { options, server_name, cluster, now, batch }
     }
 }

@@ -35,7 +35,8 @@ pub(super) fn follower_state(applied: &Applied) -> StreamState {
 /// Returns the consumers of a follower. Only the leader knows pending messages and waiting requests.
 pub(super) fn follower_consumers(applied: &Applied, now: Timestamp) -> Vec<ConsumerInfo> {
     let infos = applied.consumers().filter_map(|(_, consumer)| {
-        let (state, config): (_, ConsumerConfig) = (consumer.state(), consumer.config().ok()?);
+        let state = consumer.state();
+        let config: ConsumerConfig = consumer.config().ok()?;
         let active = consumer.last_active;
         let pairs = [(state.delivered, active.delivered), (state.ack_floor, active.acknowledged)];
         let [delivered, ack_floor] = pairs.map(|(pair, last_active)| SequenceInfo {

@@ -261,8 +261,8 @@ impl StreamOwner {
             batch.touch_owner(me);
         }
         if is_full {
-            let (symptom, example) =
-                (monitor_api::Symptom::StreamOverloaded, || format!("stream {}: its inbox is full", self.name));
+            let symptom = monitor_api::Symptom::StreamOverloaded;
+            let example = || format!("stream {}: its inbox is full", self.name);
             self.context.published.symptoms.record(symptom, self.account.name(), batch.now.mono, example);
         }
         if is_full && kind == InputKind::Publish && self.account.may_report_drops() {
@@ -326,7 +326,10 @@ impl StreamOwner {
         let is_in_files = || self.config.load().storage == StorageType::File;
         if !disk::may_wait() && (is_in_files() || running.workspace.needs_disk() || running.runner.may_take_long()) {
             drop(running);
-            return self.me.upgrade().into_iter().for_each(|me| self.context.workers.run(me));
+            if let Some(me) = self.me.upgrade() {
+                self.context.workers.run(me);
+            }
+            return;
         }
         let is_due = self.has_rest.load(Ordering::Relaxed);
         self.has_rest.store(false, Ordering::Relaxed);
@@ -350,7 +353,9 @@ impl StreamOwner {
         drop(running);
         if let Some(me) = self.me.upgrade() {
             if let Some(cluster) = self.context.membership() {
-                events.into_iter().for_each(|event| cluster.handle_stream_event(&me, event));
+                for event in events {
+                    cluster.handle_stream_event(&me, event);
+                }
             }
             if self.has_rest.load(Ordering::Relaxed) {
                 self.context.workers.run(me);
@@ -504,7 +509,8 @@ impl StreamOwner {
     /// The files cannot be removed. The stream has ended all the same.
     pub(crate) fn end(&self, end_kind: EndKind, batch: &mut Batch) -> Result<(), LocalFault> {
         self.retire();
-        let (_changing, clock) = (self.lock_changes(), &self.context.clock);
+        let _changing = self.lock_changes();
+        let clock = &self.context.clock;
         let until = clock.mono() + SYNC_WAIT_MAX;
         let end = |runner: &mut StreamRunner, shell: &mut Shell<'_>| runner.end(end_kind, clock.mono() >= until, shell);
         // After a panic, the runner has ended, and only its files are left.
@@ -534,14 +540,16 @@ impl StreamOwner {
 
     /// Does maintenance for a while. Its jobs run outside the claim.
     pub(crate) fn maintain(&self, at: Timestamp, batch: &mut Batch) {
-        let (is_maintenance, is_checkpoint) = (self.maintenance.ring(at), self.checkpoint.ring(at));
+        let is_maintenance = self.maintenance.ring(at);
+        let is_checkpoint = self.checkpoint.ring(at);
         if !is_maintenance && !is_checkpoint {
             return;
         }
         if let Err(error) = self.context.journal.flush() {
             tracing::warn!("Cannot sync the files of new streams and consumers: {error}");
         }
-        let (clock, mut next) = (&self.context.clock, Some(MaintenanceStep::first(is_checkpoint)));
+        let clock = &self.context.clock;
+        let mut next = Some(MaintenanceStep::first(is_checkpoint));
         while let Some(step) = next {
             batch.begin(clock.now());
             let job = self.command(batch, |runner, shell| {

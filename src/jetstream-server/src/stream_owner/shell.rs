@@ -128,7 +128,8 @@ impl<'a> Shell<'a> {
             }
             is_due = runner.advance(self) == Delivered::More;
             if self.workspace.is_holding && runner.is_accepting(self) {
-                (self.workspace.is_holding, is_due) = (false, true);
+                self.workspace.is_holding = false;
+                is_due = true;
                 self.owner.inbox.lock().hold(false);
             }
             if std::mem::take(&mut self.ends_rounds) || (!disk::may_wait() && runner.may_take_long()) {
@@ -149,10 +150,13 @@ impl<'a> Shell<'a> {
         let has_messages = inbox.take_inputs(&mut taken);
         drop(inbox);
         let mut is_fed = !taken.inputs.is_empty();
-        taken.inputs.drain(..).for_each(|input| runner.handle_input(input, self));
+        for input in taken.inputs.drain(..) {
+            runner.handle_input(input, self);
+        }
         if has_messages && runner.is_accepting(self) {
             self.owner.inbox.lock().take_messages(&mut taken);
-            (self.workspace.is_holding, is_fed) = (false, true);
+            self.workspace.is_holding = false;
+            is_fed = true;
             if let Err(fault) = fault::catch(|| self.pass_messages(runner, &mut taken)) {
                 // A failed runner rejects each of them.
                 self.fail(runner, &fault);
@@ -168,14 +172,18 @@ impl<'a> Shell<'a> {
     }
 
     fn pass_messages(&mut self, runner: &mut StreamRunner, taken: &mut Inbox) {
-        let (owner, published) = (self.owner, &self.owner.context.published);
+        let owner = self.owner;
+        let published = &self.owner.context.published;
         for reply in &taken.refused {
             let response = PubAckResponse::refused(&owner.name, ErrorCode::StreamTooManyRequests.error());
             let body = jetstream_api::json::encode(&response);
             self.workspace.outputs.send(reply, b"", b"NATS/1.0 429 Too Many Requests\r\n\r\n", &body);
         }
-        taken.listened_to.iter().for_each(|consumer| runner.handle_interest(consumer, self));
-        let (mut awaited, mut results) = (std::mem::take(&mut taken.traced).into_iter().peekable(), Vec::new());
+        for consumer in &taken.listened_to {
+            runner.handle_interest(consumer, self);
+        }
+        let mut awaited = std::mem::take(&mut taken.traced).into_iter().peekable();
+        let mut results = Vec::new();
         for (place, input) in taken.iter().enumerate() {
             match awaited.next_if(|awaited| awaited.place == place) {
                 Some(awaited) => results.push((awaited.verdict, runner.handle_traced(&input, awaited.is_only, self))),
@@ -190,7 +198,8 @@ impl<'a> Shell<'a> {
 
     /// Ends the stream after a panic in it. What it was about to publish is dropped.
     pub(super) fn fail(&mut self, runner: &mut StreamRunner, fault: &Fault) {
-        let (account, name) = (self.owner.account.name(), &self.owner.name);
+        let account = self.owner.account.name();
+        let name = &self.owner.name;
         fault.report(format_args!("the JetStream stream '{account} > {name}' has ended"));
         if fault::catch(|| runner.fail(self)).is_err() {
             tracing::error!("What was left of the JetStream stream '{account} > {name}' could not be released");
@@ -219,7 +228,8 @@ impl<'a> Shell<'a> {
     }
 
     fn publish(&mut self) {
-        let (outputs, published) = (&mut self.workspace.outputs, &self.owner.context.published);
+        let outputs = &mut self.workspace.outputs;
+        let published = &self.owner.context.published;
         if outputs.is_empty() {
             return;
         }
@@ -234,7 +244,8 @@ impl<'a> Shell<'a> {
     }
 
     fn configure(&self, config: Arc<StreamConfig>) {
-        let (owner, old) = (self.owner, self.owner.config());
+        let owner = self.owner;
+        let old = self.owner.config();
         if !Arc::ptr_eq(&old, &config) && !old.is_written_as(&config) {
             owner.config.store(Arc::clone(&config));
             // An owner that is not in the account has no reservation.
@@ -261,13 +272,15 @@ impl Host for Shell<'_> {
 
     #[inline]
     fn context(&mut self) -> StreamContext<'_> {
-        let (outputs, environment) = (&mut self.workspace.outputs, &self.environment);
+        let outputs = &mut self.workspace.outputs;
+        let environment = &self.environment;
         StreamContext { now: self.batch.now, outputs, rng: &mut self.batch.rng, environment }
     }
 
     fn perform(&mut self, effect: Effect) {
-        let (owner, context, registration) =
-            (self.owner, &self.owner.context, self.workspace.registration.as_deref_mut());
+        let owner = self.owner;
+        let context = &self.owner.context;
+        let registration = self.workspace.registration.as_deref_mut();
         match effect {
             Effect::Publish => self.publish(),
             Effect::Subscribe(config) => owner.subjects.subscribe(owner, &config.subjects),
@@ -312,7 +325,11 @@ impl Host for Shell<'_> {
                     registration.send_soon(to, message, self.batch);
                 }
             }
-            Effect::EraseLog(urgency) => registration.into_iter().for_each(|it| it.erase_compacted(urgency)),
+            Effect::EraseLog(urgency) => {
+                if let Some(it) = registration {
+                    it.erase_compacted(urgency);
+                }
+            }
             Effect::SlowingFor(server) => self.report_slowing(server),
             Effect::Event(event) => {
                 debug_assert!(disk::may_wait() || !matches!(event, Event::Leading), "a network thread builds a leader");

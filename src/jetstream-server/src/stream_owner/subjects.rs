@@ -90,7 +90,9 @@ impl Subjects {
             }
             let wanted =
                 consumer_subjects(owner.context.settings().domain.as_deref(), owner.account.name(), &owner.name);
-            wanted.iter().for_each(|subject| owner.account.state().interest.announce(subject, Scope::AllPeers));
+            for subject in &wanted {
+                owner.account.state().interest.announce(subject, Scope::AllPeers);
+            }
             *announced = Some(Box::new(wanted));
         }
         drop(announced);
@@ -130,10 +132,15 @@ impl Subjects {
                 let mut subjects: Vec<_> = self.subscriptions.lock().iter().map(|it| own(it.subject())).collect();
                 subjects.extend(self.announced.lock().iter().flat_map(|all| all.iter()).map(|subject| own(subject)));
                 subjects.extend(self.imported.lock().iter().map(imported));
-                let (weight, view) = (1 + u32::from(is_successor), owner.context.published.view());
+                let weight = 1 + u32::from(is_successor);
+                let view = owner.context.published.view();
                 *member = Some(Box::new(HandOverQueue::new(token).join(subjects, weight, &view)));
             }
-            Sharing::Leave => member.iter_mut().for_each(|member| member.leave()),
+            Sharing::Leave => {
+                if let Some(member) = member.as_mut() {
+                    member.leave();
+                }
+            }
             Sharing::TakeNone | Sharing::TakeChosen(_) => {}
             Sharing::End => *member = None,
         }
@@ -165,9 +172,13 @@ impl Subjects {
             return;
         }
         let installed = self.subscriptions.lock();
-        installed.iter().for_each(|subscription| self.announce_subject(owner, subscription.subject(), false));
+        for subscription in installed.iter() {
+            self.announce_subject(owner, subscription.subject(), false);
+        }
         self.is_withdrawn.store(is_withdrawn, Ordering::Relaxed);
-        installed.iter().for_each(|subscription| self.announce_subject(owner, subscription.subject(), true));
+        for subscription in installed.iter() {
+            self.announce_subject(owner, subscription.subject(), true);
+        }
     }
 
     /// Adds or removes the announcement of a subscription that has none of its own. The caller holds the lock of the subscriptions.
@@ -238,10 +249,12 @@ impl Subjects {
         for new in wanted {
             let Some(entry) = view.accounts.get(&new.import.account) else { continue };
             let receiver = ImportReceiver { owner: Arc::clone(&me), import: Arc::clone(&new.import) };
-            let (receiver, subject) = (Receiver::Internal(Arc::new(receiver)), String::from_utf8_lossy(&new.subject));
+            let receiver = Receiver::Internal(Arc::new(receiver));
+            let subject = String::from_utf8_lossy(&new.subject);
             let subscription = Arc::new(Subscription::new(receiver, &subject, None, owner.name.as_bytes()));
             if entry.state.interest.insert(&subscription) {
-                let (exporter, import) = (Arc::clone(&entry.state), Arc::clone(&new.import));
+                let exporter = Arc::clone(&entry.state);
+                let import = Arc::clone(&new.import);
                 installed.push(ImportedSubject { exporter, import, subscription });
             }
         }
@@ -250,7 +263,8 @@ impl Subjects {
 
 /// Raises a [`Fence`] on the connections that carry the stream's subjects, in its account and in those that export them.
 fn raise_fence(owner: &StreamOwner, subjects: &[String]) -> Option<Fence> {
-    let (own, view) = (owner.account.state(), owner.context.published.view());
+    let own = owner.account.state();
+    let view = owner.context.published.view();
     let imported = view
         .accounts
         .get(&own.name)

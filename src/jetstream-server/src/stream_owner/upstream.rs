@@ -75,7 +75,9 @@ impl Listening {
     /// Hears nothing any more.
     pub(super) fn clear(&self) {
         let heard = std::mem::take(&mut *self.0.lock());
-        heard.into_values().for_each(close);
+        for subscriptions in heard.into_values() {
+            close(subscriptions);
+        }
     }
 }
 
@@ -126,7 +128,8 @@ impl Listening {
     /// Ends the subscriptions in exporting accounts that the account's imports no longer allow.
     pub(super) fn end_withdrawn_imports(&self, owner: &StreamOwner) {
         let view = owner.account().context().published.view();
-        let (entry, mut withdrawn) = (view.accounts.get(&owner.account().state().name), Vec::new());
+        let entry = view.accounts.get(&owner.account().state().name);
+        let mut withdrawn = Vec::new();
         for heard in self.0.lock().values_mut() {
             let Some((_, own)) = heard.first() else { continue };
             let wanted = entry.map(|entry| entry.view.shadow_subscriptions(own.subject().as_bytes()));

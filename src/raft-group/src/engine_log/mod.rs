@@ -224,7 +224,9 @@ fn list_files(shared: &Shared) -> disk::Result<[Vec<FileName>; 2]> {
     {
         files[name.queue].push(name);
     }
-    files.iter_mut().for_each(|queue| queue.sort_unstable());
+    for queue in &mut files {
+        queue.sort_unstable();
+    }
     Ok(files)
 }
 

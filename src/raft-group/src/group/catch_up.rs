@@ -90,7 +90,9 @@ impl CatchUp {
     }
 
     pub(super) fn handle_received(&mut self, peer: PeerId, bytes: u64) {
-        self.transfers.iter_mut().filter(|it| it.peer == peer).for_each(|it| it.throttle.handle_received(bytes));
+        for it in self.transfers.iter_mut().filter(|it| it.peer == peer) {
+            it.throttle.handle_received(bytes);
+        }
     }
 
     pub(super) fn is_outrun(&self, driver: &Driver, peer: PeerId) -> bool {

@@ -83,7 +83,9 @@ impl RelayMessage {
                     if let Some((incarnation, number)) = attachment {
                         put(&mut fields, &[incarnation.0, *number]);
                     }
-                    [name, nats_id, cluster].into_iter().for_each(|text| put_text(&mut fields, text));
+                    for text in [name, nats_id, cluster] {
+                        put_text(&mut fields, text);
+                    }
                 }
             }
             Self::RepeatLeaderships => put(&mut fields, &[4]),

@@ -74,7 +74,8 @@ pub fn assigned_streams(
 fn apply(streams: &mut BTreeMap<(String, String), AssignedStream>, operation: &str, content: &Value) -> Option<()> {
     let account = ["svc", "acc"].iter().find_map(|name| content["client"][name].as_str())?;
     let stream = content["stream"].as_str().or(content["stream"]["name"].as_str())?;
-    let (name, consumer) = ((account.to_owned(), stream.to_owned()), content["name"].as_str());
+    let name = (account.to_owned(), stream.to_owned());
+    let consumer = content["name"].as_str();
     match operation {
         "assign-stream" | "update-stream" => {
             let known = streams.entry(name).or_default();

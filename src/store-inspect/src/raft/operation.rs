@@ -109,7 +109,9 @@ impl ProposedMessage {
             let len = usize::from(cursor.u16(part)?);
             Ok(cursor.take(len, part)?.to_vec())
         };
-        let (subject, reply, headers) = (field("a subject")?, field("a reply subject")?, field("headers")?);
+        let subject = field("a subject")?;
+        let reply = field("a reply subject")?;
+        let headers = field("headers")?;
         let len = usize::try_from(cursor.u32("a payload's length")?).unwrap_or(usize::MAX);
         Ok(Self { last_seq, time, subject, reply, headers, payload: cursor.take(len, "a payload")?.to_vec() })
     }

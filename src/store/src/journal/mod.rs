@@ -229,7 +229,11 @@ impl CreationJournal {
         if !file.append(&*self.disk, &[], true) {
             return self.empty(&mut file);
         }
-        self.change_pending(|pending| numbers.iter().for_each(|number| pending.remove(*number)));
+        self.change_pending(|pending| {
+            for number in numbers.iter() {
+                pending.remove(*number);
+            }
+        });
         Ok(())
     }
 
@@ -242,7 +246,11 @@ impl CreationJournal {
         self.rewrite_failed(file, &numbers)?;
         self.sync_committed(&numbers)?;
         file.remove(&*self.disk)?;
-        self.change_pending(|pending| numbers.iter().for_each(|number| pending.remove(*number)));
+        self.change_pending(|pending| {
+            for number in numbers.iter() {
+                pending.remove(*number);
+            }
+        });
         Ok(())
     }
 

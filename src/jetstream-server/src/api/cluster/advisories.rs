@@ -25,7 +25,9 @@ pub(super) fn announce_leader(context: &ApiContext, owner: &Arc<StreamOwner>) {
         let Some(consumers) = stream.read_stream(batch, replicated_consumers) else { return };
         tracing::info!("JetStream cluster new stream leader for '{} > {}'", stream.account().name(), stream.name());
         api.announce_election(&stream, None, batch);
-        consumers.iter().for_each(|consumer| api.announce_election(&stream, Some(consumer), batch));
+        for consumer in &consumers {
+            api.announce_election(&stream, Some(consumer), batch);
+        }
     });
 }
 
@@ -41,8 +43,10 @@ pub(super) fn announce_lost_quorum(context: &ApiContext, owner: &Arc<StreamOwner
         if !context.cluster().is_some_and(|cluster| lacks_quorum(cluster, &stream)) {
             return;
         }
-        let (config, domain) = (stream.config(), api.domain());
-        let (replicas, account) = (api.members(&stream, batch), stream.account().name());
+        let config = stream.config();
+        let domain = api.domain();
+        let replicas = api.members(&stream, batch);
+        let account = stream.account().name();
         tracing::warn!("JetStream cluster stream '{account} > {}' has NO quorum, stalled", config.name);
         api.advise_both(&stream, batch, |account| {
             let of = OfStream { account, stream: config.name.clone() };
@@ -77,19 +81,22 @@ pub(super) fn announce_meta_leader(context: &ApiContext) {
 pub(super) fn announce_meta_rescue(context: &ApiContext, quorum: u64) {
     context.requests.schedule(Duration::ZERO, 0, move |api, batch| {
         let Some(system) = api.system_account() else { return };
-        let ((of, cluster), domain) = (this_server(&api.context()), api.domain());
+        let (of, cluster) = this_server(&api.context());
+        let domain = api.domain();
         api.advise(batch, &system, Event::MetaRescue { of, prev_quorum: quorum, new_quorum: quorum, cluster, domain });
     });
 }
 
 /// Announces that the cluster has removed this server. It publishes at once, since JetStream stops next.
 pub(super) fn announce_removal(context: &ApiContext, batch: &mut Batch) {
-    let (view, (of, cluster)) = (context.published.view(), this_server(context));
+    let view = context.published.view();
+    let (of, cluster) = this_server(context);
     let Some(system) = &view.system_account else { return };
     let domain = Domain { name: context.settings().domain.clone().unwrap_or_default() };
     let advisory =
         Advisory::new(batch.rng.alphanumeric(ID_LENGTH), batch.now.wall, Event::ServerRemoved { of, cluster, domain });
-    let (subject, body) = (advisory.subject(), [advisory.encode().as_slice(), b"\r\n"].concat());
+    let subject = advisory.subject();
+    let body = [advisory.encode().as_slice(), b"\r\n"].concat();
     let Some(message) = Message::checked(subject.as_bytes(), b"", None, &body) else { return };
     publish_internal(batch, &context.published.counters, &view, system, &message);
 }
@@ -119,10 +126,14 @@ fn all_members(cluster: &Cluster, group: Option<&GroupStatus>) -> Vec<jetstream_
 impl Api {
     /// Announces this server as the leader of a stream, or of one of its consumers.
     pub(in crate::api) fn announce_election(&self, owner: &StreamOwner, consumer: Option<&String>, batch: &mut Batch) {
-        let (replicas, leader, domain) = (self.members(owner, batch), self.server_name(), self.domain());
+        let replicas = self.members(owner, batch);
+        let leader = self.server_name();
+        let domain = self.domain();
         self.advise_both(owner, batch, |account| {
-            let (stream, leader, replicas, domain) =
-                (owner.name().to_owned(), leader.clone(), replicas.clone(), domain.clone());
+            let stream = owner.name().to_owned();
+            let leader = leader.clone();
+            let replicas = replicas.clone();
+            let domain = domain.clone();
             match consumer.cloned() {
                 None => Event::StreamLeaderElected { of: OfStream { account, stream }, leader, replicas, domain },
                 Some(consumer) => {

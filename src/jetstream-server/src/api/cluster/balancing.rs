@@ -29,7 +29,8 @@ fn review(api: &Api, batch: &mut Batch) {
     let begin = |stream, to| {
         cluster.owner(stream).and_then(|it| it.command(batch, |runner, shell| runner.yield_to(to, shell))) == Some(true)
     };
-    let (own, servers) = ((node.id(), context.clock.mono(), cluster.balance_delay()), servers.collect::<Vec<_>>());
+    let own = (node.id(), context.clock.mono(), cluster.balance_delay());
+    let servers = servers.collect::<Vec<_>>();
     if balancer.review(own, (&servers, &cluster.metadata()), |stream| node.leader_of(stream), begin) {
         schedule_review(&context);
     }

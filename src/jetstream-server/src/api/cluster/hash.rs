@@ -33,8 +33,11 @@ pub(in crate::api) fn hash(call: &mut Call<'_>, name: &str) -> Outcome<StreamHas
 fn hash_page(applied: &mut Applied, request: &StreamHashRequest) -> store::Result<StreamHashed> {
     let mut page =
         StreamHashed { last_seq: request.last_seq, applied: applied.settled().index, ..StreamHashed::default() };
-    let (mut hasher, mut message, filters) = (Sha256::new(), StoredMessage::default(), [Filter::new(b">")]);
-    let (mut next, mut bytes) = (request.first_seq, 0);
+    let mut hasher = Sha256::new();
+    let mut message = StoredMessage::default();
+    let filters = [Filter::new(b">")];
+    let mut next = request.first_seq;
+    let mut bytes = 0;
     while applied.store_mut().load_next_into(&filters, next, &mut message)? && message.seq <= request.last_seq {
         hasher.update(message.seq.to_le_bytes());
         hasher.update(message.timestamp.nanos().to_le_bytes());

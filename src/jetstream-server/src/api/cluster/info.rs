@@ -16,7 +16,8 @@ use crate::consumer_replicas::is_replicated;
 
 /// The leader and the other replicas of a stream. `status` is that of this server's replica, if it has one.
 pub(crate) fn cluster_info(cluster: &Cluster, record: &StreamRecord, status: Option<&ReplicaStatus>) -> ClusterInfo {
-    let (metadata, leader) = (cluster.metadata(), cluster.leader_of(record));
+    let metadata = cluster.metadata();
+    let leader = cluster.leader_of(record);
     let leading = leader.and_then(|leader| metadata.server(leader)).map(|server| &server.info);
     let mut info = ClusterInfo {
         name: leading.map_or_else(|| record.cluster.to_string(), |server| server.cluster.clone()),
@@ -34,7 +35,8 @@ pub(crate) fn cluster_info(cluster: &Cluster, record: &StreamRecord, status: Opt
     servers.retain(|server| Some(*server) != unlisted);
     info.raft_group = record.group_name.to_string();
     // Clients expect these two, although no account carries the traffic of groups.
-    (info.system_account, info.traffic_account) = (true, cluster.system_account_name());
+    info.system_account = true;
+    info.traffic_account = cluster.system_account_name();
     info.leader_since = status.and_then(|status| status.leader_since);
     info.replicas = describe(cluster, &metadata, servers, group);
     info.desired = is_changing(record).then(|| desired(cluster, &metadata, record, status));
@@ -49,7 +51,8 @@ fn is_changing(record: &StreamRecord) -> bool {
 
 /// The other servers of the cluster. After a rescue, the missing ones are in the metadata, but no longer in the meta group.
 pub(crate) fn meta_peer_infos(cluster: &Cluster, group: &GroupStatus) -> Vec<PeerInfo> {
-    let (metadata, members) = (cluster.metadata(), group.members.iter().map(|status| status.member.server));
+    let metadata = cluster.metadata();
+    let members = group.members.iter().map(|status| status.member.server);
     let servers = members.chain(metadata.servers().map(|server| server.id));
     describe(cluster, &metadata, servers.filter(|server| *server != cluster.node().id()).collect(), Some(group))
 }
@@ -67,7 +70,8 @@ pub(super) fn describe(
 }
 
 fn peer_info(cluster: &Cluster, metadata: &ClusterMetadata, server: ServerId, group: Option<&GroupStatus>) -> PeerInfo {
-    let (record, is_live) = (metadata.server(server), cluster.is_live(server));
+    let record = metadata.server(server);
+    let is_live = cluster.is_live(server);
     let mut peer = PeerInfo {
         name: record.map_or_else(|| format!("unknown server {server}"), |record| record.info.name.clone()),
         peer: record.map(|record| record.peer_id()).unwrap_or_default(),
@@ -94,7 +98,8 @@ fn desired(
     record: &StreamRecord,
     status: Option<&ReplicaStatus>,
 ) -> DesiredClusterInfo {
-    let (voters, group) = (&record.assignment.voters, status.and_then(|status| status.raft.as_ref()));
+    let voters = &record.assignment.voters;
+    let group = status.and_then(|status| status.raft.as_ref());
     let transfer = |peer: &PeerInfo| {
         let server = metadata.server_named(&peer.peer)?.id;
         status?.sync.sending.iter().find(|(to, _)| *to == server).map(|(_, progress)| progress)
@@ -145,7 +150,8 @@ pub(crate) fn of_consumer(info: &ClusterInfo, consumer: &ConsumerConfig, stream:
 /// A stream and its mirrors, first those in the client's cluster; nothing if it has no mirror.
 pub(in crate::api) fn alternates(
     metadata: &ClusterMetadata,
-    (account, stream): (&str, &str),
+    account: &str,
+    stream: &str,
     domain: &str,
     client_cluster: &str,
 ) -> Vec<StreamAlternate> {

@@ -80,7 +80,8 @@ pub(super) fn has_missed_hub(account: Option<&Arc<JsAccount>>, request: &Interna
 pub(super) fn send_request(
     cluster: &Cluster,
     to: ServerId,
-    (request, is_system): (&InternalDelivery<'_>, bool),
+    request: &InternalDelivery<'_>,
+    is_system: bool,
     batch: &mut Batch,
 ) -> bool {
     let InternalMessage { subject, reply, headers, payload, account, others, .. } = request.to_message();
@@ -110,11 +111,14 @@ impl Api {
         &self,
         to: ServerId,
         request: &InternalMessage,
-        (headers, payload): (&[u8], &[u8]),
+        headers: &[u8],
+        payload: &[u8],
         batch: &mut Batch,
     ) {
-        let (account, subject) = (request.account.name.to_string(), request.reply.clone());
-        let (headers, payload) = (headers.to_vec(), payload.to_vec());
+        let account = request.account.name.to_string();
+        let subject = request.reply.clone();
+        let headers = headers.to_vec();
+        let payload = payload.to_vec();
         let is_system = self.is_system(&request.account);
         let response =
             Carried { is_response: true, account, is_system, subject, headers, payload, ..Carried::default() };
@@ -131,7 +135,9 @@ impl Api {
         let state = if carried.is_system { view.system_account.clone() } else { named() };
         if carried.is_response {
             let subjects = (carried.subject.as_bytes(), &b""[..]);
-            state.iter().for_each(|state| _ = self.publish(batch, state, subjects, &carried.headers, &carried.payload));
+            if let Some(state) = &state {
+                _ = self.publish(batch, state, subjects, &carried.headers, &carried.payload);
+            }
             return;
         }
         // A stream responds to these by itself, so its messages cannot take the detour.
@@ -144,11 +150,11 @@ impl Api {
             }
             // Accounts that this server does not know share one place, so that names cannot multiply the limit.
             let share = state.as_ref().unwrap_or(&view.global_account).name.clone();
-            let (pause, bytes) =
-                (pause_after(waited), carried.headers.len() + carried.payload.len() + carried.subject.len());
+            let pause = pause_after(waited);
+            let bytes = carried.headers.len() + carried.payload.len() + carried.subject.len();
             let again =
                 move |api: &Arc<Self>, batch: &mut Batch| api.take_carried(from, carried, waited + pause, batch);
-            context.requests.hold(Held::Request, &share, (pause, bytes), again);
+            context.requests.hold(Held::Request, &share, pause, bytes, again);
             return;
         }
         let Carried { account: name, subject, reply, headers, payload, others, .. } = carried;

@@ -27,7 +27,8 @@ pub(in crate::api) fn account_info(call: &mut Call<'_>, cluster: &Cluster) -> Re
     let deferred = call.defer();
     call.api.survey(cluster, call.batch, questions, move |findings, batch| {
         let mut info = account.info(findings.consumers.values().sum());
-        (info.api.total, info.api.errors) = (findings.requests, findings.errors);
+        info.api.total = findings.requests;
+        info.api.errors = findings.errors;
         for (tier, usage) in &mut info.tiers {
             usage.consumers = findings.consumers.get(tier).copied().unwrap_or(0);
         }
@@ -61,7 +62,8 @@ pub(in crate::api) fn list(call: &mut Call<'_>, cluster: &Cluster) -> Result<(),
     let found = matching(&metadata, account, &request.subject);
     let (range, Page { total, offset, limit }) = Page::cut(found.len(), request.offset, INFOS_MAX);
     let mut list = StreamList { total, offset, limit, ..StreamList::default() };
-    let (mut questions, mut expected) = (BTreeMap::<ServerId, Question>::new(), BTreeSet::new());
+    let mut questions = BTreeMap::<ServerId, Question>::new();
+    let mut expected = BTreeSet::new();
     for record in found.get(range).unwrap_or_default() {
         let is_new = matches!(record.phase, Phase::Bootstrapping { .. });
         match cluster.leader_of(record) {
@@ -85,7 +87,8 @@ pub(in crate::api) fn list(call: &mut Call<'_>, cluster: &Cluster) -> Result<(),
             list.streams.push(info);
         }
         list.streams.sort_by(|one, other| one.config.name.cmp(&other.config.name));
-        (list.missing, list.offline) = (expected.into_iter().collect(), offline);
+        list.missing = expected.into_iter().collect();
+        list.offline = offline;
         deferred.send(batch, Answer::of(Ok(list.into())));
     });
     Ok(())

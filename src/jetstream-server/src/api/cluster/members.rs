@@ -68,7 +68,8 @@ fn step_down(call: &mut Call<'_>, cluster: &Cluster, owner: &StreamOwner) -> Res
 pub(in crate::api) fn move_peer<T: ResponseBody + Send + 'static>(
     call: &mut Call<'_>,
     cluster: &Cluster,
-    (name, body): (&str, T),
+    name: &str,
+    body: T,
     request: fn(String, String, String) -> Request,
 ) -> Option<Answer> {
     Answer::unless_deferred::<T>(call.admit().and_then(|account| {
@@ -86,7 +87,8 @@ pub(in crate::api) fn move_peer<T: ResponseBody + Send + 'static>(
 pub(in crate::api) fn move_stream(
     call: &mut Call<'_>,
     cluster: &Cluster,
-    (account, stream): (&str, &str),
+    account: &str,
+    stream: &str,
 ) -> Option<Answer> {
     if matches!(call.stage(), Stage::Done { .. }) {
         let account = call.api.account(account).ok_or_else(not_found);
@@ -103,7 +105,8 @@ pub(in crate::api) fn move_stream(
 
 /// `STREAM.PEER.PLAN`.
 pub(in crate::api) fn plan_peer(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Result<(), ApiError> {
-    let (account, stream) = (call.admit()?.name().to_owned(), name.to_owned());
+    let account = call.admit()?.name().to_owned();
+    let stream = name.to_owned();
     let request = match call.decode()? {
         PlanRequest { update: Some(update), .. } => planned_update(call, cluster, name, update)?,
         PlanRequest { peer, evacuate: true, .. } => Request::EvacuatePeer { account, stream, peer },
@@ -119,7 +122,8 @@ fn planned_update(
     name: &str,
     update: PlannedUpdate,
 ) -> Result<Request, ApiError> {
-    let (account, metadata) = (call.account()?, cluster.metadata());
+    let account = call.account()?;
+    let metadata = cluster.metadata();
     let old = &metadata.find(account.name(), name).ok_or_else(not_found)?.config;
     let PlannedUpdate { num_replicas, placement, max_bytes, stored_bytes } = update;
     account.check_scaling(old, num_replicas.max(1), stored_bytes)?;
@@ -153,7 +157,8 @@ fn respond_with_plan(call: &mut Call<'_>, cluster: &Cluster, request: Request) {
 pub(in crate::api) fn cancel_move(
     call: &mut Call<'_>,
     cluster: &Cluster,
-    (account, stream): (&str, &str),
+    account: &str,
+    stream: &str,
 ) -> Option<Answer> {
     let checked = call.check_level().and_then(|()| check_known(call, cluster, account));
     let request = checked.map(|()| Request::CancelMove { account: account.to_owned(), stream: stream.to_owned() });
@@ -170,11 +175,12 @@ fn check_known(call: &Call<'_>, cluster: &Cluster, account: &str) -> Result<(), 
 pub(in crate::api) fn rescue_stream(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Result<(), ApiError> {
     let account = call.admit()?.name().to_owned();
     let StreamRescueRequest { dry_run } = call.decode_optional()?;
-    let (request, deferred) = (Request::RescueStream { account, stream: name.to_owned() }, call.defer());
+    let request = Request::RescueStream { account, stream: name.to_owned() };
+    let deferred = call.defer();
     let done = Box::new(move |response: Result<Done, ApiError>, batch: &mut Batch| {
         let rescued = response.map(|done| {
-            let (missing, servers_with_data) =
-                (done.plan.missing, done.plan.steps.into_iter().flat_map(|step| step.from));
+            let missing = done.plan.missing;
+            let servers_with_data = done.plan.steps.into_iter().flat_map(|step| step.from);
             let remaining = servers_with_data.filter(|server| !missing.contains(server)).collect();
             StreamRescued { missing, remaining }.into()
         });
@@ -235,8 +241,10 @@ fn rescue_meta(call: &mut Call<'_>, cluster: &Cluster) -> Result<(), ApiError> {
     if !(1..=remaining).contains(&u64::try_from(quorum_needed).unwrap_or(0)) {
         return Err(ErrorCode::ClusterRescue.because(format!("quorum_needed must be between 1 and {remaining}")));
     }
-    let (prev_quorum, new_quorum) = (voters / 2 + 1, remaining.min(5) / 2 + 1);
-    let (api, system) = (Arc::clone(call.api), Arc::clone(call.state()));
+    let prev_quorum = voters / 2 + 1;
+    let new_quorum = remaining.min(5) / 2 + 1;
+    let api = Arc::clone(call.api);
+    let system = Arc::clone(call.state());
     let deferred = call.defer();
     let done = move |response: Result<Done, ApiError>, batch: &mut Batch| {
         if let Err(error) = response {

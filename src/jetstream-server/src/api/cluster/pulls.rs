@@ -35,7 +35,8 @@ pub(super) fn remember(
     else {
         return;
     };
-    let (stream, now) = (visible(&cluster.metadata(), account.name(), stream).map(|it| it.id), context.clock.mono());
+    let stream = visible(&cluster.metadata(), account.name(), stream).map(|it| it.id);
+    let now = context.clock.mono();
     let pull = stream.and_then(|stream| Pull::read(message.reply, message.payload, stream, holder, now));
     let (Some(pull), Some(from)) = (pull, message.from) else { return };
     let subject_hash = BuildHasherDefault::<DefaultHasher>::default().hash_one(message.subject);
@@ -61,7 +62,9 @@ fn review(api: &Api, batch: &mut Batch) {
     let running: Vec<_> = cluster.node().servers().iter().filter_map(|server| process_of(cluster, server.id)).collect();
     for account in accounts {
         let mut lost = account.open_pulls.lock().take_lost(|holder| running.contains(&holder));
-        let (known, state): ((&Cluster, _), _) = ((cluster, &*cluster.metadata()), account.state());
+        let metadata = cluster.metadata();
+        let known: (&Cluster, _) = (cluster, &*metadata);
+        let state = account.state();
         for reply in
             end_lost_pulls(&mut lost, known, batch.now.mono, |it| process_of(cluster, it), |it| state.has_receiver(it))
         {

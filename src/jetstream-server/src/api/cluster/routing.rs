@@ -42,7 +42,8 @@ pub(crate) fn route(
     let is_traffic = request.is_some_and(is_traffic);
     let envelope = Envelope::read(message);
     let stage = envelope.as_ref().filter(|_| !is_traffic).map_or(Stage::New, |envelope| envelope.state.stage());
-    let (metadata, own) = (cluster.metadata(), cluster.node().id());
+    let metadata = cluster.metadata();
+    let own = cluster.node().id();
     let is_system = account.is_none() && context.published.view().is_system_account(message.account);
     let routing = Routing {
         cluster: &**cluster,
@@ -78,7 +79,7 @@ pub(crate) fn route(
         let has_detour = responder == Responder::Anyone && envelope.as_ref().is_some_and(|it| it.entrance.is_some());
         if is_traffic && !has_detour && lacks_interest(context, message) {
             let account = account.cloned();
-            after_interest(context, Arc::new(message.to_message()), (0, batch.now.mono), move |api, batch, request| {
+            after_interest(context, Arc::new(message.to_message()), 0, batch.now.mono, move |api, batch, request| {
                 route_again(&api.context(), account.as_ref(), batch, request);
             });
             return false;
@@ -93,7 +94,7 @@ pub(crate) fn route(
     let send = |batch: &mut Batch, message: &InternalDelivery<'_>| {
         let is_sent = server.as_ref().is_some_and(|to| {
             if crosses_leafnode {
-                leafnodes::send_request(cluster, to.id, (message, is_system), batch)
+                leafnodes::send_request(cluster, to.id, message, is_system, batch)
             } else {
                 relay(batch, &context.published.view(), message, &to.name, &to.cluster)
             }
@@ -134,7 +135,8 @@ fn copy_pull(context: &ApiContext, cluster: &Cluster, batch: &mut Batch, message
     }
     let envelope = Envelope { waiting: String::from_utf8_lossy(message.reply).into_owned(), ..Envelope::default() };
     let copy = envelope.around(&InternalDelivery { reply: b"", headers: b"", ..*message });
-    let (metadata, view) = (cluster.metadata(), context.published.view());
+    let metadata = cluster.metadata();
+    let view = context.published.view();
     for server in metadata.servers().filter(|it| it.id != cluster.id() && it.info.cluster == view.info.cluster) {
         if cluster.is_live(server.id)
             && relay(batch, &view, &copy.as_delivery(), &server.info.name, &server.info.cluster)
@@ -165,9 +167,10 @@ pub(in crate::api) fn hold(
     mut envelope: Envelope,
 ) {
     if let Some(pause) = envelope.state.hold() {
-        let (account, held) = (account.cloned(), envelope.around(message));
+        let account = account.cloned();
+        let held = envelope.around(message);
         let bytes = held.subject.len() + held.reply.len() + held.headers.len() + held.payload.len();
-        let is_held = context.requests.hold(Held::Request, &message.account.name, (pause, bytes), move |api, batch| {
+        let is_held = context.requests.hold(Held::Request, &message.account.name, pause, bytes, move |api, batch| {
             route_again(&api.context(), account.as_ref(), batch, &held);
         });
         if is_held {
@@ -200,7 +203,8 @@ fn give_up(
 ///
 /// Shortly after a start, a request may also come from a cluster to which this server has not connected its gateway yet.
 pub(in crate::api) fn lacks_interest(context: &ApiContext, request: &InternalDelivery<'_>) -> bool {
-    let (account, reply) = (request.account, request.reply);
+    let account = request.account;
+    let reply = request.reply;
     let lacks_gateway =
         || context.published.view().gateways.as_ref().is_some_and(|it| it.lacks_way_back(account, reply));
     request.arrival == Arrival::Relayed && !reply.is_empty() && (!account.has_receiver(reply) || lacks_gateway())
@@ -211,20 +215,22 @@ pub(in crate::api) fn lacks_interest(context: &ApiContext, request: &InternalDel
 pub(in crate::api) fn after_interest<F>(
     context: &ApiContext,
     request: Arc<InternalMessage>,
-    (bytes, now): (usize, Moment),
+    bytes: usize,
+    now: Moment,
     then: F,
 ) where
     F: FnOnce(&Arc<Api>, &mut Batch, &InternalMessage) + Send + 'static,
 {
     let bytes = bytes + request.subject.len() + request.reply.len() + request.headers.len() + request.payload.len();
-    look_for_interest(context, request, bytes, (Duration::ZERO, now), then);
+    look_for_interest(context, request, bytes, Duration::ZERO, now, then);
 }
 
 fn look_for_interest<F>(
     context: &ApiContext,
     request: Arc<InternalMessage>,
     bytes: usize,
-    (waited, now): (Duration, Moment),
+    waited: Duration,
+    now: Moment,
     then: F,
 ) where
     F: FnOnce(&Arc<Api>, &mut Batch, &InternalMessage) + Send + 'static,
@@ -232,9 +238,9 @@ fn look_for_interest<F>(
     let account = request.account.name.clone();
     let record = |cause| context.requests.dropped_relayed.record(cause, &account, now, &context.published.symptoms);
     let Some(pause) = pause_for_interest(waited) else { return record(DropCause::NoInterest) };
-    let is_held = context.requests.hold(Held::Interest, &account, (pause, bytes), move |api, batch| {
+    let is_held = context.requests.hold(Held::Interest, &account, pause, bytes, move |api, batch| {
         if lacks_interest(&api.context(), &request.as_delivery()) {
-            look_for_interest(&api.context(), request, bytes, (waited + pause, batch.now.mono), then);
+            look_for_interest(&api.context(), request, bytes, waited + pause, batch.now.mono, then);
         } else {
             then(api, batch, &request);
         }

@@ -46,7 +46,8 @@ impl Call<'_> {
 
     /// The same for a request that continues on a server of its stream, see [`jetstream_node::Submission`].
     pub(in crate::api) fn submit_in_stages<T: ResponseBody>(&mut self, cluster: &Cluster, mut request: Request) {
-        let (deferred, mut state) = (self.defer(), self.envelope.state);
+        let deferred = self.defer();
+        let mut state = self.envelope.state;
         let submission = state.submit(&mut request, cluster, &cluster.metadata(), self.batch.now.wall);
         let done = move |response: Result<Done, ApiError>, batch: &mut Batch| match response {
             Ok(done) => deferred.pass_on(batch, submission.next(&done)),
@@ -79,8 +80,11 @@ impl Call<'_> {
         name: &str,
         body: StreamConfigRequest,
     ) -> Box<StreamRequest> {
-        let (account, policy, name) = (account.name().to_owned(), account.policy(), name.to_owned());
-        let (client_cluster, stored_bytes) = (self.envelope.cluster.clone(), self.envelope.state.stored_bytes());
+        let policy = account.policy();
+        let account = account.name().to_owned();
+        let name = name.to_owned();
+        let client_cluster = self.envelope.cluster.clone();
+        let stored_bytes = self.envelope.state.stored_bytes();
         Box::new(StreamRequest {
             account,
             policy,
@@ -156,7 +160,9 @@ pub(super) fn updated(call: &mut Call<'_>, account: &JsAccount, name: &str) -> O
 /// `STREAM.DELETE`.
 pub(in crate::api) fn delete(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Option<Answer> {
     if let Some(stream) = call.envelope.state.deleted_stream() {
-        cluster.owner(stream).into_iter().for_each(|owner| owner.retire());
+        if let Some(owner) = cluster.owner(stream) {
+            owner.retire();
+        }
         call.log_action(call.state(), name, "deleted");
         call.api.announce_stream(call.batch, call.state(), name, Action::Delete);
         return Some(Answer::of(Ok(StreamDeleted::DONE.into())));
@@ -175,7 +181,9 @@ pub(in crate::api) fn purge_account(call: &mut Call<'_>, cluster: &Cluster, name
     if name.contains(['\\', '/']) {
         return Err(ErrorCode::StreamGeneral.because("account name can not contain path separators"));
     }
-    let (api, name, who) = (Arc::clone(call.api), name.to_owned(), call.requester());
+    let api = Arc::clone(call.api);
+    let name = name.to_owned();
+    let who = call.requester();
     call.submit::<AccountPurged>(
         cluster,
         Request::PurgeAccount { account: name.clone() },

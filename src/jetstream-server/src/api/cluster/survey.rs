@@ -162,13 +162,17 @@ impl Api {
 
     fn end_survey(&self, number: u64, batch: &mut Batch) {
         let Some(Survey { findings, finish, timeout, .. }) = self.surveys().0.lock().remove(&number) else { return };
-        timeout.into_iter().for_each(|timeout| self.requests().cancel(timeout));
+        if let Some(timeout) = timeout {
+            self.requests().cancel(timeout);
+        }
         finish(findings, batch);
     }
 
     /// This server's answer.
     fn examine(&self, cluster: &Cluster, question: &Question, batch: &mut Batch) -> Findings {
-        let (metadata, now, mut findings) = (cluster.metadata(), batch.now, Findings::default());
+        let metadata = cluster.metadata();
+        let now = batch.now;
+        let mut findings = Findings::default();
         for record in question.streams.iter().filter_map(|stream| metadata.stream(StreamId(*stream))) {
             let Some(owner) = cluster.owner(record.id) else {
                 findings.offline.extend(cluster.local_fault(record.id).map(|why| (record.name().to_owned(), why)));
@@ -205,7 +209,8 @@ impl Api {
 
     /// Describes the deleted streams of an account on this server; with a name, the latest of those, with their configurations.
     pub(in crate::api) fn deleted_streams(&self, account: &str, name: &str) -> Vec<Leftover> {
-        let (server, keep_for) = (self.server_name(), self.settings().keep_deleted);
+        let server = self.server_name();
+        let keep_for = self.settings().keep_deleted;
         let mut all = self.context().deleted.all();
         all.retain(|it| it.kept.account == account && (name.is_empty() || it.kept.name == name) && !it.is_superseded());
         let latest = all.iter().rev().take(if name.is_empty() { usize::MAX } else { INFOS_MAX });
