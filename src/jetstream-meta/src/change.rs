@@ -2,6 +2,9 @@
 //!
 //! An entry is a level (1 byte), followed by changes up to its end. The level is the highest of its changes. A server
 //! stops at a level or a kind that it does not know; it never skips one.
+//!
+//! A skipped change would leave this server with other metadata than the rest, and it would keep or delete replicas by
+//! that.
 
 use std::borrow::Borrow;
 use std::sync::Arc;

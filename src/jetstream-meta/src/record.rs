@@ -146,6 +146,9 @@ pub(crate) fn replicas_of(config: &StreamConfig) -> usize {
 }
 
 /// The evidence that a stream was deleted.
+///
+/// A server never deletes a stream merely because the metadata lacks it. After a rescue the metadata may be outdated,
+/// and a server that joins brings streams that it never knew. Their files may be the only copy.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Dropped {
     pub id: StreamId,

@@ -8,6 +8,9 @@
 //! already or the client is known to get the live message.
 //!
 //! In a cluster, pages come from a replica, which may lag. A scan starts when it has the leader's last message.
+//!
+//! A lagging replica could return an older value of a topic, or none. No live message would correct that, because the
+//! newer value was published before the subscription.
 
 use std::collections::VecDeque;
 use std::hash::BuildHasher;

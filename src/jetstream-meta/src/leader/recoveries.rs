@@ -88,6 +88,8 @@ impl QuorumRecoveries {
 impl Recovery {
     fn drain(&mut self, draft: &mut Draft, replies: &mut Replies, context: Context<'_>) {
         while let Some(output) = self.quorum_recovery.poll_output() {
+            // A recovery has asked the servers of one assignment. If that has changed, its result could overlook a
+            // server with acknowledged entries.
             let decided_on = self.quorum_recovery.assignment();
             let record =
                 draft.metadata.stream(decided_on.stream).filter(|it| it.assignment == *decided_on && !it.is_standalone);

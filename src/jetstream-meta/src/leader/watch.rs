@@ -115,6 +115,8 @@ impl Watch {
         self.due = now + PAUSE_PER_STREAM.saturating_mul(streams).clamp(PAUSE_MIN, PAUSE_MAX);
         let lost = self.offline_for(context.settings.tuning.lost_after, now);
         let silent = self.offline_for(RESTORE_SILENCE_MAX, now);
+        // A server that leaves is dropped only when neither the meta group nor a stream depends on it. It then switches
+        // JetStream off, which would otherwise take a vote or a replica away before its successor has caught up.
         let mut unneeded: BTreeSet<_> = metadata.servers().filter(|it| it.is_leaving).map(|server| server.id).collect();
         unneeded.retain(|server| members.is_some_and(|members| !members.contains(server)));
         let mut leads = BTreeMap::new();

@@ -165,6 +165,9 @@ impl Planner<'_> {
     }
 
     /// Gives up the servers that a stream without a leader waits for.
+    ///
+    /// They may have the only copies of acknowledged messages, which is why quorum recovery waits for them. So only an
+    /// operator can give them up, and only while they are disconnected and the stream has no leader.
     pub(crate) fn rescue_stream(&mut self, account: &str, name: &str) -> Result<Done, ApiError> {
         let old = self.find(account, name)?;
         let missing: Vec<_> =
@@ -320,6 +323,9 @@ impl Planner<'_> {
 }
 
 /// Lets the voter on a server that is no longer desired leave without waiting for a successor.
+///
+/// Any other voter stays until its successor has caught up, so that a move which cannot end keeps all copies. That is
+/// given up only for a server that an operator has named, or that counts as lost.
 fn evict(record: &mut StreamRecord, server: ServerId) {
     if !record.is_standalone && !record.assignment.wants(server) && !record.assignment.evicted.contains(&server) {
         let assignment = Arc::make_mut(&mut record.assignment);

@@ -162,6 +162,8 @@ impl Planner<'_> {
             return None;
         }
         let online = chosen.iter().filter(|it| wanted.kept.contains(it) || self.incarnation_of(**it).is_some()).count();
+        // A new group serves only once a majority of its voters has joined. With fewer online, the request would be
+        // accepted for a stream that stores nothing.
         if online * 2 <= wanted.count {
             reasons.plain.insert(Reason::Offline);
             return None;

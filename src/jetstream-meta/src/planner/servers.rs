@@ -49,6 +49,8 @@ impl Planner<'_> {
             ));
         }
         let namesake = self.metadata.servers().find(|other| other.id != id && other.info.name == *name).cloned();
+        // The replicas of a replaced server count as lost. If it is live, two servers share a name by mistake, and the
+        // newcomer would displace intact replicas.
         if namesake.as_ref().is_some_and(|other| self.is_live(other.id)) {
             return Err(format!("another server has the name {name}"));
         }
@@ -106,6 +108,8 @@ impl Planner<'_> {
     }
 
     /// Fills the places of voters, and replaces those that are `lost`.
+    ///
+    /// Only a live server gets a vote. One that is offline could raise the quorum, and would not help to reach it.
     pub(crate) fn review_servers(&mut self, lost: &[ServerId]) {
         loop {
             let voters: Vec<_> = self.metadata.servers().filter(|server| server.is_voter).collect();
@@ -171,6 +175,8 @@ impl Planner<'_> {
         let id = server.id;
         let name = server.info.name.clone();
         let voters: Vec<_> = self.metadata.servers().filter(|it| it.is_voter && it.id != id).map(|it| it.id).collect();
+        // If most remaining voters are offline, the meta group could commit nothing more, not even the return of this
+        // vote.
         if voters.iter().filter(|voter| self.is_live(**voter)).count() * 2 <= voters.len() {
             return Err(ErrorCode::ClusterNoPeers.because(format_args!("the meta group has no quorum without {name}")));
         }

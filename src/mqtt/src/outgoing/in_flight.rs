@@ -150,6 +150,8 @@ impl InFlight {
     }
 
     pub(crate) fn handle_received(&mut self, id: u16) -> Received {
+        // A repeated PUBREC must not get a PUBREL early. The consumer may still repeat the message, and after a PUBREL
+        // the client would take that for a new one.
         if let Some(release) = self.releases.get(&id) {
             return if release.is_sent { Received::Repeat } else { Received::Wait };
         }

@@ -274,6 +274,8 @@ impl Attached {
 
     pub(super) fn finish_release(&mut self, batch: &mut Batch, client: &mut ClientSession, id: u16) {
         self.publications.unreleased.remove(&id);
+        // A client that has missed the PUBCOMP repeats its PUBREL after the message was published and deleted. It still
+        // needs a PUBCOMP to free its packet ID, and nothing is published again.
         let Some(loaded) = self.stored.take_findings().message else {
             return self.publications.respond(Receipt::Ack(AckKind::Complete, id, Reason::PacketIdNotFound));
         };

@@ -382,6 +382,9 @@ impl Publications {
     }
 
     /// Repeats the requests that may have been lost, or drops all publications if a response is overdue.
+    ///
+    /// Dropped ones get no receipt, because they may not be stored. A client keeps what is not acknowledged, and sends
+    /// it again when it resumes its session.
     pub(crate) fn check_deadline(&mut self, batch: &mut Batch, requests: &Requests) -> Result<(), Failure> {
         let now = batch.now.mono;
         if self.pending.is_empty() {

@@ -30,6 +30,8 @@ pub(super) struct Remains {
 }
 
 /// The consumer that a step deletes, unless the next session can have one of the same name.
+///
+/// A deletion is by name, so a deferred one would remove the new session's consumer, with its undelivered messages.
 fn deleted(step: &Step) -> Option<&Consumer> {
     let Step::DeleteConsumer(config) = step else { return None };
     (!is_shared(config) && stream_of(config) == MESSAGES_STREAM).then_some(config)
