@@ -164,8 +164,8 @@ impl JetStreamContext {
         log_end: Option<[u64; 3]>,
     ) -> store::Result<()> {
         let deletion = Deletion { time: self.stream_clock()().wall, applied: None, log_end };
-        for it in self.storage().end_files(names, end_kind, deletion)? {
-            self.deleted.add(it, &self.directory);
+        if let Some(kept) = self.storage().end_files(names, end_kind, deletion)? {
+            self.deleted.add(kept, &self.directory);
         }
         Ok(())
     }

@@ -153,10 +153,10 @@ impl Cluster {
 
     /// Keeps clients from a stream that the latest metadata [`retires`]. The reconciler ends it later.
     fn retire_if_dropped(&self, stream: StreamId) {
-        if retires(&self.metadata.load(), stream) {
-            if let Some(owner) = self.owner(stream) {
-                owner.retire();
-            }
+        if retires(&self.metadata.load(), stream)
+            && let Some(owner) = self.owner(stream)
+        {
+            owner.retire();
         }
     }
 
