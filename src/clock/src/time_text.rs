@@ -25,8 +25,10 @@ pub struct TimeText {
 
 impl TimeText {
     pub(crate) fn of(time: Timestamp) -> Self {
-        let (seconds, nanos) = (time.nanos().div_euclid(NANOS_PER_SECOND), time.nanos().rem_euclid(NANOS_PER_SECOND));
-        let (days, second) = (seconds.div_euclid(SECONDS_PER_DAY), seconds.rem_euclid(SECONDS_PER_DAY));
+        let seconds = time.nanos().div_euclid(NANOS_PER_SECOND);
+        let nanos = time.nanos().rem_euclid(NANOS_PER_SECOND);
+        let days = seconds.div_euclid(SECONDS_PER_DAY);
+        let second = seconds.rem_euclid(SECONDS_PER_DAY);
         let (year, month, day) = date(days);
         let mut bytes = *b"0000-00-00T00:00:00.000000000Z";
         let fields = [
@@ -75,7 +77,8 @@ fn date(days: i64) -> (i64, i64, i64) {
     const TO_1970: i64 = 719_468;
     const DAYS_PER_ERA: i64 = 146_097;
     let days = days + TO_1970;
-    let (era, day) = (days.div_euclid(DAYS_PER_ERA), days.rem_euclid(DAYS_PER_ERA));
+    let era = days.div_euclid(DAYS_PER_ERA);
+    let day = days.rem_euclid(DAYS_PER_ERA);
     let year = (day - day / 1460 + day / 36_524 - day / 146_096) / 365;
     let day_of_year = day - (365 * year + year / 4 - year / 100);
     // From March on, five months have 153 days.

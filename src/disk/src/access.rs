@@ -200,7 +200,8 @@ pub trait Disk: fmt::Debug + Send + Sync {
     /// As [`Disk::read_past_damage`], but asks the device for one piece at a time, so that the syncs of others never wait for more.
     fn read_in_pieces(&self, path: &Path, len_max: u64, piece_len: usize) -> Result<Vec<u8>> {
         let file = self.open(path, OpenMode::Read)?;
-        let (mut bytes, mut done) = (vec![0; limited_len(&*file, len_max)?], 0);
+        let mut bytes = vec![0; limited_len(&*file, len_max)?];
+        let mut done = 0;
         file.advise(Advice::NoReadAhead);
         for piece in bytes.chunks_mut(piece_len.max(1)) {
             let got = read_past_damage(&*file, piece, done as u64)?.len;
@@ -281,7 +282,8 @@ pub trait Disk: fmt::Debug + Send + Sync {
     fn copy_tree(&self, from: &Path, to: &Path) -> Result<()> {
         self.create_dir_all(to)?;
         for DirEntry { name, is_dir } in self.list(from)? {
-            let (from, to) = (from.join(&name), to.join(&name));
+            let from = from.join(&name);
+            let to = to.join(&name);
             if is_dir {
                 self.copy_tree(&from, &to)?;
             } else {

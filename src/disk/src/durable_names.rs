@@ -42,7 +42,8 @@ pub fn sync_tree(disk: &dyn Disk, top: &Path, link_depth: usize) -> Result<()> {
         first_error = first_error.take().or(done.err().filter(|error| !error.is_not_found()));
     };
     // A listing may change the time of access, and a sync in between would have to write that.
-    let (mut dirs, mut unlisted) = (Vec::new(), vec![(top.to_owned(), 0)]);
+    let mut dirs = Vec::new();
+    let mut unlisted = vec![(top.to_owned(), 0)];
     while let Some((dir, depth)) = unlisted.pop() {
         let inner = if depth < link_depth {
             disk.list_dirs(&dir)

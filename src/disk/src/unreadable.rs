@@ -36,7 +36,9 @@ pub fn read_past_damage(file: &dyn File, buffer: &mut [u8], offset: u64) -> Resu
         read => return read.map(|len| Salvaged { len, unreadable_len: 0 }),
     };
     let in_file = usize::try_from(file.len()?.saturating_sub(offset)).unwrap_or(usize::MAX);
-    let (end, mut salvaged, mut first_unreadable) = (in_file.min(buffer.len()), Salvaged::default(), None);
+    let end = in_file.min(buffer.len());
+    let mut salvaged = Salvaged::default();
+    let mut first_unreadable = None;
     while salvaged.len < end {
         let at = offset + salvaged.len as u64;
         let len = (PAGE_LEN - (at % PAGE_LEN as u64) as usize).min(end - salvaged.len);

@@ -34,7 +34,9 @@ fn thread_line(stat: &str) -> Option<(u64, String)> {
         "T" | "t" => "stopped",
         _ => "ending",
     };
-    let (id, seconds, rest) = (id.parse().ok()?, hundredths / 100, hundredths % 100);
+    let id = id.parse().ok()?;
+    let seconds = hundredths / 100;
+    let rest = hundredths % 100;
     Some((id, format!("thread {id} [{state}]: {name}, {seconds}.{rest:02}s of CPU\n")))
 }
 

@@ -103,7 +103,8 @@ impl File for SimFile {
         let wanted = self.transfer(&mut state, Operation::Write, bytes.len())?;
         let doom = state.begin_change(Operation::Write, &self.path)?;
         let start = usize::try_from(offset).unwrap_or(usize::MAX);
-        let (free, stamp) = (state.free(), state.stamp());
+        let free = state.free();
+        let stamp = state.stamp();
         let inode = self.inode(&mut state, Operation::Write)?;
         let overlap = inode.seen().len().saturating_sub(start);
         let room = usize::try_from(free).unwrap_or(usize::MAX).saturating_add(overlap);

@@ -99,7 +99,8 @@ impl Directories {
 
     /// Returns the names after a crash that keeps none of the changes.
     pub(super) fn after_lost(&self) -> Names {
-        let (mut names, mut dirs) = (Names::new(), vec![(0, PathBuf::new())]);
+        let mut names = Names::new();
+        let mut dirs = vec![(0, PathBuf::new())];
         while let Some((number, dir)) = dirs.pop() {
             for ((_, name), target) in self.durable.range((number, PathBuf::new())..(number + 1, PathBuf::new())) {
                 let node = match *target {
@@ -130,7 +131,8 @@ impl Directories {
 
     /// Makes the wanted steps durable, and the earlier steps on the same entries.
     fn keep(&mut self, mut is_wanted: impl FnMut(usize, &Step) -> bool) {
-        let (mut entries, mut kept) = (BTreeSet::new(), Vec::new());
+        let mut entries = BTreeSet::new();
+        let mut kept = Vec::new();
         for (index, step) in std::mem::take(&mut self.unsynced).into_iter().enumerate().rev() {
             if is_wanted(index, &step) || step.iter().any(|(entry, _)| entries.contains(entry)) {
                 entries.extend(step.iter().map(|(entry, _)| entry.clone()));
