@@ -53,4 +53,3 @@ impl<'de, T: FromRawText> Visitor<'de> for RawVisitor<T> {
         T::from_raw_text(&raw).map_err(D::Error::custom)
     }
 }
-
