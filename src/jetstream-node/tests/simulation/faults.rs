@@ -439,7 +439,13 @@ impl World {
             let remembered = heartbeat.and_then(|heartbeat| heartbeat.remembered);
             let is_later = remembered
                 .is_some_and(|(heard, position)| Some(heard) == incarnation && position > image.log.synced_position());
-            is_later && server.is_running() && self.can_talk(slot, other) && !self.links[other][slot].is_slow
+            // A server that is about to stop forgets it before they can talk.
+            let is_staying = server.process.as_ref().is_some_and(|process| !process.node.is_drained);
+            is_later
+                && is_staying
+                && server.is_running()
+                && self.can_talk(slot, other)
+                && !self.links[other][slot].is_slow
         })
     }
 }

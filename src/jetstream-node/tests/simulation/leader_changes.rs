@@ -69,6 +69,10 @@ impl World {
         let record = self.pick(self.records()).filter(|record| record.assignment.voters.len() >= 3)?;
         // The pull requests of other clients expire, and the servers hear that all are healthy.
         self.run_for(SECOND + 300 * MS);
+        // A hand-over whose first message a partition has taken ends only by its timeout, and its server refuses another one.
+        self.expect("the end of earlier hand-overs", SECOND, |world| {
+            world.sharers_of(record.id).first().map(usize::to_string)
+        });
         let leader = self.pick(self.leaders_of(record.id)).filter(|leader| is_planned || self.may_kill(*leader))?;
         let consumer = self.history(record.id).known_consumer(BUSY)?;
         self.worker =

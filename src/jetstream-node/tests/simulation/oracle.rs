@@ -22,8 +22,9 @@ use crate::owner::OwnerId;
 use crate::server::Server;
 use crate::world::{MS, World, hash};
 
-/// The terms of a standalone stream count from here, by the time at which it starts to serve.
-const STANDALONE_TERM: Term = 1 << 40;
+/// The terms of a standalone stream count from here, by the time at which it starts to serve. It is far above the terms of Raft,
+/// which jump to the time in milliseconds after a restart.
+const STANDALONE_TERM: Term = 1 << 62;
 
 /// What must be equal on all replicas after the same entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
