@@ -112,6 +112,8 @@ fn pass_a_stuck_key(mut servers: Servers) {
     let time = start.elapsed();
     println!("R{}: {others} keys behind {backlog} messages of a stuck key in {time:.2?}", servers.all().len());
     assert!(workers.stop(&app).messages.into_keys().eq(backlog + 1..=backlog + others));
+    // Until the server learns that the workers are gone, it would give the next message to one of their open requests.
+    app.wait_for_consumer("S", &json!({"/num_waiting": 0}));
 
     // When an acknowledgement is confirmed, the earlier ones are durable too.
     app.fill("S", ["last"]);
