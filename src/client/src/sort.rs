@@ -1,6 +1,6 @@
 //! Stable sorting that adds little to the size of the program.
 //!
-//! The standard library's sorts are compiled anew for each type and comparison, at several kilobytes each. These functions
+//! The standard library's sorts are compiled again for each type and comparison, at several kilobytes each. These functions
 //! all sort positions in one place, and then move the items.
 
 use std::cmp::Ordering;

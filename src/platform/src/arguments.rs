@@ -47,7 +47,7 @@ fn program() -> io::Result<PathBuf> {
     if is_own { Ok(called) } else { std::env::current_exe() }
 }
 
-/// A file in memory with the arguments, which stays open when the program is started anew.
+/// A file in memory with the arguments, which stays open when the program restarts.
 fn hand_over(given: &[OsString]) -> io::Result<File> {
     let mut file = file_in_memory(FILE_NAME)?;
     for word in given {

@@ -67,7 +67,7 @@ pub(crate) async fn accept(
     let mut closed = std::pin::pin!(closed);
     loop {
         let accepted = tokio::select! {
-            // First, since whoever has heard that the server leaves must find the door closed.
+            // First, so that a client that learns of the shutdown cannot connect again.
             biased;
             () = &mut closed => return,
             accepted = listener.accept() => accepted,

@@ -12,7 +12,7 @@ pub enum HubCommand {
     /// Stop, unless clients are being sent away already: supervisors send SIGTERM some time after they have asked for
     /// lame duck mode.
     StopUnlessLeaving,
-    /// Enter lame duck mode: accept nobody, let clients go little by little, stop.
+    /// Enter lame duck mode: accept no connections, close the clients gradually, then stop.
     LameDuck,
     /// Read the configuration again; the answer says what was wrong with it.
     Reload(oneshot::Sender<Result<(), String>>),

@@ -63,7 +63,7 @@ fn is_block(value: &OrderedJson) -> bool {
     }
 }
 
-/// A text as YAML: plain where no reader can take it for something else, else in double quotes.
+/// A text as YAML: plain if no parser can read it as another type, otherwise in double quotes.
 fn yaml_text(text: &str) -> String {
     let starts_plain = text.starts_with(|c: char| c.is_ascii_alphabetic() || matches!(c, '_' | '/' | '$'));
     let stays_plain =

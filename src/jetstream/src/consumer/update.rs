@@ -92,7 +92,7 @@ impl Consumer {
         Ok(self.pause_state(context.now.wall))
     }
 
-    /// Tells that the consumer is paused, if it is: to be called when somebody has asked for it.
+    /// Reports that the consumer is paused, if it is. Call it after a request to pause.
     pub fn announce_pause(&self, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
         if self.pause.deadline().is_some() {
             self.pause.advise(&self.config, upstream, context);

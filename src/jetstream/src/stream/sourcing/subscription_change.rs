@@ -33,7 +33,7 @@ pub enum SubscriptionChange {
     },
 }
 
-/// What the stream asks of whoever runs it.
+/// What the stream requests from its runner.
 #[derive(Debug, Default)]
 pub(super) struct SubscriptionChanges {
     pub(super) queue: VecDeque<SubscriptionChange>,
