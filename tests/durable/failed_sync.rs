@@ -8,6 +8,7 @@ use support::{Implementation, Launch, Server};
 
 use crate::durable::client::Client;
 use crate::durable::faults::publish;
+use crate::killed::many_streams;
 
 /// Syncs fail with an input/output error while the file exists that `FAILING_SYNCS` names, for files whose path contains what
 /// it holds: others are synced in the background at any time.
@@ -97,4 +98,30 @@ fn a_failed_sync_is_told_and_never_tried_again() {
     let last = client.api("STREAM.INFO.S", &json!({}))["state"]["last_seq"].as_u64().expect("a number");
     let ack = publish(&mut client, "S.a", 5);
     assert_eq!(ack["seq"], last + 1, "after a start it goes on: {ack}");
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn streams_sync_their_own_blocks_if_the_journal_fails() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let mark = folder.path().join("failing");
+    std::fs::write(&mark, "/.journal").expect("the folder can be written");
+    let launch = Launch::new(Implementation::NatsRs)
+        .config("http: 127.0.0.1:@HTTP_PORT@\njetstream { store_dir: \"@DIR@/js\" }")
+        .environment("LD_PRELOAD", library(folder.path()))
+        .environment("FAILING_SYNCS", &mark);
+    let server = launch.start().expect("the server starts");
+    let mut client = Client::connect(&server);
+    many_streams::create(&mut client.0);
+    // The streams turn to the journal when their syncs crowd.
+    support::retry("a warning about the journal", || {
+        many_streams::publish_round(&mut client.0, "it");
+        let report = server.monitor("/healthz?details=true")?;
+        assert_eq!(report.status, 200);
+        let report = String::from_utf8_lossy(&report.body).into_owned();
+        if report.contains("cannot use its journal") { Ok(()) } else { Err(report.into()) }
+    })
+    .expect("it is reported");
+    many_streams::publish_round(&mut client.0, "it");
+    server.wait_for_log("cannot use its journal").expect("it is logged");
 }

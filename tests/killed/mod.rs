@@ -7,6 +7,7 @@ mod fault_sets;
 mod faults;
 mod lives;
 mod load;
+pub(crate) mod many_streams;
 mod said;
 mod silent_workers;
 
@@ -79,6 +80,11 @@ fn a_killed_server_has_streams_as_a_whole_or_not_at_all() {
 }
 
 #[test]
+fn a_killed_server_has_what_many_streams_acknowledged() {
+    many_streams::run(&mut start("@DIR@/js"), size(2, 50, 200), 11, || {});
+}
+
+#[test]
 fn a_server_that_loses_its_power_has_what_it_acknowledged() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let Some(mut disk) = MountedImage::new(folder.path(), 256 << 20).expect("the folder can be written") else {
@@ -90,5 +96,8 @@ fn a_server_that_loses_its_power_has_what_it_acknowledged() {
     let mut server = start(&disk.place().join("churn").to_string_lossy());
     let cut = || disk.cut_power().expect("it was mounted before");
     churn::run(&mut server, power_cuts(), 10, cut);
+    drop(server);
+    let mut server = start(&disk.place().join("many").to_string_lossy());
+    many_streams::run(&mut server, power_cuts(), 12, || disk.cut_power().expect("it was mounted before"));
     drop(server);
 }

@@ -11,6 +11,7 @@ use raft_node::Node;
 use server_core::{Published, Shares};
 use store::{CreationJournal, Deletion, StoreDirectory};
 
+use crate::journal_flusher::JournalFlusher;
 use crate::leftovers::deleted::DeletedStreams;
 use crate::leftovers::erasures::Erasures;
 use crate::pool::Pool;
@@ -42,6 +43,8 @@ pub(crate) struct JetStreamContext {
     pub(crate) directory: StoreDirectory,
     /// Makes new streams and consumers durable; their responses wait for its commit.
     pub(crate) journal: Arc<CreationJournal>,
+    /// Has the journal in which standalone streams share their syncs.
+    pub(crate) flusher: Arc<JournalFlusher>,
     /// Exchanged as a whole when the configuration is read again.
     settings: ArcSwap<Settings>,
     /// What may wait; the same for as long as the server runs.
@@ -75,6 +78,7 @@ impl JetStreamContext {
         published: &Arc<Published>,
         clock: &Clock,
         (directory, journal): (StoreDirectory, Arc<CreationJournal>),
+        flusher: Arc<JournalFlusher>,
         membership: Option<Arc<dyn Membership>>,
     ) -> Self {
         Self {
@@ -82,6 +86,7 @@ impl JetStreamContext {
             clock: clock.clone(),
             directory,
             journal,
+            flusher,
             queues: settings.queues,
             usage: Arc::default(),
             sync_latency: Default::default(),

@@ -21,6 +21,7 @@ use crate::api::ApiContext;
 use crate::cluster::{AccountLoader, Cluster};
 use crate::context::{JetStreamContext, Membership};
 use crate::disabled_responders::DisabledResponders;
+use crate::journal_flusher::JournalFlusher;
 use crate::leftovers::janitor::Janitor;
 use crate::report::ReportBatches;
 use crate::scrubber::{ScrubCounts, Scrubber};
@@ -58,6 +59,9 @@ pub enum JetStreamError {
     /// A newer build has written the stores.
     #[error("{0}")]
     Level(#[from] store::LevelError),
+    /// The journal of messages cannot be replayed.
+    #[error("{0}")]
+    Journal(#[from] store::JournalError),
     /// The system account can't have streams.
     #[error("JetStream can't be enabled for the system account {account:?}")]
     SystemAccount { account: String },
@@ -181,10 +185,11 @@ impl JetStream {
         let settings = Settings::new(options);
         crate::banner::report(&settings);
         check_accounts(options, &settings)?;
-        let journal = CreationJournal::new(Arc::new(RealDisk), &settings.store_dir);
-        let directory = StoreDirectory::with_journal(&journal, &settings.store_dir, settings.keys.clone());
         Node::make_room_for_start(&settings.store_dir);
         let hold = take_hold(&settings, Node::is_wanted(options))?;
+        let flusher = JournalFlusher::open(&settings.store_dir)?;
+        let journal = CreationJournal::new(flusher.journal.clone(), &settings.store_dir);
+        let directory = StoreDirectory::with_journal(&journal, &settings.store_dir, settings.keys.clone());
         if let Some(place) = directory.finish_fresh_start().map_err(JetStreamError::SetAside)? {
             let place = place.display();
             tracing::warn!("JetStream starts as a new server; the files from before its removal were moved to {place}");
@@ -204,7 +209,7 @@ impl JetStream {
             let context = Arc::new_cyclic(|context| {
                 cluster = node.map(|node| Cluster::new(node, context.clone(), api.clone(), load_account));
                 let membership = cluster.clone().map(|cluster| cluster as Arc<dyn Membership>);
-                JetStreamContext::new(settings, published, clock, (directory, journal), membership)
+                JetStreamContext::new(settings, published, clock, (directory, journal), flusher, membership)
             });
             ApiContext::new(context, cluster)
         });
@@ -271,6 +276,7 @@ impl JetStream {
             threads.push(context.transfer_pool.start(clock, None)?);
         }
         threads.push(context.workers.start(clock, context.membership().map(Membership::node))?);
+        threads.push(context.flusher.start()?);
         threads.push(context.timers.start("timers", TIMER_BATCH, context.stream_clock())?);
         threads.push(context.maintenance.start("maintenance", MAINTENANCE_BATCH, context.stream_clock())?);
         threads.push(crate::api::start_threads(&self.api, &self.accounts, API_BATCH)?);
@@ -428,11 +434,13 @@ impl JetStream {
         self.cluster().into_iter().for_each(|cluster| cluster.close());
         context.transfer_pool.stop();
         context.workers.stop();
+        context.flusher.signal.stop();
         for thread in self.threads.lock().drain(..).flatten() {
             // What has ended a thread was told when it happened.
             let _ = thread.join();
         }
         context.workers.clear();
+        context.flusher.close();
         if let Err(error) = context.journal.close() {
             tracing::error!("Cannot sync the latest streams and consumers; the next start completes them: {error}");
         }

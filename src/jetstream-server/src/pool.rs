@@ -3,6 +3,8 @@
 //! Waking a thread costs more than storing a message. So one kind of thread does both: the one that has run a stream continues with
 //! the sync that follows, of the stream's files or of the Raft log, and then sends the acknowledgements. Runs and jobs have
 //! separate limits, so that slow syncs never take the last thread from the readers of other streams. Accounts take turns in both.
+//!
+//! When many streams wait for a sync, one thread commits them all to the message journal, see [`SharedSyncs`].
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -17,6 +19,7 @@ use store::SyncRequest;
 use threads::fault;
 use threads::tasks::Threads;
 
+use crate::shared_syncs::SharedSyncs;
 use crate::stream_owner::StreamOwner;
 use crate::thread_plan::PoolPlan;
 use crate::turns::Turns;
@@ -54,7 +57,9 @@ struct State {
     runs: Turns<Arc<StreamOwner>>,
     /// Each stream and consumer has one sync at a time.
     jobs: Turns<(Arc<StreamOwner>, Job)>,
+    shared: SharedSyncs<(Arc<StreamOwner>, SyncRequest)>,
     runs_under_way: u16,
+    /// A commit of shared syncs counts as one.
     jobs_under_way: u16,
     /// The last one is woken first, because its memory is still in the caches.
     idle: Vec<usize>,
@@ -95,7 +100,15 @@ impl Pool {
     pub(super) fn push(&self, owner: Arc<StreamOwner>, job: Job, batch: &Batch) -> bool {
         let is_own = self.plan.first_batch.wrapping_sub(batch.thread()) < self.plan.threads();
         let mut state = self.state.lock();
-        state.jobs.push(account_of(&owner), (owner, job));
+        let are_threads_busy = usize::from(state.jobs_under_way) + state.jobs.len() >= usize::from(self.plan.jobs);
+        match job {
+            Job::Sync(SyncTarget::Messages, request)
+                if request.can_be_shared() && state.shared.wants(are_threads_busy) =>
+            {
+                state.shared.push((owner, request));
+            }
+            Job::Sync(..) | Job::Work(_) => state.jobs.push(account_of(&owner), (owner, job)),
+        }
         if !is_own {
             self.unlock(state);
         }
@@ -123,10 +136,14 @@ impl Pool {
         !state.jobs.is_empty() && state.jobs_under_way < self.plan.jobs + reserve
     }
 
+    fn can_commit(&self, state: &State) -> bool {
+        state.shared.is_commit_due() && state.jobs_under_way < self.plan.jobs + self.plan.reserve
+    }
+
     /// Unlocks, and wakes a thread if there is something for it.
     fn unlock(&self, mut state: MutexGuard<'_, State>) {
         if !state.is_waking
-            && (self.can_run(&state) || self.can_start_job(&state))
+            && (self.can_run(&state) || self.can_start_job(&state) || self.can_commit(&state))
             && let Some(thread) = state.idle.pop()
         {
             state.is_waking = true;
@@ -142,7 +159,15 @@ impl Pool {
         let batch = &mut Batch::new(self.plan.first_batch - index, Rng::from_system());
         let mut state = self.state.lock();
         loop {
-            if self.can_start_job(&state)
+            if self.can_commit(&state) {
+                let syncs = state.shared.begin_commit(self.plan.jobs.into());
+                state.jobs_under_way += 1;
+                self.unlock(state);
+                contain(batch, |_| self.commit(syncs, clock));
+                state = self.state.lock();
+                state.jobs_under_way -= 1;
+                state.shared.end_commit();
+            } else if self.can_start_job(&state)
                 && let Some((owner, job)) = state.jobs.pop()
             {
                 state.jobs_under_way += 1;
@@ -154,7 +179,7 @@ impl Pool {
                 state.runs_under_way += 1;
                 state = self.run_streams(state, batch, clock);
                 state.runs_under_way -= 1;
-                let is_free = state.runs.is_empty() && state.jobs.is_empty();
+                let is_free = state.runs.is_empty() && state.jobs.is_empty() && !state.shared.is_commit_due();
                 drop(state);
                 contain(batch, |batch| match node.filter(|_| is_free) {
                     Some(node) => node.flush_and_write_log(batch),
@@ -190,6 +215,25 @@ impl Pool {
             state = self.state.lock();
         }
         state
+    }
+
+    /// Makes syncs durable together. Their streams then run as they do for messages, so a slow one holds up no other. What the journal
+    /// does not take becomes a job.
+    fn commit(&self, mut syncs: Vec<(Arc<StreamOwner>, SyncRequest)>, clock: &Clock) {
+        let Some(context) = syncs.first().map(|(owner, _)| Arc::clone(owner.account().context())) else { return };
+        let began = clock.mono();
+        context.flusher.commit(&mut Vec::from_iter(syncs.iter_mut().map(|(_, request)| request)));
+        if syncs.iter().any(|(_, request)| request.is_done()) {
+            let now = clock.mono();
+            context.sync_latency.record(now, now.since(began));
+        }
+        for (owner, request) in syncs {
+            if request.is_done() {
+                owner.hand_over_result(RunnerInput::Synced(SyncTarget::Messages, request.run()));
+            } else {
+                self.state.lock().jobs.push(account_of(&owner), (owner, Job::Sync(SyncTarget::Messages, request)));
+            }
+        }
     }
 
     fn do_job(&self, owner: Arc<StreamOwner>, job: Job, batch: &mut Batch, clock: &Clock) {

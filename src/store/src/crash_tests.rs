@@ -43,7 +43,7 @@ struct Entry {
 
 /// What was asked of a store and what it has promised.
 #[derive(Debug, Default)]
-struct Witness {
+pub(crate) struct Witness {
     entries: BTreeMap<u64, Entry>,
     /// The highest sequence that was promised.
     last_promised: u64,
@@ -53,7 +53,7 @@ struct Witness {
     /// Whether the power has failed under such a store.
     has_lost_unsynced: bool,
     /// What was done, for the reader of a failure.
-    trace: Vec<String>,
+    pub(crate) trace: Vec<String>,
 }
 
 impl Witness {
@@ -88,7 +88,7 @@ impl Witness {
         self.entries.iter().filter(|(_, entry)| entry.fate == Fate::Kept).map(|(seq, _)| *seq).collect()
     }
 
-    fn note(&mut self, store: &FileStore) {
+    pub(crate) fn note(&mut self, store: &FileStore) {
         self.durable = store.durable();
         let promised = self.entries.iter().filter(|(_, entry)| entry.stored <= self.durable);
         self.last_promised = promised.map(|(seq, _)| *seq).max().unwrap_or(0).max(self.last_promised);
@@ -170,7 +170,7 @@ fn pick<T: Clone>(rng: &mut Rng, list: &[T]) -> Option<T> {
     list.get(usize::try_from(rng.below(list.len() as u64)).ok()?).cloned()
 }
 
-fn append(store: &mut FileStore, witness: &mut Witness, rng: &mut Rng, now: Timestamp) -> Result<()> {
+pub(crate) fn append(store: &mut FileStore, witness: &mut Witness, rng: &mut Rng, now: Timestamp) -> Result<()> {
     let subject = pick(rng, &SUBJECTS).expect("not empty");
     let mut payload = vec![0; usize::try_from(rng.below(50)).expect("small")];
     payload.fill_with(|| rng.below(256) as u8);
@@ -191,7 +191,7 @@ fn sync(store: &mut FileStore, witness: &mut Witness) -> Result<()> {
 }
 
 /// One random step. What it may remove is recorded before it starts.
-fn step(store: &mut FileStore, witness: &mut Witness, rng: &mut Rng, now: Timestamp) -> Result<()> {
+pub(crate) fn step(store: &mut FileStore, witness: &mut Witness, rng: &mut Rng, now: Timestamp) -> Result<()> {
     let kind = rng.below(25);
     if kind > 14 {
         witness.trace.push(
@@ -269,13 +269,13 @@ fn run(location: &StoreLocation, config: &StoreConfig, seed: u64) -> Witness {
     witness
 }
 
-fn location(disk: &SimDisk, cipher: Option<Cipher>) -> StoreLocation {
+pub(crate) fn location(disk: &SimDisk, cipher: Option<Cipher>) -> StoreLocation {
     let current = ServerKey::new("a key");
     let keys = cipher.map(|cipher| StoreKeys { cipher, current, previous: None, account: "A".to_owned() });
     StoreLocation { disk: Arc::new(disk.clone()), dir: Path::new("/data/jetstream/A/streams/CRASH").to_owned(), keys }
 }
 
-fn plain() -> StoreConfig {
+pub(crate) fn plain() -> StoreConfig {
     StoreConfig { block_len: 260, cache_len_max: 500, high_water_interval: 3, ..StoreConfig::new("CRASH") }
 }
 
@@ -311,14 +311,14 @@ fn crash_everywhere(config: &StoreConfig, cipher: Option<Cipher>, seed: u64, cou
     }
 }
 
-fn witness_copy(witness: &Witness) -> Witness {
+pub(crate) fn witness_copy(witness: &Witness) -> Witness {
     let Witness { entries, last_promised, durable, synced, .. } = witness;
     let (last_promised, durable, synced) = (*last_promised, *durable, *synced);
     Witness { entries: entries.clone(), last_promised, durable, synced, ..Witness::default() }
 }
 
 /// Opens what a crash left, checks it, goes on with it, and opens it again after a clean stop.
-fn recover(disk: &SimDisk, config: &StoreConfig, cipher: Option<Cipher>, mut witness: Witness, what: &str) {
+pub(crate) fn recover(disk: &SimDisk, config: &StoreConfig, cipher: Option<Cipher>, mut witness: Witness, what: &str) {
     let now = Timestamp::from_nanos(1000);
     let open = || FileStore::open(location(disk, cipher), config.clone(), now).expect("every crash point recovers");
     let mut store = open();

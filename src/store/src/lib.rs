@@ -17,6 +17,7 @@
 
 #[cfg(test)]
 mod agreement_tests;
+mod block_write;
 mod blocks;
 mod config;
 mod consumer;
@@ -35,6 +36,7 @@ mod ledger;
 mod location;
 mod memory;
 mod message;
+mod message_journal;
 mod meta_pair;
 #[cfg(test)]
 mod model_tests;
@@ -67,6 +69,7 @@ pub use ledger::Position;
 pub use location::{StoreKeys, StoreLocation};
 pub use memory::MemoryStore;
 pub use message::{NewMessage, StoredMessage, header_value};
+pub use message_journal::{JOURNAL_DIRECTORY, JournalError, MessageJournal, Replay, SetAside};
 pub use replica_store::{Ahead, ReplicaStore};
 pub use scrub_pace::ScrubPace;
 pub use snapshot_write::{SnapshotOutcome, SnapshotWrite};

@@ -2,10 +2,11 @@
 
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use disk::{Disk, File, OpenMode};
 
+use crate::block_write::BlockWrite;
 use crate::ledger::Position;
 use crate::staged::Staged;
 
@@ -22,6 +23,8 @@ pub struct SyncRequest {
     dirs: Vec<PathBuf>,
     /// What is to be written aside, each with the place that it is for.
     staged: Vec<(PathBuf, Staged)>,
+    /// All that the first of `files` has got since its last sync.
+    copy: Option<Weak<BlockWrite>>,
     position: Position,
 }
 
@@ -61,7 +64,7 @@ pub(crate) fn sync_at_once(file: &dyn File) -> Result<(), disk::Error> {
 
 impl SyncRequest {
     pub(crate) fn new(disk: Arc<dyn Disk>, files: Vec<Arc<dyn File>>, dirs: Vec<PathBuf>) -> Self {
-        Self { disk, files, closed: Vec::new(), dirs, staged: Vec::new(), position: Position::default() }
+        Self { disk, files, closed: Vec::new(), dirs, staged: Vec::new(), copy: None, position: Position::default() }
     }
 
     pub(crate) fn covering(mut self, position: Position) -> Self {
@@ -88,6 +91,36 @@ impl SyncRequest {
             None => self.closed.push(path.to_owned()),
         }
         self
+    }
+
+    pub(crate) fn with_copy(mut self, copy: Option<Weak<BlockWrite>>) -> Self {
+        self.copy = copy;
+        self
+    }
+
+    /// Whether a [`MessageJournal`](crate::MessageJournal) could make it durable: it has only a small append to sync.
+    pub fn can_be_shared(&self) -> bool {
+        self.copy.is_some() && self.files.len() == 1 && self.has_only_open_files()
+    }
+
+    fn has_only_open_files(&self) -> bool {
+        self.closed.is_empty() && self.dirs.is_empty() && self.staged.is_empty()
+    }
+
+    /// Returns the block and the bytes that make the request durable, unless the store has revoked them.
+    pub(crate) fn copy(&self) -> Option<(&Path, Arc<BlockWrite>)> {
+        let write = self.copy.as_ref().filter(|_| self.can_be_shared())?.upgrade()?;
+        Some((self.files.first()?.path(), write))
+    }
+
+    /// Notes that a journal has its copy durably.
+    pub(crate) fn set_done(&mut self) {
+        self.files.clear();
+    }
+
+    /// Whether [`SyncRequest::run`] has nothing left to do, and only returns the outcome.
+    pub fn is_done(&self) -> bool {
+        self.files.is_empty() && self.has_only_open_files()
     }
 
     /// Syncs the files, then the directories. The first failure ends it: a failed sync is never repeated.

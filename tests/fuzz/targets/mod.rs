@@ -72,6 +72,7 @@ pub const TARGETS: &[Target] = &[
     Target { name: "sources", run: state_files::run_sources, words: &[] },
     Target { name: "message_ids", run: state_files::run_message_ids, words: &[] },
     Target { name: "journal", run: state_files::run_journal, words: &[] },
+    Target { name: "message_journal", run: state_files::run_message_journal, words: &[] },
     Target { name: "mark", run: state_files::run_snapshot, words: &[] },
     Target { name: "sync_note", run: state_files::run_sync_note, words: &[] },
     Target { name: "replica_mark", run: state_files::run_replica_snapshot, words: &[] },

@@ -120,6 +120,23 @@ pub fn run_journal(body: &[u8]) {
     assert!(disk.files().iter().all(|(path, _)| path.starts_with(root)), "nothing is written outside of the store");
 }
 
+/// The input is the body of an entry, and also what follows it in the file.
+pub fn run_message_journal(body: &[u8]) {
+    const BLOCK: &[u8] = b"a recordchecksum";
+    let (disk, root) = (disk::SimDisk::new(1), std::path::Path::new("/data"));
+    let head = [(body.len() as u32).to_le_bytes(), crc32c::crc32c(body).to_le_bytes()].concat();
+    let file = [b"jetstrea", head.as_slice(), body, body].concat();
+    // The marker is the start of a block's name, so that the search finds it in the wrong places too.
+    disk.insert(&root.join(store::JOURNAL_DIRECTORY).join("0-6a65747374726561"), &file);
+    let block = root.join("jetstream/A/streams/S/msgs/1.blk");
+    disk.insert(&block, BLOCK);
+    // The entry may be of a newer kind.
+    let _ = store::MessageJournal::open(std::sync::Arc::new(disk.clone()), root);
+    assert!(disk.contents(&block).is_some_and(|bytes| bytes.starts_with(BLOCK)), "a block only grows");
+    let is_ours = |path: &std::path::Path| path == block || path.starts_with(root.join("nats-rs"));
+    assert!(disk.files().iter().all(|(path, _)| is_ours(path)), "no other file is written");
+}
+
 pub fn run_sequence_set(input: &[u8]) {
     let Ok((set, taken)) = sequence_set::decode(input) else { return };
     assert!(taken <= input.len());

@@ -44,6 +44,8 @@ pub(crate) fn replay(stored: &Place, names: &[String], invocation: &Invocation) 
                     .remark(&format!("warning: {}: {}; see 'nats-rs raft verify'", finding.file, finding.message));
             }
             let view = Arc::new(Overlay::default());
+            // For its standalone streams. Opening the store has reported what goes wrong.
+            let _ = store::MessageJournal::open(view.clone(), &root.store_dir);
             let mut groups = cluster.groups();
             groups.retain(|group| group.has_files() && group.is_selected(&stored.scope, names));
             for open in cluster.open_groups(&groups) {

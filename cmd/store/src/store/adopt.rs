@@ -47,13 +47,16 @@ pub struct Args {
 
 /// Takes over a stream or a clustered store.
 pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let place = args.store.open(invocation)?;
+    let place = args.change.open(&args.store, invocation)?;
     let root = &place.root;
     let keys = &place.keys;
     let plan = if let (Some(dir), Some(account)) = (&args.stream_dir, &args.into) {
         let dir = std::path::absolute(dir)?;
         let source =
             StoreRoot::find(Arc::clone(&root.disk), &dir).and_then(|(root, scope)| Ok((root.stream(&scope)?, root)));
+        if let Ok((_, root)) = &source {
+            super::journal::refuse_if_incomplete(&root.store_dir)?;
+        }
         let source =
             source.map_or(Ok(ClusterState::default()), |(entry, root)| cluster_state::read(&root, &[entry], keys));
         source.and_then(|source| plan_adopt_stream(root, (&dir, &source), account, keys, now()))

@@ -11,9 +11,10 @@ use cmd_base::shell;
 use serde::Serialize;
 use store_format::cipher::ServerKey;
 use store_inspect::change::{Applied, Changer, Plan, Summary, apply};
+use store_inspect::layout::list_or_none;
 
-use super::in_use;
-use super::place::{Place, inspect_error, now};
+use super::{in_use, journal};
+use super::place::{Place, StoreArgs, inspect_error, now};
 
 /// How a change is made.
 #[derive(Clone, Debug, clap::Args)]
@@ -27,6 +28,38 @@ pub(super) struct ChangeArgs {
     plan_file: Option<PathBuf>,
     #[command(flatten)]
     pub(super) stopped: StoppedArgs,
+}
+
+impl ChangeArgs {
+    pub(super) fn is_dry_run(&self) -> bool {
+        self.dry_run
+    }
+
+    fn only_plans(&self) -> bool {
+        self.dry_run || self.plan_file.is_some()
+    }
+
+    /// Finds the store that is to be changed. A plan must be made of complete blocks, so this replays the journal first.
+    pub(super) fn open(&self, store: &StoreArgs, invocation: &Invocation) -> Result<Place, CommandError> {
+        if self.only_plans() { store.open(invocation) } else { self.open_replaying(store, invocation) }
+    }
+
+    /// The same for a command that writes to the store even for its plan.
+    pub(super) fn open_replaying(&self, store: &StoreArgs, invocation: &Invocation) -> Result<Place, CommandError> {
+        let place = store.find()?;
+        let root = &place.root;
+        let has_journal = list_or_none(&*root.disk, &root.store_dir.join(store::JOURNAL_DIRECTORY));
+        if !has_journal.map_err(inspect_error)?.is_empty() && in_use::survey(root).holders.is_empty() {
+            let writes = journal::missing_writes(&root.store_dir)?;
+            drop(in_use::hold(root, self.stopped.server_stopped)?);
+            if writes > 0 {
+                invocation.remark(&format!("Replayed {} from the journal.", quantity::counted(writes, "write")));
+            }
+        }
+        // Only for its warnings: changes must never go to a view.
+        store.open(invocation)?;
+        Ok(place)
+    }
 }
 
 /// Whether servers are known to be stopped.
@@ -126,7 +159,7 @@ pub(super) async fn propose(
     if let Some(path) = &args.plan_file {
         write_plan(plan, path)?;
     }
-    if args.dry_run || args.plan_file.is_some() || plan.is_empty() {
+    if args.only_plans() || plan.is_empty() {
         invocation.output.show(&PlanView(plan))?;
         if args.dry_run && !plan.is_empty() {
             let message = format!("{} planned", quantity::counted(plan.actions.len() as u64, "change"));

@@ -23,7 +23,7 @@ pub struct Args {
 
 /// Gives back the space of deleted messages.
 pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let place = args.store.open(invocation)?;
+    let place = args.change.open(&args.store, invocation)?;
     let streams = place.streams(&args.streams)?;
     let plan = plan_compaction(&place.root, &streams, &place.keys, args.live_below, now()).map_err(inspect_error)?;
     propose(&plan, &place, &args.change, None, invocation).await

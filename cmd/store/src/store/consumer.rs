@@ -345,7 +345,7 @@ async fn change(
     change: &ChangeArgs,
     invocation: &mut Invocation,
 ) -> Result<(), CommandError> {
-    let place = store.open(invocation)?;
+    let place = change.open(store, invocation)?;
     let entry = place.stream(Some(stream))?;
     if is_replicated(&place.root, &entry, &place.keys).map_err(inspect_error)? {
         let message = format!("{stream} is a replica, whose server takes the positions of consumers from its Raft log");

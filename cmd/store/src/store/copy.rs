@@ -75,7 +75,7 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
     let failed = |error: disk::Error| CommandError::new(CommandErrorKind::Failed, error);
     for (path, _) in files {
         let file = place.root.relative(&path);
-        let bytes = match RealDisk.read(&path, FILE_LEN_MAX) {
+        let bytes = match place.root.disk.read(&path, FILE_LEN_MAX) {
             Ok(bytes) => bytes,
             // A server at work may have removed it meanwhile.
             Err(error) if error.is_not_found() && manifest.in_use => continue,

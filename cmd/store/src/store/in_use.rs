@@ -26,6 +26,7 @@ pub(super) fn hold(root: &StoreRoot, is_server_stopped: bool) -> Result<DirLock,
         .map_err(|error| CommandError::new(CommandErrorKind::Refused, error))?;
     store::sync_names(&*root.disk, &root.store_dir)
         .map_err(|error| CommandError::new(CommandErrorKind::Failed, error))?;
+    super::journal::replay(&root.store_dir)?;
     // Otherwise the next server would create again what this command removes.
     journal(root).recover().map_err(|error| CommandError::new(CommandErrorKind::Failed, error))?;
     Ok(held)

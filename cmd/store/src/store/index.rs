@@ -84,7 +84,7 @@ pub(super) async fn run(command: Command, invocation: &mut Invocation) -> Result
     match command {
         Command::Show(args) => show(&args, invocation),
         Command::Rebuild(args) => {
-            let place = args.store.open(invocation)?;
+            let place = args.change.open(&args.store, invocation)?;
             let mut streams = Vec::new();
             for entry in place.streams(&args.streams)? {
                 let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;

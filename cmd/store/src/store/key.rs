@@ -82,14 +82,14 @@ pub(super) async fn run(command: Command, invocation: &mut Invocation) -> Result
         Command::Check(args) => check(&args, invocation),
         Command::Rotate(args) => {
             let new_key = ServerKey::new(&read_key(&args.new_key_file)?);
-            let place = args.store.open(invocation)?;
+            let place = args.change.open(&args.store, invocation)?;
             let streams = selected(&place, &args.streams)?;
             let groups = if args.streams.is_empty() { place.root.groups().map_err(inspect_error)? } else { Vec::new() };
             let plan = plan_rotate(&place.root, &streams, &groups, &place.keys, now()).map_err(inspect_error)?;
             propose(&plan, &place, &args.change, Some(new_key), invocation).await
         }
         Command::Decrypt(args) => {
-            let place = args.store.open(invocation)?;
+            let place = args.change.open(&args.store, invocation)?;
             let streams = selected(&place, &args.streams)?;
             let plan = plan_decrypt(&place.root, &streams, &place.keys, now()).map_err(inspect_error)?;
             propose(&plan, &place, &args.change, None, invocation).await

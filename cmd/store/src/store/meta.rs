@@ -135,7 +135,7 @@ impl View for Shown {
 }
 
 async fn fix(args: &FixArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let place = args.store.open(invocation)?;
+    let place = args.change.open(&args.store, invocation)?;
     let entry = place.stream(args.stream.as_ref())?;
     let config = match &args.config {
         None => None,

@@ -17,6 +17,7 @@ mod give_back;
 mod hash;
 mod in_use;
 mod index;
+mod journal;
 mod key;
 mod list;
 mod meta;

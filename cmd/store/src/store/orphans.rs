@@ -121,7 +121,7 @@ pub(super) async fn run(command: Command, invocation: &mut Invocation) -> Result
         Command::Ls(args) => ls(&args, invocation),
         Command::Diff(args) => diff(&args, invocation),
         Command::Quarantine(args) => {
-            let place = args.store.open(invocation)?;
+            let place = args.change.open(&args.store, invocation)?;
             let streams: Vec<_> =
                 orphans(&place)?.ok_or_else(not_clustered)?.into_iter().map(|(entry, _)| entry).collect();
             let plan = plan_set_aside(&place.root, &streams, now()).map_err(inspect_error)?;
@@ -178,7 +178,7 @@ fn diff(args: &DiffArgs, invocation: &mut Invocation) -> Result<(), CommandError
 }
 
 async fn rm(args: &RmArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let place = args.store.open(invocation)?;
+    let place = args.change.open(&args.store, invocation)?;
     let mut rows = rows(&place, true)?;
     let mut dirs = Vec::new();
     let selected: Vec<String> =

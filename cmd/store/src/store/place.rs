@@ -13,7 +13,7 @@ use store_inspect::key_ring::KeyRing;
 use store_inspect::layout::{Scope, StoreRoot, StreamEntry};
 use store_inspect::stream::StreamReader;
 
-use super::in_use;
+use super::{in_use, journal};
 use crate::cluster;
 
 pub(crate) const KEYS: &str = "Keys of encrypted stores";
@@ -105,13 +105,15 @@ impl StoreArgs {
         Ok(Place { root, scope, keys: self.keys.ring()? })
     }
 
-    /// Finds the store to read it; a remark tells if a server has it open.
+    /// Finds the store to read it; a remark tells if a server has it open. Its blocks have what only the journal has, so it may be a
+    /// view that cannot be changed.
     pub(crate) fn open(&self, invocation: &Invocation) -> Result<Place, CommandError> {
-        let place = self.find()?;
+        let mut place = self.find()?;
         if let Some(holder) = in_use::survey(&place.root).holders.first() {
             invocation.remark(&format!("warning: the store is in use: {holder}; the data read may be inconsistent"));
         } else {
             in_use::warn_of_unfinished(&place.root, invocation);
+            place.root = journal::replayed_view(place.root, invocation);
         }
         Ok(place)
     }

@@ -22,7 +22,7 @@ use super::consumer::warn_of_switches;
 use super::own_settings::warn_of_own_settings;
 use super::place::{Place, StoreArgs, inspect_error, now, read_key};
 use super::verify::BeyondMessages;
-use super::{give_back, in_use};
+use super::{give_back, in_use, journal};
 
 /// Repair subcommands.
 #[derive(Debug, Subcommand)]
@@ -261,10 +261,14 @@ fn undo_view(entries: &[UndoEntry]) -> Vec<Block> {
 
 /// Prepares a store for nats-server.
 pub(super) async fn prepare_for_go(args: &PrepareArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let place = args.store.open(invocation)?;
+    let change = &args.change;
+    let place = match args.cluster.cluster {
+        true => change.open_replaying(&args.store, invocation)?,
+        false => change.open(&args.store, invocation)?,
+    };
     warn_of_own_settings(args.config.as_deref(), invocation)?;
     if args.cluster.cluster {
-        return give_back::run(&args.cluster, &place, &args.change, invocation).await;
+        return give_back::run(&args.cluster, &place, change, invocation).await;
     }
     store_inspect::refuse_cluster_for_go(&place.root).map_err(inspect_error)?;
     let plan = make_plan(&place, &args.streams, Extent::ForGo, invocation)?;
@@ -276,5 +280,9 @@ pub(super) async fn prepare_for_go(args: &PrepareArgs, invocation: &mut Invocati
             }
         }
     }
-    propose(&plan, &place, &args.change, None, invocation).await
+    propose(&plan, &place, change, None, invocation).await?;
+    if change.is_dry_run() && journal::missing_writes(&place.root.store_dir)? > 0 {
+        return Err(CommandError::message(CommandErrorKind::Findings, "the journal has to be replayed"));
+    }
+    Ok(())
 }

@@ -188,6 +188,7 @@ impl World {
             }
         }
         self.with_meta(slot, |meta, _| meta.stop());
+        let _fails_on_a_bad_disk = self.process(slot).message_journal.close();
         let _fails_on_a_bad_disk = self.process(slot).journal.close();
         if self.has_crashed(slot) {
             return self.finish_crash(slot);

@@ -50,7 +50,7 @@ const TRIALS: u64 = Trial::ALL.len() as u64;
 const LEAFNODE_SEEDS: u64 = 2;
 
 /// What the seeds must reach often, or they prove little.
-const PATHS: [&str; 44] = [
+const PATHS: [&str; 45] = [
     "actions that wait for a stream",
     "adoptions",
     "all replicas of a memory stream restarted",
@@ -86,6 +86,7 @@ const PATHS: [&str; 44] = [
     "relayed requests",
     "replicas deleted",
     "restores",
+    "shared syncs",
     "silent workers after a kill",
     "slow disks noticed",
     "snapshots installed",

@@ -172,6 +172,10 @@ impl World {
     }
 
     pub(crate) fn run_job(&mut self, slot: usize, id: OwnerId, number: u64) {
+        // The others sync their own blocks, as on a server with few busy streams.
+        if !number.is_multiple_of(5) && matches!(self.owner(slot, id).jobs.get(&number), Some(Job::Sync(..))) {
+            self.share_syncs(slot);
+        }
         let owner = self.owner(slot, id);
         let next = match owner.jobs.remove(&number) {
             None => return,
@@ -186,6 +190,18 @@ impl World {
             Some(Job::Maintenance(job)) => Job::NextStep(job.run()),
         };
         self.add_job(slot, id, next);
+    }
+
+    /// Commits the syncs that wait on a server to its journal, also those of streams that have ended.
+    fn share_syncs(&mut self, slot: usize) {
+        let process = self.process(slot);
+        let jobs = process.owners.iter_mut().flat_map(|owner| owner.jobs.values_mut());
+        let requests = jobs.filter_map(|job| if let Job::Sync(_, request) = job { Some(request) } else { None });
+        let mut requests = Vec::from_iter(requests.filter(|request| request.can_be_shared()));
+        process.message_journal.commit(&mut requests);
+        if requests.iter().any(|request| request.is_done()) {
+            self.count("shared syncs");
+        }
     }
 
     /// Runs the next job of an owner before its time. Returns whether there was one.
@@ -224,6 +240,7 @@ impl World {
             self.set_alarm_in(slot, id, alarm, 20 * MS);
         } else {
             let _fails_on_a_bad_disk = self.process(slot).journal.flush();
+            let _fails_on_a_bad_disk = self.process(slot).message_journal.flush();
             self.maintain(slot, id, MaintenanceStep::first(alarm == Alarm::Checkpoint));
         }
     }

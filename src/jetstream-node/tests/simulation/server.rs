@@ -20,7 +20,7 @@ use raft_group::{
     LogState, LogTrust, MemoryLog, Message, RaftLog, ServerHeartbeat, ServerId, Settings, Start, StreamId,
     WindowBudget,
 };
-use store::{CreationJournal, StoreDirectory};
+use store::{CreationJournal, MessageJournal, StoreDirectory};
 
 use crate::api::{Call, Requester};
 use crate::backups::{Backup, Brought, Placed};
@@ -102,6 +102,7 @@ pub(crate) struct Server {
 pub(crate) struct Process {
     pub(crate) settings: Arc<ReplicaSettings>,
     pub(crate) journal: Arc<CreationJournal>,
+    pub(crate) message_journal: Arc<MessageJournal>,
     pub(crate) log_trust: LogTrust,
     pub(crate) node: Node,
     pub(crate) relay: Relay,
@@ -361,7 +362,9 @@ impl World {
         let log_trust =
             LogTrust::start(Arc::new(disk.clone()), Path::new("/data/nats-rs/raft"), log, start, &mut self.rng);
         let log_trust = log_trust.expect("the disk works");
-        let journal = CreationJournal::new(Arc::new(disk.clone()), Path::new("/data"));
+        let (message_journal, replay) =
+            MessageJournal::open(Arc::new(disk.clone()), Path::new("/data")).expect("the disk works");
+        let journal = CreationJournal::new(message_journal.clone(), Path::new("/data"));
         let directory = StoreDirectory::with_journal(&journal, Path::new("/data"), None);
         store::sync_names(disk, Path::new("/data")).expect("the disk works");
         journal.recover().expect("the disk works");
@@ -369,6 +372,9 @@ impl World {
         let mut found_logs = BTreeMap::<_, Vec<_>>::new();
         log.states().into_iter().for_each(|state| found_logs.entry(state.identity.stream).or_default().push(state));
         self.copy_brought(slot, &directory);
+        if replay.writes > 0 {
+            self.count("replays of the journal");
+        }
         let server = &mut self.servers[slot];
         let raft = Arc::new(Settings {
             syncs_entries: profile.syncs_entries,
@@ -407,6 +413,7 @@ impl World {
         self.servers[slot].process = Some(Process {
             settings: Arc::new(settings),
             journal,
+            message_journal,
             node,
             log_trust,
             relay,

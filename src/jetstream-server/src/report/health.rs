@@ -21,6 +21,8 @@ impl JetStream {
     /// Also returns warnings: messages lost to damage, orphans, and other servers that are missing.
     pub fn health(&self, asked: &HealthzOptions) -> (JetStreamHealth, Vec<HealthFinding>) {
         let mut warnings = Vec::from_iter(disk_warning());
+        let of_journal = self.context().flusher.warnings().into_iter();
+        warnings.extend(of_journal.map(|text| HealthFinding::new(HealthFindingKind::JetStream, text)));
         let cluster = self.cluster().map(|cluster| &**cluster);
         if let Some(cluster) = cluster {
             let status = cluster.meta_status().unwrap_or_default();

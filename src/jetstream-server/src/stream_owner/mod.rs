@@ -295,7 +295,9 @@ impl StreamOwner {
 
     /// The same, but a worker continues.
     pub(crate) fn hand_over_result(self: Arc<Self>, result: RunnerInput) {
-        if self.inbox.lock().push_input(result) {
+        let was_empty = self.inbox.lock().push_input(result);
+        self.synced.notify_all();
+        if was_empty {
             self.context.workers.run(Arc::clone(&self));
         }
     }

@@ -49,7 +49,7 @@ const BUFFERS_MAX: usize = 8;
 const BUFFER_LEN_MAX: usize = 16 << 20;
 
 /// A file with a higher number is no block.
-const BLOCK_NUMBER_MAX: u64 = 1 << 62;
+pub(crate) const BLOCK_NUMBER_MAX: u64 = 1 << 62;
 
 const META_KEY: &str = "meta.key";
 pub(super) const EXPIRIES: &str = "thw.db";
@@ -334,6 +334,13 @@ impl FileBacking {
         if self.current.has_filling() { self.cut_to_written() } else { Ok(()) }
     }
 
+    /// Due before a block is overwritten, replaced or removed.
+    fn revoke_copies_of(&mut self, number: u64) {
+        if number == self.current.number {
+            self.current.copies.revoke();
+        }
+    }
+
     /// Takes note of a state that is there, or about to be.
     pub(super) fn record_state_end(&mut self, index: &Index) {
         self.empty_in_state = (index.last_checksum == [0; CHECKSUM_LEN]).then_some(index.last_block);
@@ -362,6 +369,7 @@ impl FileBacking {
 
     fn put_block(&mut self, number: u64, bytes: Vec<u8>) -> Result<()> {
         self.make_current()?;
+        self.revoke_copies_of(number);
         let bytes = self.encrypted(number, bytes)?;
         if std::mem::take(&mut self.is_dir_unsynced) {
             // What took its place without a sync comes first, since this may rely on it.
@@ -380,6 +388,7 @@ impl Backing for FileBacking {
 
     fn create_block(&mut self, number: u64, is_lazy: bool) -> Result<()> {
         debug_assert!(number >= self.current.number, "a start orders the blocks by number");
+        self.current.copies.revoke();
         self.cut_filling()?;
         let key = self.create_key(&self.msgs_dir(), number)?;
         let file = self.disk().open(&self.block_path(number), OpenMode::CreateNew)?;
@@ -425,6 +434,9 @@ impl Backing for FileBacking {
         self.make_current()?;
         let file = self.current_file()?;
         let may_fill = !is_lazy && self.empty_in_state != Some(self.current.number);
+        if is_lazy {
+            self.current.copies.revoke();
+        }
         self.current.append(&*file, bytes, may_fill)?;
         self.record_unsynced(file);
         Ok(())
@@ -434,6 +446,7 @@ impl Backing for FileBacking {
         if self.current.is_to_be_made {
             return Ok(());
         }
+        self.current.copies.revoke();
         let file = self.current_file()?;
         self.current.cut(&*file)?;
         self.record_unsynced(file);
@@ -470,6 +483,7 @@ impl Backing for FileBacking {
 
     fn replace_all(&mut self, number: u64, bytes: &[u8]) -> Result<()> {
         self.staged = None;
+        self.current.copies.revoke();
         let dir = &self.location.dir;
         let new = self.location.dir.join(MSGS_NEW);
         let old = self.location.dir.join(MSGS_OLD);
@@ -508,6 +522,7 @@ impl Backing for FileBacking {
         if self.has_compressed_head(number)? {
             return Ok(false);
         }
+        self.revoke_copies_of(number);
         let mut bytes = bytes.to_vec();
         if let Some(key) = self.block_key(number)? {
             key.apply_keystream(&mut bytes, offset);
@@ -536,6 +551,7 @@ impl Backing for FileBacking {
     }
 
     fn remove_block(&mut self, number: u64) -> Result<()> {
+        self.revoke_copies_of(number);
         self.remove_if_there(&self.block_path(number))?;
         self.length_files().remove(number);
         if self.location.keys.is_some() {
@@ -553,6 +569,7 @@ impl Backing for FileBacking {
     }
 
     fn rest(&mut self) {
+        self.current.copies.end_sync();
         if self.unsynced.is_empty()
             && let Some(file) = self.current.file.take()
         {
@@ -584,7 +601,11 @@ impl Backing for FileBacking {
         if has_work && std::mem::take(&mut self.is_creation_unsynced) {
             add_creation(&self.location.dir, &mut closed, &mut dirs);
         }
-        has_work.then(|| SyncRequest::new(Arc::clone(&self.location.disk), files, dirs).with_closed(closed))
+        let is_current = |file: &Arc<dyn File>| self.current.file.as_ref().is_some_and(|it| Arc::ptr_eq(it, file));
+        let is_only_current = files.iter().all(is_current);
+        let copy = self.current.copies.offer(self.current.written_len()).filter(|_| is_only_current);
+        let disk = Arc::clone(&self.location.disk);
+        has_work.then(|| SyncRequest::new(disk, files, dirs).with_closed(closed).with_copy(copy))
     }
 
     fn write_state(&mut self, index: &Index, side: &SideFiles) -> Result<()> {

@@ -6,6 +6,8 @@ use disk::{File, IdleFile};
 use store_format::checksum::Checksum;
 use store_format::cipher::AssetKey;
 
+use crate::block_write::WriteCopies;
+
 /// The file grows by whole pages.
 const PAGE_LEN: usize = 4096;
 /// So many bytes are filled with zeros at once, at most.
@@ -36,6 +38,7 @@ pub(super) struct CurrentBlock {
     pub(super) lengths_end: Option<Checksum>,
     /// Whether it was never written to and has no file yet.
     pub(super) is_to_be_made: bool,
+    pub(super) copies: WriteCopies,
 }
 
 impl CurrentBlock {
@@ -87,10 +90,14 @@ impl CurrentBlock {
             let mut encrypted = bytes.to_vec();
             key.apply_keystream(&mut encrypted, start as u64);
             file.write_all_at(&encrypted, start as u64)?;
-        } else if end > self.filled_len && self.short_writes >= SHORT_WRITES_MIN {
-            self.append_and_fill(file, bytes)?;
+            self.copies.record_append(&encrypted);
         } else {
-            file.write_all_at(bytes, start as u64)?;
+            if end > self.filled_len && self.short_writes >= SHORT_WRITES_MIN {
+                self.append_and_fill(file, bytes)?;
+            } else {
+                file.write_all_at(bytes, start as u64)?;
+            }
+            self.copies.record_append(bytes);
         }
         self.written_len = end;
         self.filled_len = self.filled_len.max(end);

@@ -28,6 +28,7 @@ use crate::config::StoreConfig;
 use crate::error::Result;
 use crate::location::StoreLocation;
 
+pub(crate) use backing::BLOCK_NUMBER_MAX;
 pub use backing::FileBacking;
 pub use evidence::Evidence;
 pub(crate) use message_ids::{MESSAGE_IDS, OLD_MESSAGE_IDS};

@@ -1,0 +1,83 @@
+//! The message journal of a server that has crashed. After a power failure, it has acknowledged messages that the blocks lack.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::invocation::Invocation;
+use cmd_base::{quantity, shell};
+use disk::RealDisk;
+use store::{JournalError, MessageJournal};
+use store_inspect::layout::StoreRoot;
+
+use crate::cluster::Overlay;
+
+/// Returns the store as a replay would leave it, and warns if that differs from its files.
+pub(super) fn replayed_view(root: StoreRoot, invocation: &Invocation) -> StoreRoot {
+    let view = Arc::new(Overlay::default());
+    let (journal, replay) = match MessageJournal::open(view.clone(), &root.store_dir) {
+        Ok(opened) => opened,
+        Err(error) => {
+            invocation.remark(&format!("warning: {error}"));
+            return root;
+        }
+    };
+    for error in journal.failed_blocks() {
+        invocation.remark(&format!("warning: {error}"));
+    }
+    for set_aside in &replay.set_aside {
+        invocation.remark(&format!(
+            "warning: the journal does not fit the stream {}, which was changed or damaged after a crash; it may lack messages",
+            quantity::one_line(&set_aside.stream)
+        ));
+    }
+    if replay.writes == 0 {
+        return root;
+    }
+    invocation.remark(&format!(
+        "warning: the latest messages are only in the journal, and are included here; nats-server and earlier releases need \
+         this first: {}",
+        prepare_command(&root.store_dir)
+    ));
+    StoreRoot { disk: view, ..root }
+}
+
+/// Returns how many writes the blocks lack. It changes nothing.
+pub(super) fn missing_writes(store_dir: &Path) -> Result<u64, CommandError> {
+    let (_, replay) = MessageJournal::open(Arc::new(Overlay::default()), store_dir).map_err(refused)?;
+    Ok(replay.writes)
+}
+
+/// Refuses a store that is to be copied file by file, if its blocks lack messages.
+pub(super) fn refuse_if_incomplete(store_dir: &Path) -> Result<(), CommandError> {
+    if missing_writes(store_dir)? == 0 {
+        return Ok(());
+    }
+    let message = format!("the latest messages of {} are only in its journal", store_dir.display());
+    Err(CommandError::message(CommandErrorKind::Refused, message).hint_command("replay it", prepare_command(store_dir)))
+}
+
+/// Replays and empties the journal, as a start does. The caller holds the lock of the store.
+pub(super) fn replay(store_dir: &Path) -> Result<(), CommandError> {
+    let (journal, replay) = MessageJournal::open(Arc::new(RealDisk), store_dir).map_err(refused)?;
+    let mut problems = Vec::from_iter(replay.set_aside.iter().map(ToString::to_string));
+    let failed = journal.failed_blocks();
+    problems.extend(failed.iter().map(ToString::to_string));
+    if problems.is_empty() {
+        return Ok(());
+    }
+    let (kind, hint) = if failed.is_empty() {
+        (CommandErrorKind::Findings, "the rest of the journal was replayed; repeat the command to continue")
+    } else {
+        (CommandErrorKind::Failed, "remove the cause, and repeat the command")
+    };
+    Err(CommandError::message(kind, problems.join("; ")).hint(hint))
+}
+
+fn refused(error: JournalError) -> CommandError {
+    CommandError::new(CommandErrorKind::Refused, error)
+}
+
+fn prepare_command(store_dir: &Path) -> shell::Command {
+    shell::Command::new(["store", "prepare-for-go"]).name(&store_dir.to_string_lossy())
+}

@@ -1,0 +1,87 @@
+//! [`JournalFlusher`]: the thread that frees the message journal, and what the server reports about that.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use disk::RealDisk;
+use store::{JournalError, MessageJournal, SetAside, SyncRequest};
+use threads::fault;
+use threads::tasks::Threads;
+
+use crate::stop_signal::StopSignal;
+
+/// For about this long, an acknowledged message may be durable only in the journal.
+const FLUSH_INTERVAL: Duration = Duration::from_secs(1);
+
+#[derive(Debug)]
+pub(crate) struct JournalFlusher {
+    pub(crate) journal: Arc<MessageJournal>,
+    pub(crate) signal: StopSignal,
+    /// What the start could not replay.
+    set_aside: Vec<SetAside>,
+}
+
+impl JournalFlusher {
+    /// Opens the journal of a store directory, which replays it.
+    pub(crate) fn open(store_dir: &Path) -> Result<Arc<Self>, JournalError> {
+        let (journal, replay) = MessageJournal::open(Arc::new(RealDisk), store_dir)?;
+        if replay.writes > 0 {
+            tracing::info!("Replayed {} writes from the journal", replay.writes);
+        }
+        Ok(Arc::new(Self { journal, signal: StopSignal::default(), set_aside: replay.set_aside }))
+    }
+
+    pub(crate) fn start(self: &Arc<Self>) -> std::io::Result<Threads> {
+        let mut logged = self.log_news(&[]);
+        let flusher = Arc::clone(self);
+        let run = move || {
+            loop {
+                flusher.signal.pause(FLUSH_INTERVAL);
+                if flusher.signal.has_stopped() {
+                    return;
+                }
+                // What has failed for good is among the warnings, and the next flush repeats the rest.
+                if let Err(fault) = fault::catch(|| flusher.journal.flush()) {
+                    fault.report("the journal was not freed");
+                }
+                logged = flusher.log_news(&logged);
+            }
+        };
+        Ok(vec![threads::tasks::start_plain_thread("journal".to_owned(), || {}, run)?])
+    }
+
+    /// See [`MessageJournal::commit`].
+    pub(crate) fn commit(&self, requests: &mut [&mut SyncRequest]) {
+        self.journal.commit(requests);
+        if self.journal.is_filling_up() {
+            self.signal.wake();
+        }
+    }
+
+    /// Returns what is wrong with the journal, as sentences. It does not wait for the disk.
+    pub(crate) fn warnings(&self) -> Vec<String> {
+        let mut warnings = Vec::from_iter(self.set_aside.iter().map(|set_aside| format!("JetStream {set_aside}")));
+        warnings.extend(self.journal.failed_blocks().iter().map(|error| format!("JetStream {error}")));
+        if let Some(reason) = self.journal.failure() {
+            warnings.push(format!("JetStream cannot use its journal, so each stream syncs its own files: {reason}"));
+        }
+        warnings
+    }
+
+    /// Logs the warnings that are not `logged`, and returns all.
+    fn log_news(&self, logged: &[String]) -> Vec<String> {
+        let warnings = self.warnings();
+        for warning in warnings.iter().filter(|warning| !logged.contains(warning)) {
+            tracing::warn!("{warning}");
+        }
+        warnings
+    }
+
+    /// Leaves the journal empty, after the streams and the thread have stopped.
+    pub(crate) fn close(&self) {
+        if let Err(error) = self.journal.close() {
+            tracing::error!("Cannot empty the journal; the next start replays it: {error}");
+        }
+    }
+}

@@ -1,0 +1,254 @@
+//! [`MessageJournal`]: makes the appends of many streams durable with one sync.
+//!
+//! 1. A stream writes its records to its block, as it always does. If they are few, its [`SyncRequest`] has a copy of them.
+//! 2. [`MessageJournal::commit`] appends the copies of many requests to a file in `nats-rs/.journal`, and syncs that.
+//! 3. [`MessageJournal::flush`] syncs the blocks soon after, and overwrites their entries with zeros.
+//! 4. After a power failure, [`MessageJournal::open`] writes to the blocks what they lack, before anything reads them (`replay`).
+//!
+//! **Invariant:** a block only grows while the journal has entries of it. Before any other change, the block is synced and its
+//! entries are overwritten (`guard`). So a replay never undoes an erasure, a compaction, a purge or a deletion.
+
+mod block;
+mod entry;
+mod guard;
+mod replay;
+mod segment;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::{Arc, Weak};
+
+use disk::{Disk, Operation, Result, work_in_order};
+use parking_lot::Mutex;
+
+use crate::sync_request::SyncRequest;
+use block::JournaledBlock;
+use entry::BlockName;
+pub use replay::{JOURNAL_DIRECTORY, JournalError, Replay, SetAside};
+use segment::{Held, SEGMENT_LEN_MAX, Segment};
+
+/// One takes entries while the other is freed.
+const SEGMENTS_MIN: usize = 2;
+/// After a failure, the journal takes no entries for so many flushes.
+const PAUSED_FLUSHES: u32 = 60;
+/// After so many flushes without an entry, the files are removed.
+const IDLE_FLUSHES_MAX: u32 = 10;
+
+/// The journal of one `store_dir`, and the [`Disk`] through which all its blocks have to be reached.
+///
+/// Locks are taken in the order `idle_flushes`, a segment, the syncs of a block, `blocks`, `pause`. The last two are never held while
+/// the disk is used.
+#[derive(Debug)]
+pub struct MessageJournal {
+    me: Weak<Self>,
+    disk: Arc<dyn Disk>,
+    root: PathBuf,
+    segments: Vec<Mutex<Segment>>,
+    /// The index of the segment that takes entries.
+    active: AtomicUsize,
+    is_filling_up: AtomicBool,
+    /// The blocks that have entries.
+    blocks: Mutex<BTreeMap<PathBuf, Arc<JournaledBlock>>>,
+    pause: Mutex<Option<Pause>>,
+    /// Held during a flush.
+    idle_flushes: Mutex<u32>,
+}
+
+#[derive(Debug)]
+struct Pause {
+    reason: String,
+    flushes_left: u32,
+}
+
+impl MessageJournal {
+    /// Replays what a crash has left in the journal of the store directory `root`, and returns the journal. The caller holds the
+    /// lock of that directory, and has not opened a stream. Without a crash, this only looks for a directory.
+    ///
+    /// # Errors
+    /// The journal cannot be read, or a newer version has written it. Nothing was changed then.
+    pub fn open(disk: Arc<dyn Disk>, root: &Path) -> std::result::Result<(Arc<Self>, Replay), JournalError> {
+        let (mut segments, replay) = replay::replay(&*disk, root)?;
+        let held = segments.iter().flat_map(Segment::held);
+        let blocks = held.map(|held| (held.block.path.clone(), Arc::clone(&held.block))).collect();
+        let active = AtomicUsize::new(segments.len());
+        segments.resize_with(SEGMENTS_MIN.max(segments.len() + 1), Segment::default);
+        let journal = Arc::new_cyclic(|me| Self {
+            me: Weak::clone(me),
+            disk,
+            root: root.to_owned(),
+            segments: segments.into_iter().map(Mutex::new).collect(),
+            active,
+            is_filling_up: AtomicBool::new(false),
+            blocks: Mutex::new(blocks),
+            pause: Mutex::default(),
+            idle_flushes: Mutex::default(),
+        });
+        Ok((journal, replay))
+    }
+
+    /// Makes requests durable with one sync, so that [`SyncRequest::is_done`] holds for them.
+    ///
+    /// The others stay as they are, and sync their own files when they are run: those without a copy, and all while the journal is
+    /// full or has failed.
+    pub fn commit(&self, requests: &mut [&mut SyncRequest]) {
+        let index = self.active.load(Ordering::Acquire);
+        let mut segment = self.segments[index].lock();
+        if segment.is_closed() || self.pause.lock().is_some() {
+            return;
+        }
+        if let Err(error) = self.append(&mut segment, index, requests) {
+            self.begin_pause(&error);
+        }
+        if segment.end() > SEGMENT_LEN_MAX / 2 {
+            self.is_filling_up.store(true, Ordering::Relaxed);
+        }
+    }
+
+    fn append(&self, segment: &mut Segment, index: usize, requests: &mut [&mut SyncRequest]) -> Result<()> {
+        let copies = requests.iter().filter_map(|request| request.copy());
+        let len_max = copies.map(|(path, write)| entry::encoded_len(path.as_os_str().len(), &write)).sum();
+        if len_max > segment.room() {
+            segment.reserve(&*self.disk, &self.root.join(JOURNAL_DIRECTORY), index, len_max)?;
+        }
+        let mut bytes = Vec::with_capacity(len_max);
+        let mut held = Vec::with_capacity(requests.len());
+        let mut taken = Vec::with_capacity(requests.len());
+        // A store revokes its copy before it changes the block, and the guard then takes this lock. So either the copy is gone here,
+        // or the guard finds its entry.
+        let mut blocks = self.blocks.lock();
+        for request in requests {
+            let Some((path, write)) = request.copy() else { continue };
+            if bytes.len() + entry::encoded_len(path.as_os_str().len(), &write) > segment.room() {
+                continue;
+            }
+            let Some(block) = blocks.get(path).cloned().or_else(|| self.new_block(path)) else { continue };
+            if block.has_failed() {
+                continue;
+            }
+            if block.end() == 0 {
+                blocks.insert(block.path.clone(), Arc::clone(&block));
+            }
+            block.add_entry(write.end());
+            let start = segment.end() + bytes.len();
+            entry::encode(&mut bytes, segment.marker(), &block.name, &write);
+            held.push(Held { block, block_end: write.end(), place: start..segment.end() + bytes.len() });
+            taken.push(request);
+        }
+        drop(blocks);
+        if !taken.is_empty() {
+            segment.append(&*self.disk, &bytes, held)?;
+        }
+        for request in taken {
+            request.set_done();
+        }
+        Ok(())
+    }
+
+    /// `None` for a block that no replay would find, such as one of a restore.
+    fn new_block(&self, path: &Path) -> Option<Arc<JournaledBlock>> {
+        let name = path.strip_prefix(&self.root).ok()?.to_str().filter(|name| BlockName::parse(name).is_some())?;
+        Some(Arc::new(JournaledBlock::new(path.to_owned(), name.to_owned())))
+    }
+
+    fn begin_pause(&self, error: &disk::Error) {
+        *self.pause.lock() = Some(Pause { reason: error.to_string(), flushes_left: PAUSED_FLUSHES });
+    }
+
+    /// Returns why the journal takes no entries for now.
+    pub fn failure(&self) -> Option<String> {
+        self.pause.lock().as_ref().map(|pause| pause.reason.clone())
+    }
+
+    /// Returns an error for each block that could not be synced or replayed. Its stream stores nothing until the next start.
+    pub fn failed_blocks(&self) -> Vec<disk::Error> {
+        self.blocks.lock().values().filter_map(|block| block.check(Operation::Write).err()).collect()
+    }
+
+    /// Whether the next flush should come before its time.
+    pub fn is_filling_up(&self) -> bool {
+        self.is_filling_up.load(Ordering::Relaxed)
+    }
+
+    /// Syncs the blocks that have entries, and frees these. Commits continue meanwhile. A server calls it once a second.
+    ///
+    /// # Errors
+    /// The first block or file that fails. All else is done, and the entries that are still needed stay.
+    pub fn flush(&self) -> Result<()> {
+        let mut idle_flushes = self.idle_flushes.lock();
+        self.pause.lock().take_if(|pause| {
+            pause.flushes_left -= 1;
+            pause.flushes_left == 0
+        });
+        let is_idle = self.blocks.lock().is_empty();
+        *idle_flushes = if is_idle { idle_flushes.saturating_add(1) } else { 0 };
+        let next = (self.active.load(Ordering::Acquire) + 1) % self.segments.len();
+        let is_next_free = {
+            let segment = self.segments[next].lock();
+            segment.held().is_empty() && !segment.is_closed()
+        };
+        let turns = is_next_free && !is_idle;
+        if turns {
+            self.active.store(next, Ordering::Release);
+        }
+        self.is_filling_up.store(false, Ordering::Relaxed);
+        self.free_all(turns.then_some(next), *idle_flushes >= IDLE_FLUSHES_MAX)
+    }
+
+    /// Flushes the journal and removes its files, at a clean stop.
+    ///
+    /// # Errors
+    /// As [`MessageJournal::flush`]. The next start replays what stays.
+    pub fn close(&self) -> Result<()> {
+        let _flushing = self.idle_flushes.lock();
+        self.free_all(None, true)
+    }
+
+    /// Syncs all blocks, and frees their entries in all segments but the `spared` one.
+    fn free_all(&self, spared: Option<usize>, removes_files: bool) -> Result<()> {
+        let blocks: Vec<Arc<JournaledBlock>> = self.blocks.lock().values().cloned().collect();
+        let mut outcome = self.sync_blocks(&blocks);
+        for (_, segment) in self.segments.iter().enumerate().filter(|(index, _)| Some(*index) != spared) {
+            let mut segment = segment.lock();
+            outcome = outcome.and(self.free(&mut segment, Held::is_needless));
+            if segment.held().is_empty() && (removes_files || segment.is_closed()) {
+                outcome = outcome.and(segment.remove(&*self.disk).map(drop));
+            }
+        }
+        outcome
+    }
+
+    /// Syncs blocks side by side, also after an error. Returns the first one.
+    fn sync_blocks(&self, blocks: &[Arc<JournaledBlock>]) -> Result<()> {
+        let mut first_error = None;
+        let sync = |block: &Arc<JournaledBlock>| block.sync(&*self.disk);
+        work_in_order(self.disk.syncs_at_once(), blocks, sync, |synced| {
+            first_error = first_error.take().or(synced.err());
+            Ok(())
+        })?;
+        first_error.map_or(Ok(()), Err)
+    }
+
+    /// Removes the chosen entries durably. If they cannot be overwritten, the other blocks are synced and the whole file goes.
+    fn free(&self, segment: &mut Segment, is_chosen: impl Fn(&Held) -> bool) -> Result<()> {
+        let freed = match segment.wipe(&*self.disk, &is_chosen) {
+            Ok(wiped) => wiped,
+            Err(error) => {
+                self.begin_pause(&error);
+                for other in segment.held().iter().filter(|held| !is_chosen(held)) {
+                    other.block.sync(&*self.disk)?;
+                }
+                segment.remove(&*self.disk)?
+            }
+        };
+        let mut blocks = self.blocks.lock();
+        for held in &freed {
+            if held.block.remove_entry() {
+                blocks.remove(&held.block.path);
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,98 @@
+//! A store in which a power failure has left an acknowledged message only in the journal: with a start, the tools and nats-server.
+
+use std::path::Path;
+use std::process::{Command, Output};
+use std::sync::Arc;
+
+use clock::Clock;
+use disk::{Disk, OpenMode, RealDisk};
+use serde_json::{Value, json};
+use store::{FileStore, JOURNAL_DIRECTORY, MessageJournal, NewMessage, StoreConfig, StoreDirectory};
+use support::{Implementation, Launch, Server};
+use tempfile::TempDir;
+
+use crate::durable::client::Client;
+
+fn start(implementation: Implementation, store_dir: &Path) -> Server {
+    let config = format!("http: 127.0.0.1:@HTTP_PORT@\njetstream {{ store_dir: \"{}\" }}", store_dir.display());
+    Launch::new(implementation).config(config).start().expect("the server starts")
+}
+
+/// Returns a store whose stream `S` has the message 1 in its block, and 2 in the journal.
+fn after_power_failure() -> TempDir {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let mut server = start(Implementation::NatsRs, folder.path());
+    Client::connect(&server).api("STREAM.CREATE.S", &json!({ "name": "S" }));
+    server.stop().expect("it stops");
+
+    let (journal, _) = MessageJournal::open(Arc::new(RealDisk), folder.path()).expect("there is none");
+    let location = StoreDirectory::new(journal.clone(), folder.path(), None).stream_location("$G", "S");
+    let block = location.dir.join("msgs/1.blk");
+    let now = Clock::real().wall();
+    let mut store = FileStore::open(location, StoreConfig::new("S"), now).expect("it opens");
+    let mut lengths = Vec::new();
+    for payload in ["in the block", "in the journal"] {
+        store.append(NewMessage { subject: b"S", headers: b"", payload: payload.as_bytes() }, now).expect("it fits");
+        let mut request = store.start_sync().expect("it fits").expect("it has to be synced");
+        journal.commit(&mut [&mut request]);
+        store.handle_synced(request.run()).expect("the disk works");
+        lengths.push(RealDisk.metadata(&block).expect("it exists").len);
+    }
+    RealDisk.open(&block, OpenMode::Write).and_then(|file| file.set_len(lengths[0])).expect("the disk works");
+    folder
+}
+
+fn state(server: &Server) -> Value {
+    Client::connect(server).api("STREAM.INFO.S", &json!({}))["state"].take()
+}
+
+fn tool(command: &str, store_dir: &Path, more: &[&str]) -> Output {
+    Command::new(support::nats_rs()).args(["store", command]).arg(store_dir).args(more).output().expect("it runs")
+}
+
+#[test]
+fn a_start_replays_the_journal_and_reports_no_loss() {
+    let store = after_power_failure();
+    let server = start(Implementation::NatsRs, store.path());
+    let state = state(&server);
+    assert!(state["messages"] == 2 && state["lost"].is_null(), "{state}");
+    assert_eq!(RealDisk.list(&store.path().join(JOURNAL_DIRECTORY)).expect("it exists"), []);
+}
+
+#[test]
+fn the_tools_see_the_journal_and_replay_it_for_nats_server() {
+    let store = after_power_failure();
+    let printed = tool("cat", store.path(), &["S"]);
+    assert!(String::from_utf8_lossy(&printed.stdout).contains("in the journal"), "{printed:?}");
+    assert!(String::from_utf8_lossy(&printed.stderr).contains("store prepare-for-go"), "{printed:?}");
+    let verified = tool("verify", store.path(), &[]);
+    assert!(verified.status.success(), "{verified:?}");
+    let copy = tempfile::tempdir().expect("a temporary folder");
+    let copied = tool("snapshot", store.path(), &[&copy.path().to_string_lossy()]);
+    assert!(copied.status.success(), "{copied:?}");
+    assert_eq!(tool("prepare-for-go", store.path(), &["--dry-run"]).status.code(), Some(4));
+
+    let prepared = tool("prepare-for-go", store.path(), &["--yes", "--server-stopped"]);
+    assert!(prepared.status.success(), "{prepared:?}");
+    assert!(String::from_utf8_lossy(&prepared.stderr).contains("Replayed 1 write "), "{prepared:?}");
+    for dir in [store.path(), copy.path()] {
+        assert_eq!(state(&start(Implementation::NatsServer, dir))["messages"], 2);
+    }
+}
+
+#[test]
+fn what_nats_server_has_written_in_the_place_of_an_entry_stays_and_is_reported() {
+    let store = after_power_failure();
+    let mut theirs = start(Implementation::NatsServer, store.path());
+    Client::connect(&theirs).publish("S", "");
+    theirs.stop().expect("it stops");
+
+    let server = start(Implementation::NatsRs, store.path());
+    assert_eq!(Client::connect(&server).api("STREAM.MSG.GET.S", &json!({ "seq": 2 }))["message"]["data"], "aXQ=");
+    let report = "stream '$G > S' was changed by another program";
+    server.wait_for_log(report).expect("it is logged");
+    let health = server.monitor("/healthz?details=true").expect("it responds");
+    assert!(String::from_utf8_lossy(&health.body).contains("was changed by another program"), "{health:?}");
+    let kept = std::fs::read(store.path().join("nats-rs/$G/streams/S/quarantine/1-journal1.blk")).expect("it is kept");
+    assert!(String::from_utf8_lossy(&kept).contains("in the journal"));
+}
