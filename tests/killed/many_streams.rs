@@ -18,13 +18,17 @@ fn connect(server: &Server) -> Client {
 pub(crate) fn create(client: &mut Client) {
     for stream in 0..STREAMS {
         let max_bytes = if stream % 3 == 0 { 60_000 } else { -1 };
-        client.expect_api(&format!("STREAM.CREATE.S{stream}"), &json!({ "name": format!("S{stream}"), "max_bytes": max_bytes }));
+        client.expect_api(
+            &format!("STREAM.CREATE.S{stream}"),
+            &json!({ "name": format!("S{stream}"), "max_bytes": max_bytes }),
+        );
     }
 }
 
 /// Sends one message to each stream, all at once.
 fn send_round(client: &mut Client, payload: &str) {
-    let publication = |stream| support::publication(&format!("S{stream}"), &client.new_reply(), b"", payload.as_bytes());
+    let publication =
+        |stream| support::publication(&format!("S{stream}"), &client.new_reply(), b"", payload.as_bytes());
     let bytes = Vec::from_iter((0..STREAMS).flat_map(publication));
     client.peer().send(bytes).expect("the connection is open");
 }

@@ -13,8 +13,8 @@ use store_format::cipher::ServerKey;
 use store_inspect::change::{Applied, Changer, Plan, Summary, apply};
 use store_inspect::layout::list_or_none;
 
-use super::{in_use, journal};
 use super::place::{Place, StoreArgs, inspect_error, now};
+use super::{in_use, journal};
 
 /// How a change is made.
 #[derive(Clone, Debug, clap::Args)]

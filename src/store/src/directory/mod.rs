@@ -2,7 +2,7 @@
 //!
 //! `jetstream/ACCOUNT/streams/STREAM/` is as the Go server lays it out. What is ours alone lies beside it:
 //! `nats-rs/ACCOUNT/streams/STREAM/` holds `stream.meta`, `stream.key`, `consumers/` with `NAME.meta`, `NAME.key` and `NAME.log`,
-//! `high-water`, `block-stamps`, `message-ids`, `message-ids.old`, `mark`, `convert/` and `quarantine/`; `nats-rs/creations` is the journal of new streams and consumers, `nats-rs/.removed/` what is being removed, `nats-rs/.restoring/` what is being restored. Whatever is
+//! `high-water`, `block-stamps`, `message-ids`, `message-ids.old`, `mark`, `convert/` and `quarantine/`; `nats-rs/creations` is the journal of new streams and consumers, `nats-rs/.journal/` that of messages, `nats-rs/.removed/` what is being removed, `nats-rs/.restoring/` what is being restored. Whatever is
 //! incomplete is reported and left where it is.
 
 mod deleted;

@@ -94,8 +94,9 @@ pub(super) fn encode(out: &mut Vec<u8>, marker: Marker, name: &str, write: &Bloc
 pub(super) fn decode(file: &[u8], marker: Marker) -> Result<Vec<Entry>, NewerEntry> {
     let mut entries = Vec::new();
     let mut start = 0;
-    while let Some(rest) = file.get(start..) {
-        let Some(body) = intact_body(rest, marker) else {
+    while let Some(skipped) = file[start..].iter().position(|byte| *byte == marker[0]) {
+        start += skipped;
+        let Some(body) = intact_body(&file[start..], marker) else {
             start += 1;
             continue;
         };

@@ -153,7 +153,8 @@ fn replay_block(disk: &dyn Disk, root: &Path, name: &str, writes: &[&BlockWrite]
         opened => {
             let file = opened?;
             let neighbours = disk.list(path.parent().unwrap_or(root))?;
-            let is_later = |other: &DirEntry| !other.is_dir && block_number(Path::new(&other.name)) > Some(block.number);
+            let is_later =
+                |other: &DirEntry| !other.is_dir && block_number(Path::new(&other.name)) > Some(block.number);
             let is_last = !neighbours.iter().any(is_later);
             for write in writes {
                 match fit(&*file, write)? {

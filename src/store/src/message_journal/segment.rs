@@ -13,7 +13,7 @@ use super::entry::Marker;
 /// A segment is never longer.
 pub(super) const SEGMENT_LEN_MAX: usize = 8 << 20;
 /// A file grows by zeros, so that most syncs change no metadata. It doubles, within these bounds.
-const GROWTH_MIN: usize = 64 << 10;
+const GROWTH_MIN: usize = 4 << 10;
 const GROWTH_MAX: usize = 1 << 20;
 /// It does not grow into the last free space, which the streams need more.
 const FREE_BYTES_MIN: u64 = 2 * SEGMENT_LEN_MAX as u64;
@@ -108,6 +108,8 @@ impl Segment {
 
     fn create(&mut self, disk: &dyn Disk, dir: &Path, index: usize) -> Result<()> {
         clock::Rng::secret_bytes(&mut self.marker);
+        // So that a reader skips zeros quickly.
+        self.marker[0] |= 0x80;
         let path = dir.join(format!("{index}-{:016x}", u64::from_be_bytes(self.marker)));
         disk.create_dir_all(dir)?;
         self.file = Some(disk.open(&path, OpenMode::CreateNew)?);

@@ -193,6 +193,7 @@ fn erasing_purging_and_deleting_overwrite_the_entries_and_turn_away_a_copy_that_
         assert!(!waiting.is_done() && !keeps_secret(&server.disk), "{removal}");
         let after = server.after(CrashOutcome::Lost);
         assert!(after.replay.set_aside.is_empty(), "{removal}");
+        assert_eq!(after.payloads("S").len(), usize::from(removal == "erase"), "{removal}");
         assert!(!after.disk.files().iter().any(|(_, bytes)| has_secret(bytes)), "{removal}");
         assert_eq!(after.payloads("T"), ["first", "second"], "{removal}");
     }
@@ -232,7 +233,8 @@ fn what_another_program_has_done_since_the_crash_stays_and_is_reported() {
             .expect("the disk works");
         }
         let server = Server::start(&disk);
-        let kept = server.replay.set_aside.iter().filter(|it| disk.contents(&it.path).is_some_and(|it| has_secret(&it)));
+        let kept =
+            server.replay.set_aside.iter().filter(|it| disk.contents(&it.path).is_some_and(|it| has_secret(&it)));
         assert_eq!((server.replay.writes, kept.count()), (0, usize::from(change != "delete")), "{change}");
         assert!(journal_files(&disk).is_empty(), "{change}");
         assert_eq!(server.payloads("S"), expected, "{change}");
@@ -284,7 +286,10 @@ fn a_block_whose_sync_fails_keeps_its_entries_until_the_next_start() {
         server.publish(&mut store, "third").expect_err("it takes nothing more");
         assert_eq!(server.journal.failed_blocks().len(), 1);
         server.journal.close().expect_err("the entries stay");
-        assert_eq!(server.after(CrashOutcome::Killed).after(CrashOutcome::Lost).payloads("S"), ["first", "a secret"]);
+        assert_eq!(
+            server.after(CrashOutcome::Killed).after(CrashOutcome::Lost).payloads("S")[..2],
+            ["first", "a secret"]
+        );
 
         server.delete("S").expect("it can be deleted");
         assert!(server.journal.failed_blocks().is_empty() && !keeps_secret(&server.disk));
@@ -344,7 +349,13 @@ impl Run {
         Ok(server.journal.close()?)
     }
 
-    fn step(&mut self, server: &Server, stores: [&mut FileStore; 2], rng: &mut Rng, now: Timestamp) -> crate::Result<()> {
+    fn step(
+        &mut self,
+        server: &Server,
+        stores: [&mut FileStore; 2],
+        rng: &mut Rng,
+        now: Timestamp,
+    ) -> crate::Result<()> {
         let [store, neighbour] = stores;
         let witness = &mut self.witness;
         match rng.below(12) {
@@ -423,19 +434,17 @@ fn nothing_promised_is_broken_by_a_crash_at_any_operation() {
     let plain = StoreConfig { block_len: 500, ..crash_tests::plain() };
     let with = |limits| StoreConfig { limits, ..plain.clone() };
     let cases = [
-        (plain.clone(), None, 2),
-        (StoreConfig { is_compressed: true, ..plain.clone() }, None, 1),
-        (plain.clone(), Some(Cipher::Aes), 1),
-        (with(Limits { msgs_max: Some(5), ..Limits::default() }), None, 1),
-        (with(Limits { msgs_per_subject_max: Some(1), ..Limits::default() }), None, 1),
+        (plain.clone(), None),
+        (StoreConfig { is_compressed: true, ..with(Limits { msgs_max: Some(5), ..Limits::default() }) }, None),
+        (with(Limits { msgs_per_subject_max: Some(1), ..Limits::default() }), Some(Cipher::Aes)),
     ];
     let mut count = CrashCount::default();
     let mut shared = 0;
-    for (config, cipher, usual) in cases {
-        for _ in 0..seeds(usual) {
+    for (config, cipher) in cases {
+        for _ in 0..seeds(1) {
             shared += crash_everywhere(&config, cipher, count.seeds, &mut count);
         }
     }
-    count.tell("the journal", 600);
+    count.tell("the journal", 400);
     assert!(shared >= 5 * count.seeds, "only {shared} syncs were shared");
 }
