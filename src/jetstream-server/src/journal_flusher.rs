@@ -33,7 +33,7 @@ impl JournalFlusher {
     }
 
     pub(crate) fn start(self: &Arc<Self>) -> std::io::Result<Threads> {
-        let mut logged = self.log_news(&[]);
+        let mut logged = log_news(self.warnings(), &[]);
         let flusher = Arc::clone(self);
         let run = move || {
             loop {
@@ -41,11 +41,14 @@ impl JournalFlusher {
                 if flusher.signal.has_stopped() {
                     return;
                 }
-                // What has failed for good is among the warnings, and the next flush repeats the rest.
-                if let Err(fault) = fault::catch(|| flusher.journal.flush()) {
-                    fault.report("the journal was not freed");
+                let flushed = fault::catch(|| flusher.journal.flush());
+                let mut warnings = flusher.warnings();
+                match flushed {
+                    Ok(Ok(())) => {}
+                    Ok(Err(error)) => warnings.push(format!("JetStream cannot free all of its journal: {error}")),
+                    Err(fault) => fault.report("the journal was not freed"),
                 }
-                logged = flusher.log_news(&logged);
+                logged = log_news(warnings, &logged);
             }
         };
         Ok(vec![threads::tasks::start_plain_thread("journal".to_owned(), || {}, run)?])
@@ -69,19 +72,18 @@ impl JournalFlusher {
         warnings
     }
 
-    /// Logs the warnings that are not `logged`, and returns all.
-    fn log_news(&self, logged: &[String]) -> Vec<String> {
-        let warnings = self.warnings();
-        for warning in warnings.iter().filter(|warning| !logged.contains(warning)) {
-            tracing::warn!("{warning}");
-        }
-        warnings
-    }
-
     /// Leaves the journal empty, after the streams and the thread have stopped.
     pub(crate) fn close(&self) {
         if let Err(error) = self.journal.close() {
             tracing::error!("Cannot empty the journal; the next start replays it: {error}");
         }
     }
+}
+
+/// Logs the warnings that are not `logged`, and returns all.
+fn log_news(warnings: Vec<String>, logged: &[String]) -> Vec<String> {
+    for warning in warnings.iter().filter(|warning| !logged.contains(warning)) {
+        tracing::warn!("{warning}");
+    }
+    warnings
 }
