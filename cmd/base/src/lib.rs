@@ -38,11 +38,10 @@ pub mod system_account;
 pub mod template;
 pub mod translate;
 pub mod wait;
-pub mod waiting;
 pub mod words;
 mod yaml_slips;
 
-pub use client::{quantity, shell};
+pub use client::{quantity, shell, sort};
 
 /// Runs the one of several commands that was chosen: each variant is named with its function.
 ///

@@ -9,7 +9,7 @@ use client::{Connection, Histogram};
 use cmd_base::argument;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Fields, Table, View};
+use cmd_base::output::{Block, Columns, Fields, View};
 use futures_util::StreamExt;
 use serde::Serialize;
 
@@ -78,7 +78,8 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
     }
     let subject = a.client().new_inbox();
     let messages = b.subscribe(&subject, None).await?;
-    let (rtt_a, rtt_b) = (a.sync().await?, b.sync().await?);
+    let rtt_a = a.sync().await?;
+    let rtt_b = b.sync().await?;
     wait_for_route(&a, &b).await?;
     let total = wanted_messages(args)?;
     invocation.remark(&format!("Publishing {total} messages of {size} bytes at {} per second", args.rate));
@@ -89,7 +90,9 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
     let times: Vec<Duration> =
         arrivals.iter().filter_map(|(number, at)| Some(at.saturating_duration_since(*sent_at.get(*number)?))).collect();
     let mut histogram = Histogram::default();
-    times.iter().for_each(|time| histogram.record(*time));
+    for time in &times {
+        histogram.record(*time);
+    }
     if let Some(path) = &args.histogram {
         write_files(path, &histogram, &times)?;
     }
@@ -233,10 +236,10 @@ impl View for Latency {
             .row("Mean", time(self.mean_ns))
             .row("Standard deviation", time(self.standard_deviation_ns))
             .row("Maximum", time(self.max_ns));
-        let mut table = Table::new().number("Percentile").number("Latency");
-        for row in &self.percentiles {
-            table.push([row.percent.to_string(), time(row.nanoseconds)]);
-        }
-        vec![Block::Fields(fields), Block::Table(table)]
+        let table = Columns::of(&self.percentiles)
+            .number("Percentile", |row| row.percent)
+            .number("Latency", |row| time(row.nanoseconds))
+            .untitled();
+        vec![Block::Fields(fields), table]
     }
 }

@@ -5,7 +5,6 @@ use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 use ratatui::widgets::Paragraph;
 
-use super::columns::connection_columns;
 use super::table::draw_page;
 use super::{draw_warnings, header};
 use crate::format::clean;
@@ -36,7 +35,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme) {
 
 /// How many connections there are and which of them are shown, in which order.
 pub(super) fn title_line(app: &App, theme: Theme) -> Line<'static> {
-    let (board, query) = (app.board(), app.query());
+    let board = app.board();
+    let query = app.query();
     let shown = app.visible_rows().len();
     let mut pairs = vec![("Connections: ", format!("{} {}", board.total, query.state))];
     if u64::try_from(shown).unwrap_or(u64::MAX) != board.total {
@@ -56,6 +56,5 @@ pub(super) fn draw_table(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Th
     let rows = app.visible_rows();
     let selected = app.selected_index(&rows);
     let note = if app.filter_text().is_empty() { "no connections" } else { "no connection matches the filter" };
-    let columns = (|page: &[&_]| connection_columns(app, page), note);
-    draw_page(frame, area, (app, theme), (&rows, selected), columns);
+    draw_page(frame, area, app, theme, &rows, selected, note);
 }

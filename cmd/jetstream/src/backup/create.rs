@@ -9,7 +9,7 @@ use client::{JetStream, SnapshotHead, SnapshotOptions};
 use cmd_base::argument;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table, View};
+use cmd_base::output::{Block, Columns, View};
 use cmd_base::progress::Progress;
 use cmd_base::quantity;
 use cmd_store::backup::{DATA_FILE, HEAD_FILE, MANIFEST_FILE};
@@ -176,9 +176,11 @@ async fn all(
     }
     std::fs::create_dir_all(target).map_err(|error| crate::kv::not_written(target, &error))?;
     let progress = invocation.progress(how.progress.is_wanted());
-    let (mut rows, mut failures) = (Vec::new(), Vec::new());
+    let mut rows = Vec::new();
+    let mut failures = Vec::new();
     for info in &streams.items {
-        let (name, place) = (&info.config.name, target.join(&info.config.name));
+        let name = &info.config.name;
+        let place = target.join(&info.config.name);
         match how.take(&jetstream, name, &place, &progress).await {
             Ok(taken) => rows.push(taken),
             Err(error) => {
@@ -363,7 +365,8 @@ impl Taken {
 
 impl View for Taken {
     fn view(&self) -> Vec<Block> {
-        let (messages, bytes) = (quantity::counted(self.messages, "message"), quantity::bytes(self.bytes));
+        let messages = quantity::counted(self.messages, "message");
+        let bytes = quantity::bytes(self.bytes);
         let text = match &self.reason {
             Some(reason) => format!("The backup of the stream {} was {}: {reason}", self.stream, self.result),
             None => format!("Wrote {messages} of the stream {} to {} ({bytes})", self.stream, self.backup),
@@ -376,14 +379,14 @@ fn blocks(rows: &[Taken]) -> Vec<Block> {
     if rows.is_empty() {
         return vec![Block::sentence("No streams")];
     }
-    let mut table =
-        Table::titled("Backups").text("Stream").text("Result").number("Messages").number("Bytes").text("Reason");
-    for row in rows {
-        let (messages, bytes) = (quantity::count(row.messages), quantity::bytes(row.bytes));
-        let reason = row.reason.clone().unwrap_or_default();
-        table.push([row.stream.clone(), row.result.to_owned(), messages, bytes, reason]);
-    }
-    vec![Block::Table(table)]
+    let table = Columns::of(rows)
+        .text("Stream", |row| &row.stream)
+        .text("Result", |row| row.result)
+        .count("Messages", |row| row.messages)
+        .bytes("Bytes", |row| row.bytes)
+        .text("Reason", |row| row.reason.as_deref().unwrap_or_default())
+        .titled("Backups");
+    vec![table]
 }
 
 #[cfg(test)]

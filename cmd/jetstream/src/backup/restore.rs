@@ -10,8 +10,9 @@ use cmd_base::argument;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::interrupt::interruptible;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
+use cmd_base::output::{Block, Columns};
 use cmd_base::quantity;
+use cmd_base::sort;
 use cmd_store::backup::{DATA_FILE, DATA_FILE_NEWER, HEAD_FILE, MANIFEST_FILE};
 use jetstream_api::StreamInfo;
 use serde::Serialize;
@@ -99,7 +100,7 @@ pub(super) struct EditArgs {
     #[arg(long, value_name = "NAME")]
     rename: Option<String>,
     /// Setting to change, for example subjects='["a.>"]' or max_age=0; can be repeated
-    #[arg(long = "set", value_name = "SETTING=VALUE", value_parser = crate::stream::config_flags::pair)]
+    #[arg(long = "set", value_name = "SETTING=VALUE", value_parser = cmd_base::argument::pair)]
     sets: Vec<(String, String)>,
 }
 
@@ -118,7 +119,7 @@ pub(super) struct Put {
 /// Puts back what is named.
 pub async fn restore(args: &RestoreArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
     if !args.contexts.is_empty() {
-        return installation::restore(&args.backup, &args.contexts, (&args.how, &args.edits), invocation).await;
+        return installation::restore(&args.backup, &args.contexts, &args.how, &args.edits, invocation).await;
     }
     installation::refuse_without_contexts(&args.backup)?;
     if args.all {
@@ -153,7 +154,7 @@ async fn all(
             backups.push(path);
         }
     }
-    backups.sort();
+    sort::ascending(&mut backups);
     if backups.is_empty() {
         let text = format!("{} contains no backups", directory.display());
         return Err(CommandError::message(CommandErrorKind::NotFound, text));
@@ -170,7 +171,8 @@ async fn all(
         let text = format!("stream {name} already exists; nothing was restored");
         return Err(CommandError::message(CommandErrorKind::Refused, text).hint("skip existing streams with --resume"));
     }
-    let (mut rows, mut failures) = (Vec::new(), Vec::new());
+    let mut rows = Vec::new();
+    let mut failures = Vec::new();
     for (name, path) in &heads {
         if there.contains(name) && how.resume {
             rows.push(Put::other(name, path, "skipped", "the stream already exists"));
@@ -369,18 +371,20 @@ pub(super) fn verify_manifest(path: &Path) -> Result<(), CommandError> {
 
 impl Put {
     fn other(name: &str, path: &Path, result: &'static str, reason: &str) -> Self {
-        let (stream, backup) = (name.to_owned(), path.display().to_string());
+        let stream = name.to_owned();
+        let backup = path.display().to_string();
         Self { stream, backup, result, messages: 0, reason: Some(reason.to_owned()) }
     }
 }
 
 fn blocks(rows: &[Put], is_dry: bool) -> Vec<Block> {
     let title = if is_dry { "Dry run, nothing was changed" } else { "Restored" };
-    let mut table = Table::titled(title).text("Stream").text("Backup").text("Result").number("Messages").text("Reason");
-    for row in rows {
-        let messages = quantity::count(row.messages);
-        let reason = row.reason.clone().unwrap_or_default();
-        table.push([row.stream.clone(), row.backup.clone(), row.result.to_owned(), messages, reason]);
-    }
-    vec![Block::Table(table)]
+    let table = Columns::of(rows)
+        .text("Stream", |row| &row.stream)
+        .text("Backup", |row| &row.backup)
+        .text("Result", |row| row.result)
+        .count("Messages", |row| row.messages)
+        .text("Reason", |row| row.reason.as_deref().unwrap_or_default())
+        .titled(title);
+    vec![table]
 }

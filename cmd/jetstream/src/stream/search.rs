@@ -42,11 +42,12 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let pattern = RegexBuilder::new(&args.pattern).case_insensitive(args.ignore_case).build();
     let pattern = pattern.map_err(|error| CommandError::invalid_pattern(&args.pattern, &error))?;
     let jetstream = invocation.jetstream().await?;
-    let mut reading = Reading::open(&jetstream, &args.name, &args.select).await?;
+    let mut reading = Reading::open(&jetstream, &args.name, &args.select, None).await?;
     let progress = invocation.progress(true);
     let bar = progress.bar("search", reading.last_seq());
     invocation.output.expect_records();
-    let (mut found, mut read) = (0, 0);
+    let mut found = 0;
+    let mut read = 0;
     while args.count.is_none_or(|most| found < most) {
         let Some(record) = reading.next().await? else { break };
         read += 1;

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Fields, Table};
+use cmd_base::output::{Block, Columns, Fields};
 use human_input::nearest;
 use options::KeyHelp;
 use serde::Serialize;
@@ -83,7 +83,8 @@ fn is_at(key: &KeyHelp, path: &str) -> bool {
         let list = said.split_once('[').filter(|(_, rest)| rest.ends_with(']')).map(|(list, _)| format!("{list}[]"));
         known == "*" || known == said || list.is_some_and(|list| list == known)
     };
-    let (known, said) = (key.block.split('.'), block.split('.'));
+    let known = key.block.split('.');
+    let said = block.split('.');
     key.names.contains(&name)
         && known.clone().count() == said.clone().count()
         && known.zip(said).all(|(a, b)| is_same(a, b))
@@ -102,11 +103,12 @@ fn view(settings: &[Explained]) -> Vec<Block> {
             .row_if("Set at", setting.set_at.clone().unwrap_or_default());
         return vec![Block::Fields(fields)];
     }
-    let mut table = Table::new().text("Setting").text("Takes").text("About");
-    for setting in settings {
-        table.push([setting.key.as_str(), setting.takes, setting.about].map(str::to_owned));
-    }
-    vec![Block::Table(table)]
+    let table = Columns::of(settings)
+        .text("Setting", |setting| &setting.key)
+        .text("Takes", |setting| setting.takes)
+        .text("About", |setting| setting.about)
+        .untitled();
+    vec![table]
 }
 
 #[cfg(test)]

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
+use go_json::go_quote;
 use subject::SubjectTransform;
 use subject::overlap::{filters_overlap, is_subset};
 use subject::subject::{is_literal, is_valid_publish_subject, is_valid_subject};
@@ -10,7 +11,6 @@ use subject::transform::validate_mapping;
 use super::{StreamContext, invalid, refuse_if};
 use crate::api_error::ApiError;
 use crate::error_code::ErrorCode;
-use crate::json::go_quote;
 use crate::names::is_valid_name;
 use crate::stream_config::{StreamConfig, StreamSource, SubjectTransformConfig};
 
@@ -129,8 +129,12 @@ fn check_mirror_upstream<'a>(
 /// Notes the prefixes of an upstream of another account or domain; `false` if it is of this account.
 fn record_external(source: &StreamSource, prefixes: &mut Prefixes<'_>) -> bool {
     let Some(external) = &source.external else { return false };
-    prefixes.deliver.extend(Some(external.deliver.clone()).filter(|prefix| !prefix.is_empty()));
-    prefixes.api.extend(Some(external.api.clone()).filter(|prefix| !prefix.is_empty()));
+    if !external.deliver.is_empty() {
+        prefixes.deliver.push(external.deliver.clone());
+    }
+    if !external.api.is_empty() {
+        prefixes.api.push(external.api.clone());
+    }
     true
 }
 

@@ -3,6 +3,11 @@
 //! Owns the state of one consumer: its cursor, its store, the requests that wait, and its deadlines. The stream is lent for
 //! each call ([`Upstream`]); what is to be sent goes into the turn's outputs.
 //!
+//! Each feature is a struct with private state that does not know the consumer: [`Cursor`], [`Pulls`], [`Push`], [`Pacing`],
+//! [`PauseTimer`], [`Redelivery`], [`Activity`], [`History`], [`Renderer`], [`AckReplies`], [`KeyOrder`], [`Uncommitted`] and
+//! [`DeadLetters`]. The methods of the consumer connect them, with a file for each kind of input: `delivery`, `ack`, `requests`,
+//! `timer`, `update` and `info`. `switches` has the steps that order by key and dead letters add.
+//!
 //! **Invariants:** what was delivered and not acknowledged stands in the store and nowhere else. `num_pending` is exact.
 //! Nothing is allocated per delivered message.
 
@@ -18,6 +23,7 @@ mod history;
 mod info;
 mod key;
 mod key_order;
+mod pacing;
 mod pause;
 mod pending;
 mod priority_group;
@@ -25,107 +31,61 @@ mod pull;
 mod push;
 mod ready_heads;
 mod redelivery;
+mod rendering;
+mod requests;
 mod seq_list;
 mod settings;
 mod status;
 mod stored;
+mod stored_state;
 mod switches;
 #[cfg(test)]
 mod tests;
+mod timer;
 mod uncommitted;
 mod upcoming;
 mod update;
+mod upstream;
 mod waiting;
 
 use clock::{Moment, Timestamp};
-use jetstream_api::{ApiError, ConsumerConfig, DeliverPolicy, ErrorCode, RetentionPolicy};
+use jetstream_api::advisory::Action;
+use jetstream_api::{ApiError, ConsumerConfig, ErrorCode};
 use store::{ConsumerStore, StateWrite, StoredMessage, StreamStore, SyncOutcome, SyncRequest};
+use store_format::consumer::ConsumerState;
 
-use crate::environment::StreamContext;
-use crate::mistake::Mistake;
 use ack_replies::AckReplies;
 use activity::Activity;
+use advisory::Advisories;
 use consumer_clock::ConsumerClock;
 use dead_letters::DeadLetters;
 use history::History;
 use key_order::KeyOrder;
+use pacing::Pacing;
+use pause::PauseTimer;
 use pending::Cursor;
-use priority_group::Pin;
+use pull::Pulls;
 use push::Push;
 use redelivery::Redelivery;
+use rendering::Renderer;
 use settings::Settings;
 use uncommitted::Uncommitted;
-use waiting::Waiting;
+
+use crate::environment::StreamContext;
+use crate::mistake::Mistake;
 
 pub use ack::REDELIVER_ALL;
+pub use activity::Lifetime;
+pub(crate) use dead_letters::CopyResponse;
 pub use delivery::Delivered;
 #[cfg(test)]
 pub(crate) use key_order::SEARCHES;
 pub use pause::Pause;
-pub(crate) use pending::Count;
 pub use settings::consumer_store_config;
 pub use switches::switches_info;
 #[cfg(test)]
 pub(crate) use upcoming::LIST_BYTES_MAX;
-
-/// The stream of a consumer, lent for one call.
-#[derive(Debug)]
-pub struct Upstream<'a> {
-    /// The account, which some advisories name.
-    pub account: &'a str,
-    pub name: &'a str,
-    pub domain: Option<&'a str>,
-    /// What keeps messages in the stream.
-    pub retention: RetentionPolicy,
-    /// The largest message that the stream takes: what a consumer with a rate limit may send at once.
-    pub message_bytes_max: u64,
-    pub store: &'a mut dyn StreamStore,
-    /// Takes the messages that the consumer needs no longer. Filled only where `retention` asks consumers. The stream looks
-    /// whether another one needs them.
-    pub released: &'a mut Vec<u64>,
-}
-
-impl Upstream<'_> {
-    /// The tokens that name a consumer in the subjects of acknowledgements and flow control.
-    fn address(&self, consumer: &str, context: &StreamContext<'_>) -> String {
-        if context.environment.has_long_ack_subjects() {
-            format!("{}{}.{consumer}", ack_route(self.domain, self.account), self.name)
-        } else {
-            format!("{}.{consumer}", self.name)
-        }
-    }
-
-    /// Notes that a message is not needed any more.
-    fn release(&mut self, seq: u64) {
-        if self.asks_consumers() {
-            self.released.push(seq);
-        }
-    }
-
-    fn asks_consumers(&self) -> bool {
-        match self.retention {
-            RetentionPolicy::Limits => false,
-            RetentionPolicy::Interest | RetentionPolicy::WorkQueue => true,
-        }
-    }
-}
-
-/// Returns the tokens that precede the stream in the long form of acknowledgements and flow control, each with its dot.
-///
-/// Observed: nats-server 2.15.1 writes `_` where there is no domain.
-pub fn ack_route(domain: Option<&str>, account: &str) -> String {
-    format!("{}.{}.", domain.unwrap_or("_"), jetstream_api::short_hash(account))
-}
-
-/// Whether a consumer stays.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[must_use]
-pub enum Lifetime {
-    /// It stays.
-    GoesOn,
-    /// It was unused for too long: the stream deletes it.
-    IsOver,
-}
+pub use upstream::{Upstream, ack_route};
 
 /// What a consumer is made of.
 #[derive(Debug)]
@@ -149,28 +109,22 @@ pub struct Consumer {
     dead_letters: Option<Box<DeadLetters>>,
     redelivery: Redelivery,
     uncommitted: Option<Box<Uncommitted>>,
-    waiting: Waiting,
-    pin: Pin,
+    pulls: Pulls,
     push: Push,
+    pacing: Pacing,
+    pause: PauseTimer,
     replies: AckReplies,
     activity: Activity,
     history: History,
     clock: ConsumerClock,
-    scratch: Scratch,
+    renderer: Renderer,
+    /// A message to load into.
+    loaded: StoredMessage,
     failure: Option<store::Error>,
     /// Whether messages may be out that the filters don't stand for, because they were delivered under other ones.
     may_have_strays: bool,
     /// Whether it has got another configuration that its stream has not noted yet.
     pub(crate) is_updated: bool,
-}
-
-/// Memory that is used again and again.
-#[derive(Debug)]
-struct Scratch {
-    message: StoredMessage,
-    /// The subject of the delivery's acknowledgement; the first bytes are the same for all.
-    ack_subject: Vec<u8>,
-    ack_prefix_length: usize,
 }
 
 impl Consumer {
@@ -189,25 +143,29 @@ impl Consumer {
     fn open(parts: ConsumerParts, upstream: &mut Upstream<'_>, context: &mut StreamContext<'_>) -> store::Result<Self> {
         let ConsumerParts { config, created, mut store } = parts;
         let settings = Settings::new(&config);
-        let (clock, now) = (ConsumerClock::new(context.now), context.now.mono);
+        let clock = ConsumerClock::new(context.now);
+        let now = context.now.mono;
         let mut may_have_strays = false;
         let switches;
+        // A consumer applies its deliver policy only once. Applied again after a restart, `new` or `last` would skip
+        // the messages that were stored meanwhile.
         let cursor = if store.has_state() {
-            switches = switches::adapt_state(&mut *store, &config, context)?;
-            may_have_strays = update::reconcile(&mut *store, &settings, upstream.store)?;
+            switches = stored_state::adapt_state(&mut *store, &config, context)?;
+            may_have_strays = stored_state::reconcile(&mut *store, &settings, upstream.store)?;
             let next_seq = store.state().delivered.stream_seq + 1;
             Cursor::resume(&config, &settings.filters, created, next_seq, upstream.store)?
         } else {
             let cursor = Cursor::start(&config, &settings.filters, upstream.store)?;
-            keep_start(&mut *store, &config, cursor.next_seq() - 1)?;
-            switches = switches::adapt_state(&mut *store, &config, context)?;
+            stored_state::keep_start(&mut *store, &config, cursor.next_seq() - 1)?;
+            switches = stored_state::adapt_state(&mut *store, &config, context)?;
             cursor
         };
         let mut consumer = Self {
-            push: Push::new(&config, now, upstream),
+            push: Push::new(&config, now),
+            pacing: Pacing::new(&config, now, upstream),
             activity: Activity::new(&settings, now, context.rng),
             history: History::new(upstream.store.state().last_seq),
-            scratch: Scratch::new(&upstream.address(&config.name, context)),
+            renderer: Renderer::new(&upstream.address(&config.name, context)),
             config,
             settings,
             // The files of another server may not tell. The cursor goes by the epoch then, so as to leave nothing out.
@@ -218,8 +176,9 @@ impl Consumer {
             dead_letters: None,
             redelivery: Redelivery::default(),
             uncommitted: None,
-            waiting: Waiting::default(),
-            pin: Pin::default(),
+            pulls: Pulls::default(),
+            pause: PauseTimer::default(),
+            loaded: StoredMessage::default(),
             replies: AckReplies::default(),
             clock,
             failure: None,
@@ -230,8 +189,8 @@ impl Consumer {
         // What became overdue while the server was away is there for the first who asks.
         consumer.redelivery.check_by(now);
         consumer.check_overdue(now, upstream, context);
-        consumer.record_pause(now);
-        consumer.record_interest(now, upstream, context);
+        consumer.pause.set(&consumer.config, &consumer.clock, now);
+        consumer.check_interest(now, upstream, context);
         Ok(consumer)
     }
 
@@ -239,23 +198,11 @@ impl Consumer {
     /// so that they are right after a restart.
     fn read_time(&mut self, context: &StreamContext<'_>) -> Moment {
         if let Some(nanos) = self.clock.follow_wall_clock(context.now) {
-            self.change_stored_times(nanos);
-            self.renew_pause(context.now.mono);
+            let shifted = stored_state::shift_times(&mut *self.store, nanos);
+            self.note(shifted);
+            self.pause.follow_wall_clock(&self.config, &self.clock, context.now.mono);
         }
         self.clock.read(context.now)
-    }
-
-    /// Changes the delivery times of pending messages.
-    fn change_stored_times(&mut self, nanos: i64) {
-        if self.store.state().pending.is_empty() {
-            return;
-        }
-        let mut state = self.store.state().clone();
-        for pending in state.pending.values_mut() {
-            pending.delivered_at = Timestamp::from_nanos(pending.delivered_at.nanos().saturating_add(nanos));
-        }
-        let changed = self.store.force_update(state);
-        self.note(changed);
     }
 
     pub fn name(&self) -> &str {
@@ -267,7 +214,7 @@ impl Consumer {
     }
 
     /// What was delivered and acknowledged.
-    pub(crate) fn store_state(&self) -> &store_format::consumer::ConsumerState {
+    pub(crate) fn store_state(&self) -> &ConsumerState {
         self.store.state()
     }
 
@@ -294,6 +241,19 @@ impl Consumer {
             self.cursor.record_stored(seq);
         }
         is_match
+    }
+
+    /// Notes a message that has left the stream without a request. Due before [`Consumer::handle_removed`].
+    pub(crate) fn record_removed(&mut self, seq: u64, subject: &[u8], now: Timestamp) {
+        let is_unread = || {
+            self.cursor.is_ahead(seq)
+                || self.keys.as_ref().is_some_and(|keys| {
+                    keys.is_unfinished(seq, subject) && !self.store.state().pending.contains_key(&seq)
+                })
+        };
+        if self.redelivery.contains(seq) || is_unread() && self.settings.matches(subject) {
+            self.history.record_removed_unread(seq, self.created, now);
+        }
     }
 
     /// Takes note of a message that left the stream. Whether it was waited for, so that another one may be delivered now.
@@ -332,6 +292,10 @@ impl Consumer {
     }
 
     /// Whether a message has to stay for this consumer, in a stream that keeps what consumers need.
+    ///
+    /// The stream removes a message for good when no consumer needs it, so every unfinished one must count: those that
+    /// are pending or still ahead, those that have reached `max_deliver` without an acknowledgement, and with order by
+    /// key those that the scan has passed over.
     pub fn needs(&self, seq: u64, subject: &[u8]) -> bool {
         if !self.settings.matches(subject) || self.is_leaving() {
             return false;
@@ -392,14 +356,13 @@ impl Consumer {
         if let Some(held) = &mut self.uncommitted {
             held.release(self.store.durable(), context.outputs);
         }
-        let stream = (upstream.store.assigned(), upstream.store.durable());
-        self.replies.release(self.store.durable(), stream, context.outputs);
+        self.replies.release(self.store.durable(), &*upstream.store, context.outputs);
     }
 
     /// Frees the keys and the dead letters that have waited for a sync. Returns whether [`Consumer::deliver`] is due for them.
     #[inline]
     pub(crate) fn follow_durable(&mut self) -> bool {
-        let has_sent = self.uncommitted.take_if(|held| held.outputs.is_empty()).is_some();
+        let has_sent = self.uncommitted.take_if(|held| held.is_empty()).is_some();
         let has_freed = (self.keys.is_some() || self.dead_letters.is_some())
             && switches::free(self.keys.as_deref_mut(), self.dead_letters.as_deref_mut(), &*self.store);
         has_sent || has_freed
@@ -456,13 +419,23 @@ impl Consumer {
     pub(crate) fn count_now(&mut self, store: &mut dyn StreamStore, now: Moment) {
         let counted = self.cursor.count_now(&self.settings.filters, store);
         if self.note(counted).is_none() {
-            self.push.wait_after_failure(now);
+            self.pacing.wait_after_failure(now);
         }
     }
 
     /// The cursor, for the stream that counts its pending messages.
     pub(crate) fn cursor(&mut self) -> &mut Cursor {
         &mut self.cursor
+    }
+
+    /// The activity, for the stream that deletes the consumer in steps.
+    pub(crate) fn activity(&mut self) -> &mut Activity {
+        &mut self.activity
+    }
+
+    /// Whether its deletion has begun.
+    pub fn is_leaving(&self) -> bool {
+        self.activity.is_leaving()
     }
 
     /// See [`Cursor::tally`]; the message need not match.
@@ -480,8 +453,13 @@ impl Consumer {
 
     /// Notifies waiting clients that the consumer is deleted. Its state is deleted together with the stream.
     pub fn dismiss(&mut self, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
-        self.announce(jetstream_api::advisory::Action::Delete, upstream, context);
+        self.announce(Action::Delete, upstream, context);
         self.end_requests(|rest| status::plain(context.outputs, rest.reply, "409 Consumer Deleted"));
+    }
+
+    /// Publishes the advisory that the consumer was created or deleted.
+    pub fn announce(&self, action: Action, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
+        Advisories::new(&self.config.name, upstream).action(action, context);
     }
 
     /// Keeps a failure for the log; the result if there is one. A refused change is no failure.
@@ -495,36 +473,6 @@ impl Consumer {
             }
         }
     }
-
-    /// How often a message was delivered.
-    fn deliveries(&self, seq: u64) -> u64 {
-        1 + self.store.state().redelivered.get(&seq).copied().unwrap_or(0)
-    }
-}
-
-impl Scratch {
-    fn new(address: &str) -> Self {
-        let ack_subject = format!("{}{address}.", jetstream_api::api_subjects::ACK_PREFIX).into_bytes();
-        let ack_prefix_length = ack_subject.len();
-        Self { message: no_message(), ack_subject, ack_prefix_length }
-    }
-}
-
-fn no_message() -> StoredMessage {
-    let (subject, headers, payload) = (Vec::new(), Vec::new(), Vec::new());
-    StoredMessage { seq: 0, timestamp: Timestamp::EPOCH, subject, headers, payload }
-}
-
-/// Writes down where a new consumer starts, for it to start there again; durable with the store's next sync.
-fn keep_start(store: &mut dyn ConsumerStore, config: &ConsumerConfig, below: u64) -> store::Result<()> {
-    store.set_starting(below)?;
-    let starts_anew = matches!(config.deliver_policy, DeliverPolicy::All) || config.opt_start_seq > 0;
-    if below == 0 && !starts_anew {
-        // Without a file this is no state, and after a restart the policy would choose a later start.
-        store.reset(0)?;
-        store.stop()?;
-    }
-    Ok(())
 }
 
 /// What a client is told when a store fails.

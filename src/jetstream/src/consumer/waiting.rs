@@ -77,8 +77,6 @@ pub(super) struct Waiting {
     bytes: usize,
     /// When the first may expire or want a heartbeat; not later than that.
     check_at: Option<Moment>,
-    /// The last time when requests without a listener were looked for because there was no room.
-    pub(super) swept_at: Option<Moment>,
 }
 
 impl Waiting {
@@ -193,8 +191,12 @@ impl Waiting {
 
     /// Takes all requests out.
     pub(super) fn drain(&mut self, mut tell: impl FnMut(&Request)) {
-        self.queue.drain(..).for_each(|request| tell(&request));
-        (self.no_wait, self.bytes, self.check_at) = (0, 0, None);
+        for request in self.queue.drain(..) {
+            tell(&request);
+        }
+        self.no_wait = 0;
+        self.bytes = 0;
+        self.check_at = None;
     }
 }
 

@@ -5,7 +5,8 @@ use std::collections::VecDeque;
 use jetstream_api::headers::Rollup;
 use store::{Filter, Position};
 
-use super::fast_batch::FastPlace;
+use super::counter::Running;
+use crate::header_block::write_decimal;
 use crate::outputs::Outputs;
 
 /// What became of a message that came in.
@@ -26,7 +27,7 @@ pub(super) struct Extra {
     /// What is added to the acknowledgement, such as `,"val":"5"`.
     pub(super) ack_tail: Vec<u8>,
     /// The value of its counter, until the message is stored.
-    pub(super) counter: Option<Box<super::Running>>,
+    pub(super) counter: Option<Box<Running>>,
     /// What the message replaces.
     pub(super) rollup: Option<Rollup>,
     /// The schedule that is over with this message; empty for none.
@@ -37,6 +38,16 @@ pub(super) struct Extra {
     pub(super) batch_first: Option<u64>,
     /// The fast batch that it is part of.
     pub(super) fast_batch: Option<FastPlace>,
+}
+
+/// Where a message belongs.
+#[derive(Debug)]
+pub(super) struct FastPlace {
+    pub(super) id: Vec<u8>,
+    /// The number of the batch.
+    pub(super) number: u64,
+    /// Its place in the batch.
+    pub(super) sequence: u64,
 }
 
 /// One message; its texts stand in a buffer beside.
@@ -65,14 +76,17 @@ pub(super) struct InFlight {
 impl InFlight {
     pub(super) fn push(
         &mut self,
-        (seq, position): (u64, Position),
-        (subject, reply): (&[u8], &[u8]),
+        seq: u64,
+        position: Position,
+        subject: &[u8],
+        reply: &[u8],
         outcome: Outcome,
         extra: Option<Box<Extra>>,
     ) {
         let length = |text: &[u8]| u32::try_from(text.len()).unwrap_or(0);
         let start = self.dropped + self.bytes.len() as u64;
-        let (subject_length, reply_length) = (length(subject), length(reply));
+        let subject_length = length(subject);
+        let reply_length = length(reply);
         self.bytes.extend_from_slice(subject);
         self.bytes.extend_from_slice(reply);
         self.entries.push_back(Entry { position, seq, outcome, extra, start, subject_length, reply_length });
@@ -115,8 +129,15 @@ impl InFlight {
         self.entries.remove(place)
     }
 
-    /// Subject and reply subject of an entry.
-    pub(super) fn texts(&self, entry: &Entry) -> (&[u8], &[u8]) {
+    pub(super) fn subject(&self, entry: &Entry) -> &[u8] {
+        self.texts(entry).0
+    }
+
+    pub(super) fn reply(&self, entry: &Entry) -> &[u8] {
+        self.texts(entry).1
+    }
+
+    fn texts(&self, entry: &Entry) -> (&[u8], &[u8]) {
         debug_assert!(entry.start >= self.dropped, "the acknowledgement would go to another message's publisher");
         let start = usize::try_from(entry.start.saturating_sub(self.dropped)).unwrap_or(usize::MAX);
         let rest = self.bytes.get(start..).unwrap_or_default();
@@ -141,20 +162,20 @@ impl InFlight {
     /// The last message in flight on the subjects of a filter.
     pub(super) fn last_matching(&self, filter: &Filter) -> Option<u64> {
         let mut stored = self.entries.iter().rev().filter(|entry| entry.outcome == Outcome::Stored);
-        stored.find(|entry| filter.matches(self.texts(entry).0)).map(|entry| entry.seq)
+        stored.find(|entry| filter.matches(self.subject(entry))).map(|entry| entry.seq)
     }
 
     /// How many messages in flight there are on a subject.
     pub(super) fn count_on(&self, subject: &[u8]) -> u64 {
         let stored = self.entries.iter().filter(|entry| entry.outcome == Outcome::Stored);
-        stored.filter(|entry| self.texts(entry).0 == subject).count() as u64
+        stored.filter(|entry| self.subject(entry) == subject).count() as u64
     }
 
     /// Notes that messages were purged; whoever sent them is still acknowledged.
     pub(super) fn purge(&mut self, is_purged: impl Fn(u64, &[u8]) -> bool) {
         for place in 0..self.entries.len() {
             let Some(entry) = self.entries.get(place) else { return };
-            if entry.outcome == Outcome::Stored && is_purged(entry.seq, self.texts(entry).0) {
+            if entry.outcome == Outcome::Stored && is_purged(entry.seq, self.subject(entry)) {
                 self.entries[place].outcome = Outcome::Gone;
             }
         }
@@ -197,7 +218,8 @@ pub(super) struct AckText(Vec<u8>);
 
 impl AckText {
     pub(super) fn new(stream: &str, domain: Option<&str>) -> Self {
-        let (stream, domain) = (serde_json::Value::from(stream), domain.map(serde_json::Value::from));
+        let stream = serde_json::Value::from(stream);
+        let domain = domain.map(serde_json::Value::from);
         let domain = domain.map(|domain| format!("\"domain\":{domain},")).unwrap_or_default();
         Self(format!("{{\"stream\":{stream},{domain}\"seq\":").into_bytes())
     }
@@ -220,11 +242,6 @@ impl AckText {
 /// What is added to the acknowledgement of a message that was there already.
 pub(super) const DUPLICATE_TAIL: &[u8] = b",\"duplicate\": true";
 
-/// Appends a number in decimal digits.
-pub(crate) fn write_decimal(bytes: &mut Vec<u8>, number: u64) {
-    bytes.extend_from_slice(itoa::Buffer::new().format(number).as_bytes());
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -234,8 +251,7 @@ mod tests {
         let mut in_flight = InFlight::default();
         for seq in 1..=100_u64 {
             let subject = format!("subject.{seq}");
-            let texts = (subject.as_bytes(), b"reply".as_slice());
-            in_flight.push((seq, Position::default()), texts, Outcome::Stored, None);
+            in_flight.push(seq, Position::default(), subject.as_bytes(), b"reply", Outcome::Stored, None);
         }
         assert_eq!(in_flight.last_matching(&Filter::new(b"subject.7")), Some(7));
         for seq in 1..=100_u64 {

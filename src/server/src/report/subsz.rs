@@ -6,7 +6,8 @@ use account::AccountName;
 use monitor_api::{Error, SublistCounts, Subsz, SubszOptions, SubszSource};
 use server_core::{AccountState, Matches, SubscriptionRef};
 
-use super::{Reports, sid_order, subscription_info};
+use super::Reports;
+use crate::records::{sid_order, subscription_info};
 
 /// A subscription where it stands; put into words only if it is on the page.
 struct Listed {
@@ -57,7 +58,9 @@ fn list(listed: &mut Vec<Listed>, account: &Arc<AccountState>, test: &str) {
         let mut matches = Matches::default();
         account.interest.matches(test.as_bytes(), &mut matches);
         found.append(&mut matches.plain);
-        matches.queues.iter_mut().for_each(|group| found.extend(group.members.iter().cloned()));
+        for group in &mut matches.queues {
+            found.extend(group.members.iter().cloned());
+        }
     }
     let place = listed.len();
     listed.extend(found.into_iter().map(|subscription| {

@@ -103,7 +103,8 @@ pub(in crate::stream) fn reply_subject(rng: &mut Rng) -> String {
 
 /// A random subject to get messages on.
 pub(super) fn deliver_subject(role: Role, source: &StreamSource, rng: &mut Rng) -> String {
-    let (letter, suffix) = (role.letter(), rng.alphanumeric(SUFFIX_LENGTH));
+    let letter = role.letter();
+    let suffix = rng.alphanumeric(SUFFIX_LENGTH);
     match source.external.as_ref().map(|external| external.deliver.as_str()).filter(|prefix| !prefix.is_empty()) {
         Some(prefix) => format!("{prefix}.{letter}.{suffix}").replace("..", "."),
         None => format!("$JS.{letter}.{suffix}"),
@@ -247,6 +248,15 @@ pub(super) fn headers(role: Role, offer: Offer, identity: &str) -> Vec<u8> {
 /// The headers with which a mirror resets a durable consumer: the response is to name the identity of its stream.
 pub(super) fn identity_wanted() -> Vec<u8> {
     format!("NATS/1.0\r\n{STREAM_IDENTITY}: \r\n\r\n").into_bytes()
+}
+
+/// Where a message of a stream begins if there is no better place.
+pub(super) fn start_at(seq: u64, time: Option<jetstream_api::time::WrittenTime>) -> Start {
+    match (seq, time) {
+        (1.., _) => Start::Seq(seq),
+        (0, Some(time)) => Start::Time(time.instant()),
+        (0, None) => Start::Beginning,
+    }
 }
 
 #[cfg(test)]
