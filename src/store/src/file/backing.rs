@@ -334,13 +334,6 @@ impl FileBacking {
         if self.current.has_filling() { self.cut_to_written() } else { Ok(()) }
     }
 
-    /// Due before a block is overwritten, replaced or removed.
-    fn revoke_copies_of(&mut self, number: u64) {
-        if number == self.current.number {
-            self.current.copies.revoke();
-        }
-    }
-
     /// Takes note of a state that is there, or about to be.
     pub(super) fn record_state_end(&mut self, index: &Index) {
         self.empty_in_state = (index.last_checksum == [0; CHECKSUM_LEN]).then_some(index.last_block);
@@ -369,7 +362,7 @@ impl FileBacking {
 
     fn put_block(&mut self, number: u64, bytes: Vec<u8>) -> Result<()> {
         self.make_current()?;
-        self.revoke_copies_of(number);
+        self.current.revoke_copies_of(number);
         let bytes = self.encrypted(number, bytes)?;
         if std::mem::take(&mut self.is_dir_unsynced) {
             // What took its place without a sync comes first, since this may rely on it.
@@ -522,7 +515,7 @@ impl Backing for FileBacking {
         if self.has_compressed_head(number)? {
             return Ok(false);
         }
-        self.revoke_copies_of(number);
+        self.current.revoke_copies_of(number);
         let mut bytes = bytes.to_vec();
         if let Some(key) = self.block_key(number)? {
             key.apply_keystream(&mut bytes, offset);
@@ -551,7 +544,7 @@ impl Backing for FileBacking {
     }
 
     fn remove_block(&mut self, number: u64) -> Result<()> {
-        self.revoke_copies_of(number);
+        self.current.revoke_copies_of(number);
         self.remove_if_there(&self.block_path(number))?;
         self.length_files().remove(number);
         if self.location.keys.is_some() {

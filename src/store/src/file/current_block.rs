@@ -58,6 +58,13 @@ impl CurrentBlock {
         self.filled_len = len;
     }
 
+    /// Due before any block is overwritten, replaced or removed.
+    pub(super) fn revoke_copies_of(&mut self, number: u64) {
+        if number == self.number {
+            self.copies.revoke();
+        }
+    }
+
     /// Lets go of the file, which is not there any more, or not needed.
     pub(super) fn close(&mut self) {
         self.file = None;

@@ -193,6 +193,8 @@ fn erasing_purging_and_deleting_overwrite_the_entries_and_turn_away_a_copy_that_
         assert!(!waiting.is_done() && !keeps_secret(&server.disk), "{removal}");
         let after = server.after(CrashOutcome::Lost);
         assert!(after.replay.set_aside.is_empty(), "{removal}");
+        // A start removes the files that the crash has brought back.
+        assert!(StoreDirectory::new(after.journal.clone(), Path::new(ROOT), None).sweep().is_empty());
         assert_eq!(after.payloads("S").len(), usize::from(removal == "erase"), "{removal}");
         assert!(!after.disk.files().iter().any(|(_, bytes)| has_secret(bytes)), "{removal}");
         assert_eq!(after.payloads("T"), ["first", "second"], "{removal}");
