@@ -8,9 +8,9 @@ use jetstream::LogClock;
 use jetstream::{ConsumerParts, consumer_store_config};
 use jetstream_api::{ConsumerConfig, json};
 use store::{
-    Ahead, Appended, ConsumerStore, Durability, Error, Filter, FilteredState, Limits, Lost, NewMessage, Position,
-    Purge, Purged, Removal, RemovedMessage, Result, ScrubStep, StoreConfig, StoredMessage, StreamState, StreamStore,
-    SubjectState, SyncOutcome, SyncRequest, UsageChange,
+    Ahead, Appended, ConsumerStore, CountSteps, Durability, Error, Filter, FilteredState, Limits, Lost, NewMessage,
+    Position, Purge, Purged, Removal, RemovedMessage, Result, ScrubStep, Searched, StoreConfig, StoredMessage,
+    StreamState, StreamStore, SubjectState, SyncOutcome, SyncRequest, UsageChange,
 };
 use store_format::SequenceSet;
 use store_format::message_ids::{KeptMessageIds, MessageId};
@@ -264,7 +264,9 @@ impl StreamStore for LeaderStore {
         fn seq_from_time(&mut self, time: Timestamp) -> Result<u64>;
         fn filtered_state(&mut self, filters: &[Filter], from: u64) -> Result<FilteredState>;
         fn count_matches(&mut self, filters: &[Filter], from: u64) -> Result<u64>;
-        fn is_count_costly(&mut self, filters: &[Filter], subjects_max: usize) -> Result<bool>;
+        fn is_count_costly(&mut self, filters: &[Filter], from: u64, subjects_max: usize) -> Result<bool>;
+        fn prepare_count(&mut self, steps: &mut CountSteps) -> Result<bool>;
+        fn load_next_in_step(&mut self, filters: &[Filter], from: u64, message: &mut StoredMessage) -> Result<Searched>;
         fn count_last_per_subject(&mut self, filters: &[Filter], from: u64) -> Result<u64>;
         fn subject_states(&mut self, filters: &[Filter]) -> Result<Vec<SubjectState>>;
         fn flush(&mut self) -> Result<()>;
@@ -392,6 +394,12 @@ impl StreamStore for LeaderStore {
 
     fn purge_on_request(&mut self, what: &Purge) -> Result<Purged> {
         self.record_purge(what, true)
+    }
+
+    /// A server of an earlier release would read the blocks of all earlier steps again for each.
+    fn purge_step_end(&mut self, filter: &Filter, from: u64, msgs_max: u64) -> Option<u64> {
+        let has_steps = self.recorder.round().allowed >= level::Level::THIRD;
+        has_steps.then(|| self.applied.store_mut().purge_step_end(filter, from, msgs_max))?
     }
 
     fn take_purge_count(&mut self, position: Position) -> Option<u64> {

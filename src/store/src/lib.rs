@@ -46,12 +46,16 @@ mod snapshot_write;
 mod staged;
 mod staging;
 mod state;
+#[cfg(test)]
+mod step_tests;
 mod store_level;
 mod stream_store;
 mod sync_request;
 mod usage;
 
-pub use blocks::{Backing, BlockStore, Hold, MessageReader, NoBacking, ScrubStep, SideFiles, supersedes};
+pub use blocks::{
+    Backing, BlockStore, CountSteps, Hold, MessageReader, NoBacking, ScrubStep, Searched, SideFiles, supersedes,
+};
 pub use config::{Limits, StoreConfig};
 pub use consumer::{ConsumerLocation, FileConsumerStore, MemoryConsumerStore, StateWrite};
 pub use consumer_store::{ConsumerStore, LastActive};

@@ -7,7 +7,7 @@ use store_format::schedule::{ScheduleEntry, Schedules};
 use store_format::sources::{SourceEntry, Sources};
 use store_scan::filter::Filter;
 
-use crate::blocks::{Backing, BlockStore, ScrubStep};
+use crate::blocks::{Backing, BlockStore, CountSteps, ScrubStep, Searched};
 use crate::config::StoreConfig;
 use crate::error::Result;
 use crate::ledger::Position;
@@ -115,6 +115,7 @@ stream_store! {
     fn remove(&mut self, seq: u64, how: Removal) -> Result<Option<Position>>;
     fn purge(&mut self, what: &Purge) -> Result<Purged>;
     fn purge_on_request(&mut self, what: &Purge) -> Result<Purged>;
+    fn purge_step_end(&mut self, filter: &Filter, from: u64, msgs_max: u64) -> Option<u64>;
     fn expire(&mut self, now: Timestamp) -> Result<u64>;
     fn expired(&mut self, now: Timestamp) -> Result<Vec<u64>>;
     fn expire_some(&mut self, now: Timestamp, msgs_max: u64) -> Result<u64>;
@@ -152,12 +153,14 @@ stream_store! {
     read fn seq_from_time(&mut self, time: Timestamp) -> Result<u64>;
     read fn filtered_state(&mut self, filters: &[Filter], from: u64) -> Result<FilteredState>;
     read fn count_matches(&mut self, filters: &[Filter], from: u64) -> Result<u64>;
-    read fn is_count_costly(&mut self, filters: &[Filter], subjects_max: usize) -> Result<bool>;
+    read fn is_count_costly(&mut self, filters: &[Filter], from: u64, subjects_max: usize) -> Result<bool>;
+    read fn prepare_count(&mut self, steps: &mut CountSteps) -> Result<bool>;
     read fn count_last_per_subject(&mut self, filters: &[Filter], from: u64) -> Result<u64>;
     read fn subject_states(&mut self, filters: &[Filter]) -> Result<Vec<SubjectState>>;
     read fn load_seq_into(&mut self, seq: u64, message: &mut StoredMessage) -> Result<bool>;
     read fn load_last_into(&mut self, filter: &Filter, message: &mut StoredMessage) -> Result<bool>;
     read fn load_next_into(&mut self, filters: &[Filter], from: u64, message: &mut StoredMessage) -> Result<bool>;
+    read fn load_next_in_step(&mut self, filters: &[Filter], from: u64, message: &mut StoredMessage) -> Result<Searched>;
     read fn first_match(&mut self, filters: &[Filter], from: u64, to: u64) -> Result<Option<u64>>;
     read fn multi_last(&mut self, filters: &[Filter], to: u64, results_max: usize) -> Result<Vec<u64>>;
     ref fn schedules(&self) -> Schedules;

@@ -7,6 +7,7 @@ use store_scan::block_scan::Edge;
 
 use super::content::{Content, Parsed};
 use super::places::Places;
+use super::subject_counts::SubjectCounts;
 
 /// One block of a store.
 #[derive(Debug)]
@@ -31,6 +32,8 @@ pub(crate) struct Block {
     pub(crate) content: Option<Content>,
     /// Where its messages are, while the content is not in memory.
     pub(crate) places: Option<Box<Places>>,
+    /// Exists after a count has read the full block, see [`Block::subject_counts`].
+    pub(super) counted: Option<Box<SubjectCounts>>,
     /// Whether the last message of each subject that ends here is known. The written state does not record it.
     pub(crate) are_lasts_known: bool,
     /// When the content was last used, in uses.
@@ -58,6 +61,7 @@ impl Block {
             is_damaged: false,
             content: Some(content),
             places: None,
+            counted: None,
             are_lasts_known: true,
             used_at: 0,
         }
@@ -78,6 +82,7 @@ impl Block {
             is_damaged: false,
             content: None,
             places: None,
+            counted: None,
             are_lasts_known: false,
             used_at: 0,
         }
@@ -155,6 +160,7 @@ impl Block {
 
     /// Makes the block end with `last`, above which nothing in it is live.
     pub(crate) fn go_back_to(&mut self, last: Edge) {
+        self.counted = None;
         if self.is_empty() {
             self.first = Edge { seq: last.seq + 1, time: Timestamp::EPOCH };
             self.deleted = SequenceSet::new();
@@ -197,6 +203,11 @@ impl Block {
     /// Whether the sequence is within first and last and not deleted.
     pub(crate) fn is_live(&self, seq: u64) -> bool {
         self.first.seq <= seq && seq <= self.last.seq && !self.deleted.contains(seq)
+    }
+
+    /// Its live messages by subject, if they are known without reading it.
+    pub(super) fn subject_counts(&self) -> Option<&SubjectCounts> {
+        self.counted.as_deref().filter(|counts| counts.describe(self))
     }
 
     /// Its plain bytes, if they are in memory and have no damage.

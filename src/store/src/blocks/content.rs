@@ -225,6 +225,11 @@ impl Content {
         self.chains = Some(chains);
     }
 
+    /// Whether [`Content::index_subjects`] has nothing to do.
+    pub(crate) fn is_indexed(&self) -> bool {
+        self.chains.is_some()
+    }
+
     fn subject_of_index(&self, index: u32) -> &[u8] {
         self.offsets.get(index as usize).map_or(&[], |offset| self.subject_at(*offset))
     }

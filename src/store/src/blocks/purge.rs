@@ -46,6 +46,15 @@ impl<B: Backing> BlockStore<B> {
         Ok(Purged { msgs: before - self.catalog.msgs(), position })
     }
 
+    /// Returns the last sequence of the next step of a purge that has come to `from`, which is 0 at first. The caller purges up to
+    /// there, which reads about one block and removes at most `msgs_max` messages. `None` if the rest is one step.
+    ///
+    /// A disk without room for the tombstones gets no steps: [`BlockStore::purge_on_request`] then removes all or nothing.
+    pub fn purge_step_end(&mut self, filter: &Filter, from: u64, msgs_max: u64) -> Option<u64> {
+        let end = self.reader().step_end(filter, from, msgs_max)?;
+        (from > 0 || B::IS_VOLATILE || self.has_room_to_purge(filter)).then_some(end)
+    }
+
     /// Writes tombstones for all that limits and expiry have taken.
     pub(super) fn write_expiry_tombstones(&mut self) -> Result<()> {
         let expired = std::mem::take(&mut self.pending.expired);
@@ -236,17 +245,24 @@ impl<B: Backing> BlockStore<B> {
         }
         let filters = std::slice::from_ref(filter);
         let mut left = count_max;
-        for number in self.catalog.numbers_with(filters) {
-            let Some(index) = self.catalog.index_of(number) else { continue };
+        let mut next = self.catalog.first_block_with(filters, self.catalog.purge_start(filter), to);
+        while let Some(index) = next.filter(|_| left > 0) {
+            let number = self.catalog.blocks().get(index).map_or(u64::MAX, |block| block.number);
             for seq in self.reader().matches_in(index, filters, to)? {
                 if left == 0 {
-                    return Ok(());
+                    break;
                 }
                 left -= 1;
                 let Some(index) = self.catalog.live_index(seq) else { continue };
                 self.record_purged(index);
                 self.remove_with_tombstone(index, seq)?;
             }
+            // Blocks that became empty have left the catalog.
+            let index = self.catalog.blocks().partition_point(|block| block.number <= number);
+            next = self.catalog.next_block_with(filters, index, to);
+        }
+        if left > 0 {
+            self.catalog.record_purged_to(filter, to);
         }
         Ok(())
     }

@@ -42,6 +42,12 @@ impl<B: Backing> BlockStore<B> {
         Ok(Purged { msgs: before - self.catalog.msgs(), ..purged })
     }
 
+    /// Whether the disk has room for the tombstones of all matches. Without a filter, whole blocks go, and need none.
+    pub(super) fn has_room_to_purge(&self, filter: &Filter) -> bool {
+        let total = || self.catalog.subjects().total(std::slice::from_ref(filter));
+        self.backing.check_room(tombstones_len(if filter.is_all() { 0 } else { total() })).is_ok()
+    }
+
     fn is_within_first_block(&self, seq: u64) -> bool {
         seq <= self.catalog.last().seq && self.catalog.blocks().front().is_some_and(|block| seq <= block.last.seq)
     }
@@ -99,14 +105,16 @@ impl<B: Backing> BlockStore<B> {
         let filters = std::slice::from_ref(filter);
         let mut shares = Vec::new();
         let mut left = usize::try_from(count_max).unwrap_or(usize::MAX);
-        for number in self.catalog.numbers_with(filters) {
-            let Some(index) = self.catalog.index_of(number) else { continue };
+        let mut next = self.catalog.next_block_with(filters, 0, to);
+        while let Some(index) = next {
+            let number = self.catalog.blocks().get(index).map_or(0, |block| block.number);
             let mut seqs = self.reader().matches_in(index, filters, to)?;
             seqs.truncate(left);
             left -= seqs.len();
             if !seqs.is_empty() {
                 shares.push((number, seqs));
             }
+            next = self.catalog.next_block_with(filters, index + 1, to);
         }
         Ok(shares)
     }

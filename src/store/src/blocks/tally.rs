@@ -77,6 +77,11 @@ impl Tally {
         entries.push(Entry { hash, start, len, count: 1, last_seq: seq });
     }
 
+    /// How many subjects were counted.
+    pub(crate) fn subjects(&self) -> usize {
+        self.entries.len()
+    }
+
     /// What was counted, in the order of the subjects, so that who enters it into a tree finds one beside the other.
     pub(crate) fn lines<'a>(&self, block: &'a [u8]) -> Vec<TallyLine<'a>> {
         let line = |entry: &Entry| TallyLine {

@@ -141,6 +141,12 @@ impl<B: Backing> MessageReader<'_, B> {
         Ok(Some(all.filter(|seq| block.is_live(*seq)).count() as u64))
     }
 
+    /// How many records [`MessageReader::list_alone`] reads of a block; `None` if the block has to be in memory for that.
+    pub(super) fn reads_alone(&self, index: usize, subject: &[u8]) -> Option<usize> {
+        let candidates = self.candidates(index, subject, (0, u64::MAX), End::First)?;
+        (!candidates.has_more).then_some(candidates.seqs.len())
+    }
+
     /// The live messages of a block that may be on a subject, from one end; `None` if the block must be loaded for
     /// that.
     fn candidates(&self, index: usize, subject: &[u8], (from, to): (u64, u64), end: End) -> Option<Candidates> {
@@ -211,7 +217,7 @@ impl<B: Backing> MessageReader<'_, B> {
         self.catalog.cache.subject.clone_from(&self.catalog.cache.alone.subject);
         let Some(block) = self.catalog.blocks.get_mut(index) else { return Ok(None) };
         block.take_off(seq, len, |_| next);
-        self.catalog.strike(seq, len);
+        self.catalog.strike(index, seq, len);
         Ok(Some((time, len)))
     }
 

@@ -9,6 +9,7 @@ use store_format::record::{Record, RecordKind};
 use store_scan::block_scan::Edge;
 
 use super::Catalog;
+use super::steps::PurgedPrefixes;
 use crate::blocks::places::Places;
 use crate::blocks::{Block, Content, Parsed, side_counts};
 use crate::config::StoreConfig;
@@ -125,12 +126,18 @@ impl Catalog {
         self.cache.subject.clear();
         self.cache.subject.extend_from_slice(record.subject);
         block.remove(seq, slot.len());
-        self.strike(seq, slot.len());
+        self.strike(index, seq, slot.len());
         Some((time, slot.len()))
     }
 
-    /// Subtracts a message that has left its block from the totals, and from the subject in the cache.
-    pub(super) fn strike(&mut self, seq: u64, len: u64) {
+    /// Subtracts a message that has left its block from the totals and the counts. Its subject is the one in the cache.
+    pub(super) fn strike(&mut self, index: usize, seq: u64, len: u64) {
+        if let Some(block) = self.blocks.get_mut(index) {
+            self.cache.counts.strike(block.number, seq, &self.cache.subject);
+            if let Some(counts) = &mut block.counted {
+                counts.strike(&self.cache.subject);
+            }
+        }
         self.subjects.subtract(&self.cache.subject, seq);
         self.msgs -= 1;
         self.bytes -= len;
@@ -344,7 +351,9 @@ impl Catalog {
                 block.content = None;
             }
             block.places = None;
+            block.counted = None;
         }
         self.cache.counts.clear();
+        self.cache.purged = PurgedPrefixes::default();
     }
 }

@@ -1,7 +1,7 @@
 //! Counting the messages that filters stand for.
 //!
-//! Most subjects are counted from their totals in the catalog. The rest is counted per block: a single subject by the
-//! hashes of the block's subjects, many subjects once for each block and set of filters.
+//! Most subjects are counted from their totals in the catalog. The rest is counted in the blocks on one side of the first sequence.
+//! What such a count has read is kept, for the same filters and, if a block has few subjects, for any.
 
 use std::ops::{ControlFlow, Range};
 
@@ -9,7 +9,9 @@ use store_scan::filter::{Filter, any_matches};
 
 use super::MessageReader;
 use super::filter_counts::{BlockCount, BlockCounts};
+use super::steps::{STEP_LEN, literals};
 use crate::blocks::Backing;
+use crate::blocks::subject_counts::SubjectCounts;
 use crate::error::Result;
 use crate::per_subject::SubjectShare;
 use crate::state::FilteredState;
@@ -41,116 +43,235 @@ impl Border {
     }
 }
 
+/// How the matches after a border are counted.
+enum Plan {
+    Known(u64),
+    InBlocks(BlockPlan),
+}
+
+struct BlockPlan {
+    border: Border,
+    /// What the blocks are searched for.
+    filters: Vec<Filter>,
+    /// The matches on other subjects.
+    others: u64,
+    /// The blocks that are counted whole. Of that of the border, a part is counted.
+    blocks: Range<usize>,
+    /// Whether those are before the border, so that their matches are subtracted from the total.
+    is_earlier: bool,
+}
+
+/// What the totals per subject tell of the matches after a border, in flight or not.
+#[derive(Default)]
+struct Survey {
+    sure: u64,
+    /// The subjects that have to be counted in blocks, in order.
+    unsure: Vec<(Filter, SubjectShare)>,
+}
+
+/// The reads of a count that would take long at once, see [`MessageReader::prepare_count`].
+#[derive(Debug)]
+pub struct CountSteps {
+    filters: Vec<Filter>,
+    from: u64,
+    /// The numbers of the blocks that are left; `None` before the first step.
+    numbers: Option<Range<u64>>,
+}
+
+impl CountSteps {
+    /// The steps before [`MessageReader::count_matches`] with these arguments.
+    pub fn new(filters: Vec<Filter>, from: u64) -> Self {
+        Self { filters, from, numbers: None }
+    }
+}
+
 impl<B: Backing> MessageReader<'_, B> {
     /// How many messages from `from` on the filters stand for.
     pub fn count_matches(&mut self, filters: &[Filter], from: u64) -> Result<u64> {
+        let BlockPlan { border, filters, others, blocks, is_earlier } = match self.plan_count(filters, from) {
+            Plan::Known(count) => return Ok(count),
+            Plan::InBlocks(plan) => plan,
+        };
         let to = self.catalog.visible_last(self.ledger);
-        if from > to {
-            return Ok(0);
-        }
-        if filters.is_empty() || filters.iter().any(Filter::is_all) {
-            return Ok(self.count_live(from, to));
-        }
-        let Some(index) = self.catalog.block_index(from) else { return Ok(0) };
-        let number = self.catalog.blocks.get(index).map_or(0, |block| block.number);
-        let border = Border { index, number, from };
-        if let [only] = filters
-            && only.literal().is_some()
-        {
-            return self.count_by_subjects(filters, border).map(Option::unwrap_or_default);
-        }
-        let mut counts = self.catalog.cache.counts.take(filters);
-        let count = self.count_with(&mut counts, filters, border, to);
-        self.catalog.cache.counts.put(counts);
-        count
+        let part = if is_earlier { (0, from - 1) } else { (from, to) };
+        let found = self.with_counts(&filters, |reader, counts| -> Result<u64> {
+            let mut found = 0;
+            for index in blocks {
+                found += reader.count_block(counts, index, &filters)?;
+            }
+            // It comes last, so that it is still in memory for the reads that follow.
+            Ok(found + reader.count_part(counts, border.index, &filters, part)?)
+        })?;
+        Ok(others + if is_earlier { self.durable_total(&filters).saturating_sub(found) } else { found })
     }
 
-    /// Whether [`Self::count_matches`] may have to look at more than `subjects_max` subjects. It looks at no more itself.
+    /// Whether [`Self::count_matches`] may have to look at more than `subjects_max` subjects, or to read more than one step
+    /// does. It looks at no more subjects itself.
     ///
     /// # Errors
     /// None; it reads no block.
-    pub fn is_count_costly(&mut self, filters: &[Filter], subjects_max: usize) -> Result<bool> {
-        if self.catalog.subjects.len() <= subjects_max || filters.iter().any(Filter::is_all) {
+    pub fn is_count_costly(&mut self, filters: &[Filter], from: u64, subjects_max: usize) -> Result<bool> {
+        if filters.iter().any(Filter::is_all) {
             return Ok(false);
         }
-        let widened = Vec::from_iter(filters.iter().filter_map(Filter::widened));
-        let mut seen = 0;
-        let visit = |_: &[u8], _| {
-            seen += 1;
-            if seen > subjects_max { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-        };
-        Ok(!widened.is_empty() && self.catalog.subjects.try_matching(&widened, visit).is_break())
-    }
-
-    /// Durable matches behind a border for filters that may stand for many subjects.
-    fn count_with(&mut self, counts: &mut BlockCounts, filters: &[Filter], border: Border, to: u64) -> Result<u64> {
-        let Border { index, from, .. } = border;
-        let len = self.catalog.blocks.len();
-        let first = self.catalog.first().seq;
-        if self.count_unknown(counts, index + 1..len, to) > 1 && self.catalog.subjects.is_covered_by(filters) {
-            self.record_certain(counts, (0, 0), to, true);
-        }
-        // A block that is full since the last time is not worth a look at the subjects.
-        if !counts.is_empty() && self.count_unknown(counts, index + 1..len, to) <= 1 {
-            return self.count_above(counts, filters, border, to);
-        }
-        if from <= first {
-            return Ok(self.catalog.subjects.total(filters).saturating_sub(self.hidden_matches(filters)));
-        }
-        if let Some(count) = self.count_by_subjects(filters, border)? {
-            return Ok(count);
-        }
-        let span = self.catalog.subjects.block_span(filters).unwrap_or((1, 0));
-        self.record_certain(counts, span, to, false);
-        if self.count_unknown(counts, 0..index, to) >= self.count_unknown(counts, index + 1..len, to) {
-            return self.count_above(counts, filters, border, to);
-        }
-        let mut before = self.count_part(counts, index, filters, (0, from - 1), to)?;
-        for index in 0..index {
-            before += self.count_block(counts, index, filters, to)?.matches;
-        }
-        Ok((self.catalog.subjects.total(filters) - self.hidden_matches(filters)).saturating_sub(before))
-    }
-
-    /// How many blocks must be read to count their matches, not counting messages that were appended since the last
-    /// count.
-    fn count_unknown(&self, counts: &BlockCounts, indices: Range<usize>, to: u64) -> usize {
-        self.catalog
-            .blocks
-            .range(indices)
-            .filter(|block| !block.is_empty() && counts.known(block, to).is_none())
-            .count()
-    }
-
-    fn count_above(&mut self, counts: &mut BlockCounts, filters: &[Filter], border: Border, to: u64) -> Result<u64> {
-        let mut count = self.count_part(counts, border.index, filters, (border.from, to), to)?;
-        for index in border.index + 1..self.catalog.blocks.len() {
-            count += self.count_block(counts, index, filters, to)?.matches;
-        }
-        Ok(count)
-    }
-
-    /// Counts durable matches after a border from the totals per subject; `None` if too many subjects need their blocks
-    /// read.
-    fn count_by_subjects(&mut self, filters: &[Filter], border: Border) -> Result<Option<u64>> {
-        let mut sure = 0;
-        let mut unsure = Vec::new();
-        let is_before_all = border.from <= self.catalog.first().seq;
-        let outcome = self.catalog.subjects.try_matching(filters, |subject, share| {
-            match border.count_behind(&share).or(is_before_all.then_some(share.total)) {
-                Some(count) => sure += count,
-                None => unsure.push((subject.to_vec(), share)),
+        if self.catalog.subjects.len() > subjects_max {
+            let widened = Vec::from_iter(filters.iter().filter_map(Filter::widened));
+            let mut seen = 0;
+            let visit = |_: &[u8], _| {
+                seen += 1;
+                if seen > subjects_max { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+            };
+            if !widened.is_empty() && self.catalog.subjects.try_matching(&widened, visit).is_break() {
+                return Ok(true);
             }
-            if unsure.len() > UNSURE_MAX { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        }
+        Ok(self.plan_long_count(filters, from).is_some())
+    }
+
+    /// Reads the next blocks that a count needs, and keeps what it has found. Returns false, without having read any, once
+    /// [`Self::count_matches`] is quick. The store may change between two steps.
+    pub fn prepare_count(&mut self, steps: &mut CountSteps) -> Result<bool> {
+        if steps.numbers.is_none() {
+            let Some(plan) = self.plan_long_count(&steps.filters, steps.from) else { return Ok(false) };
+            let number = |index: usize| self.catalog.blocks.get(index).map_or(0, |block| block.number);
+            steps.numbers = Some(number(plan.blocks.start)..number(plan.blocks.end - 1) + 1);
+            steps.filters = plan.filters;
+        }
+        let CountSteps { filters, numbers: Some(numbers), .. } = steps else { return Ok(false) };
+        let start = self.catalog.blocks.partition_point(|block| block.number < numbers.start);
+        let end = self.catalog.blocks.partition_point(|block| block.number < numbers.end);
+        self.with_counts(filters, |reader, counts| {
+            let mut read_len = 0;
+            for index in start..end {
+                read_len += reader.count_len(counts, index..index + 1, filters);
+                reader.count_block(counts, index, filters)?;
+                numbers.start = reader.catalog.blocks.get(index).map_or(numbers.end, |block| block.number + 1);
+                if read_len >= STEP_LEN {
+                    break;
+                }
+            }
+            Ok(read_len > 0)
+        })
+    }
+
+    /// Returns the plan of a count that reads more than one step does.
+    fn plan_long_count(&mut self, filters: &[Filter], from: u64) -> Option<BlockPlan> {
+        if self.catalog.bytes <= STEP_LEN as u64 {
+            return None;
+        }
+        let Plan::InBlocks(plan) = self.plan_count(filters, from) else { return None };
+        let len =
+            self.with_counts(&plan.filters, |it, counts| it.count_len(counts, plan.blocks.clone(), &plan.filters));
+        (len > STEP_LEN).then_some(plan)
+    }
+
+    /// Decides how to count. It reads no block.
+    fn plan_count(&mut self, filters: &[Filter], from: u64) -> Plan {
+        let to = self.catalog.visible_last(self.ledger);
+        let Some(index) = self.catalog.block_index(from).filter(|_| from <= to) else { return Plan::Known(0) };
+        if filters.is_empty() || filters.iter().any(Filter::is_all) {
+            return Plan::Known(self.count_live(from, to));
+        }
+        let number = self.catalog.blocks.get(index).map_or(0, |block| block.number);
+        let later = index + 1..self.catalog.blocks.len();
+        let border = Border { index, number, from };
+        let whole = |blocks| BlockPlan { border, filters: filters.to_vec(), others: 0, blocks, is_earlier: false };
+        if literals(filters).is_none() && self.is_counted_after(filters, index) {
+            return Plan::InBlocks(whole(later));
+        }
+        if from <= self.catalog.first().seq {
+            return Plan::Known(self.durable_total(filters));
+        }
+        let (plan, span) = match self.survey(filters, border) {
+            // What is in flight is after the border.
+            Some(Survey { sure, unsure }) if unsure.is_empty() => {
+                return Plan::Known(sure.saturating_sub(self.hidden_matches(filters)));
+            }
+            Some(Survey { sure, unsure }) => {
+                let low = unsure.iter().map(|(_, share)| share.first_block()).min().unwrap_or(number);
+                let high = unsure.iter().map(|(_, share)| share.last_block()).max().unwrap_or(number);
+                let unsure: Vec<Filter> = unsure.into_iter().map(|(subject, _)| subject).collect();
+                let others = (sure + self.hidden_matches(&unsure)).saturating_sub(self.hidden_matches(filters));
+                (BlockPlan { border, filters: unsure, others, blocks: later, is_earlier: false }, (low, high))
+            }
+            None => {
+                let span = self.catalog.subjects.block_span(filters).unwrap_or((number, number));
+                self.with_counts(filters, |reader, counts| reader.record_certain(counts, span, to, false));
+                (whole(later), span)
+            }
+        };
+        Plan::InBlocks(self.choose_side(plan, span))
+    }
+
+    /// Whether the blocks after one are counted already, so that the subjects need no look. One may have become full since.
+    fn is_counted_after(&mut self, filters: &[Filter], index: usize) -> bool {
+        let to = self.catalog.visible_last(self.ledger);
+        self.with_counts(filters, |reader, counts| {
+            let unknown = |counts: &BlockCounts| {
+                let later = reader.catalog.blocks.range(index + 1..);
+                later.filter(|block| !block.is_empty() && counts.known(block, to).is_none()).count()
+            };
+            if unknown(counts) > 1 && reader.catalog.subjects.is_covered_by(filters) {
+                reader.record_certain(counts, (0, 0), to, true);
+            }
+            !counts.is_empty() && unknown(counts) <= 1
+        })
+    }
+
+    /// Looks at the subjects that the filters stand for; `None` if too many need their blocks read.
+    fn survey(&self, filters: &[Filter], border: Border) -> Option<Survey> {
+        let mut survey = Survey::default();
+        let outcome = self.catalog.subjects.try_matching(filters, |subject, share| {
+            match border.count_behind(&share) {
+                Some(count) => survey.sure += count,
+                None => survey.unsure.push((Filter::literally(subject), share)),
+            }
+            if survey.unsure.len() > UNSURE_MAX { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
-        if outcome.is_break() {
-            return Ok(None);
+        outcome.is_continue().then_some(survey)
+    }
+
+    /// Takes the side of the border that needs fewer reads. The matches are in the blocks with the numbers `low..=high`.
+    fn choose_side(&mut self, plan: BlockPlan, (low, high): (u64, u64)) -> BlockPlan {
+        let index = plan.border.index;
+        let earlier = self.catalog.blocks.partition_point(|block| block.number < low).min(index)..index;
+        let later = index + 1..self.catalog.blocks.partition_point(|block| block.number <= high).max(index + 1);
+        let is_earlier_shorter = self.with_counts(&plan.filters, |reader, counts| {
+            let len = |blocks: &Range<usize>| (reader.count_len(counts, blocks.clone(), &plan.filters), blocks.len());
+            len(&earlier) < len(&later)
+        });
+        match is_earlier_shorter {
+            true => BlockPlan { blocks: earlier, is_earlier: true, ..plan },
+            false => BlockPlan { blocks: later, ..plan },
         }
-        for (subject, share) in unsure {
-            sure += self.count_on(&subject, share, border)?;
-        }
-        // What is in flight is behind the border.
-        Ok(Some(sure.saturating_sub(self.hidden_matches(filters))))
+    }
+
+    /// Lends `act` what is known of the blocks for some filters.
+    fn with_counts<T>(&mut self, filters: &[Filter], act: impl FnOnce(&mut Self, &mut BlockCounts) -> T) -> T {
+        let mut counts = self.catalog.cache.counts.take(filters);
+        let acted = act(self, &mut counts);
+        self.catalog.cache.counts.put(counts);
+        acted
+    }
+
+    /// About how many bytes must be read to count the matches of some blocks, without those appended since their last count.
+    fn count_len(&self, counts: &BlockCounts, indices: Range<usize>, filters: &[Filter]) -> usize {
+        let to = self.catalog.visible_last(self.ledger);
+        let is_unknown = |index: &usize| {
+            let block = self.catalog.blocks.get(*index);
+            block.is_some_and(|block| block.subject_counts().is_none() && counts.known(block, to).is_none())
+        };
+        indices.filter(is_unknown).map(|index| self.search_len(index, filters)).sum()
+    }
+
+    /// All durable matches, from the totals per subject.
+    fn durable_total(&self, filters: &[Filter]) -> u64 {
+        let subjects = &self.catalog.subjects;
+        let total = match literals(filters) {
+            Some(literals) => literals.filter_map(|subject| subjects.get(subject)).map(|share| share.total).sum(),
+            None => subjects.total(filters),
+        };
+        total.saturating_sub(self.hidden_matches(filters))
     }
 
     /// Live messages in `from..=to`, which costs by blocks and deletions.
@@ -160,42 +281,41 @@ impl<B: Backing> MessageReader<'_, B> {
         blocks.map(|block| block.msgs_between(from, to)).sum()
     }
 
-    /// How many messages of a subject are behind a border, in flight or not: counted in the blocks on the shorter side of it.
-    fn count_on(&mut self, subject: &[u8], share: SubjectShare, border: Border) -> Result<u64> {
-        let Border { index, number, from } = border;
-        if number.saturating_sub(share.first_block()) < share.last_block().saturating_sub(number) {
-            let start = self.catalog.blocks.partition_point(|block| block.number < share.first_block());
-            let before = self.count_on_in(subject, start..index + 1, (0, from - 1))?;
-            Ok(share.total.saturating_sub(before))
-        } else {
-            let end = self.catalog.blocks.partition_point(|block| block.number <= share.last_block());
-            self.count_on_in(subject, index..end, (from, u64::MAX))
+    /// Counts the matches in `range` of a block by reading single records; `None` if the block has to be in memory for that.
+    fn count_each_alone(&mut self, index: usize, filters: &[Filter], range: (u64, u64)) -> Result<Option<u64>> {
+        let Some(subjects) = literals(filters) else { return Ok(None) };
+        let mut count = 0;
+        for subject in subjects {
+            let Some(on_subject) = self.count_alone(index, subject, range)? else { return Ok(None) };
+            count += on_subject;
         }
+        Ok(Some(count))
     }
 
-    fn count_on_in(&mut self, subject: &[u8], indices: Range<usize>, range: (u64, u64)) -> Result<u64> {
-        let filter = [Filter::literally(subject)];
-        let mut count = 0;
-        for index in indices {
-            if self.catalog.blocks.get(index).is_none_or(|block| block.is_empty()) {
-                continue;
-            }
-            count += match self.count_alone(index, subject, range)? {
-                Some(count) => count,
-                None => {
-                    self.ensure_indexed(index)?;
-                    self.scan(index, &filter, range)
-                }
-            };
+    /// Brings a block into memory for [`Self::scan`].
+    fn load_for_count(&mut self, index: usize, filters: &[Filter]) -> Result<()> {
+        if literals(filters).is_some() { self.ensure_indexed(index) } else { self.ensure_loaded(index) }
+    }
+
+    /// Lets a full block that is in memory keep its counts by subject, while those of all blocks fit half of the cache.
+    fn keep_subject_counts(&mut self, index: usize) {
+        let to = self.catalog.visible_last(self.ledger);
+        let kept = self.catalog.blocks.iter().filter_map(|block| block.counted.as_deref());
+        let has_room = kept.map(SubjectCounts::memory_len).sum::<usize>() < self.config.cache_len_max / 2;
+        if has_room
+            && index < self.catalog.last_index()
+            && let Some(block) = self.catalog.blocks.get_mut(index).filter(|block| block.last.seq <= to)
+        {
+            block.counted = SubjectCounts::of(block).map(Box::new);
         }
-        Ok(count)
     }
 
     /// Matches in `from..=to` of a block whose content is in memory.
     fn scan(&self, index: usize, filters: &[Filter], (from, to): (u64, u64)) -> u64 {
         let Some(block) = self.catalog.blocks.get(index) else { return 0 };
         let Some(content) = &block.content else { return 0 };
-        content.matches(filters, (from.max(block.first.seq), to), &block.deleted).count() as u64
+        let count = |filters| content.matches(filters, (from.max(block.first.seq), to), &block.deleted).count() as u64;
+        if literals(filters).is_some() { filters.chunks(1).map(count).sum() } else { count(filters) }
     }
 
     /// Records the counts that need no read: none outside the span of the subjects, or all if every subject matches.
@@ -211,55 +331,54 @@ impl<B: Backing> MessageReader<'_, B> {
         }
     }
 
-    /// Counts the matches of a block up to sequence `to`, or those that came since that was done.
-    fn count_block(
-        &mut self,
-        counts: &mut BlockCounts,
-        index: usize,
-        filters: &[Filter],
-        to: u64,
-    ) -> Result<BlockCount> {
-        let Some(block) = self.catalog.blocks.get(index).filter(|block| !block.is_empty() && block.first.seq <= to)
-        else {
-            return Ok(BlockCount::default());
-        };
-        let last = block.last.seq.min(to);
-        let known = counts.known(block, to);
-        if let Some(known) = known.filter(|known| known.last == last) {
-            return Ok(known);
+    /// Counts the durable matches of a block, or those that came since that was done.
+    fn count_block(&mut self, counts: &mut BlockCounts, index: usize, filters: &[Filter]) -> Result<u64> {
+        if let Some(matches) = self.known_matches(counts, index, filters) {
+            return Ok(matches);
         }
-        self.ensure_loaded(index)?;
-        let Some(block) = self.catalog.blocks.get(index) else { return Ok(BlockCount::default()) };
+        let to = self.catalog.visible_last(self.ledger);
+        let alone = self.count_each_alone(index, filters, (0, to))?;
+        if alone.is_none() {
+            self.load_for_count(index, filters)?;
+            self.keep_subject_counts(index);
+        }
+        let Some(block) = self.catalog.blocks.get(index) else { return Ok(0) };
+        let last = block.last.seq.min(to);
         // What reading has shown to be lost is not counted again by half.
-        let known = counts.known(block, to).unwrap_or_else(|| BlockCount::none(block));
-        let matches = known.matches + self.scan(index, filters, (known.last + 1, last));
-        let count = BlockCount { first: known.first, last, msgs: block.msgs_between(known.first, last), matches };
-        counts.note(block, count);
-        Ok(count)
+        let known = counts.known(block, to).filter(|_| alone.is_none()).unwrap_or_else(|| BlockCount::none(block));
+        let matches = alone
+            .or_else(|| Some(block.subject_counts()?.matches(filters)))
+            .unwrap_or_else(|| known.matches + self.scan(index, filters, (known.last + 1, last)));
+        counts
+            .note(block, BlockCount { first: known.first, last, msgs: block.msgs_between(known.first, last), matches });
+        Ok(matches)
     }
 
-    /// Matches in a part of a block; `to` is the last durable sequence.
-    fn count_part(
-        &mut self,
-        counts: &mut BlockCounts,
-        index: usize,
-        filters: &[Filter],
-        (from, until): (u64, u64),
-        to: u64,
-    ) -> Result<u64> {
-        let known = self.catalog.blocks.get(index).and_then(|block| counts.known(block, to));
-        if let (Some(known), Some(block)) = (known, self.catalog.blocks.get(index))
-            && known.last == block.last.seq.min(to)
-        {
-            if known.matches == 0 {
-                return Ok(0);
-            }
-            if known.matches == known.msgs {
-                return Ok(block.msgs_between(from, until));
-            }
+    /// The durable matches of a block, if they are known without reading it.
+    fn known_matches(&self, counts: &BlockCounts, index: usize, filters: &[Filter]) -> Option<u64> {
+        let to = self.catalog.visible_last(self.ledger);
+        let Some(block) = self.catalog.blocks.get(index).filter(|block| !block.is_empty() && block.first.seq <= to)
+        else {
+            return Some(0);
+        };
+        let known = counts.known(block, to).filter(|known| known.last == block.last.seq.min(to));
+        known.map(|known| known.matches).or_else(|| Some(block.subject_counts()?.matches(filters)))
+    }
+
+    /// Matches in a part of a block, all of which is durable.
+    fn count_part(&mut self, counts: &BlockCounts, index: usize, filters: &[Filter], part: (u64, u64)) -> Result<u64> {
+        let to = self.catalog.visible_last(self.ledger);
+        let Some(block) = self.catalog.blocks.get(index) else { return Ok(0) };
+        match self.known_matches(counts, index, filters) {
+            Some(0) => return Ok(0),
+            Some(matches) if matches == block.msgs_between(0, to) => return Ok(block.msgs_between(part.0, part.1)),
+            Some(_) | None => {}
         }
-        self.ensure_loaded(index)?;
-        Ok(self.scan(index, filters, (from, until)))
+        if let Some(count) = self.count_each_alone(index, filters, part)? {
+            return Ok(count);
+        }
+        self.load_for_count(index, filters)?;
+        Ok(self.scan(index, filters, part))
     }
 
     /// Matching messages that are not durable yet.

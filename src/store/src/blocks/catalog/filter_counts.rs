@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use store_scan::filter::Filter;
+use store_scan::filter::{Filter, any_matches};
 
 use crate::blocks::Block;
 
@@ -65,6 +65,16 @@ impl FilterCounts {
             self.recent.pop_front();
         }
         self.recent.push_back(counts);
+    }
+
+    /// Subtracts a message that has left a block, so that the block need not be counted again.
+    pub(super) fn strike(&mut self, number: u64, seq: u64, subject: &[u8]) {
+        for counts in &mut self.recent {
+            if let Some(count) = counts.by_block.get_mut(&number).filter(|it| (it.first..=it.last).contains(&seq)) {
+                count.msgs = count.msgs.saturating_sub(1);
+                count.matches = count.matches.saturating_sub(u64::from(any_matches(&counts.filters, subject)));
+            }
+        }
     }
 
     pub(super) fn clear(&mut self) {

@@ -10,6 +10,7 @@ mod count;
 mod filter_counts;
 mod query;
 mod reader;
+mod steps;
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -25,7 +26,9 @@ use crate::ledger::Ledger;
 use crate::per_subject::SubjectIndex;
 use crate::state::StreamState;
 
+pub use count::CountSteps;
 pub use reader::MessageReader;
+pub use steps::Searched;
 
 /// The messages of a store, durable or not.
 #[derive(Debug)]
@@ -61,6 +64,7 @@ struct Cache {
     alone: alone::Alone,
     /// The matches of recent filters, per block.
     counts: filter_counts::FilterCounts,
+    purged: steps::PurgedPrefixes,
     /// The subject of the message that was taken out last.
     subject: Vec<u8>,
 }
@@ -70,6 +74,7 @@ impl Cache {
     fn forget_sequences(&mut self) {
         self.alone = alone::Alone::default();
         self.counts.clear();
+        self.purged = steps::PurgedPrefixes::default();
     }
 }
 
@@ -188,11 +193,29 @@ impl Catalog {
         })
     }
 
-    /// The blocks that may hold messages which filters stand for, ascending.
-    pub(crate) fn numbers_with(&self, filters: &[Filter]) -> Vec<u64> {
-        let Some((low, high)) = self.subjects.block_span(filters) else { return Vec::new() };
-        let filled = self.blocks.iter().filter(|block| !block.is_empty()).map(|block| block.number);
-        filled.filter(|number| (low..=high).contains(number)).collect()
+    /// The block in which a search of `from..=to` begins. If that of `from` is in memory, it is worth a look before
+    /// all matching subjects are.
+    #[inline]
+    pub(crate) fn first_block_with(&self, filters: &[Filter], from: u64, to: u64) -> Option<usize> {
+        let index = self.block_index(from.max(1)).filter(|_| from <= to)?;
+        let block = self.blocks.get(index).filter(|block| block.first.seq <= to)?;
+        if block.content.is_some() { Some(index) } else { self.next_block_with(filters, index, to) }
+    }
+
+    /// The first block from `index` on that may hold a match up to sequence `to`, as far as is known without reading any.
+    pub(crate) fn next_block_with(&self, filters: &[Filter], mut index: usize, to: u64) -> Option<usize> {
+        let is_all = filters.is_empty() || filters.iter().any(Filter::is_all);
+        loop {
+            let block = self.blocks.get(index).filter(|block| block.first.seq <= to)?;
+            let number = if is_all { block.number } else { self.subjects.next_block(filters, block.number)? };
+            if number > block.number {
+                index = self.blocks.partition_point(|block| block.number < number);
+            } else if block.is_empty() || block.subject_counts().is_some_and(|counts| counts.matches(filters) == 0) {
+                index += 1;
+            } else {
+                return Some(index);
+            }
+        }
     }
 
     /// The time of a message whose block is in memory.

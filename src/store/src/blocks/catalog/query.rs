@@ -149,27 +149,24 @@ impl<B: Backing> MessageReader<'_, B> {
     /// Returns the first message in `from..=to` that one of the filters stands for. No later block is read.
     pub fn first_match(&mut self, filters: &[Filter], from: u64, to: u64) -> Result<Option<u64>> {
         let to = to.min(self.catalog.visible_last(self.ledger));
-        let Some(start) = self.catalog.block_index(from.max(1)).filter(|_| from <= to) else { return Ok(None) };
-        let mut index = start;
-        while let Some(block) = self.catalog.blocks.get(index).filter(|block| block.first.seq <= to) {
-            // The block at hand is worth a look before all matching subjects are.
-            if index > start || block.content.is_none() {
-                let Some(number) = self.catalog.subjects.next_block(filters, block.number) else { return Ok(None) };
-                if number > block.number {
-                    index = self.catalog.blocks.partition_point(|block| block.number < number);
-                    continue;
-                }
-            }
+        let mut next = self.catalog.first_block_with(filters, from, to);
+        while let Some(index) = next {
             if let Some(seq) = self.first_match_in(index, filters, from, to)? {
                 debug_assert!((from..=to).contains(&seq), "reads see only durable messages");
                 return Ok(Some(seq));
             }
-            index += 1;
+            next = self.catalog.next_block_with(filters, index + 1, to);
         }
         Ok(None)
     }
 
-    fn first_match_in(&mut self, index: usize, filters: &[Filter], from: u64, to: u64) -> Result<Option<u64>> {
+    pub(super) fn first_match_in(
+        &mut self,
+        index: usize,
+        filters: &[Filter],
+        from: u64,
+        to: u64,
+    ) -> Result<Option<u64>> {
         self.catalog.cache.lookups += 1;
         if self.catalog.blocks.get(index).is_none_or(Block::is_empty) {
             return Ok(None);

@@ -1,0 +1,133 @@
+//! Searches and purges in steps. The owner of a store takes no messages during a call, so one step reads about one block.
+
+use std::collections::VecDeque;
+
+use store_scan::filter::Filter;
+
+use super::{Catalog, MessageReader};
+use crate::blocks::Backing;
+use crate::error::Result;
+use crate::message::StoredMessage;
+
+/// A step begins no further block after reading this many bytes. They take about 10 ms if they are compressed.
+pub(super) const STEP_LEN: usize = 4 << 20;
+
+/// Reading a single record takes about as long as this many bytes of a whole block.
+const ALONE_LEN: usize = 16 << 10;
+
+/// The purges that may take their steps at the same time without reading blocks twice.
+const PURGES_MAX: usize = 8;
+
+/// The result of one step of a search.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Searched {
+    Found,
+    /// There is no match before this sequence, and the search continues there.
+    Before(u64),
+    /// There is no match.
+    Nothing,
+}
+
+/// For the filters of the latest purges, the sequence before which they have no match. The blocks of a subject are known only
+/// roughly, so each step of a purge would otherwise read the blocks of all earlier steps again.
+#[derive(Debug, Default)]
+pub(super) struct PurgedPrefixes(VecDeque<(Filter, u64)>);
+
+impl Catalog {
+    /// Returns the sequence from which on a purge has to look for matches.
+    pub(crate) fn purge_start(&self, filter: &Filter) -> u64 {
+        self.cache.purged.0.iter().find(|(purged, _)| purged == filter).map_or(1, |(_, seq)| *seq)
+    }
+
+    /// Notes that a filter has no match up to a sequence.
+    pub(crate) fn record_purged_to(&mut self, filter: &Filter, to: u64) {
+        // A rollup, or a purge that ends with this step, would only displace the others.
+        if self.block_index(to).is_none_or(|index| index == self.last_index()) {
+            return;
+        }
+        let start = self.purge_start(filter).max(to + 1);
+        let purges = &mut self.cache.purged.0;
+        purges.retain(|(purged, _)| purged != filter);
+        purges.truncate(PURGES_MAX - 1);
+        purges.push_front((filter.clone(), start));
+    }
+}
+
+impl<B: Backing> MessageReader<'_, B> {
+    /// As [`MessageReader::load_next_into`], but it gives up after one step.
+    pub fn load_next_in_step(
+        &mut self,
+        filters: &[Filter],
+        from: u64,
+        message: &mut StoredMessage,
+    ) -> Result<Searched> {
+        let to = self.catalog.visible_last(self.ledger);
+        let mut next = self.catalog.first_block_with(filters, from, to);
+        let mut read_len = 0;
+        while let Some(index) = next {
+            let Some(block) = self.catalog.blocks.get(index) else { break };
+            if read_len >= STEP_LEN {
+                return Ok(Searched::Before(block.first.seq));
+            }
+            // The rest of the block in which the last match was does not count, or every reader would pause at its end.
+            if block.content.is_none() || block.first.seq >= from {
+                // Several literal filters are not looked up one by one here.
+                read_len += self.search_len(index, if filters.len() == 1 { filters } else { &[] });
+            }
+            if let Some(seq) = self.first_match_in(index, filters, from, to)? {
+                // Reading it may show that it is damaged.
+                return Ok(if self.load_seq_into(seq, message)? { Searched::Found } else { Searched::Before(seq + 1) });
+            }
+            next = self.catalog.next_block_with(filters, index + 1, to);
+        }
+        Ok(Searched::Nothing)
+    }
+
+    /// Returns the last sequence of the step of a purge that begins with `from`, and removes at most `msgs_max` messages.
+    /// `None` if that step reaches the end of the stream.
+    pub(crate) fn step_end(&self, filter: &Filter, from: u64, msgs_max: u64) -> Option<u64> {
+        let filters = std::slice::from_ref(filter);
+        let mut msgs_left = msgs_max.max(1);
+        if let Some(subject) = filter.literal() {
+            let share = self.catalog.subjects.get(subject).filter(|share| share.only_seq().is_none())?;
+            if share.total <= msgs_max {
+                msgs_left = u64::MAX;
+            }
+        }
+        let mut index = self.catalog.first_block_with(filters, from, u64::MAX)?;
+        let mut read_len = 0;
+        loop {
+            let block = self.catalog.blocks.get(index)?;
+            let start = from.max(block.first.seq);
+            let msgs = block.msgs_between(start, u64::MAX);
+            // A step that could take whole blocks ends with one: their files then go without tombstones.
+            if read_len >= STEP_LEN || (msgs > msgs_left && msgs_left < msgs_max) {
+                return Some(start - 1);
+            }
+            if msgs > msgs_left {
+                return Some(start + msgs_left - 1);
+            }
+            msgs_left -= msgs;
+            read_len += self.search_len(index, filters);
+            index = self.catalog.next_block_with(filters, index + 1, u64::MAX)?;
+        }
+    }
+
+    /// Returns about how many bytes a search has to read of a block.
+    pub(super) fn search_len(&self, index: usize, filters: &[Filter]) -> usize {
+        let Some(block) = self.catalog.blocks.get(index).filter(|block| !block.is_empty()) else { return 0 };
+        let whole_len = block.raw_len.unwrap_or(self.config.block_len);
+        let Some(subjects) = literals(filters) else { return whole_len };
+        if block.content.as_ref().is_some_and(|content| content.is_indexed()) {
+            return 0;
+        }
+        let reads: Option<usize> = subjects.map(|subject| self.reads_alone(index, subject)).sum();
+        reads.map_or(whole_len, |reads| whole_len.min(reads * ALONE_LEN))
+    }
+}
+
+/// Returns the subjects if the filters are different literal ones, in ascending order. Each can then be looked up by itself.
+pub(super) fn literals(filters: &[Filter]) -> Option<impl Iterator<Item = &[u8]>> {
+    let are_literals = filters.first()?.literal().is_some() && filters.is_sorted_by(|a, b| a.literal() < b.literal());
+    are_literals.then(|| filters.iter().filter_map(Filter::literal))
+}
