@@ -22,6 +22,8 @@ const LAYERS: &[(&str, u8)] = &[
     ("protocol", 0),
     ("jwt", 0),
     ("clock", 0),
+    ("go-json", 0),
+    ("go-json-macros", 0),
     ("human-input", 0),
     ("disk", 0),
     ("level", 0),
@@ -68,7 +70,11 @@ const LAYERS: &[(&str, u8)] = &[
 /// Edges inside a layer, each with its reason.
 const SIDEWAYS: &[(&str, &str, &str)] = &[
     ("disk", "clock", "the simulated disk stamps files with a simulated clock"),
+    ("disk", "platform", "the real disk gives hints to the page cache"),
+    ("go-json", "clock", "it reads and writes timestamps"),
+    ("go-json", "go-json-macros", "an attribute macro needs a crate of its own"),
     ("human-input", "clock", "durations and times are its types"),
+    ("protocol", "go-json", "CONNECT and INFO are JSON"),
     ("store-format", "clock", "records and states contain timestamps"),
     ("store", "store-scan", "the engine opens a store with the scan that the tools use"),
 ];
@@ -77,12 +83,14 @@ const SIDEWAYS: &[(&str, &str, &str)] = &[
 /// Raise a number only for a step of an existing operation that needs a name and an explanation.
 const METHOD_COUNTS: &[(&str, &[&str], usize)] = &[
     ("store", &["BlockStore", "FileStore", "MemoryStore"], 198),
-    ("jetstream", &["Stream"], 155),
+    ("jetstream", &["Stream"], 151),
+    ("jetstream", &["Consumer"], 101),
     ("jetstream-server", &["StreamOwner"], 48),
 ];
 
 /// Crates, and how many of their files may import each other in a circle.
-const CIRCLE_FILES_MAX: [(&str, usize); 3] = [("jetstream-server", 10), ("store", 15), ("store-scan", 10)];
+const CIRCLE_FILES_MAX: &[(&str, usize)] =
+    &[("jetstream", 15), ("jetstream-server", 10), ("store", 15), ("store-scan", 10)];
 
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("the package is in the workspace").to_owned()
@@ -137,24 +145,13 @@ fn files_are_short_enough_to_be_read() {
     assert!(long.is_empty(), "{}", long.join("\n"));
 }
 
-/// Files outside the crate `platform` that use what only Linux has. Each leaves that out on other systems.
-const LINUX_FILES: [&str; 7] = [
-    "cmd/src/allocator.rs",
-    "cmd/src/commands/signal.rs",
-    "cmd/src/hidden_arguments.rs",
-    "cmd/src/main.rs",
-    "src/disk/src/error.rs",
-    "src/disk/src/real.rs",
-    "src/store-lock/src/process.rs",
-];
-
 #[test]
 fn what_only_linux_has_is_in_one_crate() {
-    let is_exempt = |name: &str| name.starts_with("src/platform/") || LINUX_FILES.contains(&name);
-    for path in all_sources().iter().filter(|path| !is_test(path) && !is_exempt(&relative(path))) {
+    // On macOS, only the syncs of the standard library flush the drive's cache.
+    let signs = ["\"/proc", "\"/sys/", "target_os", "sysinfo", "fadvise", "memfd", "::fsync", "::fdatasync"];
+    for path in all_sources().iter().filter(|path| !is_test(path) && !relative(path).starts_with("src/platform/")) {
         let text = fs::read_to_string(path).expect("sources are UTF-8");
-        let found =
-            ["\"/proc", "\"/sys/", "target_os", "sysinfo", "fadvise", "memfd"].into_iter().find(|it| text.contains(it));
+        let found = signs.into_iter().find(|sign| text.contains(sign));
         assert_eq!(found, None, "{} should use the crate platform", relative(path));
     }
 }
@@ -413,7 +410,10 @@ type ItemPath = Vec<String>;
 
 /// The words and punctuation of a source file, without its comment lines and its tests.
 fn tokens(text: &str) -> Vec<&str> {
-    let code = text.split("#[cfg(test)]\nmod ").next().unwrap_or_default();
+    // Tests in a file of their own are declared above the imports, which must still count.
+    let is_inline =
+        |(at, start): &(usize, &str)| text[at + start.len()..].lines().next().is_some_and(|it| it.ends_with('{'));
+    let code = text.match_indices("#[cfg(test)]\nmod ").find(is_inline).map_or(text, |(at, _)| &text[..at]);
     let is_word = |letter: char| letter.is_alphanumeric() || letter == '_';
     let mut found = Vec::new();
     for mut rest in code.lines().map(str::trim).filter(|line| !line.starts_with("//")) {
@@ -517,7 +517,7 @@ fn reachable<'a>(edges: &'a BTreeMap<&ItemPath, BTreeSet<ItemPath>>, start: &Ite
 /// It follows paths, so it does not see the call of a method that another file adds to a type.
 #[test]
 fn import_circles_stay_small() {
-    for (package, files_max) in CIRCLE_FILES_MAX {
+    for &(package, files_max) in CIRCLE_FILES_MAX {
         check_circles(package, files_max);
     }
 }

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use client::sort;
 use futures_util::{FutureExt, StreamExt};
 use jetstream_api::advisory::ADVISORY_PREFIX;
 use tokio::sync::mpsc;
@@ -40,7 +41,8 @@ const DECODED_MAX: usize = 100;
 
 /// Passes on advisories until the receiver is gone.
 pub(crate) async fn watch(logins: Logins, batches: mpsc::Sender<Vec<Advisory>>) {
-    let (clock, prefixed) = (clock::Clock::real(), |path: &&str| format!("{ADVISORY_PREFIX}.{path}"));
+    let clock = clock::Clock::real();
+    let prefixed = |path: &&str| format!("{ADVISORY_PREFIX}.{path}");
     let mut wanted = Vec::new();
     if let Some(system) = &logins.system {
         let subjects = OF_SERVERS.map(str::to_owned).into_iter().chain(OF_CLUSTER.iter().map(prefixed));
@@ -72,7 +74,7 @@ pub(crate) async fn watch(logins: Logins, batches: mpsc::Sender<Vec<Advisory>>) 
                 last.more += arrived.count() as u64;
             }
         }
-        batch.sort_by_key(|advisory| advisory.time);
+        sort::by_key(&mut batch, |advisory| advisory.time);
         if !batch.is_empty() && batches.send(batch).await.is_err() {
             return;
         }

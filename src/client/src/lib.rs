@@ -2,7 +2,7 @@
 //!
 //! Owns the saved contexts ([`Context`], [`ContextFiles`]), the resolution of the secrets they name ([`secret`]) and the
 //! connection made with them ([`Connection`]), with JetStream of its account on top ([`JetStream`]), and
-//! conditions on what servers tell ([`Expression`]). [`diagnosis`] has the rules that find problems in their reports.
+//! conditions on what servers tell ([`Expression`]). [`health`] and [`diagnosis`] find problems in their reports.
 //! It prints nothing, asks nothing, and reads no command line.
 
 mod ack_window;
@@ -19,13 +19,13 @@ mod context_files;
 mod deliveries;
 pub mod diagnosis;
 mod dialer;
-mod direct;
 mod dry_run;
 mod error;
 mod expression;
 mod fast_publisher;
 mod features;
 mod gather;
+pub mod health;
 mod histogram;
 mod jetstream;
 mod key_value;
@@ -37,17 +37,18 @@ pub mod message_trace;
 #[path = "../../../tests/fuzz/mutate.rs"]
 mod mutate;
 mod object_store;
-mod ordered;
 mod other_account;
 mod paging;
 mod pending;
 pub mod quantity;
 mod raw;
+mod reading;
 mod report;
 mod second_stream;
 pub mod secret;
 mod service;
 pub mod shell;
+pub mod sort;
 mod stream;
 pub mod survey;
 pub mod switches;
@@ -60,9 +61,7 @@ pub use ack_window::{AckWindow, NumberedAck};
 pub use archive::{Archive, ArchiveWriter, Tags as ArchiveTags, artifact};
 pub use backup::{SnapshotHead, SnapshotOptions};
 pub use bench::{BenchLatency, BenchRates, BenchResult, BenchRow, BenchSample};
-pub use check::{
-    Bounds, Check, CheckStatus, Limits, Metric, ServerDemands, ServerFacts, judge_certificate, judge_server,
-};
+pub use check::{Bounds, Check, CheckStatus, Limits, Metric, ServerDemands, judge_certificate, judge_server};
 pub use connection::{Connection, ConnectionSettings, Notice, NoticeKind, TraceSink};
 pub use connection_flags::ConnectionFlags;
 pub use consumer::{Pull, Pulled};
@@ -79,8 +78,10 @@ pub use histogram::Histogram;
 pub use jetstream::{JetStream, Listed};
 pub use key_value::{KeyValue, KeyValueEntry, KeyValueScope, KeyValueWatch, bucket_name};
 pub use object_store::{NewObject, ObjectFault, ObjectStore, ObjectWatch};
-pub use ordered::{OrderedReader, ReadMessage, ReadOptions, ReadStart, SharedReader};
 pub use raw::{RawDialer, RawStream};
+pub use reading::{
+    Headers, ReadMessage, ReadMethod, ReadOptions, ReadStart, StreamReader, sorted_headers, stored_headers,
+};
 pub use report::{
     AccountRow, ConnectionRow, GatewayRow, HealthRow, JetStreamRow, LeafRow, RouteRow, RowServer, ServerRow,
     account_connection_rows, account_rows, connection_rows, gateway_rows, health_rows, jetstream_rows, leaf_rows,
@@ -91,6 +92,7 @@ pub use service::{
     EndpointStats, ServiceEndpoint, ServiceIdentity, ServiceInfo, ServicePing, ServiceSelection, ServiceStats,
     ServiceVerb, ping_services, service_infos, service_stats,
 };
+pub use stream::next_from;
 pub use system::{
     ServerAnswer, ServerSelection, ServerSource, ask_about_account, ask_about_accounts, ask_servers, is_server_id,
     order_server, server_id,

@@ -6,7 +6,6 @@
 mod advisories;
 mod asset_detail;
 mod assets;
-mod columns;
 mod connections;
 mod detail;
 mod dialog;
@@ -30,8 +29,7 @@ use crate::state::app::{App, Overlay, Screen};
 use crate::style::Theme;
 use crate::warnings::Warning;
 
-pub(crate) use columns::round_trip;
-pub(crate) use table::Column;
+pub(crate) use table::FilledColumn;
 
 /// Below this size only a note is shown.
 const COLUMNS_MIN: u16 = 24;
@@ -84,7 +82,8 @@ fn draw_warnings(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme) {
     let warnings = app.warnings();
     let room = usize::from(area.height);
     let shown = if warnings.len() > room { room.saturating_sub(1) } else { warnings.len() };
-    let (wraps, mut lines) = (warning_rows(app, area.width, room + 1) <= room, Vec::new());
+    let wraps = warning_rows(app, area.width, room + 1) <= room;
+    let mut lines = Vec::new();
     for warning in warnings.iter().take(shown) {
         let mut rows = wrapped(warning, area.width);
         if !wraps && rows.len() > 1 {

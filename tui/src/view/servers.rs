@@ -9,7 +9,6 @@ use ratatui::text::Line;
 use super::assets::{draw_above_table, list_line};
 use super::header::labelled;
 use super::table::draw_page;
-use crate::asset_columns::server_columns;
 use crate::format::{bytes, clean, count, whole};
 use crate::state::app::App;
 use crate::state::servers::ServerRow;
@@ -18,16 +17,19 @@ use crate::style::Theme;
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme) {
     let rows = app.visible_servers();
     let total = app.board().servers.rows.len();
-    let title = list_line(app, theme, ("Servers: ", total, rows.len()));
-    let table = draw_above_table(frame, area, app, theme, [totals_line(app, theme), title]);
+    let title = list_line(app, theme, "Servers: ", total, rows.len());
+    let table = draw_above_table(frame, area, app, theme, totals_line(app, theme), title);
     let selected = app.lists().servers.position(&rows);
     let empty = if total == 0 { "waiting for a response" } else { "no matches for the filter" };
-    draw_page(frame, table, (app, theme), (&rows, selected), (|page: &[&_]| server_columns(app, page), empty));
+    draw_page(frame, table, app, theme, &rows, selected, empty);
 }
 
 pub(super) fn detail_lines(app: &App, row: &ServerRow, theme: Theme) -> Vec<Line<'static>> {
-    let (server, is_raw) = (&row.report.server, app.settings().is_raw);
-    let (identity, load, traffic) = (&server.identity, &server.load, &server.traffic);
+    let server = &row.report.server;
+    let is_raw = app.settings().is_raw;
+    let identity = &server.identity;
+    let load = &server.load;
+    let traffic = &server.traffic;
     let text = |value: &str| if value.is_empty() { "-".to_owned() } else { clean(value).into_owned() };
     let names = |names: &BTreeSet<String>| text(&names.iter().cloned().collect::<Vec<_>>().join(", "));
     let amount = |msgs, size| format!("{} msgs, {}", count(msgs, is_raw), bytes(size, is_raw));
@@ -59,7 +61,8 @@ pub(super) fn detail_lines(app: &App, row: &ServerRow, theme: Theme) -> Vec<Line
 }
 
 fn totals_line(app: &App, theme: Theme) -> Line<'static> {
-    let (servers, is_raw) = (&app.board().servers, app.settings().is_raw);
+    let servers = &app.board().servers;
+    let is_raw = app.settings().is_raw;
     let sum = |value: fn(&ServerRow) -> u64| servers.responding().map(value).fold(0, u64::saturating_add);
     labelled(
         theme,

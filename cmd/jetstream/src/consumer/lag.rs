@@ -4,13 +4,13 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use client::{JetStream, switches};
+use client::{JetStream, ReadMethod, ReadOptions, ReadStart, switches};
 use cmd_base::argument;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
+use cmd_base::output::{Block, Columns};
 use cmd_base::quantity;
-use jetstream_api::request::MsgGetRequest;
+use cmd_base::sort;
 use jetstream_api::{ConsumerInfo, RetentionPolicy, StreamConfig};
 use serde::Serialize;
 
@@ -82,7 +82,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         }
         rows.push(lag);
     }
-    rows.sort_by_key(|row| Reverse(row.unprocessed));
+    sort::by_key(&mut rows, |row| Reverse(row.unprocessed));
     Ok(invocation.output.show_list(&rows, blocks)?)
 }
 
@@ -113,20 +113,13 @@ async fn next_time(
     if let Some(time) = switches::oldest_key(info).and_then(|key| key.time) {
         return Ok(Some(time));
     }
-    let consumer = info.config.clone().unwrap_or_default();
-    let filters =
-        if consumer.filter_subjects.is_empty() { vec![consumer.filter_subject] } else { consumer.filter_subjects };
+    let filters = info.config.as_ref().map(|config| config.filters().to_vec()).unwrap_or_default();
     // What others took from a work queue is not there, so that the first message is the next one.
     let delivered = if config.retention == RetentionPolicy::WorkQueue { 0 } else { info.delivered.stream_seq };
-    let mut first: Option<clock::Timestamp> = None;
-    for filter in filters {
-        let next_by_subj = if filter.is_empty() { ">".to_owned() } else { filter };
-        let request = MsgGetRequest { seq: delivered.saturating_add(1), next_by_subj, ..MsgGetRequest::default() };
-        if let Some(message) = jetstream.message(&config.name, &request).await? {
-            first = Some(first.map_or(message.time, |first| first.min(message.time)));
-        }
-    }
-    Ok(first)
+    let options =
+        ReadOptions { filters, start: ReadStart::Sequence(delivered.saturating_add(1)), is_headers_only: false };
+    let mut reader = jetstream.read_by(ReadMethod::Gets, &config.name, options).await?;
+    Ok(reader.next_present().await?.map(|message| message.time))
 }
 
 impl Lag {
@@ -156,38 +149,26 @@ fn blocks(rows: &[Lag]) -> Vec<Block> {
     if rows.is_empty() {
         return vec![Block::sentence("No consumers")];
     }
-    let mut table = Table::titled("Consumer Lag")
-        .text("Stream")
-        .text("Consumer")
-        .number("Unprocessed")
-        .number("Ack Pending")
+    let span = |seconds: Option<f64>| {
+        let span = seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
+        span.map_or_else(String::new, quantity::span)
+    };
+    let rate = |rate: Option<f64>| rate.map_or_else(String::new, |rate| format!("{rate:.1}"));
+    let table = Columns::of(rows)
+        .text("Stream", |row| &row.stream)
+        .text("Consumer", |row| &row.consumer)
+        .count("Unprocessed", |row| row.unprocessed)
+        .count("Ack Pending", |row| row.ack_pending)
         .minor()
-        .number("Redelivered")
+        .count("Redelivered", |row| row.redelivered)
         .minor()
-        .number("Lag")
-        .number("Delivered/s")
+        .number("Lag", |row| span(row.lag_seconds))
+        .number("Delivered/s", |row| rate(row.delivered_per_second))
         .minor()
-        .number("Gained/s")
-        .number("Caught up in");
-    for row in rows {
-        let span = |seconds: Option<f64>| {
-            let span = seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
-            span.map_or_else(String::new, quantity::span)
-        };
-        let rate = |rate: Option<f64>| rate.map_or_else(String::new, |rate| format!("{rate:.1}"));
-        table.push([
-            row.stream.clone(),
-            row.consumer.clone(),
-            quantity::count(row.unprocessed),
-            quantity::count(row.ack_pending),
-            quantity::count(row.redelivered),
-            span(row.lag_seconds),
-            rate(row.delivered_per_second),
-            rate(row.gained_per_second),
-            span(row.caught_up_in_seconds),
-        ]);
-    }
-    vec![Block::Table(table)]
+        .number("Gained/s", |row| rate(row.gained_per_second))
+        .number("Caught up in", |row| span(row.caught_up_in_seconds))
+        .titled("Consumer Lag");
+    vec![table]
 }
 
 #[cfg(test)]

@@ -1,10 +1,11 @@
 //! `nats-rs stream check`.
 
+use client::health::is_leaderless;
+use client::survey::PeerState;
 use cmd_base::edit::DIFFERENT;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Fields, Table, View};
-use cmd_base::quantity;
+use cmd_base::output::{Block, Columns, Fields, View};
 use jetstream_api::StreamInfo;
 use serde::Serialize;
 use store_inspect::digest::RangeDigest;
@@ -50,7 +51,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let jetstream = invocation.jetstream().await?;
     let info = jetstream.stream(&args.name).await?;
     let mut problems = problems(&info);
-    let (mut hashes, mut replicas) = (Vec::new(), Vec::new());
+    let mut hashes = Vec::new();
+    let mut replicas = Vec::new();
     if args.hash {
         let hash = MessageHash { last_seq: info.state.last_seq, range_len: args.ranges, includes: |_| true };
         hashes = hash.of(&jetstream, &args.name, invocation).await?.into_iter().map(HashRow::from).collect();
@@ -77,13 +79,14 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
 fn problems(info: &StreamInfo) -> Vec<String> {
     let mut problems = Vec::new();
     if let Some(cluster) = &info.cluster {
-        if cluster.leader.is_empty() && info.config.num_replicas > 1 {
+        if is_leaderless(info) {
             problems.push("it has no leader".to_owned());
         }
         for peer in &cluster.replicas {
-            if peer.offline {
+            let state = PeerState::of(peer);
+            if state == PeerState::Offline {
                 problems.push(format!("the replica on {} is offline", peer.name));
-            } else if !peer.current {
+            } else if state.is_behind() {
                 problems.push(format!("the replica on {} lags by {}", peer.name, peer.lag));
             }
         }
@@ -123,12 +126,12 @@ impl View for Checked {
         }
         let mut blocks = vec![Block::Fields(fields)];
         if !self.hashes.is_empty() {
-            let mut table = Table::new().number("First").number("Last").number("Messages").text("SHA-256");
-            for row in &self.hashes {
-                let [first, last, messages] = [row.first_seq, row.last_seq, row.messages].map(quantity::count);
-                table.push([first, last, messages, row.sha256.clone()]);
-            }
-            blocks.push(Block::Table(table));
+            let columns = Columns::of(&self.hashes)
+                .count("First", |row| row.first_seq)
+                .count("Last", |row| row.last_seq)
+                .count("Messages", |row| row.messages)
+                .text("SHA-256", |row| &row.sha256);
+            blocks.push(columns.untitled());
         }
         blocks.extend((!self.replicas.is_empty()).then(|| replica_hashes::table(&self.replicas)));
         blocks

@@ -56,7 +56,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let info = match &args.to_context {
         Some(context) => {
             // A mirror takes no messages from clients.
-            (config.mirror, config.mirror_direct) = (None, false);
+            config.mirror = None;
+            config.mirror_direct = false;
             args.flags.apply(&mut config)?;
             let there = invocation.jetstream_of(Some(context)).await?;
             copy(args, &jetstream, &there, &config, invocation).await?
@@ -258,10 +259,11 @@ async fn load(
     prefix: Option<&str>,
     invocation: &Invocation,
 ) -> Result<(), CommandError> {
-    let mut reading = Reading::open(from, &args.source, &SelectFlags::default()).await?;
+    let mut reading = Reading::open(from, &args.source, &SelectFlags::default(), None).await?;
     let progress = invocation.progress(true);
     let bar = progress.bar("clone", reading.last_seq());
-    let (mut window, mut second) = (to.ack_window(WINDOW).await?, SecondStream::default());
+    let mut window = to.ack_window(WINDOW).await?;
+    let mut second = SecondStream::default();
     while let Some(record) = reading.next().await? {
         let headers = headers_again(&record).map_err(|text| CommandError::message(CommandErrorKind::Failed, text))?;
         bar.set_position(record.seq);
@@ -270,7 +272,7 @@ async fn load(
             checked.map_err(|error| error.hint("allow the user of the other context to publish on _INBOX.>"))?;
         }
         let subject = prefix.map_or_else(|| record.subject.clone(), |prefix| format!("{prefix}.{}", record.subject));
-        if let Some(ack) = window.publish(&subject, Some(headers), record.body.into()).await? {
+        if let Some(ack) = window.publish(&subject, Some(headers), record.body).await? {
             ack.ack?;
         }
     }

@@ -65,7 +65,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         if let Some(domain) = &args.from_domain {
             letters.choose_domain(domain);
         }
-        return letters.redrive((&config, args.to.as_deref()), &args.seq, args.guard, &jetstream, invocation).await;
+        return letters.redrive(&config, args.to.as_deref(), &args.seq, args.guard, &jetstream, invocation).await;
     }
     let wanted =
         if args.seq.is_empty() { given_up(args, &jetstream).await? } else { args.seq.iter().copied().collect() };
@@ -158,7 +158,7 @@ async fn publish_again(record: StoredRecord, to: Option<&str>, jetstream: &JetSt
     headers.insert(MSG_ID, format!("redrive:{}:{}:{}", record.stream, record.seq, record.time));
     let subject = to.unwrap_or(&record.subject);
     jetstream.check_sole_receiver(subject).await?;
-    let ack = jetstream.publish(subject, Some(headers), record.body.into()).await?;
+    let ack = jetstream.publish(subject, Some(headers), record.body).await?;
     Ok(ack.duplicate)
 }
 

@@ -7,12 +7,13 @@ mod upstreams;
 
 use std::time::Duration;
 
+use go_json::Nanos;
+
 use crate::account::{AccountLimits, ServerLimits};
 use crate::api_error::ApiError;
 use crate::api_level::set_stream_level;
 use crate::error_code::ErrorCode;
 use crate::names::{NAME_LEN_MAX, is_valid_name};
-use crate::nanos::Nanos;
 use crate::request::StreamConfigRequest;
 use crate::stream_config::{DiscardPolicy, PersistMode, Placement, RetentionPolicy, StorageType, StreamConfig};
 
@@ -230,7 +231,8 @@ fn complete_delete_markers(config: &mut StreamConfig, context: StreamContext<'_>
     }
     if !config.allow_rollup_hdrs {
         context.correct_config("subject delete marker cannot be set if roll-ups are disabled")?;
-        (config.allow_rollup_hdrs, config.deny_purge) = (true, false);
+        config.allow_rollup_hdrs = true;
+        config.deny_purge = false;
     }
     Ok(())
 }
@@ -242,7 +244,8 @@ fn complete_schedules(config: &mut StreamConfig, context: StreamContext<'_>) -> 
     refuse_if(config.discard == DiscardPolicy::New, "message scheduling cannot use discard new")?;
     if !config.allow_rollup_hdrs {
         context.correct_config("message scheduling cannot be set if roll-ups are disabled")?;
-        (config.allow_rollup_hdrs, config.deny_purge) = (true, false);
+        config.allow_rollup_hdrs = true;
+        config.deny_purge = false;
     }
     Ok(())
 }

@@ -2,14 +2,15 @@
 
 use clock::Moment;
 use jetstream_api::ConsumerConfig;
-use jetstream_api::switches::{OldestKey, OrderBy, Switches, SwitchesInfo};
-use store::{ConsumerStore, StreamStore, SwitchChange};
+use jetstream_api::switches::{OldestKey, Switches, SwitchesInfo};
+use store::{ConsumerStore, Position, StreamStore, SwitchChange};
 use store_format::consumer::ConsumerState;
-use store_format::consumer_switches::SwitchState;
 
-use super::dead_letters::DeadLetters;
+use super::dead_letters::{CopyResponse, DeadLetters};
+use super::dying::Cause;
 use super::key_order::{End, KeyOrder, Lent, SEARCH_WORK};
-use super::{Consumer, Delivered, Upstream, key};
+use super::upstream::Upstream;
+use super::{Consumer, Delivered, key};
 use crate::environment::StreamContext;
 
 /// The steps of counting that a request for information waits for.
@@ -35,40 +36,6 @@ pub fn switches_info(config: &ConsumerConfig, state: &ConsumerState) -> Option<B
     }))
 }
 
-/// Gives a stored state the form that the configuration needs, and returns the switches that are in force.
-///
-/// A state that has switches keeps them: a server that starts may not know the level of its cluster yet. It only reaches other
-/// servers if that level allows it.
-pub(super) fn adapt_state(
-    store: &mut dyn ConsumerStore,
-    config: &ConsumerConfig,
-    context: &StreamContext<'_>,
-) -> store::Result<Switches> {
-    let state = store.state();
-    let is_allowed = |it: &Switches| it.is_empty() || state.switches.is_some() || context.environment.allows_switches();
-    let switches = Switches::of(config).ok().filter(is_allowed).unwrap_or_default();
-    let positions = switches.order_by.as_ref().map(|by| match by {
-        OrderBy::Subject => Vec::new(),
-        OrderBy::Tokens(positions) => positions.clone(),
-    });
-    let is_other_order = positions.as_ref() != state.ordered().map(|stored| &stored.positions);
-    if !is_other_order && state.switches.is_none() == switches.is_empty() {
-        return Ok(switches);
-    }
-    // Only the ack floor means the same with other keys, or without any.
-    let mut adapted = if is_other_order { state.at_ack_floor() } else { state.clone() };
-    for seq in adapted.switches.take().into_iter().flat_map(|old| old.dying.into_keys()) {
-        // It is given up, as after `max_deliver`.
-        adapted.pending.remove(&seq);
-        *adapted.redelivered.entry(seq).or_default() += 1;
-    }
-    let (is_ordered, positions) = (positions.is_some(), positions.unwrap_or_default());
-    adapted.switches =
-        (!switches.is_empty()).then(|| Box::new(SwitchState { is_ordered, positions, ..SwitchState::default() }));
-    store.force_update(adapted)?;
-    Ok(switches)
-}
-
 /// Frees what has waited for a sync. Returns whether there was anything. It stays out of the code that every consumer runs.
 #[inline(never)]
 pub(super) fn free(keys: Option<&mut KeyOrder>, letters: Option<&mut DeadLetters>, store: &dyn ConsumerStore) -> bool {
@@ -80,27 +47,38 @@ impl Consumer {
     /// Starts the switches that are new, and stops those that are gone. The cursor must follow the state.
     pub(super) fn set_switches(&mut self, switches: Switches, stream: &mut dyn StreamStore) -> store::Result<()> {
         let Some(stored) = &self.store.state().switches else {
-            (self.keys, self.dead_letters) = (None, None);
+            self.keys = None;
+            self.dead_letters = None;
             return Ok(());
         };
         let dying: Vec<u64> = stored.dying.keys().copied().collect();
-        // What a new leader finds is committed. What a start finds may have been written without a sync; a change makes one due.
+        // What a new leader finds is committed. What a start finds may have been written without a sync, and a power
+        // failure could still take it back after a successor was delivered or a dead letter was sent. A change makes a
+        // sync due, and both wait for that.
         if self.keys.is_none() && self.dead_letters.is_none() && !stream.holds_rounds_together() {
             self.store.force_update(self.store.state().clone())?;
         }
         if let Some(by) = switches.order_by.filter(|_| self.keys.is_none()) {
-            let (store, cursor, settings) = (&mut *self.store, &mut self.cursor, &self.settings);
-            self.keys = Some(Box::new(KeyOrder::open(by, &mut Lent { store, stream, cursor, settings })?));
+            self.keys = Some(Box::new(KeyOrder::open(
+                by,
+                &mut Lent { store: &mut *self.store, stream, cursor: &mut self.cursor, settings: &self.settings },
+            )?));
         }
         match (switches.dead_letter, &mut self.dead_letters) {
-            (Some(causes), Some(letters)) => letters.causes = causes,
+            (Some(causes), Some(letters)) => letters.set_causes(causes),
             (Some(causes), None) => {
                 let letters = self.dead_letters.insert(Box::new(DeadLetters::new(causes)));
-                dying.into_iter().for_each(|seq| letters.add(seq, self.store.assigned()));
+                for seq in dying {
+                    letters.add(seq, self.store.assigned());
+                }
             }
             (None, _) => {
                 self.dead_letters = None;
-                self.keys.iter_mut().for_each(|keys| dying.iter().for_each(|seq| keys.end_later(*seq, End::GivenUp)));
+                if let Some(keys) = &mut self.keys {
+                    for seq in dying {
+                        keys.end_later(seq, End::GivenUp);
+                    }
+                }
             }
         }
         Ok(())
@@ -113,14 +91,18 @@ impl Consumer {
         stream: &mut dyn StreamStore,
         act: impl FnOnce(&mut KeyOrder, &mut Lent<'_>) -> store::Result<T>,
     ) -> Option<store::Result<T>> {
-        let (keys, store) = (self.keys.as_deref_mut()?, &mut *self.store);
-        Some(act(keys, &mut Lent { store, stream, cursor: &mut self.cursor, settings: &self.settings }))
+        let keys = self.keys.as_deref_mut()?;
+        Some(act(
+            keys,
+            &mut Lent { store: &mut *self.store, stream, cursor: &mut self.cursor, settings: &self.settings },
+        ))
     }
 
     /// Ends some of the heads that wait for that. Returns whether any are left; nothing may be delivered then.
     #[inline]
     pub(super) fn end_heads(&mut self, steps: usize, upstream: &mut Upstream<'_>) -> store::Result<bool> {
-        let (releases, released) = (upstream.asks_consumers(), &mut *upstream.released);
+        let releases = upstream.asks_consumers();
+        let released = &mut *upstream.released;
         let release = |seq| released.extend(releases.then_some(seq));
         self.with_keys(upstream.store, |keys, lent| keys.end_heads(steps * SEARCH_WORK, lent, release))
             .unwrap_or(Ok(false))
@@ -139,25 +121,76 @@ impl Consumer {
         match self.note(tended) {
             Some(true) => return Delivered::More,
             Some(false) => {}
-            None => self.push.wait_after_failure(now),
+            None => self.pacing.wait_after_failure(now),
         }
         Delivered::Idle
     }
 
     /// Lets the scan of the keys run ahead of the deliveries, for some steps.
     pub(super) fn scan_ahead(&mut self, steps: usize, now: Moment, stream: &mut dyn StreamStore) -> Delivered {
-        if !self.is_clear(now) {
+        if !self.pacing.is_clear(now) {
             return Delivered::Idle;
         }
-        let mut message = std::mem::take(&mut self.scratch.message);
+        let mut message = std::mem::take(&mut self.loaded);
         let scanned = self.with_keys(stream, |keys, lent| keys.scan_ahead(steps, lent, &mut message));
-        self.scratch.message = message;
+        self.loaded = message;
         match self.note(scanned.unwrap_or(Ok(false))) {
             Some(true) => return Delivered::More,
             Some(false) => {}
-            None => self.push.wait_after_failure(now),
+            None => self.pacing.wait_after_failure(now),
         }
         Delivered::Idle
+    }
+
+    /// See [`DeadLetters::begin`]; also `None` without dead letters.
+    pub(super) fn begin_dying(&mut self, seq: u64, cause: Cause<'_>) -> Option<store::Result<Position>> {
+        let noted = self.dead_letters.as_mut()?.begin(seq, cause, &mut *self.store)?;
+        if noted.is_ok() {
+            self.redelivery.remove(seq);
+        }
+        Some(noted)
+    }
+
+    /// Whether [`Consumer::send_dead_letters`] has something to do.
+    #[inline]
+    pub(crate) fn has_dead_letters_due(&self) -> bool {
+        self.dead_letters.as_ref().is_some_and(|letters| letters.has_due())
+    }
+
+    /// Sends the copies that are due. Responses come to `inbox`, followed by the consumer's name and two more tokens.
+    pub(crate) fn send_dead_letters(
+        &mut self,
+        inbox: &str,
+        upstream: &mut Upstream<'_>,
+        context: &mut StreamContext<'_>,
+    ) -> Delivered {
+        let now = self.read_time(context);
+        let Some(letters) = &mut self.dead_letters else { return Delivered::Idle };
+        if let Some(gone) = letters.send_due(inbox, &self.config.name, self.store.state(), now, upstream, context) {
+            self.terminate_vanished(gone, upstream, context);
+            return Delivered::More;
+        }
+        if letters.has_due() { Delivered::More } else { Delivered::Idle }
+    }
+
+    /// Takes a response of the target, and acknowledges the message if its copy is stored.
+    pub(crate) fn handle_copy_response(
+        &mut self,
+        response: CopyResponse<'_>,
+        upstream: &mut Upstream<'_>,
+        context: &mut StreamContext<'_>,
+    ) {
+        let now = self.read_time(context);
+        let Some(letters) = &mut self.dead_letters else { return };
+        let stored = letters.handle_response(response, &self.config.name, self.store.state(), now, upstream, context);
+        let Some(seq) = stored else { return };
+        self.activity.record_ack(now);
+        self.history.record_dead_letter(context.now.wall);
+        let is_acknowledged = self.end_message(seq, upstream).is_some();
+        if let Some(letters) = &mut self.dead_letters {
+            letters.finish(seq, is_acknowledged, now);
+            letters.warn_if_due(&self.config.name, upstream, context.now.mono);
+        }
     }
 
     /// Whether order by key or dead letters are in force.

@@ -6,8 +6,10 @@ mod targets;
 use std::collections::HashMap;
 use std::time::Duration;
 
-use clock::Moment;
+use client::sort;
+use clock::{Moment, Timestamp};
 
+use crate::columns;
 use crate::conn::{AssetDepth, Query, Sample, Update, hidden_interval};
 use crate::findings::Findings;
 use crate::input::{self, Action, Key, Motion};
@@ -52,6 +54,10 @@ impl Screen {
             Self::Servers => Self::Raft,
             Self::Raft => Self::Overview,
         }
+    }
+
+    pub(crate) const fn lists_connections(self) -> bool {
+        matches!(self, Self::Overview | Self::Connections)
     }
 
     /// Whether it shows all servers instead of one.
@@ -224,11 +230,14 @@ impl App {
 
     /// Notes what the source and the logins can show; see [`Link`].
     pub(crate) const fn set_reach(&mut self, is_one_account: bool, has_login: bool) {
-        (self.link.is_one_account, self.link.has_login) = (is_one_account, has_login);
+        self.link.is_one_account = is_one_account;
+        self.link.has_login = has_login;
     }
 
     pub(crate) fn handle_advisories(&mut self, batch: Vec<Advisory>) {
-        batch.into_iter().for_each(|advisory| self.live.advisories.add(advisory));
+        for advisory in batch {
+            self.live.advisories.add(advisory);
+        }
     }
 
     /// Takes in a new diagnosis.
@@ -254,9 +263,11 @@ impl App {
         }
         self.live.apply(sample);
         // Each frame sorts the rows that it lists, which takes only one pass if they are in order.
+        let stream_order = self.order_of(Screen::Streams);
+        let consumer_order = self.order_of(Screen::Consumers);
         if let Some(assets) = &mut self.live.assets {
-            assets.streams.sort_unstable_by(|a, b| self.lists.stream_sort.compare(a, b));
-            assets.consumers.sort_unstable_by(|a, b| self.lists.consumer_sort.compare(a, b));
+            sort::by(&mut assets.streams, columns::comparison(stream_order));
+            sort::by(&mut assets.consumers, columns::comparison(consumer_order));
         }
         self.want_hosts();
     }
@@ -371,6 +382,11 @@ impl App {
         self.frozen.as_deref().unwrap_or(&self.live)
     }
 
+    /// The server's clock at the sample.
+    pub(crate) fn server_time(&self) -> Option<Timestamp> {
+        self.board().server.identity.now
+    }
+
     pub(crate) const fn is_paused(&self) -> bool {
         self.frozen.is_some()
     }
@@ -455,7 +471,10 @@ impl App {
     fn perform(&mut self, action: Action) {
         match action {
             Action::Quit => self.is_finished = true,
-            Action::Interrupt => (self.is_finished, self.is_interrupted) = (true, true),
+            Action::Interrupt => {
+                self.is_finished = true;
+                self.is_interrupted = true;
+            }
             Action::Help => self.overlay = Overlay::Page { page: Page::Help, first: 0 },
             Action::Problems => self.overlay = Overlay::Page { page: Page::Problems, first: 0 },
             Action::NextScreen if self.link.is_one_account && self.screen == Screen::Consumers => {
@@ -561,7 +580,8 @@ impl App {
             self.query.server = Some(server.identity.name.clone());
             self.live.start_over(server);
         }
-        (self.frozen, self.overlay) = (None, Overlay::None);
+        self.frozen = None;
+        self.overlay = Overlay::None;
         self.leave_for(Screen::Overview);
     }
 

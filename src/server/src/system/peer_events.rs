@@ -1,0 +1,120 @@
+//! The events of other servers, as the system thread handles them.
+
+use monitor_api::server_subject::{self, AccountRequest};
+use monitor_api::{AccountConnectionsEvent, ServerInfo, SubscriptionCountRequest};
+use server_core::{InternalMessage, Message, join_remote_latency, publish_all};
+
+use super::SystemTask;
+use crate::events::{HUB_BATCH, PeerEvent, inbox_of};
+
+/// The part of a heartbeat that is read.
+#[derive(serde::Deserialize)]
+struct Heartbeat {
+    server: ServerInfo,
+}
+
+/// Requests the connections that other servers have in newly loaded accounts with limits. The hub calls this.
+///
+/// The request makes JetStream servers load the account, so it is also sent for accounts that use their JetStream.
+pub(crate) fn request_connections(
+    shared: &crate::shared::Shared,
+    accounts: &[&account::AccountName],
+    uses_remote_jetstream: impl Fn(&account::AccountName) -> bool,
+) {
+    let view = shared.published.view();
+    let Some(system) = &view.system_account else { return };
+    let reply = inbox_of(&view.info);
+    let mut batch = server_core::Batch::new(HUB_BATCH, clock::Rng::from_system());
+    let entries = accounts.iter().filter_map(|name| view.accounts.get(*name));
+    let has_limits = |limits: account::AccountLimits| limits.connections_max.or(limits.leafnodes_max).is_some();
+    for entry in entries.filter(|entry| has_limits(entry.limits) || uses_remote_jetstream(&entry.state.name)) {
+        let subject = AccountRequest::Conns.subject(entry.state.name.as_str());
+        crate::own_subscription::OwnMessage { subject: &subject, reply: &reply, ..Default::default() }
+            .publish(shared, &mut batch, system);
+    }
+}
+
+impl SystemTask {
+    /// Handles an event; one that can't be read is ignored.
+    pub(super) fn handle_peer_event(&mut self, event: PeerEvent, message: &InternalMessage) -> serde_json::Result<()> {
+        let shared = &self.shared;
+        let view = self.shared.published.view();
+        let servers = &shared.events.other_servers;
+        match event {
+            PeerEvent::Heartbeat => {
+                let Heartbeat { server } = serde_json::from_slice(&message.payload)?;
+                if server.id != view.info.server_id && servers.lock().record_heartbeat(&server, self.batch.now) {
+                    self.greet_server();
+                }
+            }
+            PeerEvent::Subscribers => {
+                self.counts.add(&message.subject, serde_json::from_slice(&message.payload)?, self.batch.now.mono)
+            }
+            PeerEvent::Shutdown => {
+                servers.lock().record_shutdown(&serde_json::from_slice(&message.payload)?, self.batch.now.mono)
+            }
+            PeerEvent::Connections => {
+                let event: AccountConnectionsEvent = serde_json::from_slice(&message.payload)?;
+                let Some(entry) =
+                    view.accounts.get(event.stat.account.as_str()).filter(|_| event.server.id != view.info.server_id)
+                else {
+                    return Ok(());
+                };
+                servers.lock().record_connections(&event, &entry.state, self.batch.now.mono);
+                if crate::accounts::is_over_limit(entry) {
+                    crate::accounts::keep_limits(shared);
+                }
+            }
+            PeerEvent::Latency => join_remote_latency(
+                &mut self.batch,
+                &shared.published.counters,
+                &view,
+                serde_json::from_slice(&message.payload)?,
+            ),
+        }
+        Ok(())
+    }
+
+    /// Asks the other servers with clients of an account for their subscribers; `false` if the local count is the response.
+    pub(super) fn count_elsewhere(
+        &mut self,
+        asked: &InternalMessage,
+        question: &SubscriptionCountRequest,
+        local: u64,
+    ) -> bool {
+        let published = &self.shared.published;
+        let view = self.shared.published.view();
+        let servers = self.shared.events.other_servers.lock().with_clients_of(&question.account);
+        let inbox = format!("{}.{}", inbox_of(&view.info), self.batch.rng.alphanumeric(8));
+        let (Some(system), Ok(json)) = (&view.system_account, serde_json::to_string(question)) else { return false };
+        if servers == 0 || !self.counts.begin(inbox.clone(), asked, local, servers, self.batch.now.mono) {
+            return false;
+        }
+        let body = json + "\r\n";
+        let request = Message::checked(
+            server_subject::ACCOUNT_SUBSCRIPTION_COUNT.as_bytes(),
+            inbox.as_bytes(),
+            None,
+            body.as_bytes(),
+        );
+        publish_all(&mut self.batch, &published.counters, &view, system, request.into_iter().zip([true]));
+        true
+    }
+
+    /// Lets a new server learn of this one soon, and exchanges the connections of the accounts that have limits.
+    fn greet_server(&mut self) {
+        self.statsz.hurry(self.batch.now.mono);
+        let published = &self.shared.published;
+        let view = self.shared.published.view();
+        let Some(system) = &view.system_account else { return };
+        let inbox = inbox_of(&view.info);
+        for entry in
+            view.accounts.values().filter(|entry| entry.limits.connections_max.or(entry.limits.leafnodes_max).is_some())
+        {
+            self.shared.events.report_account_connections(&mut self.batch, published, &view, &entry.state);
+            let subject = AccountRequest::Conns.subject(entry.state.name.as_str());
+            let request = Message::checked(subject.as_bytes(), inbox.as_bytes(), None, b"\r\n");
+            publish_all(&mut self.batch, &published.counters, &view, system, request.into_iter().zip([true]));
+        }
+    }
+}
