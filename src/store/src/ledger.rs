@@ -34,6 +34,8 @@ pub(crate) struct InFlight {
     pub(crate) position: Position,
     pub(crate) seq: u64,
     pub(crate) len: u64,
+    /// The message before it on its subject; 0 if there is none, or it is not known.
+    pub(crate) previous_seq: u64,
     /// Whether it was removed before it became durable.
     is_removed: bool,
 }
@@ -92,7 +94,7 @@ impl Ledger {
     }
 
     /// Counts a change that stores a message.
-    pub(crate) fn assign_message(&mut self, seq: u64, len: u64) -> Position {
+    pub(crate) fn assign_message(&mut self, seq: u64, len: u64, previous_seq: u64) -> Position {
         debug_assert!(
             self.in_flight.back().is_none_or(|last| last.seq < seq),
             "messages in flight are searched by sequence"
@@ -100,7 +102,7 @@ impl Ledger {
         let position = self.assign();
         self.in_flight_msgs += 1;
         self.in_flight_bytes += len;
-        self.in_flight.push_back(InFlight { position, seq, len, is_removed: false });
+        self.in_flight.push_back(InFlight { position, seq, len, previous_seq, is_removed: false });
         position
     }
 
@@ -164,10 +166,10 @@ mod tests {
     #[test]
     fn messages_settle_in_order_and_removed_ones_silently() {
         let mut ledger = Ledger::default();
-        let first = ledger.assign_message(1, 10);
-        let second = ledger.assign_message(2, 20);
+        let first = ledger.assign_message(1, 10, 0);
+        let second = ledger.assign_message(2, 20, 0);
         ledger.assign();
-        ledger.assign_message(3, 30);
+        ledger.assign_message(3, 30, 0);
         assert_eq!((ledger.in_flight(), ledger.first_in_flight()), ((3, 60), Some(1)));
         ledger.record_removed(2);
         ledger.record_removed(2);

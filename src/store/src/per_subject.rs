@@ -82,16 +82,18 @@ impl SubjectIndex {
         self.shares.insert(subject, share);
     }
 
-    /// Counts a message.
-    pub(crate) fn add(&mut self, subject: &[u8], block: u64, seq: u64) {
-        self.add_many(subject, block, seq, 1);
+    /// Counts a message. Returns the last one of its subject until now; 0 if there is none, or it is not known.
+    pub(crate) fn add(&mut self, subject: &[u8], block: u64, seq: u64) -> u64 {
+        self.add_many(subject, block, seq, 1)
     }
 
     /// Counts some messages of one block at once; `seq` is the last of them.
-    pub(crate) fn add_many(&mut self, subject: &[u8], block: u64, seq: u64, count: u64) {
+    pub(crate) fn add_many(&mut self, subject: &[u8], block: u64, seq: u64, count: u64) -> u64 {
+        let mut previous_seq = 0;
         let first_block = low(block);
         let last_block = high(block);
         let change = |share: &mut SubjectShare| {
+            previous_seq = share.last_seq;
             share.total += count;
             share.first_block = share.first_block.min(first_block);
             share.last_block = share.last_block.max(last_block);
@@ -102,6 +104,7 @@ impl SubjectIndex {
         };
         let make = || SubjectShare { total: count, last_seq: seq, first_block, last_block };
         self.shares.change_or_insert(subject, change, make);
+        previous_seq
     }
 
     /// Takes a message off its subject, and the subject off the index with its last one.
@@ -113,6 +116,8 @@ impl SubjectIndex {
         }
         if share.total == 0 {
             self.shares.remove(subject);
+        } else if share.only_seq().is_some() && share.last_block != u32::MAX {
+            share.first_block = low(share.last_block());
         }
     }
 
@@ -255,7 +260,7 @@ mod tests {
         index.add(b"a", 2, 9);
         assert_eq!(index.get(b"a").map(|share| share.last_seq), Some(9));
         index.subtract(b"a", 5);
-        assert_eq!(index.get(b"a").map(|share| share.last_seq), Some(9));
+        assert_eq!(index.get(b"a").map(|share| (share.last_seq, share.first_block())), Some((9, 2)));
         index.subtract(b"a", 9);
         assert_eq!((index.get(b"a"), index.len()), (None, 0));
         index.set(b"b", SubjectShare::new(3, 1, 4));

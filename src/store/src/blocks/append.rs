@@ -56,12 +56,12 @@ impl<B: Backing> BlockStore<B> {
             let is_in_new_block = self.catalog.blocks().len() > blocks_before;
             super::batches::prepare_append(self, headers, seq, is_in_new_block)?;
         }
-        let has_ttl = self.catalog.push_message(&self.config.name, &record);
-        self.side.add(&record, has_ttl && self.config.allows_ttl);
+        let pushed = self.catalog.push_message(&self.config.name, &record);
+        self.side.add(&record, pushed.has_ttl && self.config.allows_ttl);
         self.usage.stored(len as u64);
         let position = match B::IS_VOLATILE || is_applying {
-            true => self.settle_at_once(subject)?,
-            false => self.ledger.assign_message(seq, len as u64),
+            true => self.settle_at_once(subject, pushed.previous_seq)?,
+            false => self.ledger.assign_message(seq, len as u64, pushed.previous_seq),
         };
         Ok(Appended { seq, timestamp, position })
     }

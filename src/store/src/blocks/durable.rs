@@ -219,6 +219,9 @@ impl<B: Backing> BlockStore<B> {
         if settled.is_empty() {
             return Ok(());
         }
+        for message in settled {
+            remove_replaced(self, message.previous_seq, max)?;
+        }
         let hidden = self.catalog.hidden_by_subject(&self.ledger);
         let mut subject = Vec::new();
         for message in settled {
@@ -232,12 +235,13 @@ impl<B: Backing> BlockStore<B> {
     }
 
     /// What [`BlockStore::settle`] does for a message that is durable at once: in memory, or because a log has it.
-    pub(super) fn settle_at_once(&mut self, subject: &[u8]) -> Result<Position> {
+    pub(super) fn settle_at_once(&mut self, subject: &[u8], previous_seq: u64) -> Result<Position> {
         let position = self.ledger.assign();
         let limits = self.config.limits;
         if let Some(max) = limits.msgs_per_subject_max
             && !(limits.refuses_new && limits.refuses_new_per_subject)
         {
+            remove_replaced(self, previous_seq, max)?;
             self.trim_subject(subject, max)?;
         }
         self.enforce_totals()?;
@@ -318,4 +322,16 @@ impl<B: Backing> BlockStore<B> {
         }
         Ok(())
     }
+}
+
+/// Removes the predecessor of a durable message on its subject, if subjects keep one message, as in most buckets.
+/// [`BlockStore::trim_subject`] would search for it, which needs an index of each block and takes most of the time of a put.
+fn remove_replaced<B: Backing>(store: &mut BlockStore<B>, previous_seq: u64, msgs_per_subject_max: u64) -> Result<()> {
+    if msgs_per_subject_max == 1
+        && let Some(index) = store.catalog.live_index(previous_seq)
+    {
+        store.remove_with_tombstone(index, previous_seq)?;
+        store.ledger.assign();
+    }
+    Ok(())
 }

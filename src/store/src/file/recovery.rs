@@ -149,7 +149,7 @@ impl<'a> Recovery<'a> {
             found += u64::from(was_live);
             let Some(record) = content.record(slot) else { continue };
             match (was_live, block.is_live(slot.seq)) {
-                (false, true) => self.subjects.add(record.subject, block.number, slot.seq),
+                (false, true) => _ = self.subjects.add(record.subject, block.number, slot.seq),
                 (true, false) => self.subjects.subtract(record.subject, slot.seq),
                 (true, true) | (false, false) => {}
             }

@@ -45,6 +45,12 @@ pub(super) struct Alone {
     subject: Vec<u8>,
 }
 
+impl Alone {
+    pub(super) fn of(record: &Record<'_>, len: usize) -> Self {
+        Self { seq: record.seq, time: record.timestamp, len: len as u64, subject: record.subject.to_vec() }
+    }
+}
+
 impl<B: Backing> MessageReader<'_, B> {
     /// Reads one record from where it is known to be; `None` if that is not known or does not prove true.
     pub(super) fn read_alone<T>(
@@ -256,11 +262,7 @@ impl<B: Backing> MessageReader<'_, B> {
         if self.catalog.cache.alone.seq == seq {
             return Ok(true);
         }
-        let mut take = |record: &Record<'_>, len: usize| {
-            let subject = record.subject.to_vec();
-            Alone { seq, time: record.timestamp, len: len as u64, subject }
-        };
-        let Some(alone) = self.read_alone(index, seq, &mut take)? else { return Ok(false) };
+        let Some(alone) = self.read_alone(index, seq, &mut Alone::of)? else { return Ok(false) };
         self.catalog.cache.alone = alone;
         Ok(true)
     }

@@ -20,6 +20,14 @@ use crate::per_subject::SubjectShare;
 /// Fewer subjects are spread over so many messages that whole blocks are read for them.
 const MANY_SUBJECTS: u64 = 100;
 
+/// What is known of a new message.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Pushed {
+    pub(crate) has_ttl: bool,
+    /// The message before it on its subject; 0 if there is none, or it is not known.
+    pub(crate) previous_seq: u64,
+}
+
 impl Catalog {
     /// Reserves memory for `len` more bytes in the last block.
     pub(crate) fn reserve(&mut self, len: usize, block_len: usize) {
@@ -52,11 +60,11 @@ impl Catalog {
         }
     }
 
-    /// Adds a message to the last block and to the totals. Returns whether it has a TTL header.
-    pub(crate) fn push_message(&mut self, stream: &str, record: &Record<'_>) -> bool {
+    /// Adds a message to the last block and to the totals.
+    pub(crate) fn push_message(&mut self, stream: &str, record: &Record<'_>) -> Pushed {
         debug_assert_eq!(record.seq, self.last.seq + 1, "sequences have no gaps but those of skip records");
         self.turn_hasher(stream);
-        let Some(block) = self.blocks.back_mut() else { return false };
+        let Some(block) = self.blocks.back_mut() else { return Pushed::default() };
         debug_assert!(block.content.is_some() && !block.is_damaged, "the last block was prepared");
         let edge = Edge { seq: record.seq, time: record.timestamp };
         if block.is_empty() {
@@ -75,11 +83,11 @@ impl Catalog {
         let (ttls, schedules) = side_counts(record);
         block.ttls += ttls;
         block.schedules += schedules;
-        self.subjects.add(record.subject, block.number, record.seq);
+        let previous_seq = self.subjects.add(record.subject, block.number, record.seq);
         self.last = edge;
         self.msgs += 1;
         self.bytes += len as u64;
-        ttls > 0
+        Pushed { has_ttl: ttls > 0, previous_seq }
     }
 
     /// Adds a record without a message to the last block, which has room for it.

@@ -4,7 +4,7 @@ use clock::Timestamp;
 use store_format::record::Record;
 use store_scan::filter::Filter;
 
-use super::alone::{End, NEAR};
+use super::alone::{Alone, End, NEAR};
 use super::{Catalog, MessageReader};
 use crate::blocks::{Backing, Block};
 use crate::error::{Error, Result};
@@ -43,7 +43,10 @@ impl<B: Backing> MessageReader<'_, B> {
         self.catalog.cache.last_read = seq;
         if block.content.is_none() && !is_next {
             // One of many places: not worth a whole block.
-            if let Some(taken) = self.read_alone(index, seq, &mut |record, _| take(record))? {
+            let mut take_and_keep = |record: &Record<'_>, len| (take(record), Alone::of(record, len));
+            if let Some((taken, alone)) = self.read_alone(index, seq, &mut take_and_keep)? {
+                // A work queue removes the message next.
+                self.catalog.cache.alone = alone;
                 return Ok(Some(taken));
             }
         }
