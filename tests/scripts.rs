@@ -53,6 +53,11 @@ fn the_official_clients_work_with_each_role() {
 }
 
 #[test]
+fn long_requests_have_the_results_of_short_ones() {
+    succeed(&mut script("large_streams.py"));
+}
+
+#[test]
 fn clients_log_in_with_oidc_tokens() {
     succeed(&mut script("oidc/run.py"));
 }
@@ -112,6 +117,11 @@ mod repeated {
     #[test]
     fn an_oidc_login_costs_at_most_half_more_than_a_nats_jwt() {
         succeed(&mut script("oidc/cost.py"));
+    }
+
+    #[test]
+    fn the_main_paths_take_the_recorded_instructions_and_system_calls() {
+        succeed(&mut script("counts/run.py"));
     }
 
     #[test]

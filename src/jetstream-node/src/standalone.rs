@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clock::Timestamp;
-use jetstream::{ConsumerParts, Delivered, Input, StateWrites, Stream, WrittenStates};
+use jetstream::{ConsumerParts, Delivered, FromMemory, Input, InputKind, StateWrites, Stream, WrittenStates};
 use jetstream_api::{ApiError, ErrorCode, StreamConfig};
 use jetstream_meta::StreamReport;
 use raft_group::StreamId;
@@ -312,6 +312,29 @@ impl Standalone {
         }
         forward_subscriptions(stream, host);
         (delivered, deadline)
+    }
+
+    /// See [`StreamRunner::run_from_memory`](crate::StreamRunner::run_from_memory).
+    pub(crate) fn run_from_memory<'a>(
+        &mut self,
+        inputs: impl Iterator<Item = Input<'a>>,
+        host: &mut impl Host,
+    ) -> Delivered {
+        let mut stream = FromMemory::of(&mut self.stream).expect("the inputs were checked under the same claim");
+        let context = &mut host.context();
+        let mut has_changed = false;
+        for input in inputs {
+            has_changed |= input.kind != InputKind::DirectGet;
+            stream.handle(&input, context);
+        }
+        let delivered = stream.deliver(DELIVERY_BUDGET, context);
+        let now = context.now;
+        host.perform(Effect::Publish);
+        host.perform(Effect::MaintainAt(now.wall + MAINTENANCE_DELAY));
+        if has_changed && let Some((at, _)) = self.stream.next_deadline(now) {
+            host.perform(Effect::WakeAt(at));
+        }
+        delivered
     }
 
     fn start_sync(&mut self, has_answers: bool, host: &mut impl Host) {

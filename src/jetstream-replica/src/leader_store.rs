@@ -197,7 +197,8 @@ impl LeaderStore {
         self.recorder.round().note_bytes()
     }
 
-    pub(crate) fn set_level(&self, allowed: level::Level) {
+    /// Sets the format level of the cluster.
+    pub fn set_level(&self, allowed: level::Level) {
         self.recorder.round().allowed = allowed;
     }
 
@@ -397,9 +398,9 @@ impl StreamStore for LeaderStore {
     }
 
     /// A server of an earlier release would read the blocks of all earlier steps again for each.
-    fn purge_step_end(&mut self, filter: &Filter, from: u64, msgs_max: u64) -> Option<u64> {
+    fn purge_step_end(&mut self, filter: &Filter, from: u64, msgs_max: u64) -> Result<Option<u64>> {
         let has_steps = self.recorder.round().allowed >= level::Level::THIRD;
-        has_steps.then(|| self.applied.store_mut().purge_step_end(filter, from, msgs_max))?
+        if has_steps { self.applied.store_mut().purge_step_end(filter, from, msgs_max) } else { Ok(None) }
     }
 
     fn take_purge_count(&mut self, position: Position) -> Option<u64> {

@@ -1,10 +1,10 @@
 //! Describes many consumers of a stream without stopping it for long.
 
-use jetstream::{Stream, StreamContext};
+use jetstream::{CountAhead, Counted, Stream, StreamContext};
 use jetstream_api::{ConsumerInfo, StreamConfig};
 use server_core::Batch;
 
-use crate::stream_owner::StreamOwner;
+use crate::stream_owner::{StreamOwner, yield_claim};
 
 /// A consumer as lists and monitoring show it.
 pub(crate) fn described(stream: &mut Stream, name: &str, turn: &mut StreamContext<'_>) -> Option<ConsumerInfo> {
@@ -33,6 +33,14 @@ pub(crate) fn hide_subjects(info: &mut ConsumerInfo) {
     }
 }
 
+/// Reads what the description of a consumer has to count, in steps between which the stream takes messages.
+pub(crate) fn count_ahead(owner: &StreamOwner, counted: Counted<'_>, batch: &mut Batch) {
+    let mut ahead = CountAhead::new(counted);
+    while owner.with_stream(batch, |stream, _| ahead.step(stream)) == Some(true) {
+        yield_claim(owner, batch);
+    }
+}
+
 /// Describes the consumers that still exist; `None` if the stream does not serve here.
 ///
 /// A description may have to count the consumer's pending messages, which takes long among many subjects. So the stream first
@@ -52,6 +60,7 @@ pub(crate) fn describe_each(
     }
     let mut infos = Vec::with_capacity(names.len());
     for name in names {
+        count_ahead(owner, Counted::Existing(name), batch);
         infos.extend(owner.with_stream(batch, |stream, turn| {
             let mut info = described(stream, name, turn)?;
             if with_history {

@@ -17,6 +17,9 @@ const REFUSED_MAX: usize = 4096;
 const STEP_BYTES: usize = 256 << 10;
 const STEP_MESSAGES: usize = 2048;
 
+/// More requests are worth a worker, which runs while the network thread reads the next ones.
+const FEW_MAX: usize = 64;
+
 /// Where the parts of a message in an inbox stand: one behind the other.
 #[derive(Debug, Clone, Copy)]
 struct Waiting {
@@ -52,12 +55,14 @@ pub(super) struct Inbox {
     pub(super) inputs: Vec<RunnerInput>,
     /// Whether the messages wait for the runner, which takes them by itself when it accepts them again.
     is_held: bool,
+    /// Whether the messages are acknowledgements that wait for the next input, or for the stream's timer.
+    is_deferred: bool,
 }
 
 impl Inbox {
     /// Whether nothing waits for a thread to run the stream.
     pub(super) fn is_empty(&self) -> bool {
-        self.inputs.is_empty() && (self.is_held || !self.has_messages())
+        self.inputs.is_empty() && (self.is_held || self.is_deferred || !self.has_messages())
     }
 
     /// Whether nothing waits, not even messages that are held.
@@ -67,6 +72,20 @@ impl Inbox {
 
     fn has_messages(&self) -> bool {
         !(self.messages.is_empty() && self.refused.is_empty() && self.listened_to.is_empty())
+    }
+
+    /// Whether nothing waits but a few requests of readers, which a network thread may be able to handle.
+    pub(super) fn has_few_requests(&self) -> bool {
+        let has_others = !(self.inputs.is_empty()
+            && self.traced.is_empty()
+            && self.refused.is_empty()
+            && self.listened_to.is_empty());
+        !has_others && self.len() <= FEW_MAX && self.messages.iter().all(|message| message.kind != InputKind::Publish)
+    }
+
+    /// Lets the messages wait until something else arrives. The caller sets a timer.
+    pub(super) fn defer(&mut self) {
+        self.is_deferred = true;
     }
 
     /// Adds an input. Returns whether the caller has to run the owner, because nothing else waited.
@@ -85,6 +104,7 @@ impl Inbox {
     /// Moves everything but the inputs to an inbox that is clear.
     pub(super) fn take_messages(&mut self, taken: &mut Self) {
         self.is_held = false;
+        self.is_deferred = false;
         std::mem::swap(self, taken);
         std::mem::swap(&mut self.inputs, &mut taken.inputs);
     }
@@ -115,6 +135,7 @@ impl Inbox {
             let (place, is_only) = (self.messages.len(), trace.is_only());
             self.traced.push(Awaited { place, is_only, verdict: trace.await_stream() });
         }
+        self.is_deferred = false;
         self.messages.push(Waiting { kind, subject, reply, headers, payload });
     }
 
@@ -154,7 +175,7 @@ impl Inbox {
 
     /// Gives back the room that is kept for the next messages, if none wait.
     pub(super) fn release(&mut self) {
-        if self.is_empty() && !self.is_held {
+        if self.has_nothing() && !self.is_held {
             *self = Self::default();
         }
     }

@@ -83,6 +83,11 @@ pub trait Environment {
 
     /// Counts something that the stream rejects, drops or repeats.
     fn record(&self, _occurrence: crate::Occurrence<'_>) {}
+
+    /// False while a stream in files runs on a thread that must not wait, see [`FromMemory`](crate::FromMemory).
+    fn may_read_files(&self) -> bool {
+        true
+    }
 }
 
 /// The bytes with which a stream counts against the limits of its account and its server.

@@ -17,19 +17,22 @@ mod log_clock;
 mod mistake;
 mod occurrence;
 mod outputs;
+mod step_pace;
 mod stream;
 
 pub use consumer::{
-    Consumer, ConsumerParts, Delivered, Lifetime, Pause, REDELIVER_ALL, Upstream, ack_route, consumer_store_config,
-    switches_info,
+    Consumer, ConsumerParts, Delivered, Departure, Lifetime, Pause, REDELIVER_ALL, Upstream, ack_route,
+    consumer_store_config, switches_info,
 };
 pub use environment::{BatchKind, Environment, Footprint, InterestWatch, PublishLimits, StreamContext};
 pub use input::{Input, InputKind};
 pub use log_clock::LogClock;
 pub use occurrence::{Content, Occurrence};
 pub use outputs::{OutputMessage, Outputs};
+pub use step_pace::STEP_PAUSE;
 pub use stream::{
-    BATCH_BYTES_MAX, ConsumerBackup, ConsumerCounts, ConsumerId, DirectGets, FastBatchProgress, FastBatches,
-    HandedOver, Listener, OpenedStream, Purged, StateWrites, Stream, StreamOnDisk, StreamParts, SubscriptionChange,
-    TraceResult, WrittenStates, has_ready_consumers, store_config, store_state, take_redefined,
+    BATCH_BYTES_MAX, ConsumerBackup, ConsumerCounts, ConsumerId, CountAhead, Counted, DirectGets, FastBatchProgress,
+    FastBatches, FromMemory, HandedOver, Listener, Need, OpenedStream, PurgeSteps, Purged, StateWrites, Stream,
+    StreamOnDisk, StreamParts, SubscriptionChange, TraceResult, WrittenStates, has_ready_consumers, store_config,
+    store_state, take_redefined,
 };

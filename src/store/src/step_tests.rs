@@ -114,7 +114,7 @@ fn the_steps_of_a_purge_read_each_block_once_and_remove_few_messages() {
         let before = large.disk.bytes_read();
         let mut from = 0;
         loop {
-            let end = large.store.purge_step_end(&filter, from, 600);
+            let end = large.store.purge_step_end(&filter, from, 600).expect("reads nothing");
             let what = Purge::Matching { filter: filter.clone(), below: end.map(|end| end + 1) };
             assert!(large.step(|store| store.purge(&what).expect("there is space")).0.msgs <= 600);
             let Some(end) = end else { break };
@@ -129,5 +129,23 @@ fn the_steps_of_a_purge_read_each_block_once_and_remove_few_messages() {
 fn a_purge_takes_no_steps_without_room_for_all_its_tombstones() {
     let mut large = Large::new(|seq| format!("x.{}", seq % 2));
     large.disk.set_capacity(Some(large.disk.files().iter().map(|(_, bytes)| bytes.len() as u64).sum::<u64>() + 50_000));
-    assert_eq!(large.store.purge_step_end(&Filter::new(b"x.1"), 0, 600), None);
+    assert_eq!(large.store.purge_step_end(&Filter::new(b"x.1"), 0, 600).expect("reads nothing"), None);
+}
+
+#[test]
+fn maintenance_reads_blocks_of_tombstones_only_once() {
+    let disk = SimDisk::new(1);
+    let config = StoreConfig { block_len: 10_000, cache_len_max: 0, ..StoreConfig::new("S") };
+    let location = StoreLocation::plain(Arc::new(disk.clone()), Path::new("/data/jetstream/A/streams/S"));
+    let mut store = FileStore::open(location, config, Timestamp::EPOCH).expect("opens");
+    for subject in [b"a", b"b", b"b"].iter().cycle().take(9000) {
+        let message = NewMessage { subject: *subject, headers: b"", payload: b"" };
+        store.append(message, Timestamp::from_nanos(1)).expect("there is space");
+    }
+    store.purge(&Purge::Matching { filter: Filter::new(b"a"), below: None }).expect("there is space");
+    store.sync_now().expect("there is space");
+    while store.maintain(Timestamp::EPOCH).expect("there is space") {}
+    let before = disk.bytes_read();
+    assert!(!store.maintain(Timestamp::EPOCH).expect("there is space"));
+    assert_eq!(disk.bytes_read(), before);
 }

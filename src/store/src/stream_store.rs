@@ -47,6 +47,12 @@ macro_rules! stream_store {
             /// message can be read alone.
             fn end_read_run(&mut self);
 
+            /// The last sequence up to which reads from `seq` on need no disk, within one block; `u64::MAX` in the last block and
+            /// after it. `None` if the read of `seq` may need it.
+            fn memory_end(&self, _seq: u64) -> Option<u64> {
+                None
+            }
+
             /// Whether changes are recorded for a log. Then they take effect only when they become durable, and those of one
             /// round do so together or not at all. The methods below matter only for such a store.
             fn holds_rounds_together(&self) -> bool {
@@ -83,6 +89,10 @@ macro_rules! stream_store {
                 self.catalog().is_live(seq)
             }
 
+            fn memory_end(&self, seq: u64) -> Option<u64> {
+                self.catalog().memory_end(seq)
+            }
+
             fn end_read_run(&mut self) {
                 self.reader().end_read_run();
             }
@@ -115,7 +125,6 @@ stream_store! {
     fn remove(&mut self, seq: u64, how: Removal) -> Result<Option<Position>>;
     fn purge(&mut self, what: &Purge) -> Result<Purged>;
     fn purge_on_request(&mut self, what: &Purge) -> Result<Purged>;
-    fn purge_step_end(&mut self, filter: &Filter, from: u64, msgs_max: u64) -> Option<u64>;
     fn expire(&mut self, now: Timestamp) -> Result<u64>;
     fn expired(&mut self, now: Timestamp) -> Result<Vec<u64>>;
     fn expire_some(&mut self, now: Timestamp, msgs_max: u64) -> Result<u64>;
@@ -161,6 +170,7 @@ stream_store! {
     read fn load_last_into(&mut self, filter: &Filter, message: &mut StoredMessage) -> Result<bool>;
     read fn load_next_into(&mut self, filters: &[Filter], from: u64, message: &mut StoredMessage) -> Result<bool>;
     read fn load_next_in_step(&mut self, filters: &[Filter], from: u64, message: &mut StoredMessage) -> Result<Searched>;
+    read fn purge_step_end(&mut self, filter: &Filter, from: u64, msgs_max: u64) -> Result<Option<u64>>;
     read fn first_match(&mut self, filters: &[Filter], from: u64, to: u64) -> Result<Option<u64>>;
     read fn multi_last(&mut self, filters: &[Filter], to: u64, results_max: usize) -> Result<Vec<u64>>;
     ref fn schedules(&self) -> Schedules;

@@ -21,8 +21,8 @@ use std::fmt;
 
 use clock::Timestamp;
 use jetstream::{
-    ConsumerParts, Delivered, Input, InputKind, OpenedStream, Stream, StreamContext, StreamOnDisk, TraceResult,
-    consumer_store_config,
+    ConsumerParts, Delivered, FromMemory, Input, InputKind, Need, OpenedStream, Stream, StreamContext, StreamOnDisk,
+    TraceResult, consumer_store_config,
 };
 use jetstream_api::{ApiError, ErrorCode, PubAckResponse, RetentionPolicy, StorageType, StreamConfig, json};
 use jetstream_replica::{Applied, LocalFault, ReplicaRole, ReplicaStatus, StreamSpec, WorkDone, log_problems};
@@ -219,6 +219,23 @@ impl StreamRunner {
             Role::Ended(_) => return false,
         };
         messages > QUICK_MESSAGES_MAX || footprint.batch_bytes > QUICK_BATCH_BYTES_MAX
+    }
+
+    /// Returns what messages of clients need, for a stream in files on a thread that must not wait. No round may be due.
+    pub fn need<'a>(&mut self, mut inputs: impl Iterator<Item = Input<'a>>) -> Need {
+        let Role::Standalone(standalone) = &mut self.role else { return Need::Disk };
+        // The timers of a stream that has failed must pause, which only a whole round sees to.
+        let has_failed = standalone.stream.store().failure().is_some();
+        let Some(stream) = FromMemory::of(&mut standalone.stream).filter(|_| !has_failed) else { return Need::Disk };
+        let first = inputs.next().map_or(Need::Disk, |input| stream.need(&input));
+        // A request that needs only memory must not overtake an earlier acknowledgement, nor wait with it.
+        if first != Need::Disk && inputs.all(|input| stream.need(&input) == first) { first } else { Need::Disk }
+    }
+
+    /// Runs a round for messages with [`Need::Memory`], without using a file. [`Delivered::More`] asks for a round on another thread.
+    pub fn run_from_memory<'a>(&mut self, inputs: impl Iterator<Item = Input<'a>>, host: &mut impl Host) -> Delivered {
+        let Role::Standalone(standalone) = &mut self.role else { return Delivered::More };
+        standalone.run_from_memory(inputs, host)
     }
 
     /// Whether the caller may pass the messages of clients in this round. Otherwise they wait.

@@ -1,6 +1,6 @@
 //! Requests about consumers that are there.
 
-use jetstream::{Stream, StreamContext};
+use jetstream::{Counted, Stream, StreamContext};
 use jetstream_api::history::HISTORY_HEADER;
 use jetstream_api::json::Strictness;
 use jetstream_api::pending::{PendingPage, PendingRequest};
@@ -23,8 +23,8 @@ use super::answer::{Answer, Done, Noted, Outcome, header_line};
 use super::call::Call;
 use super::cluster::info::of_consumer;
 use super::stream::find;
-use crate::consumer_infos::{add_history, describe_each, described, hide_subjects};
-use crate::stream_owner::StreamOwner;
+use crate::consumer_infos::{add_history, count_ahead, describe_each, described, hide_subjects};
+use crate::stream_owner::{StreamOwner, yield_claim};
 use protocol::EMULATED_VERSION;
 
 /// Stream and consumer.
@@ -109,6 +109,7 @@ pub(super) fn info(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<Co
         return Err(ErrorCode::ConsumerOfflineReason.because(reason));
     }
     let with_history = call.header(HISTORY_HEADER).is_some();
+    count_ahead(&owner, Counted::Existing(name), call.batch);
     let mut info = call.run(&owner, |stream, turn| {
         let mut info = described_fully(stream, name, turn)?;
         if with_history {
@@ -165,12 +166,12 @@ pub(super) fn delete(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<
         call.record_change(&owner, receipt, ChangeKind::Consumer);
         return Ok(ConsumerDeleted::DONE.into());
     }
-    let mut prepare = || call.run(&owner, |stream, turn| stream.prepare_consumer_deletion(name, turn));
     // The stream may finish a long deletion by itself. No new consumer may take the name before this request has noticed that.
     let changing = (owner.config().retention == RetentionPolicy::Interest).then(|| owner.lock_changes());
     let mut was_found = false;
-    while changing.is_some() && prepare()? {
+    while changing.is_some() && call.run(&owner, |stream, turn| stream.prepare_consumer_deletion(name, turn))? {
         was_found = true;
+        yield_claim(&owner, call.batch);
     }
     let (deleted, receipt) = call.run_with_receipt(&owner, |stream, turn| stream.delete_consumer(name, turn))?;
     drop(changing);
@@ -249,6 +250,7 @@ fn start_again(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<Consum
         if call.body().is_empty() { ConsumerResetRequest::default() } else { decode_single(call)? };
     let owner = find(call.api.cluster(), account, stream)?;
     let wants_identity = call.header(headers::STREAM_IDENTITY).is_some();
+    count_ahead(&owner, Counted::Reset(name, request.seq), call.batch);
     let reset = call.change(&owner, |stream, turn| {
         let start = stream.reset_consumer(name, request.seq, turn)?;
         Some(start.map(|reset_seq| {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use clock::Rng;
-use jetstream::{Consumer, Stream, StreamContext};
+use jetstream::{Consumer, Counted, Stream, StreamContext};
 use jetstream_api::advisory::Action;
 use jetstream_api::api_subjects::ConsumerCreateSubject;
 use jetstream_api::request::{ConsumerAction, CreateConsumerRequest};
@@ -25,6 +25,7 @@ use super::consumer::{described_fully, hold, is_limitable, locate};
 use super::stream::find;
 use crate::account::JsAccount;
 use crate::assets::consumer_meta;
+use crate::consumer_infos::count_ahead;
 use crate::consumer_replicas::is_replicated;
 use crate::stream_owner::{Changing, StreamOwner};
 
@@ -47,7 +48,10 @@ pub(super) fn create(call: &mut Call<'_>, subject: ConsumerCreateSubject<'_>) ->
     let adding = Adding { account, stream: &stream, limits, keeps_switches: !is_edit_of_older_tool(call, &request) };
     let changing = owner.lock_changes();
     let mut rng = Rng::seeded(call.batch.rng.next_u64());
-    let added = match call.read_stream(&owner, |core| adding.plan(&request, core, &mut rng))?? {
+    let planned = call.read_stream(&owner, |core| adding.plan(&request, core, &mut rng))??;
+    let (Planned::New(config) | Planned::Change(config)) = &planned;
+    count_ahead(&owner, Counted::Configured(config), call.batch);
+    let added = match planned {
         Planned::New(config) => Added::New(config),
         // It is looked at again: it may vanish for lack of use meanwhile.
         Planned::Change(_) => call.change(&owner, |core, turn| adding.change_or_plan(&request, core, turn))??,

@@ -17,7 +17,7 @@ use super::call::Call;
 use super::cluster::info::{alternates, cluster_info};
 use crate::account::JsAccount;
 use crate::cluster::Cluster;
-use crate::stream_owner::StreamOwner;
+use crate::stream_owner::{StreamOwner, yield_claim};
 use protocol::EMULATED_VERSION;
 
 /// The value of the header with which a client asks for an answer in the form of one to a creation.
@@ -251,8 +251,14 @@ fn begin_purge(call: &mut Call<'_>, name: &str) -> Result<(Arc<StreamOwner>, jet
         return Err(ErrorCode::BadRequest.error());
     }
     let owner = find(call.api.cluster(), account, name)?;
-    let (purged, receipt) = call.run_with_receipt(&owner, |stream, turn| stream.purge(&request, turn))?;
-    let purged = purged?;
+    let mut steps = jetstream::PurgeSteps::new(request.clone());
+    let (purged, receipt) = loop {
+        let (purged, receipt) = call.run_with_receipt(&owner, |stream, turn| steps.step(stream, turn))?;
+        match purged? {
+            Some(purged) => break (purged, receipt),
+            None => yield_claim(&owner, call.batch),
+        }
+    };
     // Buckets and object stores purge a single subject for each key or object that they remove.
     if request.filter.is_empty() || request.filter.contains(['*', '>']) {
         call.log_action(account.state(), name, "purged");

@@ -1,7 +1,7 @@
 //! [`StreamOwner`]: the inbox, the lock and the subscriptions around the [`StreamRunner`] of one stream.
 //!
 //! A stream has no thread. Threads that read messages for it copy them into its inbox. At the end of their turn, they run a small
-//! stream in memory themselves, and hand any other to a worker, since they must not wait. If another thread is running
+//! stream in memory themselves, as well as requests that certainly need no file, and hand the rest to a worker, since they must not wait. If another thread is running
 //! it, that one takes the new messages along. So a busy stream gets many messages at once.
 //!
 //! The **claim** is the lock of [`Running`]. Requests and timers wait for it. Network threads only call `try_lock`; if that fails,
@@ -324,6 +324,15 @@ impl StreamOwner {
     fn run_claimed(&self, rounds: usize, batch: &mut Batch) {
         let Some(mut running) = self.running.try_lock() else { return };
         let is_in_files = || self.config.load().storage == StorageType::File;
+        if !disk::may_wait()
+            && is_in_files()
+            && !running.workspace.is_replica()
+            && !self.has_rest.load(Ordering::Relaxed)
+            && self.inbox.lock().has_few_requests()
+        {
+            self.use_claim(running, batch, |runner, shell| ((), shell.run_from_memory(runner, rounds)));
+            return;
+        }
         if !disk::may_wait() && (is_in_files() || running.workspace.needs_disk() || running.runner.may_take_long()) {
             drop(running);
             return self.me.upgrade().into_iter().for_each(|me| self.context.workers.run(me));
@@ -456,7 +465,7 @@ impl StreamOwner {
 
     /// Whether a request has to wait for messages that are not durable yet, or for a quorum.
     pub(crate) fn must_settle(&self, is_read: bool, batch: &mut Batch) -> bool {
-        let has_messages = !self.inbox.lock().is_empty();
+        let has_messages = !self.inbox.lock().has_nothing();
         has_messages || self.query(batch, |runner, shell| runner.must_settle(is_read, shell)) == Some(true)
     }
 
@@ -564,6 +573,12 @@ pub(crate) fn is_occupied(owner: &StreamOwner, batch: &mut Batch) -> bool {
     owner.use_claim(running, batch, |_, _| ((), Round::Done));
     batch.flush();
     false
+}
+
+/// Leaves a stream to its publishers between two steps of long work.
+pub(crate) fn yield_claim(owner: &StreamOwner, batch: &mut Batch) {
+    std::thread::sleep(jetstream::STEP_PAUSE);
+    batch.begin(owner.context.clock.now());
 }
 
 impl Owner for StreamOwner {

@@ -3,11 +3,12 @@
 use std::ops::Deref;
 use std::sync::atomic::{AtomicU8, AtomicU32, Ordering};
 use std::sync::{Arc, Weak};
+use std::time::Duration;
 
 use clock::{Moment, Timestamp};
 use jetstream::{
-    BatchKind, Delivered, Environment, Footprint, InterestWatch, OutputMessage, Outputs, PublishLimits, StreamContext,
-    TraceResult,
+    BatchKind, Delivered, Environment, Footprint, InterestWatch, Need, OutputMessage, Outputs, PublishLimits,
+    StreamContext, TraceResult,
 };
 use jetstream_api::{ApiError, ErrorCode, PubAckResponse, StorageType, StreamConfig};
 use jetstream_meta::ClusterMetadata;
@@ -28,6 +29,9 @@ const KEPT_OUTPUT_BYTES: usize = 1 << 20;
 
 /// A part of a transfer of this size ends the rounds of a thread. A worker continues.
 const BULK_BYTES_MIN: usize = 64 << 10;
+
+/// How long acknowledgements for which nothing waits stay in the inbox, unless another message takes them along.
+const DEFERRAL: Duration = Duration::from_millis(5);
 
 /// What the shell keeps between two claims.
 #[derive(Default)]
@@ -70,7 +74,10 @@ pub(crate) struct Shell<'a> {
 }
 
 /// The account and the server as a stream sees them.
-struct StreamEnvironment<'a>(&'a StreamOwner);
+struct StreamEnvironment<'a> {
+    owner: &'a StreamOwner,
+    may_read_files: bool,
+}
 
 /// What is known of all servers.
 pub(crate) struct Servers(arc_swap::Guard<Arc<Liveness>>);
@@ -78,6 +85,10 @@ pub(crate) struct Servers(arc_swap::Guard<Arc<Liveness>>);
 impl Workspace {
     pub(super) fn take_events(&mut self) -> Vec<Event> {
         if self.needs_disk() { Vec::new() } else { std::mem::take(&mut self.events) }
+    }
+
+    pub(super) fn is_replica(&self) -> bool {
+        self.registration.is_some()
     }
 
     /// Whether a replica in memory has left effects to a thread that may wait for the disk.
@@ -117,7 +128,8 @@ impl<'a> Shell<'a> {
         }
         workspace.now = batch.now.mono;
         workspace.registration.iter_mut().for_each(|registration| registration.perform_postponed(batch));
-        Self { owner, environment: StreamEnvironment(owner), workspace, batch, ends_rounds: false }
+        let environment = StreamEnvironment { owner, may_read_files: true };
+        Self { owner, environment, workspace, batch, ends_rounds: false }
     }
 
     /// Runs rounds until nothing is left, or `rounds` are over. `is_due`: the first one runs even if the inbox is empty.
@@ -136,6 +148,41 @@ impl<'a> Shell<'a> {
             }
         }
         if is_due || !self.owner.inbox.lock().is_empty() { Round::More } else { Round::Done }
+    }
+
+    /// As [`Self::run_rounds`] for a stream in files on a thread that must not wait. What needs a file is left to a worker.
+    pub(super) fn run_from_memory(&mut self, runner: &mut StreamRunner, rounds: usize) -> Round {
+        let queues = self.owner.context.queues;
+        for _ in 0..rounds {
+            let mut inbox = self.owner.inbox.lock();
+            if inbox.is_empty() {
+                return Round::Done;
+            }
+            match if inbox.has_few_requests() { runner.need(inbox.iter()) } else { Need::Disk } {
+                Need::Memory => {}
+                // They must not take the room of other messages.
+                Need::DiskLater
+                    if inbox.len() < queues.messages_max / 2 && inbox.len_bytes() < queues.bytes_max / 2 =>
+                {
+                    inbox.defer();
+                    drop(inbox);
+                    self.perform(Effect::WakeAt(self.batch.now.wall + DEFERRAL));
+                    return Round::Done;
+                }
+                Need::DiskLater | Need::Disk => break,
+            }
+            let mut taken = self.workspace.taken.take().unwrap_or_default();
+            taken.clear();
+            inbox.take_messages(&mut taken);
+            drop(inbox);
+            self.environment.may_read_files = false;
+            let delivered = runner.run_from_memory(taken.iter(), self);
+            self.workspace.taken = Some(taken);
+            if delivered == Delivered::More {
+                break;
+            }
+        }
+        Round::More
     }
 
     /// Passes the runner what waits in the inbox. Returns whether there was anything.
@@ -386,7 +433,7 @@ impl Deref for Servers {
 
 impl StreamEnvironment<'_> {
     fn open_batches(&self, kind: BatchKind) -> &Shares {
-        let [atomic, fast] = &self.0.context.batches;
+        let [atomic, fast] = &self.owner.context.batches;
         match kind {
             BatchKind::Atomic => atomic,
             BatchKind::Fast => fast,
@@ -400,64 +447,68 @@ impl Environment for StreamEnvironment<'_> {
     }
 
     fn has_interest(&self, subject: &[u8]) -> bool {
-        self.0.account.state().has_receiver(subject)
+        self.owner.account.state().has_receiver(subject)
     }
 
     fn is_clustered(&self) -> bool {
-        self.0.context.is_clustered()
+        self.owner.context.is_clustered()
     }
 
     fn has_stream_on(&self, filter: &str) -> bool {
-        self.0.account.has_stream_on(filter)
+        self.owner.account.has_stream_on(filter)
     }
 
     fn has_listener(&self, subject: &[u8], group: &[u8]) -> bool {
-        self.0.account.state().has_listener(subject, group)
+        self.owner.account.state().has_listener(subject, group)
     }
 
     fn watch_interest(&self, subject: &[u8], stream: &str, consumer: &str) -> Option<InterestWatch> {
-        let (owner, consumer) = (Arc::downgrade(&self.0.account.stream(stream)?), consumer.to_owned());
+        let (owner, consumer) = (Arc::downgrade(&self.owner.account.stream(stream)?), consumer.to_owned());
         let notice = move || owner.upgrade().into_iter().for_each(|owner| owner.record_listener(&consumer));
-        Some(Box::new(self.0.account.state().interest.watch(subject, notice)))
+        Some(Box::new(self.owner.account.state().interest.watch(subject, notice)))
     }
 
     fn pressure(&self, subject: &[u8]) -> u8 {
-        self.0.account.state().pressure(subject)
+        self.owner.account.state().pressure(subject)
     }
 
     fn admit(&self, storage: StorageType, held: Footprint, more: Footprint) -> Result<(), ApiError> {
         if more.message_bytes > 0
-            && let Some(cluster) = self.0.context.membership()
-            && cluster.has_overfull_replica(self.0.account.name(), &self.0.name, storage)
+            && let Some(cluster) = self.owner.context.membership()
+            && cluster.has_overfull_replica(self.owner.account.name(), &self.owner.name, storage)
         {
             return Err(ErrorCode::InsufficientResources.error());
         }
-        self.0.account.admit_bytes(&self.0.usage, storage, (held, more))
+        self.owner.account.admit_bytes(&self.owner.usage, storage, (held, more))
+    }
+
+    fn may_read_files(&self) -> bool {
+        self.may_read_files
     }
 
     fn has_long_ack_subjects(&self) -> bool {
-        self.0.context.settings().has_long_ack_subjects
+        self.owner.context.settings().has_long_ack_subjects
     }
 
     fn allows_switches(&self) -> bool {
-        self.0.context.allows_switches()
+        self.owner.context.allows_switches()
     }
 
     fn publish_limits(&self) -> PublishLimits {
-        self.0.context.settings().publish
+        self.owner.context.settings().publish
     }
 
     fn open_batch(&self, kind: BatchKind) -> bool {
-        self.open_batches(kind).add(&self.0.account.state().name, 1)
+        self.open_batches(kind).add(&self.owner.account.state().name, 1)
     }
 
     fn record(&self, occurrence: jetstream::Occurrence<'_>) {
-        let (context, names) = (&self.0.context, (self.0.account.name(), self.0.name.as_str()));
+        let (context, names) = (&self.owner.context, (self.owner.account.name(), self.owner.name.as_str()));
         crate::symptoms::record_of_stream(&context.published.symptoms, names, context.clock.mono(), occurrence);
     }
 
     fn close_batch(&self, kind: BatchKind) {
-        self.open_batches(kind).remove(&self.0.account.state().name, 1);
+        self.open_batches(kind).remove(&self.owner.account.state().name, 1);
     }
 }
 

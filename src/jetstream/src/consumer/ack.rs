@@ -13,7 +13,7 @@ use super::dying::Cause;
 use super::key_order::End;
 use super::settings::CHECK_DELAY;
 use super::stored_state::{deliveries, forget};
-use super::upstream::Upstream;
+use super::upstream::{Departure, Upstream};
 use crate::environment::StreamContext;
 use crate::mistake::Mistake;
 
@@ -370,6 +370,7 @@ impl Consumer {
     pub(super) fn terminate_vanished(
         &mut self,
         stream_seq: u64,
+        departure: Departure,
         upstream: &Upstream<'_>,
         context: &mut StreamContext<'_>,
     ) {
@@ -387,8 +388,10 @@ impl Consumer {
             let forgotten = forget(&mut *self.store, &[stream_seq]);
             self.note(forgotten);
         }
-        let attempt = Attempt { consumer_seq: pending.consumer_seq, stream_seq, deliveries };
-        Advisories::new(&self.config.name, upstream).terminated(attempt, REASON_VANISHED.to_owned(), context);
+        if departure != Departure::Purged {
+            let attempt = Attempt { consumer_seq: pending.consumer_seq, stream_seq, deliveries };
+            Advisories::new(&self.config.name, upstream).terminated(attempt, REASON_VANISHED.to_owned(), context);
+        }
     }
 
     /// Reports how long an acknowledgement took, for the share of them that is wanted.

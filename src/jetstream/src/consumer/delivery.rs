@@ -8,7 +8,7 @@ use super::Consumer;
 use super::pending::Found;
 use super::pull::Next;
 use super::stored_state::deliveries;
-use super::upstream::Upstream;
+use super::upstream::{Departure, Upstream};
 use crate::environment::StreamContext;
 
 /// Whether a consumer is done.
@@ -138,6 +138,11 @@ impl Consumer {
         if !self.pacing.is_clear(now) {
             return Step::Later;
         }
+        if !context.environment.may_read_files()
+            && (self.redelivery.len() > 0 || !self.cursor.is_next_in_memory(&self.settings.filters, upstream.store))
+        {
+            return Step::Yield;
+        }
         let mut message = std::mem::take(&mut self.loaded);
         let step = match self.find_next(&mut message, upstream, context) {
             Ok(Found::Message { count })
@@ -152,6 +157,10 @@ impl Consumer {
             Ok(Found::Gone) => Step::Done,
             Ok(Found::Ending) => Step::Yield,
             Ok(Found::Nothing) => Step::Blocked,
+            Ok(Found::NotYet) => {
+                self.pacing.wait_after_search(now);
+                Step::Later
+            }
             Ok(Found::TooManyOut | Found::Uncounted | Found::Held) => Step::Later,
             Err(error) => {
                 self.failure.get_or_insert(error);
@@ -187,7 +196,7 @@ impl Consumer {
             if upstream.store.load_seq_into(seq, message)? {
                 return Ok(Found::Message { count: deliveries(self.store.state(), seq) + 1 });
             }
-            self.terminate_vanished(seq, upstream, context);
+            self.terminate_vanished(seq, Departure::Unrequested, upstream, context);
             return Ok(Found::Gone);
         }
         let out = self.store.state().pending.len();
@@ -200,8 +209,7 @@ impl Consumer {
         if let Some(found) = self.with_keys(upstream.store, |keys, lent| keys.find_next(lent, message)) {
             return found;
         }
-        let is_found = self.cursor.load(&self.settings.filters, upstream.store, message)?;
-        Ok(if is_found { Found::Message { count: 1 } } else { Found::Nothing })
+        self.cursor.load(&self.settings.filters, upstream.store, message)
     }
 
     /// Sends a message if it is time and somebody wants it.

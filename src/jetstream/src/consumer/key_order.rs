@@ -284,7 +284,12 @@ impl KeyOrder {
         }
         let key_count = self.keys.len();
         while *work < work_max {
-            if !lent.cursor.load(&lent.settings.filters, lent.stream, message)? {
+            let found = lent.cursor.load(&lent.settings.filters, lent.stream, message)?;
+            if matches!(found, Found::NotYet) {
+                *work = work_max;
+                break;
+            }
+            if matches!(found, Found::Nothing) {
                 return Ok(if waiting_heads(lent.store.state()) > 0 { Found::Held } else { Found::Nothing });
             }
             *work += work_of(message);

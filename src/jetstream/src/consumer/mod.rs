@@ -85,7 +85,7 @@ pub use settings::consumer_store_config;
 pub use switches::switches_info;
 #[cfg(test)]
 pub(crate) use upcoming::LIST_BYTES_MAX;
-pub use upstream::{Upstream, ack_route};
+pub use upstream::{Departure, Upstream, ack_route};
 
 /// What a consumer is made of.
 #[derive(Debug)]
@@ -261,6 +261,7 @@ impl Consumer {
         &mut self,
         seq: u64,
         subject: &[u8],
+        departure: Departure,
         upstream: &mut Upstream<'_>,
         context: &mut StreamContext<'_>,
     ) -> bool {
@@ -274,7 +275,7 @@ impl Consumer {
         }
         let was_out = self.store.state().pending.contains_key(&seq);
         if was_out {
-            self.terminate_vanished(seq, upstream, context);
+            self.terminate_vanished(seq, departure, upstream, context);
         } else if self.store.state().redelivered.contains_key(&seq) {
             let forgotten = self.store.update_acks(0, seq);
             self.note(forgotten);
@@ -473,6 +474,11 @@ impl Consumer {
             }
         }
     }
+}
+
+/// Whether pull requests and acknowledgements change only a consumer's state in memory, and read no message.
+pub(crate) fn is_plain(consumer: &Consumer) -> bool {
+    consumer.cursor.is_counted() && consumer.keys.is_none() && consumer.dead_letters.is_none() && !consumer.is_leaving()
 }
 
 /// What a client is told when a store fails.

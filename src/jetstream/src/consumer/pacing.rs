@@ -9,6 +9,7 @@ use store::StoredMessage;
 
 use super::consumer_clock::earliest;
 use super::upstream::Upstream;
+use crate::step_pace::StepPace;
 
 /// Shorter pauses between messages are not replayed.
 const REPLAY_PAUSE_MIN: Duration = Duration::from_millis(1);
@@ -46,13 +47,15 @@ pub(super) struct Pacing {
     not_before: Option<Moment>,
     /// Nothing is sent before, unless [`Pacing::end_hold`] comes first.
     held_until: Option<Moment>,
+    /// The steps of a long search for the next message.
+    search: StepPace,
 }
 
 impl Pacing {
     pub(super) fn new(config: &ConsumerConfig, now: Moment, upstream: &Upstream<'_>) -> Self {
         let is_replay = config.replay_policy == jetstream_api::ReplayPolicy::Original;
         let replay = is_replay.then(|| Replay { last_seq: upstream.store.state().last_seq, last: None });
-        let mut pacing = Self { rate: None, replay, not_before: None, held_until: None };
+        let mut pacing = Self { rate: None, replay, not_before: None, held_until: None, search: StepPace::Free };
         pacing.set_rate(config.rate_limit_bps, now, upstream);
         pacing
     }
@@ -72,6 +75,10 @@ impl Pacing {
         self.not_before = Some(now + PRESSURE_PAUSE);
     }
 
+    pub(super) fn wait_after_search(&mut self, now: Moment) {
+        self.search.record_step(now);
+    }
+
     pub(super) fn end_wait(&mut self) {
         self.not_before = None;
     }
@@ -89,7 +96,7 @@ impl Pacing {
     pub(super) fn is_clear(&mut self, now: Moment) -> bool {
         self.not_before.take_if(|at| *at <= now);
         self.held_until.take_if(|at| *at <= now);
-        self.not_before.is_none() && self.held_until.is_none()
+        self.search.is_due(now) && self.not_before.is_none() && self.held_until.is_none()
     }
 
     /// Whether a message may be sent now, by the rate limit and the original pauses; if not, when is noted.
@@ -124,7 +131,7 @@ impl Pacing {
 
     #[inline]
     pub(super) fn deadline(&self) -> Option<Moment> {
-        earliest(self.not_before, self.held_until)
+        earliest(earliest(self.not_before, self.held_until), self.search.deadline())
     }
 }
 

@@ -4,10 +4,13 @@ use std::collections::VecDeque;
 
 use clock::Timestamp;
 use jetstream_api::{ConsumerConfig, DeliverPolicy};
-use store::{Filter, Result, StoredMessage, StreamStore};
+use store::{Filter, Result, Searched, StoredMessage, StreamStore};
 
 /// A count that looks at no more subjects is made at once.
 const QUICK_SUBJECTS_MAX: usize = 1024;
+
+/// A search on a thread that must not wait looks at no more sequences.
+const QUICK_SEARCH_MAX: u64 = 1024;
 
 /// What is known of the number of pending messages.
 ///
@@ -51,7 +54,7 @@ pub(crate) struct Cursor {
     num_pending: u64,
     /// `num_pending` means nothing unless this is [`Count::Exact`].
     count: Count,
-    /// A scan has found no match between `next_seq` and this sequence.
+    /// A scan or a search has found no match between `next_seq` and this sequence.
     search_from: u64,
     /// Whether there was nothing at the last look, and nothing was stored since.
     is_exhausted: bool,
@@ -126,7 +129,7 @@ impl Cursor {
             return Ok(());
         }
         self.count = Count::Unknown;
-        if store.holds_rounds_together() || store.is_count_costly(filters, QUICK_SUBJECTS_MAX)? {
+        if store.holds_rounds_together() || store.is_count_costly(filters, self.count_from(), QUICK_SUBJECTS_MAX)? {
             return Ok(());
         }
         self.count_now(filters, store)
@@ -136,7 +139,7 @@ impl Cursor {
     /// count is exact.
     pub(super) fn want_count(&mut self, filters: &[Filter], store: &mut dyn StreamStore) -> Result<bool> {
         if self.count == Count::Unknown {
-            if store.is_count_costly(filters, QUICK_SUBJECTS_MAX)? {
+            if store.is_count_costly(filters, self.count_from(), QUICK_SUBJECTS_MAX)? {
                 self.count = Count::Wanted;
             } else {
                 self.count_now(filters, store)?;
@@ -286,18 +289,29 @@ impl Cursor {
         self.forget_count(filters, store)
     }
 
-    /// Loads the next message that was never delivered; whether there is one.
+    /// Whether [`Cursor::load`] reads no file, and is quick.
+    pub(super) fn is_next_in_memory(&self, filters: &[Filter], store: &mut dyn StreamStore) -> bool {
+        if self.is_exhausted {
+            return true;
+        }
+        let from = self.next_seq.max(self.search_from);
+        let Some(end) = store.memory_end(from).filter(|_| self.skip.is_none()) else { return false };
+        let to = end.min(from.saturating_add(QUICK_SEARCH_MAX));
+        matches!(store.first_match(filters, from, to), Ok(Some(_))) || store.state().last_seq <= to
+    }
+
+    /// Loads the next message that was never delivered.
     pub(super) fn load(
         &mut self,
         filters: &[Filter],
         store: &mut dyn StreamStore,
         message: &mut StoredMessage,
-    ) -> Result<bool> {
+    ) -> Result<Found> {
         if self.is_exhausted {
             if !filters.is_empty() {
                 self.skipped_to = store.state().last_seq;
             }
-            return Ok(false);
+            return Ok(Found::Nothing);
         }
         while let Some(skip) = &mut self.skip {
             let Some(seq) = skip.seqs.front().copied() else {
@@ -305,19 +319,24 @@ impl Cursor {
                 break;
             };
             if store.load_seq_into(seq, message)? {
-                return Ok(true);
+                return Ok(Found::Message { count: 1 });
             }
             skip.seqs.pop_front();
             self.num_pending = self.num_pending.saturating_sub(1);
         }
-        if store.load_next_into(filters, self.next_seq.max(self.search_from), message)? {
-            return Ok(true);
+        match store.load_next_in_step(filters, self.next_seq.max(self.search_from), message)? {
+            Searched::Found => return Ok(Found::Message { count: 1 }),
+            Searched::Before(seq) => {
+                self.search_from = seq;
+                return Ok(Found::NotYet);
+            }
+            Searched::Nothing => {}
         }
         self.is_exhausted = true;
         self.num_pending = 0;
         self.skipped_to = store.state().last_seq;
         self.next_seq = self.next_seq.max(self.skipped_to + 1);
-        Ok(false)
+        Ok(Found::Nothing)
     }
 
     /// The message that was loaded is delivered.
@@ -368,6 +387,8 @@ pub(super) enum Found {
     Gone,
     /// The end of the stream.
     Nothing,
+    /// The search has read enough for one step.
+    NotYet,
     /// As many messages are out as are allowed.
     TooManyOut,
     /// The stream must first count the pending messages.

@@ -167,7 +167,7 @@ impl Consumer {
         let now = self.read_time(context);
         let Some(letters) = &mut self.dead_letters else { return Delivered::Idle };
         if let Some(gone) = letters.send_due(inbox, &self.config.name, self.store.state(), now, upstream, context) {
-            self.terminate_vanished(gone, upstream, context);
+            self.terminate_vanished(gone, super::upstream::Departure::Unrequested, upstream, context);
             return Delivered::More;
         }
         if letters.has_due() { Delivered::More } else { Delivered::Idle }

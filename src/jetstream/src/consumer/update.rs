@@ -187,7 +187,7 @@ impl Consumer {
         let is_emptied = !filter.is_all()
             && !own.is_empty()
             && own.iter().all(|own| filter.matches(own.as_bytes()))
-            && matches!(upstream.store.load_next_into(filters, first_seq, &mut self.loaded), Ok(false));
+            && matches!(upstream.store.count_matches(filters, first_seq), Ok(0));
         let needed_seq = if is_emptied { upstream.store.state().last_seq + 1 } else { first_seq };
         self.cursor.raise(needed_seq, filters, upstream.store)?;
         match self.with_keys(upstream.store, |keys, lent| keys.review(Some(filter), lent)) {

@@ -5,6 +5,16 @@ use store::StreamStore;
 
 use crate::environment::StreamContext;
 
+/// Why a message has left its stream.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Departure {
+    /// By a limit, by its age, or because no consumer needs it.
+    Unrequested,
+    Deleted,
+    /// In a step of a long purge. As in a short one, no advisory is published for it.
+    Purged,
+}
+
 /// The stream of a consumer, lent for one call.
 #[derive(Debug)]
 pub struct Upstream<'a> {

@@ -217,6 +217,11 @@ impl ConsumerSet {
         }
     }
 
+    /// How many consumers are notified of every message.
+    pub(super) fn unfiltered_len(&self) -> usize {
+        self.filters.unfiltered().len()
+    }
+
     /// Whether the subject of a message decides if some consumer needs it.
     pub(super) fn reads_subjects(&self) -> bool {
         self.filters.has_filters() || self.keyed > 0

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use clock::Timestamp;
+use clock::{Moment, Timestamp};
 use jetstream_api::api_subjects::{AckSubject, parse_flow_control};
 use jetstream_api::headers::{self, is_api_level_met};
 use jetstream_api::{API_LEVEL, AckPolicy, ApiError, ConsumerConfig, RetentionPolicy, StreamConfig};
@@ -12,7 +12,7 @@ use super::Stream;
 use super::consumer_set::{ConsumerCounts, ConsumerId, ConsumerSet};
 use super::dead_letters::CopyInbox;
 use super::pending_counts::PendingCounts;
-use crate::consumer::{Consumer, ConsumerParts, Delivered, Lifetime, Upstream};
+use crate::consumer::{Consumer, ConsumerParts, Delivered, Departure, Lifetime, Upstream};
 use crate::environment::StreamContext;
 use crate::header_block::text;
 use crate::input::{Input, InputKind};
@@ -94,6 +94,17 @@ impl Consumers {
     /// Whether some consumer needs a message.
     pub(super) fn need(&self, seq: u64, subject: &[u8]) -> bool {
         self.set.any_of(subject, |consumer| consumer.needs(seq, subject))
+    }
+
+    /// When the timer of a consumer is due, or the next step of a count.
+    pub(super) fn next_deadline(&mut self) -> Option<Moment> {
+        let count = self.counts.as_ref().and_then(|counts| counts.deadline());
+        self.set.next_deadline().into_iter().chain(count).min()
+    }
+
+    /// Whether no consumer has work left for [`Stream::deliver`].
+    pub(super) fn are_settled(&self) -> bool {
+        !self.set.has_ready() && self.counts.is_none() && self.released.is_empty()
     }
 
     /// Whether an acknowledgement waits for a sync.
@@ -416,6 +427,8 @@ impl Stream {
         let Some(pending) = counts else { return delivered };
         if !pending.step(set, self.store.as_mut(), &mut self.loaded, self.durable_seq, context.now.mono) {
             *counts = None;
+        } else if pending.deadline().is_some() {
+            return delivered;
         }
         Delivered::More
     }
@@ -503,22 +516,31 @@ impl Stream {
     pub(super) fn handle_removed(&mut self, context: &mut StreamContext<'_>) {
         while let Some(removed) = self.store.next_removed() {
             self.record_left(removed.seq);
-            self.report_removed(&removed, context);
+            let is_deleted = self.consumers.deleting.remove(&removed.seq);
+            self.report_removed(
+                &removed,
+                if is_deleted { Departure::Deleted } else { Departure::Unrequested },
+                context,
+            );
         }
     }
 
     /// Tells consumers that a message left the stream.
-    pub(super) fn report_removed(&mut self, removed: &RemovedMessage, context: &mut StreamContext<'_>) {
+    pub(super) fn report_removed(
+        &mut self,
+        removed: &RemovedMessage,
+        departure: Departure,
+        context: &mut StreamContext<'_>,
+    ) {
         if let Some(counts) = &mut self.consumers.counts {
             counts.handle_removed(&mut self.consumers.set, removed);
         }
-        let is_requested = self.consumers.deleting.remove(&removed.seq);
         self.lend(context, |set, upstream, context| {
             set.for_each_concerned(&removed.subject, |consumer| {
-                if !is_requested {
+                if departure == Departure::Unrequested {
                     consumer.record_removed(removed.seq, &removed.subject, context.now.wall);
                 }
-                consumer.handle_removed(removed.seq, &removed.subject, upstream, context)
+                consumer.handle_removed(removed.seq, &removed.subject, departure, upstream, context)
             });
         });
         // What consumers release because it is gone needs no removing.

@@ -74,7 +74,7 @@ impl Stream {
             self.rounds.next_expiry(self.store.as_ref(), now)
         };
         let upstream = self.sourcing.next_deadline().map(|due_at| (wall(due_at), "upstream"));
-        let consumer = self.consumers.set.next_deadline().map(|due_at| (wall(due_at), "consumer"));
+        let consumer = self.consumers.next_deadline().map(|due_at| (wall(due_at), "consumer"));
         [expiry, batch, schedule, ids, upstream, consumer].into_iter().flatten().min()
     }
 
@@ -107,7 +107,7 @@ impl Stream {
         self.in_flight = in_flight;
         // After the messages: consumers count again what is left, and must not be told of any of it later.
         while let Some(purge) = self.rounds.pop_purge(durable) {
-            self.finish_purge(&purge.filter, purge.is_of_all, context);
+            self.finish_purge(&purge.filter, purge.kind, context);
         }
         while let Some(seq) = self.publishing.schedules.pop_ended(self.durable_seq) {
             self.consumers.release_schedule(seq, &self.config);

@@ -4,7 +4,7 @@ use clock::Timestamp;
 use store::{Filter, Position, Purge, ScrubStep, SyncRequest};
 
 use super::Stream;
-use super::rounds::PendingPurge;
+use super::rounds::{PendingPurge, PurgeKind};
 use crate::environment::StreamContext;
 
 impl Stream {
@@ -70,7 +70,7 @@ impl Stream {
             self.last.seq = self.durable_seq.max(first_seq - 1);
             if self.rounds.are_held() {
                 let filter = Filter::all();
-                self.rounds.push_purge(PendingPurge { position, filter, below: first_seq, is_of_all: false });
+                self.rounds.push_purge(PendingPurge { position, filter, below: first_seq, kind: PurgeKind::Some });
             }
         }
         Ok(())

@@ -2,16 +2,19 @@
 //!
 //! A count is out of date after a start, a change of the leader and a purge. For a filter such as `orders.*.7`, the store looks
 //! at all subjects below `orders`, and hundreds of workers ask at the same moment. One scan of the messages serves all of them
-//! instead, and can pause anywhere. Only if it would take longer does the store count for each, one at a time.
+//! instead, and can pause anywhere. Only if it would take longer does the store count for each, one at a time,
+//! and in steps if it has to read many blocks.
 
 use std::collections::VecDeque;
 
 use clock::Moment;
-use store::{RemovedMessage, StoredMessage, StreamStore};
+use jetstream_api::ConsumerConfig;
+use store::{CountSteps, Filter, RemovedMessage, StoredMessage, StreamStore};
 use subject::MatchResult;
 
 use super::consumer_set::{ConsumerId, ConsumerSet};
 use super::filter_index::FilterIndex;
+use crate::step_pace::StepPace;
 
 /// The work of one turn. A message counts 1, and so does each KiB of it and each consumer that it matches.
 const STEP_WORK: usize = 1024;
@@ -32,6 +35,9 @@ pub(super) struct PendingCounts {
     /// The longest waiting first. Entries whose consumers are no longer queued are ignored.
     queue: VecDeque<ConsumerId>,
     scan: Option<Scan>,
+    /// The consumer for which the store counts.
+    counting: Option<(ConsumerId, CountSteps)>,
+    pace: StepPace,
     /// Whether the last scan was given up. The store then counts for one consumer, so that frequent purges starve none.
     was_interrupted: bool,
     /// When the store has last counted. A thread runs many turns with one time, and must then attend to its other duties.
@@ -84,8 +90,23 @@ impl PendingCounts {
         durable_seq: u64,
         now: Moment,
     ) -> bool {
-        if self.scan.is_none() && self.counted_at != Some(now) {
-            self.start(set, store, durable_seq, now);
+        if self.scan.is_none() && self.counting.is_none() && self.counted_at != Some(now) {
+            self.start(set, store, durable_seq);
+        }
+        // After a failure, the count itself reports it.
+        if let Some((id, steps)) = &mut self.counting
+            && self.pace.is_due(now)
+        {
+            if store.prepare_count(steps).unwrap_or(false) {
+                self.pace.record_step(now);
+                return true;
+            }
+            if let Some(consumer) = set.give_out(*id) {
+                consumer.count_now(store, now);
+            }
+            set.set_ready(*id);
+            self.counting = None;
+            self.counted_at = Some(now);
         }
         if let Some(scan) = &mut self.scan {
             match scan.read(set, store, loaded, durable_seq) {
@@ -103,11 +124,16 @@ impl PendingCounts {
                 Err(_) => self.interrupt(set),
             }
         }
-        self.scan.is_some() || !self.queue.is_empty()
+        self.scan.is_some() || self.counting.is_some() || !self.queue.is_empty()
+    }
+
+    /// When the next step is due, if that is not the next turn.
+    pub(super) fn deadline(&self) -> Option<Moment> {
+        self.pace.deadline()
     }
 
     /// Starts a scan for the consumers with the shortest backlogs, or has the store count for the one that has waited longest.
-    fn start(&mut self, set: &mut ConsumerSet, store: &mut dyn StreamStore, durable_seq: u64, now: Moment) {
+    fn start(&mut self, set: &mut ConsumerSet, store: &mut dyn StreamStore, durable_seq: u64) {
         let state = store.state();
         let backlog = |from: u64| (durable_seq + 1).saturating_sub(from).min(state.msgs);
         let queued = |id| {
@@ -125,13 +151,11 @@ impl PendingCounts {
             backlog(next_seq).saturating_mul(message_cost) > state.subjects.saturating_mul(near.len() as u64);
         if std::mem::take(&mut self.was_interrupted) || is_slower {
             self.queue.extend(waiting.iter().map(|(id, _)| *id));
-            if let Some(id) = self.queue.pop_front() {
-                if let Some(consumer) = set.give_out(id) {
-                    consumer.count_now(store, now);
-                }
-                set.set_ready(id);
-            }
-            self.counted_at = Some(now);
+            self.counting = self.queue.pop_front().and_then(|id| {
+                let consumer = set.give_out(id)?;
+                let from = consumer.cursor().count_from();
+                Some((id, steps_for(consumer.config(), from)))
+            });
             return;
         }
         self.queue.extend(far.iter().map(|(id, _)| *id));
@@ -147,6 +171,11 @@ impl PendingCounts {
         }
         self.scan = Some(Scan { members, filters, found: MatchResult::new(), next_seq, last_seq: durable_seq });
     }
+}
+
+/// Returns the steps for the messages of a consumer from a sequence on.
+pub(super) fn steps_for(config: &ConsumerConfig, from: u64) -> CountSteps {
+    CountSteps::new(config.filters().iter().map(|filter| Filter::new(filter.as_bytes())).collect(), from)
 }
 
 impl Scan {

@@ -8,13 +8,14 @@ use jetstream_api::{
 use store::{Filter, Position, Purge, Removal, StreamStore};
 
 use super::Stream;
-use super::rounds::PendingPurge;
+use super::rounds::{PendingPurge, PurgeKind};
+use crate::consumer::Departure;
 use crate::environment::StreamContext;
 
 /// What a purge did.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Purged {
-    /// How many messages went, if the store knows that at once; see [`Stream::purged_msgs`].
+    /// How many messages went, as far as the store knows that at once; see [`Stream::purged_msgs`].
     pub msgs: u64,
     /// The answer follows once this is durable; see [`Stream::is_durable`].
     pub position: Position,
@@ -32,73 +33,94 @@ fn missing(config: &StreamConfig, store: &dyn StreamStore, seq: u64) -> ApiError
     missing_message(config.storage, &state, seq)
 }
 
+/// See [`Stream::purge`]. `is_step`: it is one of the [`PurgeSteps`](super::PurgeSteps), and others follow.
+pub(super) fn purge_part(
+    stream: &mut Stream,
+    request: &PurgeRequest,
+    is_step: bool,
+    context: &mut StreamContext<'_>,
+) -> Result<Purged, ApiError> {
+    check_purge(&stream.config, request)?;
+    // Below the first sequence is nothing.
+    if request.seq == 1 && !stream.rounds.are_held() {
+        return Ok(Purged { msgs: 0, position: stream.store.assigned() });
+    }
+    let filter = Filter::new(request.filter.as_bytes());
+    let what = match (request.seq, request.keep) {
+        (0, 0) if filter.is_all() => Purge::All,
+        (0, 0) => Purge::Matching { filter: filter.clone(), below: None },
+        (0, keep) => Purge::Keeping { filter: filter.clone(), keep },
+        (seq, _) if filter.is_all() => Purge::Below(seq),
+        (seq, _) => Purge::Matching { filter: filter.clone(), below: Some(seq) },
+    };
+    stream.read_ids_if_used(context.now.wall);
+    let all_below =
+        (filter.is_all() && request.keep == 0).then_some(if request.seq == 0 { u64::MAX } else { request.seq });
+    if let Some(seq) = all_below {
+        // Whole blocks go at once, and the message IDs in them. So the IDs are synced first. The other way round, a
+        // power failure in between would lose them, and a repeated message would be stored again.
+        stream.record_left_below(seq);
+        stream.left_ids.keep(stream.store.as_mut(), stream.created, context.now.wall, true);
+    }
+    let purged = stream.store.purge_on_request(&what).map_err(|error| ErrorCode::StreamGeneral.because(error))?;
+    stream.publishing.schedules.remove_below(all_below.unwrap_or(0));
+    let below = match (request.seq, request.keep) {
+        (0, 0) => u64::MAX,
+        (seq, 0) => seq,
+        _ => 0,
+    };
+    // Otherwise the next increment would continue from a value that the purge has removed.
+    stream.counters.retain(|subject, counter| counter.seq >= below || !filter.matches(subject));
+    let kind = match what {
+        Purge::All => PurgeKind::All,
+        _ if is_step => PurgeKind::Step,
+        Purge::Below(_) | Purge::Matching { .. } | Purge::Keeping { .. } => PurgeKind::Some,
+    };
+    if stream.rounds.are_held() {
+        stream.last.seq = what.last_seq_after(stream.last.seq).unwrap_or(stream.last.seq);
+        let below = below.min(stream.last.seq + 1);
+        stream.rounds.push_purge(PendingPurge { position: purged.position, filter, below, kind });
+        return Ok(Purged { msgs: 0, position: purged.position });
+    }
+    stream.in_flight.purge(|seq, subject| seq < below && filter.matches(subject));
+    // A purge beyond the end moves the end.
+    stream.last.seq = stream.last.seq.max(request.seq.saturating_sub(1).min(stream.store.state().last_seq));
+    stream.finish_purge(&filter, kind, context);
+    if purged.msgs > 0 {
+        stream.removed = purged.position;
+    }
+    stream.left_ids.keep(stream.store.as_mut(), stream.created, context.now.wall, true);
+    Ok(Purged { msgs: purged.msgs, position: purged.position })
+}
+
 impl Stream {
-    /// Purges what a request names.
+    /// Purges what a request names, at once.
     ///
     /// # Errors
     /// What the client is told: the stream is sealed or denies purges, the request contradicts itself, or the store fails.
     ///
     /// Source: NATS documentation, "JetStream wire API reference", purging.
     pub fn purge(&mut self, request: &PurgeRequest, context: &mut StreamContext<'_>) -> Result<Purged, ApiError> {
-        check_purge(&self.config, request)?;
-        // Below the first sequence is nothing.
-        if request.seq == 1 && !self.rounds.are_held() {
-            return Ok(Purged { msgs: 0, position: self.store.assigned() });
-        }
-        let filter = Filter::new(request.filter.as_bytes());
-        let what = match (request.seq, request.keep) {
-            (0, 0) if filter.is_all() => Purge::All,
-            (0, 0) => Purge::Matching { filter: filter.clone(), below: None },
-            (0, keep) => Purge::Keeping { filter: filter.clone(), keep },
-            (seq, _) if filter.is_all() => Purge::Below(seq),
-            (seq, _) => Purge::Matching { filter: filter.clone(), below: Some(seq) },
-        };
-        self.read_ids_if_used(context.now.wall);
-        let all_below =
-            (filter.is_all() && request.keep == 0).then_some(if request.seq == 0 { u64::MAX } else { request.seq });
-        if let Some(seq) = all_below {
-            // Whole blocks go at once, and the message IDs in them. So the IDs are synced first. The other way round, a
-            // power failure in between would lose them, and a repeated message would be stored again.
-            self.record_left_below(seq);
-            self.left_ids.keep(self.store.as_mut(), self.created, context.now.wall, true);
-        }
-        let purged = self.store.purge_on_request(&what).map_err(|error| ErrorCode::StreamGeneral.because(error))?;
-        self.publishing.schedules.remove_below(all_below.unwrap_or(0));
-        let below = match (request.seq, request.keep) {
-            (0, 0) => u64::MAX,
-            (seq, 0) => seq,
-            _ => 0,
-        };
-        // Otherwise the next increment would continue from a value that the purge has removed.
-        self.counters.retain(|subject, counter| counter.seq >= below || !filter.matches(subject));
-        let is_of_all = matches!(what, Purge::All);
-        if self.rounds.are_held() {
-            self.last.seq = what.last_seq_after(self.last.seq).unwrap_or(self.last.seq);
-            let below = below.min(self.last.seq + 1);
-            self.rounds.push_purge(PendingPurge { position: purged.position, filter, below, is_of_all });
-            return Ok(Purged { msgs: 0, position: purged.position });
-        }
-        self.in_flight.purge(|seq, subject| seq < below && filter.matches(subject));
-        // A purge beyond the end moves the end.
-        self.last.seq = self.last.seq.max(request.seq.saturating_sub(1).min(self.store.state().last_seq));
-        self.finish_purge(&filter, is_of_all, context);
-        if purged.msgs > 0 {
-            self.removed = purged.position;
-        }
-        self.left_ids.keep(self.store.as_mut(), self.created, context.now.wall, true);
-        Ok(Purged { msgs: purged.msgs, position: purged.position })
+        purge_part(self, request, false, context)
     }
 
     /// Does what follows from a purge that has taken effect.
-    pub(super) fn finish_purge(&mut self, filter: &Filter, is_of_all: bool, context: &mut StreamContext<'_>) {
+    pub(super) fn finish_purge(&mut self, filter: &Filter, kind: PurgeKind, context: &mut StreamContext<'_>) {
         self.durable_seq = self.durable_seq.max(self.store.state().last_seq);
-        self.is_purged |= is_of_all;
-        self.handle_purged(filter, context);
+        self.is_purged |= kind == PurgeKind::All;
+        if kind != PurgeKind::Step {
+            return self.handle_purged(filter, context);
+        }
+        // Consumers follow the single messages. Otherwise each would count its pending ones again after every step.
+        while let Some(removed) = self.store.next_removed() {
+            self.record_left(removed.seq);
+            self.report_removed(&removed, Departure::Purged, context);
+        }
     }
 
     /// How many messages a purge has removed, for its response. To be called once, when its position is durable.
     pub fn purged_msgs(&mut self, purged: Purged) -> u64 {
-        self.store.take_purge_count(purged.position).unwrap_or(purged.msgs)
+        purged.msgs + self.store.take_purge_count(purged.position).unwrap_or(0)
     }
 
     /// Deletes a message; erases it unless the request says otherwise. The answer follows once the position is durable.

@@ -17,7 +17,15 @@ pub(super) struct PendingPurge {
     pub(super) filter: Filter,
     /// It certainly removes the matching messages below this sequence.
     pub(super) below: u64,
-    pub(super) is_of_all: bool,
+    pub(super) kind: PurgeKind,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum PurgeKind {
+    All,
+    Some,
+    /// A step of a long purge, but not the last.
+    Step,
 }
 
 /// Whether the store holds rounds together, and what waits because of that.
@@ -78,6 +86,11 @@ impl Rounds {
     /// Takes the first purge if it has taken effect.
     pub(super) fn pop_purge(&mut self, durable: Position) -> Option<PendingPurge> {
         self.purges.pop_front_if(|purge| purge.position <= durable)
+    }
+
+    /// Whether a step of a long purge has not taken effect yet.
+    pub(super) fn has_purge_step(&self) -> bool {
+        self.purges.iter().any(|purge| purge.kind == PurgeKind::Step)
     }
 
     /// Whether a purge in flight removes a message, and with it all earlier ones of its subject.

@@ -48,13 +48,15 @@ impl<B: Backing> BlockStore<B> {
         Ok(true)
     }
 
-    /// Removes one empty block that is not needed; whether there was one.
+    /// Removes one empty block that is not needed, or reads one for the first time; whether there was one.
     pub(super) fn drop_next_empty(&mut self) -> Result<bool> {
         let last = self.catalog.last_index();
         let empty: Vec<usize> =
             (0..last).filter(|index| self.catalog.blocks().get(*index).is_some_and(Block::is_empty)).collect();
         for index in empty {
-            if self.drop_block(index)? {
+            let is_read = |store: &Self| store.catalog.blocks().get(index).is_some_and(|it| it.tombstones.is_some());
+            let was_read = is_read(self);
+            if self.drop_block(index)? || (!was_read && is_read(self)) {
                 return Ok(true);
             }
         }

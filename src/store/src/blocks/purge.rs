@@ -46,15 +46,6 @@ impl<B: Backing> BlockStore<B> {
         Ok(Purged { msgs: before - self.catalog.msgs(), position })
     }
 
-    /// Returns the last sequence of the next step of a purge that has come to `from`, which is 0 at first. The caller purges up to
-    /// there, which reads about one block and removes at most `msgs_max` messages. `None` if the rest is one step.
-    ///
-    /// A disk without room for the tombstones gets no steps: [`BlockStore::purge_on_request`] then removes all or nothing.
-    pub fn purge_step_end(&mut self, filter: &Filter, from: u64, msgs_max: u64) -> Option<u64> {
-        let end = self.reader().step_end(filter, from, msgs_max)?;
-        (from > 0 || B::IS_VOLATILE || self.has_room_to_purge(filter)).then_some(end)
-    }
-
     /// Writes tombstones for all that limits and expiry have taken.
     pub(super) fn write_expiry_tombstones(&mut self) -> Result<()> {
         let expired = std::mem::take(&mut self.pending.expired);
@@ -71,7 +62,7 @@ impl<B: Backing> BlockStore<B> {
             Purge::Below(seq) => (seq.saturating_sub(1), u64::MAX),
             Purge::Matching { below, .. } => (below.map_or(u64::MAX, |below| below.saturating_sub(1)), u64::MAX),
             Purge::Keeping { filter, keep } => {
-                let total: u64 = self.subject_totals(filter).iter().map(|(_, total)| total).sum();
+                let total = self.catalog.durable_total(std::slice::from_ref(filter), &self.ledger);
                 (u64::MAX, total.saturating_sub(*keep))
             }
         }

@@ -1,14 +1,11 @@
 //! Purges on a full disk: files that go whole free space for the tombstones of the rest; what needs more is refused.
 
-use store_format::record::RECORD_LEN_MIN;
 use store_scan::filter::Filter;
 
+use super::catalog::tombstones_len;
 use super::{Backing, BlockStore};
 use crate::error::Result;
 use crate::state::{Purge, Purged};
-
-/// What a file system may take beside the tombstones themselves.
-const PAGE_LEN: u64 = 4096;
 
 /// Messages of one block, which is known by its number.
 type Share = (u64, Vec<u64>);
@@ -42,19 +39,13 @@ impl<B: Backing> BlockStore<B> {
         Ok(Purged { msgs: before - self.catalog.msgs(), ..purged })
     }
 
-    /// Whether the disk has room for the tombstones of all matches. Without a filter, whole blocks go, and need none.
-    pub(super) fn has_room_to_purge(&self, filter: &Filter) -> bool {
-        let total = || self.catalog.subjects().total(std::slice::from_ref(filter));
-        self.backing.check_room(tombstones_len(if filter.is_all() { 0 } else { total() })).is_ok()
-    }
-
     fn is_within_first_block(&self, seq: u64) -> bool {
         seq <= self.catalog.last().seq && self.catalog.blocks().front().is_some_and(|block| seq <= block.last.seq)
     }
 
     /// Makes sure that there is room for the tombstones of a purge, which removes messages up to a sequence and up to a number.
     fn find_room(&mut self, filter: &Filter, (to, count_max): (u64, u64)) -> Result<()> {
-        let total: u64 = self.subject_totals(filter).iter().map(|(_, total)| total).sum();
+        let total = self.catalog.durable_total(std::slice::from_ref(filter), &self.ledger);
         if total.min(count_max) == 0 {
             return Ok(());
         }
@@ -139,9 +130,4 @@ impl<B: Backing> BlockStore<B> {
         }
         Ok(())
     }
-}
-
-/// The space for the tombstones of this number of messages.
-const fn tombstones_len(count: u64) -> u64 {
-    count.saturating_mul(RECORD_LEN_MIN as u64).saturating_add(PAGE_LEN)
 }

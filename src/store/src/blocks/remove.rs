@@ -215,7 +215,13 @@ impl<B: Backing> BlockStore<B> {
         let is_last = index + 1 == self.catalog.blocks().len();
         let Some(block) = self.catalog.blocks().get(index) else { return Ok(false) };
         // The bytes of a damaged block are kept: they may be all that is left of something.
-        if is_last || !block.is_empty() || block.is_damaged {
+        if is_last || !block.is_empty() || block.is_damaged || self.missing().is_some() {
+            return Ok(false);
+        }
+        // Maintenance asks again and again about the blocks that a large removal has filled with tombstones.
+        let before = self.catalog.edge_before(index).seq;
+        let tombstones = block.tombstones.iter().flat_map(|tombstones| tombstones.iter());
+        if tombstones.take_while(|seq| *seq <= before).any(|seq| self.is_on_disk(seq)) {
             return Ok(false);
         }
         self.ensure_loaded(index)?;

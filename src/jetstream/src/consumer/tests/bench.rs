@@ -195,7 +195,8 @@ impl Bench {
         let Some(message) = self.stream.store.load_seq(seq).expect("memory") else { return };
         self.stream.store.remove(seq, Removal::Tombstone).expect("memory");
         self.stream.commit();
-        call!(self, |consumer, upstream, context| consumer.handle_removed(seq, &message.subject, upstream, context));
+        let (subject, departure) = (&message.subject, crate::Departure::Deleted);
+        call!(self, |consumer, upstream, context| consumer.handle_removed(seq, subject, departure, upstream, context));
     }
 
     pub(super) fn purge(&mut self, what: &Purge) {

@@ -27,7 +27,7 @@ use jetstream_api::headers::{self, BATCH_PREFIX, EXPECTED_PREFIX};
 use jetstream_api::{ApiError, StreamConfig, StreamSource, StreamSourceInfo};
 
 use mirror::MirrorEnd;
-use positions::{Positions, Standing};
+use positions::{Positions, Standing, Unread};
 use request::{Asker, Role};
 use subscription_change::SubscriptionChanges;
 use upstream::{Arrival, Ask, Upstream};
@@ -374,7 +374,7 @@ impl Stream {
         }
         for upstream in &mut sourcing.sourcing {
             if upstream.role == Role::Source && upstream.standing == Standing::Recorded {
-                upstream.standing = Standing::Unread { is_added: true };
+                upstream.standing = Standing::Unread(Unread::Revoked);
             }
         }
         if sourcing.is_running {
@@ -412,7 +412,7 @@ impl Stream {
                 None => {
                     let mut upstream = Upstream::new(role, source.clone(), context);
                     if role == Role::Source {
-                        upstream.standing = Standing::Unread { is_added: true };
+                        upstream.standing = Standing::Unread(Unread::Added);
                     }
                     upstream
                 }

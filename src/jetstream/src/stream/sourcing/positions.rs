@@ -25,25 +25,41 @@ const REMOVED_BYTES_MAX: usize = 1 << 20;
 /// Their names contain spaces.
 pub(super) const EMPTIED: &[u8] = b"emptied";
 
+/// An added source is looked for among so many of the newest messages, with about so many bytes. Another server may have removed
+/// it, or a restore may have lost its record. Older messages are not read: most added sources have none.
+const RECENT_MSGS_MAX: u64 = 1024;
+const RECENT_BYTES_MAX: u64 = 1 << 20;
+
+/// Fewer messages are all read. A search by subject could pass their beginning, and read old blocks.
+const FILTERED_MSGS_MIN: u64 = 4096;
+
 /// What is known of the position of a source.
 ///
 /// | From | Event | To |
 /// |---|---|---|
-/// | `Unread` | the record or a message has its position, or it is added, or the guess is its configured start | `Recorded` |
+/// | `Unread` | the record or a message has its position, or it is not `Opened`, or the guess is its configured start | `Recorded` |
 /// | `Unread` | otherwise | `Guessed` |
 /// | `Guessed` | its consumer begins | `Recorded` |
 /// | `Recorded` | a full disk revokes messages | `Unread` |
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Standing {
     /// It has yet to be looked up, and the source requests nothing.
-    Unread {
-        /// Whether it starts where its configuration says if nothing is found.
-        is_added: bool,
-    },
+    Unread(Unread),
     /// Another server may have taken messages that are gone by now, so it starts at this time.
     Guessed(Timestamp),
     /// The store has it.
     Recorded,
+}
+
+/// Why the position of a source has to be looked up.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Unread {
+    /// The stream was opened with it.
+    Opened,
+    /// An update has added it.
+    Added,
+    /// The store has taken messages back.
+    Revoked,
 }
 
 /// What the header of a stored message says.
@@ -80,6 +96,10 @@ impl<'a> Origin<'a> {
 /// Sources by their names in the record, with their configurations unless they are removed.
 type Wanted<'a> = BTreeMap<String, Option<&'a StreamSource>>;
 
+fn wanted_entry(upstream: &Upstream) -> (String, Option<&StreamSource>) {
+    (upstream.index_name.clone(), Some(&upstream.config))
+}
+
 /// The positions of sources in a store. Without them, a restart would take messages of a source twice, or leave some out.
 pub(super) struct Positions<'a> {
     config: &'a StreamConfig,
@@ -114,24 +134,30 @@ impl<'a> Positions<'a> {
         }
 
         let state = self.store.state();
+        let end = state.last_seq + 1;
+        let (added, others): (Vec<&Upstream>, Vec<&Upstream>) = sourcing
+            .iter()
+            .partition(|it| it.standing == Standing::Unread(Unread::Added) && !known.contains_key(&it.index_name));
         let mut wanted: Wanted<'_> = known.keys().map(|name| (name.clone(), None)).collect();
-        wanted.extend(sourcing.iter().map(|upstream| (upstream.index_name.clone(), Some(&upstream.config))));
-        for (name, newer) in self.search(wanted, stamp..state.last_seq + 1)? {
+        wanted.extend(others.iter().copied().map(wanted_entry));
+        for (name, newer) in self.search(wanted, stamp..end)? {
             if known.get(&name).is_none_or(|recorded| supersedes(&newer, recorded)) {
                 known.insert(name, newer);
             }
         }
-        let unknown = sourcing.iter().filter(|it| it.is_unread() && !known.contains_key(&it.index_name));
-        let wanted = unknown.map(|upstream| (upstream.index_name.clone(), Some(&upstream.config))).collect();
+        let unknown = others.into_iter().filter(|it| it.is_unread() && !known.contains_key(&it.index_name));
+        let wanted = unknown.map(wanted_entry).collect();
         known.append(&mut self.search(wanted, 1..stamp.min(since.unwrap_or(u64::MAX)))?);
+        let recent = (RECENT_BYTES_MAX / (state.bytes / state.msgs.max(1)).max(1)).clamp(1, RECENT_MSGS_MAX);
+        known.append(&mut self.search(added.into_iter().map(wanted_entry).collect(), end.saturating_sub(recent)..end)?);
 
         let mut entries = Vec::from_iter(emptied);
         for upstream in sourcing {
             let mut entry = known.remove(&upstream.index_name);
-            if let Standing::Unread { is_added } = upstream.standing {
+            if let Standing::Unread(unread) = upstream.standing {
                 // Earlier releases also give the sequence 0 to a source of which they know nothing.
                 entry.take_if(|entry| entry.seq == 0 && since.is_none());
-                let time = guess(&upstream.config, &state).filter(|_| entry.is_none() && !is_added);
+                let time = guess(&upstream.config, &state).filter(|_| entry.is_none() && unread == Unread::Opened);
                 upstream.standing = time.map_or(Standing::Recorded, Standing::Guessed);
                 if time.is_none() {
                     let name = upstream.index_name.clone().into_bytes();
@@ -167,7 +193,8 @@ impl<'a> Positions<'a> {
         let mut found = BTreeMap::new();
         let mut filters = self.filters_of(&wanted);
         while seqs.end > seqs.start.max(1) && !wanted.is_empty() {
-            let message = self.store.load_previous(&filters, seqs.end - 1)?;
+            let is_long = seqs.end - seqs.start >= FILTERED_MSGS_MIN;
+            let message = self.store.load_previous(if is_long { &filters } else { &[] }, seqs.end - 1)?;
             let Some(message) = message.filter(|message| message.seq >= seqs.start) else { break };
             seqs.end = message.seq;
             let Some(value) = header_value(&message.headers, headers::STREAM_SOURCE) else { continue };

@@ -14,7 +14,7 @@ use store_format::sources::SourceEntry;
 use subject::SubjectTransform;
 
 use super::origin::{self, Origin};
-use super::positions::Standing;
+use super::positions::{Standing, Unread};
 use super::request::{self, Asker, Offer, Role, Start, Wanted};
 use super::subscription_change::{Listener, SubscriptionChanges};
 use crate::environment::StreamContext;
@@ -200,7 +200,7 @@ impl Upstream {
             progress: Progress::default(),
             standing: match role {
                 Role::Mirror => Standing::Recorded,
-                Role::Source => Standing::Unread { is_added: false },
+                Role::Source => Standing::Unread(Unread::Opened),
             },
             origin: Origin::default(),
             transforms,
@@ -270,7 +270,7 @@ impl Upstream {
 
     /// Whether its position has yet to be looked up.
     pub(super) fn is_unread(&self) -> bool {
-        matches!(self.standing, Standing::Unread { .. })
+        matches!(self.standing, Standing::Unread(_))
     }
 
     /// Gives up on what doesn't come: an answer, or messages.

@@ -19,7 +19,10 @@ const MESSAGES: u64 = 3000;
 const SHOPS: u64 = 10;
 
 /// Acts, and runs one turn. Returns whether another is due, and the subject and reply subject of what was sent.
-fn turn(bench: &mut Bench, act: impl FnOnce(&mut Stream, &mut StreamContext<'_>)) -> (bool, Vec<(String, String)>) {
+pub(super) fn turn(
+    bench: &mut Bench,
+    act: impl FnOnce(&mut Stream, &mut StreamContext<'_>),
+) -> (bool, Vec<(String, String)>) {
     let mut outputs = Outputs::default();
     bench.now.mono = bench.now.mono + Duration::from_micros(1);
     let context =

@@ -24,12 +24,14 @@ use crate::outputs::Outputs;
 
 mod clock_jumps;
 mod failing_reads;
+mod from_memory;
 mod keys;
 mod large;
 mod limits;
 mod occurrences;
 mod queues;
 mod schedules;
+mod steps;
 
 /// An account in which everybody listens, with room for so many bytes of messages and IDs.
 struct Everybody(u64);

@@ -7,12 +7,13 @@ use std::ops::{ControlFlow, Range};
 
 use store_scan::filter::{Filter, any_matches};
 
-use super::MessageReader;
 use super::filter_counts::{BlockCount, BlockCounts};
 use super::steps::{STEP_LEN, literals};
+use super::{Catalog, MessageReader};
 use crate::blocks::Backing;
 use crate::blocks::subject_counts::SubjectCounts;
 use crate::error::Result;
+use crate::ledger::Ledger;
 use crate::per_subject::SubjectShare;
 use crate::state::FilteredState;
 
@@ -85,6 +86,24 @@ impl CountSteps {
     }
 }
 
+impl Catalog {
+    /// All durable matches, from the totals per subject.
+    pub(crate) fn durable_total(&self, filters: &[Filter], ledger: &Ledger) -> u64 {
+        let total = match literals(filters) {
+            Some(subjects) => subjects.filter_map(|subject| self.subjects.get(subject)).map(|share| share.total).sum(),
+            None if filters.iter().any(Filter::is_all) => self.msgs,
+            None => self.subjects.total(filters),
+        };
+        total.saturating_sub(self.hidden_matches(filters, ledger))
+    }
+
+    /// Matching messages that are not durable yet.
+    fn hidden_matches(&self, filters: &[Filter], ledger: &Ledger) -> u64 {
+        let subjects = ledger.iter_in_flight().filter_map(|message| self.subject_in_flight(message.seq));
+        subjects.filter(|subject| any_matches(filters, subject)).count() as u64
+    }
+}
+
 impl<B: Backing> MessageReader<'_, B> {
     /// How many messages from `from` on the filters stand for.
     pub fn count_matches(&mut self, filters: &[Filter], from: u64) -> Result<u64> {
@@ -102,7 +121,8 @@ impl<B: Backing> MessageReader<'_, B> {
             // It comes last, so that it is still in memory for the reads that follow.
             Ok(found + reader.count_part(counts, border.index, &filters, part)?)
         })?;
-        Ok(others + if is_earlier { self.durable_total(&filters).saturating_sub(found) } else { found })
+        Ok(others
+            + if is_earlier { self.catalog.durable_total(&filters, self.ledger).saturating_sub(found) } else { found })
     }
 
     /// Whether [`Self::count_matches`] may have to look at more than `subjects_max` subjects, or to read more than one step
@@ -180,18 +200,19 @@ impl<B: Backing> MessageReader<'_, B> {
             return Plan::InBlocks(whole(later));
         }
         if from <= self.catalog.first().seq {
-            return Plan::Known(self.durable_total(filters));
+            return Plan::Known(self.catalog.durable_total(filters, self.ledger));
         }
         let (plan, span) = match self.survey(filters, border) {
             // What is in flight is after the border.
             Some(Survey { sure, unsure }) if unsure.is_empty() => {
-                return Plan::Known(sure.saturating_sub(self.hidden_matches(filters)));
+                return Plan::Known(sure.saturating_sub(self.catalog.hidden_matches(filters, self.ledger)));
             }
             Some(Survey { sure, unsure }) => {
                 let low = unsure.iter().map(|(_, share)| share.first_block()).min().unwrap_or(number);
                 let high = unsure.iter().map(|(_, share)| share.last_block()).max().unwrap_or(number);
                 let unsure: Vec<Filter> = unsure.into_iter().map(|(subject, _)| subject).collect();
-                let others = (sure + self.hidden_matches(&unsure)).saturating_sub(self.hidden_matches(filters));
+                let others = (sure + self.catalog.hidden_matches(&unsure, self.ledger))
+                    .saturating_sub(self.catalog.hidden_matches(filters, self.ledger));
                 (BlockPlan { border, filters: unsure, others, blocks: later, is_earlier: false }, (low, high))
             }
             None => {
@@ -262,16 +283,6 @@ impl<B: Backing> MessageReader<'_, B> {
             block.is_some_and(|block| block.subject_counts().is_none() && counts.known(block, to).is_none())
         };
         indices.filter(is_unknown).map(|index| self.search_len(index, filters)).sum()
-    }
-
-    /// All durable matches, from the totals per subject.
-    fn durable_total(&self, filters: &[Filter]) -> u64 {
-        let subjects = &self.catalog.subjects;
-        let total = match literals(filters) {
-            Some(literals) => literals.filter_map(|subject| subjects.get(subject)).map(|share| share.total).sum(),
-            None => subjects.total(filters),
-        };
-        total.saturating_sub(self.hidden_matches(filters))
     }
 
     /// Live messages in `from..=to`, which costs by blocks and deletions.
@@ -379,14 +390,6 @@ impl<B: Backing> MessageReader<'_, B> {
         }
         self.load_for_count(index, filters)?;
         Ok(self.scan(index, filters, part))
-    }
-
-    /// Matching messages that are not durable yet.
-    fn hidden_matches(&self, filters: &[Filter]) -> u64 {
-        let hidden = self.ledger.iter_in_flight().filter(|message| {
-            self.catalog.subject_in_flight(message.seq).is_some_and(|subject| any_matches(filters, subject))
-        });
-        hidden.count() as u64
     }
 
     /// How many subjects that the filters stand for have their last message at `from` or later.

@@ -29,6 +29,7 @@ use crate::state::StreamState;
 pub use count::CountSteps;
 pub use reader::MessageReader;
 pub use steps::Searched;
+pub(super) use steps::tombstones_len;
 
 /// The messages of a store, durable or not.
 #[derive(Debug)]
@@ -167,6 +168,14 @@ impl Catalog {
     pub(crate) fn is_live(&self, seq: u64) -> bool {
         let block = self.block_index(seq).and_then(|index| self.blocks.get(index));
         block.is_some_and(|block| block.is_live(seq))
+    }
+
+    /// See [`crate::StreamStore::memory_end`].
+    pub(crate) fn memory_end(&self, seq: u64) -> Option<u64> {
+        let Some(index) = self.block_index(seq) else { return Some(u64::MAX) };
+        // Any read would count the subjects again.
+        let block = self.blocks.get(index).filter(|block| block.content.is_some() && !self.cache.needs_recount)?;
+        Some(if index == self.last_index() { u64::MAX } else { block.last.seq })
     }
 
     pub(crate) fn edge_before(&self, index: usize) -> Edge {

@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 
+use store_format::record::RECORD_LEN_MIN;
 use store_scan::filter::Filter;
 
 use super::{Catalog, MessageReader};
@@ -83,9 +84,21 @@ impl<B: Backing> MessageReader<'_, B> {
         Ok(Searched::Nothing)
     }
 
-    /// Returns the last sequence of the step of a purge that begins with `from`, and removes at most `msgs_max` messages.
-    /// `None` if that step reaches the end of the stream.
-    pub(crate) fn step_end(&self, filter: &Filter, from: u64, msgs_max: u64) -> Option<u64> {
+    /// Returns the last sequence of the next step of a purge that has come to `from`, which is 0 at first. The caller purges up to
+    /// there, which reads about one block and removes at most `msgs_max` messages. `None` if the rest is one step.
+    ///
+    /// A disk without room for all tombstones gets no steps: [`crate::BlockStore::purge_on_request`] then removes all or nothing.
+    pub fn purge_step_end(&mut self, filter: &Filter, from: u64, msgs_max: u64) -> Result<Option<u64>> {
+        let has_room = || {
+            // Without a filter, whole blocks go, and need none.
+            let count =
+                if filter.is_all() { 0 } else { self.catalog.durable_total(std::slice::from_ref(filter), self.ledger) };
+            self.backing.check_room(tombstones_len(count)).is_ok()
+        };
+        Ok(self.step_end(filter, from, msgs_max).filter(|_| from > 0 || B::IS_VOLATILE || has_room()))
+    }
+
+    fn step_end(&self, filter: &Filter, from: u64, msgs_max: u64) -> Option<u64> {
         let filters = std::slice::from_ref(filter);
         let mut msgs_left = msgs_max.max(1);
         if let Some(subject) = filter.literal() {
@@ -130,4 +143,9 @@ impl<B: Backing> MessageReader<'_, B> {
 pub(super) fn literals(filters: &[Filter]) -> Option<impl Iterator<Item = &[u8]>> {
     let are_literals = filters.first()?.literal().is_some() && filters.is_sorted_by(|a, b| a.literal() < b.literal());
     are_literals.then(|| filters.iter().filter_map(Filter::literal))
+}
+
+/// The space for the tombstones of this number of messages, and a page that a file system may take beside them.
+pub(in crate::blocks) const fn tombstones_len(count: u64) -> u64 {
+    count.saturating_mul(RECORD_LEN_MIN as u64).saturating_add(4096)
 }

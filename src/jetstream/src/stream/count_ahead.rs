@@ -1,0 +1,65 @@
+//! [`CountAhead`]: reads the blocks for a consumer's number of pending messages in steps, before a request needs that number.
+
+use clock::Timestamp;
+use jetstream_api::ConsumerConfig;
+use store::CountSteps;
+
+use super::Stream;
+use super::pending_counts::steps_for;
+
+/// The consumer that a response is about to describe.
+#[derive(Debug, Clone, Copy)]
+pub enum Counted<'a> {
+    Existing(&'a str),
+    /// A new one, or one that is updated.
+    Configured(&'a ConsumerConfig),
+    /// One that starts again at a sequence, or after its ack floor with 0.
+    Reset(&'a str, u64),
+}
+
+/// It only fills the caches of the store, so the stream and its consumers may change in any way between two steps.
+#[derive(Debug)]
+pub struct CountAhead<'a> {
+    counted: Counted<'a>,
+    steps: Option<CountSteps>,
+}
+
+impl<'a> CountAhead<'a> {
+    pub fn new(counted: Counted<'a>) -> Self {
+        Self { counted, steps: None }
+    }
+
+    /// Takes a step. Returns whether another is due, after a [`STEP_PAUSE`](crate::STEP_PAUSE). A failure is left to the count.
+    pub fn step(&mut self, stream: &mut Stream) -> bool {
+        if self.steps.is_none() {
+            self.steps = self.plan(stream);
+        }
+        self.steps.as_mut().is_some_and(|steps| stream.store.prepare_count(steps).unwrap_or(false))
+    }
+
+    /// `None` if the number is known, or counted from the first or the last messages.
+    fn plan(&self, stream: &mut Stream) -> Option<CountSteps> {
+        let set = &mut stream.consumers.set;
+        let (name, wanted) = match self.counted {
+            Counted::Reset(name, seq) => {
+                let consumer = set.get(name)?;
+                let from = if seq == 0 { consumer.store_state().ack_floor.stream_seq + 1 } else { seq };
+                return Some(steps_for(consumer.config(), from));
+            }
+            Counted::Existing(name) => (name, None),
+            Counted::Configured(config) => (config.name.as_str(), Some(config)),
+        };
+        if let Some(consumer) = set.id(name).and_then(|id| set.give_out(id)) {
+            let is_counted = consumer.cursor().is_counted();
+            let from = consumer.cursor().count_from();
+            let config = wanted.unwrap_or(consumer.config());
+            return (!is_counted || config.filters() != consumer.config().filters()).then(|| steps_for(config, from));
+        }
+        let config = wanted.filter(|config| !config.filters().is_empty())?;
+        let from = match config.opt_start_time {
+            Some(time) => stream.store.seq_from_time(Timestamp::from(time)).ok()?,
+            None => config.opt_start_seq,
+        };
+        (from > 0).then(|| steps_for(config, from))
+    }
+}

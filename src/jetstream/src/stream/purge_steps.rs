@@ -1,0 +1,83 @@
+//! [`PurgeSteps`]: a purge of many messages as a series of small ones, between which the stream takes messages.
+//!
+//! Each step is an ordinary purge below a sequence, so replicas apply it like any other. The oldest messages go first. If the server
+//! or its leadership ends midway, the client gets no success, and the newer ones are left for the next request.
+
+use jetstream_api::request::PurgeRequest;
+use jetstream_api::{ApiError, check_purge};
+use store::Filter;
+
+use super::Stream;
+use super::remove::{Purged, purge_part};
+use crate::environment::StreamContext;
+
+/// The work of one step, about 20 ms. Taking a message out counts 1, and so does each consumer that is notified of it.
+const STEP_WORK: u64 = 1 << 19;
+
+/// What finding a message and writing its tombstone add. A purge without a filter removes whole blocks.
+const FILTERED_WORK: u64 = 31;
+
+/// A purge that a request has begun.
+#[derive(Debug)]
+pub struct PurgeSteps {
+    request: PurgeRequest,
+    /// The last sequence at the first step. Later messages stay, unless the request keeps only a number of them.
+    last_seq: Option<u64>,
+    /// Where the next step begins; 0 before the first.
+    from: u64,
+    /// The last step, until its messages are counted.
+    uncounted: Option<Purged>,
+    msgs: u64,
+}
+
+impl PurgeSteps {
+    pub fn new(request: PurgeRequest) -> Self {
+        Self { request, last_seq: None, from: 0, uncounted: None, msgs: 0 }
+    }
+
+    /// Takes the next step. Returns the result of the whole purge with the last one, and otherwise is due again after a
+    /// [`STEP_PAUSE`](crate::STEP_PAUSE).
+    ///
+    /// # Errors
+    /// As [`Stream::purge`]. The earlier steps have taken effect.
+    pub fn step(&mut self, stream: &mut Stream, context: &mut StreamContext<'_>) -> Result<Option<Purged>, ApiError> {
+        check_purge(&stream.config, &self.request)?;
+        if let Some(step) = self.uncounted {
+            // A leader that ran ahead would fill the log with steps, and messages would wait for all of them.
+            if stream.rounds.has_purge_step() {
+                return Ok(None);
+            }
+            self.msgs += stream.purged_msgs(step);
+            self.uncounted = None;
+        }
+        let filter = Filter::new(self.request.filter.as_bytes());
+        let last_seq = *self.last_seq.get_or_insert(stream.last.seq);
+        let to = if self.request.seq == 0 { last_seq } else { last_seq.min(self.request.seq - 1) };
+        if let Some(end) = self.next_end(stream, &filter, to) {
+            let step = PurgeRequest { seq: end + 1, keep: 0, ..self.request.clone() };
+            self.uncounted = Some(purge_part(stream, &step, true, context)?);
+            self.from = end + 1;
+            return Ok(None);
+        }
+        if self.from > 0 && self.request.keep == 0 && !filter.is_all() {
+            self.request.seq = to + 1;
+        }
+        let purged = stream.purge(&self.request, context)?;
+        Ok(Some(Purged { msgs: self.msgs + purged.msgs, ..purged }))
+    }
+
+    /// Returns the last sequence of the next step, unless that is the last step of a purge up to `to`.
+    fn next_end(&self, stream: &mut Stream, filter: &Filter, to: u64) -> Option<u64> {
+        let PurgeRequest { seq, keep, .. } = self.request;
+        // A purge of everything reads no block.
+        if filter.is_all() && seq == 0 && keep == 0 {
+            return None;
+        }
+        let work = 1 + stream.consumers.set.unfiltered_len() as u64 + if filter.is_all() { 0 } else { FILTERED_WORK };
+        let end = stream.store.purge_step_end(filter, self.from, STEP_WORK / work).ok()?;
+        // Consumers know only of durable messages.
+        let end = end.filter(|end| *end < to.min(stream.durable_seq))?;
+        let mut left = || stream.store.count_matches(std::slice::from_ref(filter), end + 1).unwrap_or(0);
+        (keep == 0 || left() >= keep).then_some(end)
+    }
+}

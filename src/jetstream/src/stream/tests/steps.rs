@@ -1,0 +1,172 @@
+//! Requests about many messages take steps, and the stream works between them.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use clock::Timestamp;
+use disk::SimDisk;
+use jetstream_api::request::PurgeRequest;
+use jetstream_api::{StreamConfig, StreamSource};
+use store::{Durability, FileStore, Filter, StoreConfig, StoreLocation};
+
+use super::Bench;
+use super::large::turn;
+use crate::STEP_PAUSE;
+use crate::environment::StreamContext;
+use crate::input::{Input, InputKind};
+use crate::instant_log::as_leader;
+use crate::stream::{CountAhead, Counted, PurgeSteps, Stream};
+
+fn publish(stream: &mut Stream, subject: &str, payload: &[u8], context: &mut StreamContext<'_>) {
+    let subject = subject.as_bytes();
+    stream.handle(&Input { kind: InputKind::Publish, subject, reply: b"", headers: b"", payload }, context);
+}
+
+fn pull(stream: &mut Stream, consumer: &str, context: &mut StreamContext<'_>) {
+    let subject = format!("$JS.API.CONSUMER.MSG.NEXT.S.{consumer}");
+    let subject = subject.as_bytes();
+    stream.handle(&Input { kind: InputKind::Pull, subject, reply: b"worker", headers: b"", payload: b"1" }, context);
+}
+
+/// A stream with these messages. A leader has the level that allows steps.
+fn filled(msgs: u64, payload: &[u8], subject_of: impl Fn(u64) -> &'static str) -> Bench {
+    let mut bench = Bench::new(|_| {});
+    if let Some(leader) = bench.stream.store_as_mut::<jetstream_replica::LeaderStore>() {
+        leader.set_level(level::Level::THIRD);
+    }
+    turn(&mut bench, |stream, context| {
+        for seq in 1..=msgs {
+            publish(stream, subject_of(seq), payload, context);
+        }
+    });
+    bench
+}
+
+/// Purges with a new message on `s.odd` after each step. Returns the count of the response, and the number of steps.
+fn purge_in_steps(bench: &mut Bench, request: PurgeRequest) -> (u64, u64) {
+    let mut steps = PurgeSteps::new(request);
+    for number in 1.. {
+        let mut done = None;
+        let before = bench.stream.state(false).messages;
+        let (_, sent) = turn(bench, |stream, context| done = steps.step(stream, context).expect("it may"));
+        assert_eq!(sent, [], "a purge publishes no advisory for the messages that are out");
+        assert!(before - bench.stream.state(false).messages <= 1 << 14);
+        if let Some(purged) = done {
+            return (bench.stream.purged_msgs(purged), number);
+        }
+        turn(bench, |stream, context| publish(stream, "s.odd", b"", context));
+    }
+    unreachable!("the steps end");
+}
+
+#[test]
+fn a_long_purge_spares_later_messages_and_consumers_follow_its_steps() {
+    let test = || {
+        let mut bench = filled(40_000, b"", |seq| if seq % 2 == 1 { "s.odd" } else { "s.even" });
+        for (name, filter) in [("all", ""), ("odd", "s.odd")] {
+            bench.add_consumer(name, filter);
+            turn(&mut bench, |stream, context| pull(stream, name, context));
+        }
+        let request = PurgeRequest { filter: "s.odd".to_owned(), ..PurgeRequest::default() };
+        assert_eq!(purge_in_steps(&mut bench, request), (20_000, 2));
+        for (name, pending) in [("all", 20_001), ("odd", 1)] {
+            turn(&mut bench, |stream, context| {
+                let info = stream.with_consumer(name, context, |it, upstream, context| it.info(upstream, context));
+                assert_eq!(info.map(|info| (info.num_pending, info.num_ack_pending)), Some((pending, 0)), "{name}");
+            });
+        }
+    };
+    test();
+    as_leader(test);
+}
+
+#[test]
+fn a_long_purge_stops_at_its_sequence_or_at_what_it_keeps() {
+    let test = || {
+        for (seq, keep, purged) in [(35_000, 0, 17_500), (0, 3000, 17_001), (0, 19_000, 1000)] {
+            let mut bench = filled(40_000, b"", |seq| if seq % 2 == 1 { "s.odd" } else { "s.even" });
+            let request = PurgeRequest { filter: "s.odd".to_owned(), seq, keep };
+            assert_eq!(purge_in_steps(&mut bench, request).0, purged, "{seq} {keep}");
+        }
+    };
+    test();
+    as_leader(test);
+}
+
+/// A stream of 40 blocks, whose consumer has got the first of its two messages. The other one is the last.
+fn with_rare_subject() -> Bench {
+    let mut bench = filled(600, &[0; 64 << 10], |seq| if seq == 1 || seq == 600 { "s.rare.a" } else { "s.other" });
+    bench.add_consumer("C", "s.rare.*");
+    assert_eq!(turn(&mut bench, |stream, context| pull(stream, "C", context)).1.len(), 1);
+    bench
+}
+
+/// Runs the timer whenever it is due, until something is sent. Returns the pauses before that.
+fn pauses_until_delivery(bench: &mut Bench) -> u128 {
+    let start = bench.now.mono;
+    loop {
+        let (due_at, _) = bench.stream.next_deadline(bench.now).expect("a step is due");
+        bench.now.mono = bench.now.mono + due_at.since(bench.now.wall);
+        bench.now.wall = due_at;
+        let (mut has_more, mut sent) = turn(bench, |stream, context| drop(stream.handle_timer(context)));
+        while has_more && sent.is_empty() {
+            (has_more, sent) = turn(bench, |_, _| {});
+        }
+        if !sent.is_empty() {
+            return bench.now.mono.since(start).as_micros() / STEP_PAUSE.as_micros();
+        }
+    }
+}
+
+#[test]
+fn a_long_search_for_the_next_message_pauses() {
+    let mut bench = with_rare_subject();
+    assert_eq!(turn(&mut bench, |stream, context| pull(stream, "C", context)), (false, vec![]));
+    assert!((5..20).contains(&pauses_until_delivery(&mut bench)));
+}
+
+#[test]
+fn a_long_count_takes_steps_for_a_pull_and_for_a_description() {
+    for is_pull in [true, false] {
+        let mut bench = filled(900, &[0; 64 << 10], |seq| if seq % 2 == 1 { "s.a.odd" } else { "s.b.even" });
+        bench.add_consumer("C", "s.a.*");
+        turn(&mut bench, |stream, context| drop(stream.reset_consumer("C", 450, context)));
+        if is_pull {
+            assert_eq!(turn(&mut bench, |stream, context| pull(stream, "C", context)), (false, vec![]));
+            assert!((5..20).contains(&pauses_until_delivery(&mut bench)));
+        } else {
+            let mut ahead = CountAhead::new(Counted::Existing("C"));
+            assert!((4..9).contains(&std::iter::from_fn(|| ahead.step(&mut bench.stream).then_some(())).count()));
+        }
+        let filters = [Filter::new(b"s.a.*")];
+        assert!(!bench.stream.store.is_count_costly(&filters, 450, 1024).expect("memory doesn't fail"));
+    }
+}
+
+#[test]
+fn adding_a_source_and_the_next_start_read_no_old_messages() {
+    const BLOCK_LEN: usize = 64 << 10;
+    let disk = SimDisk::new(1);
+    let open = |config| -> Box<dyn store::StreamStore> {
+        let location = StoreLocation::plain(Arc::new(disk.clone()), Path::new("/data/jetstream/A/streams/S"));
+        let config = StoreConfig { block_len: BLOCK_LEN, durability: Durability::Written, ..config };
+        Box::new(FileStore::open(location, config, Timestamp::EPOCH).expect("it opens"))
+    };
+    let mut bench = Bench::on(|_| {}, open);
+    turn(&mut bench, |stream, context| {
+        for _ in 0..20_000 {
+            publish(stream, "s.a", &[0; 30], context);
+        }
+    });
+    bench.stream.store.drop_caches();
+    let before = disk.bytes_read();
+    let sources = vec![StreamSource { name: "O".to_owned(), ..StreamSource::default() }];
+    let config = StreamConfig { sources: sources.clone(), ..bench.stream.config().clone() };
+    turn(&mut bench, |stream, context| {
+        stream.update(config, context).expect("it may");
+        stream.stop(context).expect("there is space");
+    });
+    let mut bench = Bench::on(|config| config.sources = sources, open);
+    turn(&mut bench, |stream, context| stream.start_sourcing(context).expect("it reads"));
+    assert!(disk.bytes_read() - before < 6 * BLOCK_LEN as u64, "{} bytes", disk.bytes_read() - before);
+}
