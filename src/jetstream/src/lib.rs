@@ -30,9 +30,11 @@ pub use log_clock::LogClock;
 pub use occurrence::{Content, Occurrence};
 pub use outputs::{OutputMessage, Outputs};
 pub use step_pace::STEP_PAUSE;
+pub use stream::count_ahead::{CountAhead, Counted};
+pub use stream::from_memory::{FromMemory, Need};
+pub use stream::purge_steps::PurgeSteps;
 pub use stream::{
-    BATCH_BYTES_MAX, ConsumerBackup, ConsumerCounts, ConsumerId, CountAhead, Counted, DirectGets, FastBatchProgress,
-    FastBatches, FromMemory, HandedOver, Listener, Need, OpenedStream, PurgeSteps, Purged, StateWrites, Stream,
-    StreamOnDisk, StreamParts, SubscriptionChange, TraceResult, WrittenStates, has_ready_consumers, store_config,
-    store_state, take_redefined,
+    BATCH_BYTES_MAX, ConsumerBackup, ConsumerCounts, ConsumerId, DirectGets, FastBatchProgress, FastBatches,
+    HandedOver, Listener, OpenedStream, Purged, StateWrites, Stream, StreamOnDisk, StreamParts, SubscriptionChange,
+    TraceResult, WrittenStates, has_ready_consumers, store_config, store_state, take_redefined,
 };

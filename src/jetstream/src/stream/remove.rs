@@ -33,7 +33,7 @@ fn missing(config: &StreamConfig, store: &dyn StreamStore, seq: u64) -> ApiError
     missing_message(config.storage, &state, seq)
 }
 
-/// See [`Stream::purge`]. `is_step`: it is one of the [`PurgeSteps`](super::PurgeSteps), and others follow.
+/// See [`Stream::purge`]. `is_step`: it is one of the [`PurgeSteps`](crate::PurgeSteps), and others follow.
 pub(super) fn purge_part(
     stream: &mut Stream,
     request: &PurgeRequest,

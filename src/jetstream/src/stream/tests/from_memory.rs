@@ -13,7 +13,7 @@ use crate::consumer::Delivered;
 use crate::environment::{Environment, StreamContext};
 use crate::input::{Input, InputKind};
 use crate::outputs::Outputs;
-use crate::stream::{FromMemory, Need};
+use crate::{FromMemory, Need};
 
 const PULL: &str = "$JS.API.CONSUMER.MSG.NEXT.S.C";
 

@@ -11,11 +11,11 @@ use store::{Durability, FileStore, Filter, StoreConfig, StoreLocation};
 
 use super::Bench;
 use super::large::turn;
-use crate::STEP_PAUSE;
 use crate::environment::StreamContext;
 use crate::input::{Input, InputKind};
 use crate::instant_log::as_leader;
-use crate::stream::{CountAhead, Counted, PurgeSteps, Stream};
+use crate::stream::Stream;
+use crate::{CountAhead, Counted, PurgeSteps, STEP_PAUSE};
 
 fn publish(stream: &mut Stream, subject: &str, payload: &[u8], context: &mut StreamContext<'_>) {
     let subject = subject.as_bytes();
