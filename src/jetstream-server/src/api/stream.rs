@@ -17,7 +17,7 @@ use super::call::Call;
 use super::cluster::info::{alternates, cluster_info};
 use crate::account::JsAccount;
 use crate::cluster::Cluster;
-use crate::stream_owner::StreamOwner;
+use crate::stream_owner::{StreamOwner, yield_claim};
 use protocol::EMULATED_VERSION;
 
 /// The value of the header with which a client asks for an answer in the form of one to a creation.
@@ -172,13 +172,14 @@ fn show(call: &mut Call<'_>, name: &str) -> Outcome<StreamInfoGiven> {
     let single = ClusterInfo { leader: call.api.server_name(), ..ClusterInfo::default() };
     let cluster = call.cluster_info(&owner).unwrap_or(single);
     let alternates = call.api.cluster().map(|cluster| {
-        alternates(&cluster.metadata(), (account.name(), name), &call.api.domain_name(), &call.envelope.cluster)
+        alternates(&cluster.metadata(), account.name(), name, &call.api.domain_name(), &call.envelope.cluster)
     });
     let now = call.batch.now;
     let body = call.read_stream(&owner, |stream| {
         let mut info = stream.info(request.deleted_details, now);
         add_answer_metadata(&mut info.config.metadata, EMULATED_VERSION);
-        (info.cluster, info.alternates) = (Some(cluster), alternates.unwrap_or_default());
+        info.cluster = Some(cluster);
+        info.alternates = alternates.unwrap_or_default();
         let page = list_subjects(stream, &request, &mut info);
         StreamInfoGiven { page, info: Some(info) }
     })?;
@@ -232,7 +233,9 @@ pub(super) fn purge(call: &mut Call<'_>, name: &str) -> Option<Answer> {
         call.record_change(&owner, receipt, ChangeKind::Stream);
         return Some(Answer::of(Ok(body(count))));
     }
-    let (deferred, stream, context) = (call.defer(), Arc::clone(&owner), call.api.context());
+    let deferred = call.defer();
+    let stream = Arc::clone(&owner);
+    let context = call.api.context();
     let finish = move |result: Result<(), ApiError>, _: &mut Outputs| {
         context.requests.complete(move |_, batch| {
             let count = stream.with_stream(batch, |stream, _| stream.purged_msgs(purged)).unwrap_or(purged.msgs);
@@ -251,8 +254,14 @@ fn begin_purge(call: &mut Call<'_>, name: &str) -> Result<(Arc<StreamOwner>, jet
         return Err(ErrorCode::BadRequest.error());
     }
     let owner = find(call.api.cluster(), account, name)?;
-    let (purged, receipt) = call.run_with_receipt(&owner, |stream, turn| stream.purge(&request, turn))?;
-    let purged = purged?;
+    let mut steps = jetstream::PurgeSteps::new(request.clone());
+    let (purged, receipt) = loop {
+        let (purged, receipt) = call.run_with_receipt(&owner, |stream, turn| steps.step(stream, turn))?;
+        match purged? {
+            Some(purged) => break (purged, receipt),
+            None => yield_claim(&owner, call.batch),
+        }
+    };
     // Buckets and object stores purge a single subject for each key or object that they remove.
     if request.filter.is_empty() || request.filter.contains(['*', '>']) {
         call.log_action(account.state(), name, "purged");

@@ -1,7 +1,7 @@
 //! [`StreamOwner`]: the inbox, the lock and the subscriptions around the [`StreamRunner`] of one stream.
 //!
 //! A stream has no thread. Threads that read messages for it copy them into its inbox. At the end of their turn, they run a small
-//! stream in memory themselves, and hand any other to a worker, since they must not wait. If another thread is running
+//! stream in memory themselves, as well as requests that certainly need no file, and hand the rest to a worker, since they must not wait. If another thread is running
 //! it, that one takes the new messages along. So a busy stream gets many messages at once.
 //!
 //! The **claim** is the lock of [`Running`]. Requests and timers wait for it. Network threads only call `try_lock`; if that fails,
@@ -261,8 +261,8 @@ impl StreamOwner {
             batch.touch_owner(me);
         }
         if is_full {
-            let (symptom, example) =
-                (monitor_api::Symptom::StreamOverloaded, || format!("stream {}: its inbox is full", self.name));
+            let symptom = monitor_api::Symptom::StreamOverloaded;
+            let example = || format!("stream {}: its inbox is full", self.name);
             self.context.published.symptoms.record(symptom, self.account.name(), batch.now.mono, example);
         }
         if is_full && kind == InputKind::Publish && self.account.may_report_drops() {
@@ -326,9 +326,21 @@ impl StreamOwner {
     fn run_claimed(&self, rounds: usize, batch: &mut Batch) {
         let Some(mut running) = self.running.try_lock() else { return };
         let is_in_files = || self.config.load().storage == StorageType::File;
+        if !disk::may_wait()
+            && is_in_files()
+            && !running.workspace.is_replica()
+            && !self.has_rest.load(Ordering::Relaxed)
+            && self.inbox.lock().has_few_requests()
+        {
+            self.use_claim(running, batch, |runner, shell| ((), shell.run_from_memory(runner, rounds)));
+            return;
+        }
         if !disk::may_wait() && (is_in_files() || running.workspace.needs_disk() || running.runner.may_take_long()) {
             drop(running);
-            return self.me.upgrade().into_iter().for_each(|me| self.context.workers.run(me));
+            if let Some(me) = self.me.upgrade() {
+                self.context.workers.run(me);
+            }
+            return;
         }
         let is_due = self.has_rest.load(Ordering::Relaxed);
         self.has_rest.store(false, Ordering::Relaxed);
@@ -352,7 +364,9 @@ impl StreamOwner {
         drop(running);
         if let Some(me) = self.me.upgrade() {
             if let Some(cluster) = self.context.membership() {
-                events.into_iter().for_each(|event| cluster.handle_stream_event(&me, event));
+                for event in events {
+                    cluster.handle_stream_event(&me, event);
+                }
             }
             if self.has_rest.load(Ordering::Relaxed) {
                 self.context.workers.run(me);
@@ -458,7 +472,7 @@ impl StreamOwner {
 
     /// Whether a request has to wait for messages that are not durable yet, or for a quorum.
     pub(crate) fn must_settle(&self, is_read: bool, batch: &mut Batch) -> bool {
-        let has_messages = !self.inbox.lock().is_empty();
+        let has_messages = !self.inbox.lock().has_nothing();
         has_messages || self.query(batch, |runner, shell| runner.must_settle(is_read, shell)) == Some(true)
     }
 
@@ -506,7 +520,8 @@ impl StreamOwner {
     /// The files cannot be removed. The stream has ended all the same.
     pub(crate) fn end(&self, end_kind: EndKind, batch: &mut Batch) -> Result<(), LocalFault> {
         self.retire();
-        let (_changing, clock) = (self.lock_changes(), &self.context.clock);
+        let _changing = self.lock_changes();
+        let clock = &self.context.clock;
         let until = clock.mono() + SYNC_WAIT_MAX;
         let end = |runner: &mut StreamRunner, shell: &mut Shell<'_>| runner.end(end_kind, clock.mono() >= until, shell);
         // After a panic, the runner has ended, and only its files are left.
@@ -536,14 +551,16 @@ impl StreamOwner {
 
     /// Does maintenance for a while. Its jobs run outside the claim.
     pub(crate) fn maintain(&self, at: Timestamp, batch: &mut Batch) {
-        let (is_maintenance, is_checkpoint) = (self.maintenance.ring(at), self.checkpoint.ring(at));
+        let is_maintenance = self.maintenance.ring(at);
+        let is_checkpoint = self.checkpoint.ring(at);
         if !is_maintenance && !is_checkpoint {
             return;
         }
         if let Err(error) = self.context.journal.flush() {
             tracing::warn!("Cannot sync the files of new streams and consumers: {error}");
         }
-        let (clock, mut next) = (&self.context.clock, Some(MaintenanceStep::first(is_checkpoint)));
+        let clock = &self.context.clock;
+        let mut next = Some(MaintenanceStep::first(is_checkpoint));
         while let Some(step) = next {
             batch.begin(clock.now());
             let job = self.command(batch, |runner, shell| {
@@ -566,6 +583,12 @@ pub(crate) fn is_occupied(owner: &StreamOwner, batch: &mut Batch) -> bool {
     owner.use_claim(running, batch, |_, _| ((), Round::Done));
     batch.flush();
     false
+}
+
+/// Leaves a stream to its publishers between two steps of long work.
+pub(crate) fn yield_claim(owner: &StreamOwner, batch: &mut Batch) {
+    std::thread::sleep(jetstream::STEP_PAUSE);
+    batch.begin(owner.context.clock.now());
 }
 
 impl Owner for StreamOwner {

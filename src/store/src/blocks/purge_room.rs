@@ -1,14 +1,11 @@
 //! Purges on a full disk: files that go whole free space for the tombstones of the rest; what needs more is refused.
 
-use store_format::record::RECORD_LEN_MIN;
 use store_scan::filter::Filter;
 
+use super::catalog::tombstones_len;
 use super::{Backing, BlockStore};
 use crate::error::Result;
 use crate::state::{Purge, Purged};
-
-/// What a file system may take beside the tombstones themselves.
-const PAGE_LEN: u64 = 4096;
 
 /// Messages of one block, which is known by its number.
 type Share = (u64, Vec<u64>);
@@ -48,7 +45,7 @@ impl<B: Backing> BlockStore<B> {
 
     /// Makes sure that there is room for the tombstones of a purge, which removes messages up to a sequence and up to a number.
     fn find_room(&mut self, filter: &Filter, (to, count_max): (u64, u64)) -> Result<()> {
-        let total: u64 = self.subject_totals(filter).iter().map(|(_, total)| total).sum();
+        let total = self.catalog.durable_total(std::slice::from_ref(filter), &self.ledger);
         if total.min(count_max) == 0 {
             return Ok(());
         }
@@ -99,14 +96,16 @@ impl<B: Backing> BlockStore<B> {
         let filters = std::slice::from_ref(filter);
         let mut shares = Vec::new();
         let mut left = usize::try_from(count_max).unwrap_or(usize::MAX);
-        for number in self.catalog.numbers_with(filters) {
-            let Some(index) = self.catalog.index_of(number) else { continue };
+        let mut next = self.catalog.next_block_with(filters, 0, to);
+        while let Some(index) = next {
+            let number = self.catalog.blocks().get(index).map_or(0, |block| block.number);
             let mut seqs = self.reader().matches_in(index, filters, to)?;
             seqs.truncate(left);
             left -= seqs.len();
             if !seqs.is_empty() {
                 shares.push((number, seqs));
             }
+            next = self.catalog.next_block_with(filters, index + 1, to);
         }
         Ok(shares)
     }
@@ -131,9 +130,4 @@ impl<B: Backing> BlockStore<B> {
         }
         Ok(())
     }
-}
-
-/// The space for the tombstones of this number of messages.
-const fn tombstones_len(count: u64) -> u64 {
-    count.saturating_mul(RECORD_LEN_MIN as u64).saturating_add(PAGE_LEN)
 }
