@@ -17,6 +17,7 @@
 
 #[cfg(test)]
 mod agreement_tests;
+mod block_write;
 mod blocks;
 mod config;
 mod consumer;
@@ -35,6 +36,7 @@ mod ledger;
 mod location;
 mod memory;
 mod message;
+mod message_journal;
 mod meta_pair;
 #[cfg(test)]
 mod model_tests;
@@ -46,12 +48,16 @@ mod snapshot_write;
 mod staged;
 mod staging;
 mod state;
+#[cfg(test)]
+mod step_tests;
 mod store_level;
 mod stream_store;
 mod sync_request;
 mod usage;
 
-pub use blocks::{Backing, BlockStore, Hold, MessageReader, NoBacking, ScrubStep, SideFiles, supersedes};
+pub use blocks::{
+    Backing, BlockStore, CountSteps, Hold, MessageReader, NoBacking, ScrubStep, Searched, SideFiles, supersedes,
+};
 pub use config::{Limits, StoreConfig};
 pub use consumer::{ConsumerLocation, FileConsumerStore, MemoryConsumerStore, StateWrite};
 pub use consumer_store::{ConsumerStore, LastActive};
@@ -67,6 +73,7 @@ pub use ledger::Position;
 pub use location::{StoreKeys, StoreLocation};
 pub use memory::MemoryStore;
 pub use message::{NewMessage, StoredMessage, header_value};
+pub use message_journal::{JOURNAL_DIRECTORY, JournalError, MessageJournal, Replay, SetAside};
 pub use replica_store::{Ahead, ReplicaStore};
 pub use scrub_pace::ScrubPace;
 pub use snapshot_write::{SnapshotOutcome, SnapshotWrite};

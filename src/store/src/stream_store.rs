@@ -7,7 +7,7 @@ use store_format::schedule::{ScheduleEntry, Schedules};
 use store_format::sources::{SourceEntry, Sources};
 use store_scan::filter::Filter;
 
-use crate::blocks::{Backing, BlockStore, ScrubStep};
+use crate::blocks::{Backing, BlockStore, CountSteps, ScrubStep, Searched};
 use crate::config::StoreConfig;
 use crate::error::Result;
 use crate::ledger::Position;
@@ -47,6 +47,12 @@ macro_rules! stream_store {
             /// message can be read alone.
             fn end_read_run(&mut self);
 
+            /// The last sequence up to which reads from `seq` on need no disk, within one block; `u64::MAX` in the last block and
+            /// after it. `None` if the read of `seq` may need it.
+            fn memory_end(&self, _seq: u64) -> Option<u64> {
+                None
+            }
+
             /// Whether changes are recorded for a log. Then they take effect only when they become durable, and those of one
             /// round do so together or not at all. The methods below matter only for such a store.
             fn holds_rounds_together(&self) -> bool {
@@ -81,6 +87,10 @@ macro_rules! stream_store {
         impl<B: Backing> StreamStore for BlockStore<B> {
             fn is_stored(&self, seq: u64) -> bool {
                 self.catalog().is_live(seq)
+            }
+
+            fn memory_end(&self, seq: u64) -> Option<u64> {
+                self.catalog().memory_end(seq)
             }
 
             fn end_read_run(&mut self) {
@@ -152,12 +162,15 @@ stream_store! {
     read fn seq_from_time(&mut self, time: Timestamp) -> Result<u64>;
     read fn filtered_state(&mut self, filters: &[Filter], from: u64) -> Result<FilteredState>;
     read fn count_matches(&mut self, filters: &[Filter], from: u64) -> Result<u64>;
-    read fn is_count_costly(&mut self, filters: &[Filter], subjects_max: usize) -> Result<bool>;
+    read fn is_count_costly(&mut self, filters: &[Filter], from: u64, subjects_max: usize) -> Result<bool>;
+    read fn prepare_count(&mut self, steps: &mut CountSteps) -> Result<bool>;
     read fn count_last_per_subject(&mut self, filters: &[Filter], from: u64) -> Result<u64>;
     read fn subject_states(&mut self, filters: &[Filter]) -> Result<Vec<SubjectState>>;
     read fn load_seq_into(&mut self, seq: u64, message: &mut StoredMessage) -> Result<bool>;
     read fn load_last_into(&mut self, filter: &Filter, message: &mut StoredMessage) -> Result<bool>;
     read fn load_next_into(&mut self, filters: &[Filter], from: u64, message: &mut StoredMessage) -> Result<bool>;
+    read fn load_next_in_step(&mut self, filters: &[Filter], from: u64, message: &mut StoredMessage) -> Result<Searched>;
+    read fn purge_step_end(&mut self, filter: &Filter, from: u64, msgs_max: u64) -> Result<Option<u64>>;
     read fn first_match(&mut self, filters: &[Filter], from: u64, to: u64) -> Result<Option<u64>>;
     read fn multi_last(&mut self, filters: &[Filter], to: u64, results_max: usize) -> Result<Vec<u64>>;
     ref fn schedules(&self) -> Schedules;

@@ -62,7 +62,7 @@ impl<B: Backing> BlockStore<B> {
             Purge::Below(seq) => (seq.saturating_sub(1), u64::MAX),
             Purge::Matching { below, .. } => (below.map_or(u64::MAX, |below| below.saturating_sub(1)), u64::MAX),
             Purge::Keeping { filter, keep } => {
-                let total: u64 = self.subject_totals(filter).iter().map(|(_, total)| total).sum();
+                let total = self.catalog.durable_total(std::slice::from_ref(filter), &self.ledger);
                 (u64::MAX, total.saturating_sub(*keep))
             }
         }
@@ -236,17 +236,24 @@ impl<B: Backing> BlockStore<B> {
         }
         let filters = std::slice::from_ref(filter);
         let mut left = count_max;
-        for number in self.catalog.numbers_with(filters) {
-            let Some(index) = self.catalog.index_of(number) else { continue };
+        let mut next = self.catalog.first_block_with(filters, self.catalog.purge_start(filter), to);
+        while let Some(index) = next.filter(|_| left > 0) {
+            let number = self.catalog.blocks().get(index).map_or(u64::MAX, |block| block.number);
             for seq in self.reader().matches_in(index, filters, to)? {
                 if left == 0 {
-                    return Ok(());
+                    break;
                 }
                 left -= 1;
                 let Some(index) = self.catalog.live_index(seq) else { continue };
                 self.record_purged(index);
                 self.remove_with_tombstone(index, seq)?;
             }
+            // Blocks that became empty have left the catalog.
+            let index = self.catalog.blocks().partition_point(|block| block.number <= number);
+            next = self.catalog.next_block_with(filters, index, to);
+        }
+        if left > 0 {
+            self.catalog.record_purged_to(filter, to);
         }
         Ok(())
     }

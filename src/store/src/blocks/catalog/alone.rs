@@ -45,6 +45,12 @@ pub(super) struct Alone {
     subject: Vec<u8>,
 }
 
+impl Alone {
+    pub(super) fn of(record: &Record<'_>, len: usize) -> Self {
+        Self { seq: record.seq, time: record.timestamp, len: len as u64, subject: record.subject.to_vec() }
+    }
+}
+
 impl<B: Backing> MessageReader<'_, B> {
     /// Reads one record from where it is known to be; `None` if that is not known or does not prove true.
     pub(super) fn read_alone<T>(
@@ -141,6 +147,12 @@ impl<B: Backing> MessageReader<'_, B> {
         Ok(Some(all.filter(|seq| block.is_live(*seq)).count() as u64))
     }
 
+    /// How many records [`MessageReader::list_alone`] reads of a block; `None` if the block has to be in memory for that.
+    pub(super) fn reads_alone(&self, index: usize, subject: &[u8]) -> Option<usize> {
+        let candidates = self.candidates(index, subject, (0, u64::MAX), End::First)?;
+        (!candidates.has_more).then_some(candidates.seqs.len())
+    }
+
     /// The live messages of a block that may be on a subject, from one end; `None` if the block must be loaded for
     /// that.
     fn candidates(&self, index: usize, subject: &[u8], (from, to): (u64, u64), end: End) -> Option<Candidates> {
@@ -211,7 +223,7 @@ impl<B: Backing> MessageReader<'_, B> {
         self.catalog.cache.subject.clone_from(&self.catalog.cache.alone.subject);
         let Some(block) = self.catalog.blocks.get_mut(index) else { return Ok(None) };
         block.take_off(seq, len, |_| next);
-        self.catalog.strike(seq, len);
+        self.catalog.strike(index, seq, len);
         Ok(Some((time, len)))
     }
 
@@ -250,11 +262,7 @@ impl<B: Backing> MessageReader<'_, B> {
         if self.catalog.cache.alone.seq == seq {
             return Ok(true);
         }
-        let mut take = |record: &Record<'_>, len: usize| {
-            let subject = record.subject.to_vec();
-            Alone { seq, time: record.timestamp, len: len as u64, subject }
-        };
-        let Some(alone) = self.read_alone(index, seq, &mut take)? else { return Ok(false) };
+        let Some(alone) = self.read_alone(index, seq, &mut Alone::of)? else { return Ok(false) };
         self.catalog.cache.alone = alone;
         Ok(true)
     }

@@ -4,7 +4,7 @@ use clock::Timestamp;
 use store_format::record::Record;
 use store_scan::filter::Filter;
 
-use super::alone::{End, NEAR};
+use super::alone::{Alone, End, NEAR};
 use super::{Catalog, MessageReader};
 use crate::blocks::{Backing, Block};
 use crate::error::{Error, Result};
@@ -43,7 +43,10 @@ impl<B: Backing> MessageReader<'_, B> {
         self.catalog.cache.last_read = seq;
         if block.content.is_none() && !is_next {
             // One of many places: not worth a whole block.
-            if let Some(taken) = self.read_alone(index, seq, &mut |record, _| take(record))? {
+            let mut take_and_keep = |record: &Record<'_>, len| (take(record), Alone::of(record, len));
+            if let Some((taken, alone)) = self.read_alone(index, seq, &mut take_and_keep)? {
+                // A work queue removes the message next.
+                self.catalog.cache.alone = alone;
                 return Ok(Some(taken));
             }
         }
@@ -149,27 +152,24 @@ impl<B: Backing> MessageReader<'_, B> {
     /// Returns the first message in `from..=to` that one of the filters stands for. No later block is read.
     pub fn first_match(&mut self, filters: &[Filter], from: u64, to: u64) -> Result<Option<u64>> {
         let to = to.min(self.catalog.visible_last(self.ledger));
-        let Some(start) = self.catalog.block_index(from.max(1)).filter(|_| from <= to) else { return Ok(None) };
-        let mut index = start;
-        while let Some(block) = self.catalog.blocks.get(index).filter(|block| block.first.seq <= to) {
-            // The block at hand is worth a look before all matching subjects are.
-            if index > start || block.content.is_none() {
-                let Some(number) = self.catalog.subjects.next_block(filters, block.number) else { return Ok(None) };
-                if number > block.number {
-                    index = self.catalog.blocks.partition_point(|block| block.number < number);
-                    continue;
-                }
-            }
+        let mut next = self.catalog.first_block_with(filters, from, to);
+        while let Some(index) = next {
             if let Some(seq) = self.first_match_in(index, filters, from, to)? {
                 debug_assert!((from..=to).contains(&seq), "reads see only durable messages");
                 return Ok(Some(seq));
             }
-            index += 1;
+            next = self.catalog.next_block_with(filters, index + 1, to);
         }
         Ok(None)
     }
 
-    fn first_match_in(&mut self, index: usize, filters: &[Filter], from: u64, to: u64) -> Result<Option<u64>> {
+    pub(super) fn first_match_in(
+        &mut self,
+        index: usize,
+        filters: &[Filter],
+        from: u64,
+        to: u64,
+    ) -> Result<Option<u64>> {
         self.catalog.cache.lookups += 1;
         if self.catalog.blocks.get(index).is_none_or(Block::is_empty) {
             return Ok(None);
