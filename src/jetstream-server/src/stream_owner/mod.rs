@@ -555,6 +555,7 @@ impl StreamOwner {
             batch.begin(clock.now());
             let job = self.command(batch, |runner, shell| {
                 let end = shell.context().now.mono + MAINTENANCE_SPAN_MAX;
+                shell.is_maintaining = true;
                 runner.maintain(step, || clock.mono() < end, shell)
             });
             next = job.flatten().and_then(|job| self.use_files(|| job.run()));

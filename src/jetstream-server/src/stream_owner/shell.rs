@@ -71,6 +71,8 @@ pub(crate) struct Shell<'a> {
     batch: &'a mut Batch,
     /// Whether this thread has something more urgent to do than another round.
     ends_rounds: bool,
+    /// Whether it runs maintenance, whose steps may take longer than the pause between them.
+    pub(super) is_maintaining: bool,
 }
 
 /// The account and the server as a stream sees them.
@@ -129,7 +131,7 @@ impl<'a> Shell<'a> {
         workspace.now = batch.now.mono;
         workspace.registration.iter_mut().for_each(|registration| registration.perform_postponed(batch));
         let environment = StreamEnvironment { owner, may_read_files: true };
-        Self { owner, environment, workspace, batch, ends_rounds: false }
+        Self { owner, environment, workspace, batch, ends_rounds: false, is_maintaining: false }
     }
 
     /// Runs rounds until nothing is left, or `rounds` are over. `is_due`: the first one runs even if the inbox is empty.
@@ -339,6 +341,10 @@ impl Host for Shell<'_> {
                 context.maintenance.push(at, Weak::clone(&owner.me))
             }
             Effect::WakeAt(_) | Effect::CheckpointAt(_) => {}
+            // The runner counts from the beginning of the step, but publishers need the pause after its end.
+            Effect::MaintainAt(at) if self.is_maintaining => {
+                owner.ask_maintenance(at + context.clock.mono().since(self.batch.now.mono))
+            }
             Effect::MaintainAt(at) => owner.ask_maintenance(at),
             Effect::Register(stream, storage) => {
                 let kind = if storage == StorageType::Memory { LogKind::Memory } else { LogKind::Disk };
