@@ -158,10 +158,10 @@ impl Activity {
     }
 
     /// Notes that the consumer is being deleted, and that the stream has removed what only it needed before `seq`. From now on
-    /// it needs and delivers nothing, and its timer has the stream continue.
-    pub(crate) fn set_leaving(&mut self, seq: u64, now: Moment) {
+    /// it needs and delivers nothing, and its timer has the stream continue at `next_at`.
+    pub(crate) fn set_leaving(&mut self, seq: u64, next_at: Moment) {
         self.leaving_at = NonZeroU64::new(seq.max(1));
-        self.check_at = Some(now);
+        self.check_at = Some(next_at);
     }
 
     /// Whether the deletion has begun.

@@ -6,7 +6,7 @@ use clock::{Moment, Timestamp};
 use jetstream_api::api_subjects::{AckSubject, parse_flow_control};
 use jetstream_api::headers::{self, is_api_level_met};
 use jetstream_api::{API_LEVEL, AckPolicy, ApiError, ConsumerConfig, RetentionPolicy, StreamConfig};
-use store::{Filter, Removal, RemovedMessage, SyncOutcome, SyncRequest, header_value};
+use store::{Filter, Position, Removal, RemovedMessage, SyncOutcome, SyncRequest, header_value};
 
 use super::Stream;
 use super::consumer_set::{ConsumerCounts, ConsumerId, ConsumerSet};
@@ -16,6 +16,7 @@ use crate::consumer::{Consumer, ConsumerParts, Delivered, Departure, Lifetime, U
 use crate::environment::StreamContext;
 use crate::header_block::text;
 use crate::input::{Input, InputKind};
+use crate::step_pace::STEP_PAUSE;
 
 /// How many messages are checked in one step of a consumer's deletion. Each KiB counts as another message.
 const RELEASE_STEP: u64 = 2048;
@@ -61,6 +62,8 @@ pub(super) struct Consumers {
     pub(super) copy_inbox: Option<Box<CopyInbox>>,
     /// Messages that requests have deleted, until consumers are notified of that.
     deleting: BTreeSet<u64>,
+    /// The last step of a consumer's deletion.
+    deletion_step: Position,
 }
 
 impl Consumers {
@@ -206,15 +209,20 @@ impl Stream {
     /// The consumer goes last. If it went first, a crash or a new leader would leave its other messages in the stream for good.
     pub fn prepare_consumer_deletion(&mut self, name: &str, context: &mut StreamContext<'_>) -> bool {
         let consumers = &mut self.consumers;
-        let now = context.now.mono;
+        let next_at = context.now.mono + STEP_PAUSE;
         let is_long = consumers.decide_by_interest(&self.config) && self.store.state().msgs > RELEASE_STEP;
         let Some(id) = consumers.set.id(name).filter(|_| is_long) else { return false };
         let Some(consumer) = consumers.set.give_out(id) else { return false };
         let from = consumer.activity().kept_from();
-        consumer.activity().set_leaving(from, now);
+        consumer.activity().set_leaving(from, next_at);
+        // A leader that ran ahead would fill the log with steps, and messages would wait for all of them.
+        if self.rounds.are_held() && !self.is_durable(self.consumers.deletion_step) {
+            return true;
+        }
         let (next_seq, has_more) = self.release_unneeded(from, RELEASE_STEP);
+        self.consumers.deletion_step = self.store.assigned();
         if let Some(consumer) = self.consumers.set.give_out(id) {
-            consumer.activity().set_leaving(next_seq, now);
+            consumer.activity().set_leaving(next_seq, next_at);
         }
         self.handle_removed(context);
         has_more

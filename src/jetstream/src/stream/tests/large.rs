@@ -148,16 +148,30 @@ fn purges_in_every_turn_do_not_keep_a_consumer_from_its_count() {
 }
 
 #[test]
-fn a_consumer_of_a_long_interest_stream_is_deleted_after_its_messages() {
+fn a_consumer_of_a_long_interest_stream_is_deleted_in_steps_after_its_messages() {
     let test = || {
         let mut bench = shops(RetentionPolicy::Interest);
         turn(&mut bench, |stream, context| assert!(stream.prepare_consumer_deletion("3", context)));
         let left = MESSAGES - MESSAGES / SHOPS;
         assert!((left + 1..MESSAGES).contains(&bench.stream.state(false).messages));
-        assert!(bench.stream.next_deadline(bench.now).is_some_and(|(at, _)| at <= bench.now.wall));
+        assert_eq!(bench.stream.next_deadline(bench.now).map(|(at, _)| at), Some(bench.now.wall + crate::STEP_PAUSE));
+        bench.now.mono = bench.now.mono + crate::STEP_PAUSE;
         turn(&mut bench, |stream, context| assert_eq!(stream.handle_timer(context).expect("memory"), ["3"]));
         assert_eq!((bench.stream.state(false).messages, bench.stream.consumer_counts().all), (left, SHOPS));
     };
     test();
     as_leader(test);
+}
+
+#[test]
+fn a_leader_takes_no_further_steps_of_a_deletion_before_the_last_is_applied() {
+    as_leader(|| {
+        let mut bench = shops(RetentionPolicy::Interest);
+        turn(&mut bench, |stream, context| {
+            assert!(stream.prepare_consumer_deletion("3", context));
+            let assigned = stream.store.assigned();
+            assert!(stream.prepare_consumer_deletion("3", context));
+            assert_eq!(stream.store.assigned(), assigned);
+        });
+    });
 }
