@@ -30,6 +30,8 @@ pub(super) struct Remains {
 }
 
 /// The consumer that a step deletes, unless the next session can have one of the same name.
+///
+/// A deletion is by name, so a deferred one would remove the new session's consumer, with its undelivered messages.
 fn deleted(step: &Step) -> Option<&Consumer> {
     let Step::DeleteConsumer(config) = step else { return None };
     (!is_shared(config) && stream_of(config) == MESSAGES_STREAM).then_some(config)
@@ -42,7 +44,10 @@ impl StoredSession {
             return;
         }
         let waiting = self.steps.split_off(usize::from(self.deadline.is_some()));
-        let (mut groups, mut group, mut bytes, mut others) = (Vec::new(), Vec::new(), RECORD_BYTES, VecDeque::new());
+        let mut groups = Vec::new();
+        let mut group = Vec::new();
+        let mut bytes = RECORD_BYTES;
+        let mut others = VecDeque::new();
         for step in waiting {
             let Some(config) = deleted(&step) else {
                 others.push_back(step);
@@ -61,7 +66,8 @@ impl StoredSession {
             let client_id = batch.rng.alphanumeric(ID_LENGTH);
             let hash = short_hash(&client_id);
             let mut record = Record::with_consumers(consumers);
-            (record.client_id, record.is_clean) = (client_id, true);
+            record.client_id = client_id;
+            record.is_clean = true;
             record.origin.clone_from(&self.requests.account.server.hash);
             record.set_expires_at(Some(batch.now.wall));
             self.steps.push_back(Step::SaveRemains(Box::new(Remains { hash, record })));
