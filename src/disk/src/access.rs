@@ -191,6 +191,7 @@ pub trait Disk: fmt::Debug + Send + Sync {
         let file = self.open(path, OpenMode::Read)?;
         let len = limited_len(&*file, len_max)?;
         let mut bytes = if buffer.capacity() == 0 { vec![0; len] } else { buffer };
+        bytes.reserve_exact(len.saturating_sub(bytes.len()));
         bytes.resize(len, 0);
         let got = read_past_damage(&*file, &mut bytes, 0)?.len;
         bytes.truncate(got);

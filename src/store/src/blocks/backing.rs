@@ -58,11 +58,12 @@ pub trait Backing: std::fmt::Debug + Send + 'static {
     /// The disk fails; the block must not be appended to any more.
     fn cut_to_written(&mut self) -> Result<()>;
 
-    /// The plain bytes of a block, as much as can be had; what was written if it is the current one.
+    /// The plain bytes of a block, as much as can be had; what was written if it is the current one. They may be read into
+    /// `buffer`.
     ///
     /// # Errors
     /// The disk fails, or the block is not there.
-    fn read_block(&mut self, number: u64) -> Result<BlockFile>;
+    fn read_block(&mut self, number: u64, buffer: Option<Vec<u8>>) -> Result<BlockFile>;
 
     /// Some of the plain bytes of a block, without reading all of it; `None` if that cannot be done. There may be fewer
     /// than asked for at its end.
@@ -293,7 +294,7 @@ impl Backing for NoBacking {
         Ok(())
     }
 
-    fn read_block(&mut self, _number: u64) -> Result<BlockFile> {
+    fn read_block(&mut self, _number: u64, _buffer: Option<Vec<u8>>) -> Result<BlockFile> {
         Ok(BlockFile::default())
     }
 

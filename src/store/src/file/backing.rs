@@ -446,8 +446,11 @@ impl Backing for FileBacking {
         Ok(())
     }
 
-    fn read_block(&mut self, number: u64) -> Result<BlockFile> {
+    fn read_block(&mut self, number: u64, buffer: Option<Vec<u8>>) -> Result<BlockFile> {
         if number != self.current.number {
+            if let Some(buffer) = buffer {
+                self.buffers.give(buffer);
+            }
             return self.load_full_block(number);
         }
         if self.current.is_to_be_made {

@@ -57,6 +57,8 @@ struct Cache {
     seen_lookups: u64,
     /// The message that was read last.
     last_read: u64,
+    /// The index that its block had then. The next message is mostly in the same one.
+    block_read: usize,
     /// The message that was taken out last of a block which was not in memory.
     last_taken: u64,
     /// How many in a row were taken out close behind the one before.
@@ -155,6 +157,11 @@ impl Catalog {
     /// The block that accounts for a sequence.
     #[inline]
     pub(crate) fn block_index(&self, seq: u64) -> Option<usize> {
+        let ends_before = |index| self.blocks.get(index).map(|block: &Block| block.last.seq < seq);
+        let guess = self.cache.block_read;
+        if ends_before(guess) == Some(false) && (guess == 0 || ends_before(guess - 1) == Some(true)) {
+            return Some(guess);
+        }
         let index = self.blocks.partition_point(|block| block.last.seq < seq);
         (index < self.blocks.len()).then_some(index)
     }

@@ -41,6 +41,7 @@ impl<B: Backing> MessageReader<'_, B> {
         let Some(block) = self.catalog.blocks.get(index).filter(|block| block.is_live(seq)) else { return Ok(None) };
         let is_next = seq.wrapping_sub(self.catalog.cache.last_read) <= NEAR;
         self.catalog.cache.last_read = seq;
+        self.catalog.cache.block_read = index;
         if block.content.is_none() && !is_next {
             // One of many places: not worth a whole block.
             let mut take_and_keep = |record: &Record<'_>, len| (take(record), Alone::of(record, len));

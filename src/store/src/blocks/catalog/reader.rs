@@ -81,17 +81,23 @@ impl<B: Backing> MessageReader<'_, B> {
             return Ok(());
         }
         let number = block.number;
-        let parsed = self.parse_block(number)?;
+        let len = usize::try_from(block.bytes).unwrap_or(usize::MAX);
+        // A reader goes from block to block, and memory that is new to the process costs more than what is read into it.
+        let freed = self.make_room(index, self.config.cache_len_max.saturating_sub(len));
+        let parsed = self.parse_block(number, freed.filter(|buffer| buffer.capacity() / 2 < len))?;
         self.reconcile(index, parsed);
-        if !B::IS_VOLATILE {
-            self.catalog.evict(index, self.config.cache_len_max, self.config, self.ledger);
-        }
+        self.make_room(index, self.config.cache_len_max);
         Ok(())
     }
 
+    /// See [`Catalog::evict`]. A store in memory keeps all.
+    fn make_room(&mut self, keep: usize, len_max: usize) -> Option<Vec<u8>> {
+        if B::IS_VOLATILE { None } else { self.catalog.evict(keep, len_max, self.config, self.ledger) }
+    }
+
     /// Reads and verifies a block; one that is gone has nothing in it, so its messages are reported as lost.
-    fn parse_block(&mut self, number: u64) -> Result<Parsed> {
-        let file = match self.backing.read_block(number) {
+    fn parse_block(&mut self, number: u64, buffer: Option<Vec<u8>>) -> Result<Parsed> {
+        let file = match self.backing.read_block(number, buffer) {
             Ok(file) => file,
             Err(Error::Disk(error)) if error.is_not_found() => BlockFile::default(),
             // The file cannot be opened, and other replicas have its messages.
@@ -209,7 +215,7 @@ impl<B: Backing> MessageReader<'_, B> {
         let Some(block) = self.catalog.blocks.get_mut(index) else { return Ok((0, None)) };
         let number = block.number;
         let before = block.content.take();
-        let outcome = self.parse_block(number);
+        let outcome = self.parse_block(number, None);
         let len = outcome.as_ref().map_or(0, |parsed| parsed.content.bytes().len() as u64);
         if let Ok(parsed) = &outcome {
             self.record_misplaced(index, parsed);

@@ -62,6 +62,10 @@ impl<B: Backing> MessageReader<'_, B> {
         from: u64,
         message: &mut StoredMessage,
     ) -> Result<Searched> {
+        // A reader of all subjects mostly needs no search.
+        if filters.is_empty() && self.catalog.memory_end(from).is_some() && self.load_seq_into(from, message)? {
+            return Ok(Searched::Found);
+        }
         let to = self.catalog.visible_last(self.ledger);
         let mut next = self.catalog.first_block_with(filters, from, to);
         let mut read_len = 0;
