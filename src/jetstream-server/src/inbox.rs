@@ -19,6 +19,8 @@ const STEP_MESSAGES: usize = 2048;
 
 /// More requests are worth a worker, which runs while the network thread reads the next ones.
 const FEW_MAX: usize = 64;
+/// Acknowledgements take less time than requests, and a client sends those of a whole batch with its next request.
+const FEW_WITH_ACKS_MAX: usize = 512;
 
 /// Where the parts of a message in an inbox stand: one behind the other.
 #[derive(Debug, Clone, Copy)]
@@ -80,7 +82,11 @@ impl Inbox {
             && self.traced.is_empty()
             && self.refused.is_empty()
             && self.listened_to.is_empty());
-        !has_others && self.len() <= FEW_MAX && self.messages.iter().all(|message| message.kind != InputKind::Publish)
+        let kinds = || self.messages.iter().map(|message| message.kind);
+        !has_others
+            && self.len() <= FEW_WITH_ACKS_MAX
+            && kinds().all(|kind| kind != InputKind::Publish)
+            && kinds().filter(|kind| *kind != InputKind::Ack).count() <= FEW_MAX
     }
 
     /// Lets the messages wait until something else arrives. The caller sets a timer.
