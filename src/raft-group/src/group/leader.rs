@@ -26,7 +26,7 @@ use crate::membership::{Member, Role};
 use crate::message::Message;
 use crate::output::Output;
 
-/// Followers learn of a commit with the next entry. If none follows within this time, a heartbeat carries it.
+/// Followers learn of a commit with the next entry. If none follows within about this time, a heartbeat carries it.
 const COMMIT_DELAY: Duration = Duration::from_millis(20);
 
 /// A transfer of the leadership that takes longer is abandoned.
@@ -453,12 +453,18 @@ impl RaftLeader {
         }
         if !is_news || commits == self.commits_sent {
             self.commit_due = None;
-        } else if is_wanted || context.now >= *self.commit_due.get_or_insert(context.now + COMMIT_DELAY) {
+        } else if is_wanted || context.now >= *self.commit_due.get_or_insert_with(|| commit_due_after(context.now)) {
             self.commit_due = None;
             self.commits_sent = commits;
             driver.node.ping();
         }
     }
+}
+
+/// All groups of a server choose the same times, so that its timer wakes once for all of them.
+fn commit_due_after(now: Moment) -> Moment {
+    let period = u64::try_from(COMMIT_DELAY.as_nanos()).unwrap_or(u64::MAX);
+    Moment::from_nanos((now.nanos() + period / 2).next_multiple_of(period))
 }
 
 /// Responds to a replica that misses the leader. The raft crate would not, and an idle leader sends no heartbeats.
