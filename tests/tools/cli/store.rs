@@ -223,7 +223,9 @@ fn encrypted_stores_need_their_key_and_can_get_another_or_none() {
     store.run(rotated, &[&key, &other]).succeeds();
     store.run("store cat DIR ENC --key-file {}", &[&key]).fails(7, "none of the given keys opens it");
     assert_eq!(store.run("store cat DIR ENC --key-file {} -o jsonl", &[&other]).succeeds(), messages.succeeds());
-    store.run("store key decrypt DIR --key-file {} --yes --server-stopped", &[&other]).succeeds();
+    // A key on standard input can be read only once.
+    let decrypted = "store key decrypt {} --key-file - --yes --server-stopped";
+    store.tool.run_with_input(decrypted, &[store.dir.to_str().expect("text")], "another key\n").succeeds();
     assert_eq!(store.run("store cat DIR ENC -o jsonl", &[]).succeeds(), messages.succeeds());
     store.run("store verify DIR", &[]).succeeds();
 }

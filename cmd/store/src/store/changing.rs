@@ -57,7 +57,7 @@ impl ChangeArgs {
             }
         }
         // Only for its warnings: changes must never go to a view.
-        store.open(invocation)?;
+        place.clone().into_view(invocation);
         Ok(place)
     }
 }

@@ -106,17 +106,9 @@ impl StoreArgs {
         Ok(Place { root, scope, keys: self.keys.ring()? })
     }
 
-    /// Finds the store to read it; a remark tells if a server has it open. Its blocks have what only the journal has, so it may be a
-    /// view that cannot be changed.
+    /// Finds the store to read it, see [`Place::into_view`].
     pub(crate) fn open(&self, invocation: &Invocation) -> Result<Place, CommandError> {
-        let mut place = self.find()?;
-        if let Some(holder) = in_use::survey(&place.root).holders.first() {
-            invocation.remark(&format!("warning: the store is in use: {holder}; the data read may be inconsistent"));
-        } else {
-            in_use::warn_of_unfinished(&place.root, invocation);
-            place.root = journal::replayed_view(place.root, invocation);
-        }
-        Ok(place)
+        Ok(self.find()?.into_view(invocation))
     }
 
     /// As [`StoreArgs::open`], for reading the named streams, or all. Replicas are as a start and their Raft logs leave them.
@@ -126,6 +118,18 @@ impl StoreArgs {
 }
 
 impl Place {
+    /// Returns the store for reading, and warns if a server has it open. Its blocks have what only the journal has, so it must not be
+    /// changed.
+    pub(super) fn into_view(mut self, invocation: &Invocation) -> Self {
+        if let Some(holder) = in_use::survey(&self.root).holders.first() {
+            invocation.remark(&format!("warning: the store is in use: {holder}; the data read may be inconsistent"));
+        } else {
+            in_use::warn_of_unfinished(&self.root, invocation);
+            self.root = journal::replayed_view(self.root, invocation);
+        }
+        self
+    }
+
     /// The streams that are meant: those named, else all of the scope.
     pub(crate) fn streams(&self, names: &[String]) -> Result<Vec<StreamEntry>, CommandError> {
         if names.is_empty() {
