@@ -70,6 +70,8 @@ fn the_tools_see_the_journal_and_replay_it_for_nats_server() {
     let copy = tempfile::tempdir().expect("a temporary folder");
     let copied = tool("snapshot", store.path(), &[&copy.path().to_string_lossy()]);
     assert!(copied.status.success(), "{copied:?}");
+    let compared = tool("diff", copy.path(), &[&store.path().to_string_lossy()]);
+    assert!(compared.status.success(), "{compared:?}");
     assert_eq!(tool("prepare-for-go", store.path(), &["--dry-run"]).status.code(), Some(4));
 
     let prepared = tool("prepare-for-go", store.path(), &["--yes", "--server-stopped"]);

@@ -128,7 +128,8 @@ pub(super) fn diff(args: &DiffArgs, invocation: &mut Invocation) -> Result<(), C
     let place = args.store.open_replayed(&args.streams, invocation)?;
     let other_dir = std::path::absolute(&args.other)?;
     let (root, scope) = StoreRoot::find(Arc::new(RealDisk), &other_dir).map_err(inspect_error)?;
-    let other = replay(&Place { root, scope, keys: place.keys.clone() }, &args.streams, invocation)?.place;
+    let other = Place { root, scope, keys: place.keys.clone() }.into_view(invocation);
+    let other = replay(&other, &args.streams, invocation)?.place;
     let ours = by_name(place.streams(&args.streams)?);
     let theirs: BTreeMap<(String, String), StreamEntry> = match args.streams.as_slice() {
         [] => by_name(other.streams(&[])?),
