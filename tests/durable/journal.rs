@@ -83,6 +83,20 @@ fn the_tools_see_the_journal_and_replay_it_for_nats_server() {
 }
 
 #[test]
+fn a_saved_plan_replays_the_journal_even_if_it_is_empty() {
+    let store = after_power_failure();
+    let plan = store.path().join("plan.json");
+    let planned = tool("compact", store.path(), &["--plan-file", &plan.to_string_lossy()]);
+    assert!(String::from_utf8_lossy(&planned.stdout).contains("No changes."), "{planned:?}");
+    let mut apply = Command::new(support::nats_rs());
+    apply.args(["store", "repair", "apply", "--server-stopped"]).arg(store.path()).arg(&plan);
+    let applied = apply.output().expect("it runs");
+    assert!(applied.status.success(), "{applied:?}");
+    assert!(String::from_utf8_lossy(&applied.stderr).contains("Replayed 1 write "), "{applied:?}");
+    assert_eq!(RealDisk.list(&store.path().join(JOURNAL_DIRECTORY)).expect("it exists"), []);
+}
+
+#[test]
 fn what_nats_server_has_written_in_the_place_of_an_entry_stays_and_is_reported() {
     let store = after_power_failure();
     let mut theirs = start(Implementation::NatsServer, store.path());

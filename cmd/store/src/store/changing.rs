@@ -47,19 +47,30 @@ impl ChangeArgs {
     /// The same for a command that writes to the store even for its plan.
     pub(super) fn open_replaying(&self, store: &StoreArgs, invocation: &Invocation) -> Result<Place, CommandError> {
         let place = store.find()?;
-        let root = &place.root;
-        let has_journal = list_or_none(&*root.disk, &root.store_dir.join(store::JOURNAL_DIRECTORY));
-        if !has_journal.map_err(inspect_error)?.is_empty() && in_use::survey(root).holders.is_empty() {
-            let writes = journal::missing_writes(&root.store_dir)?;
-            drop(in_use::hold(root, self.stopped.server_stopped)?);
-            if writes > 0 {
-                invocation.remark(&format!("Replayed {} from the journal.", quantity::counted(writes, "write")));
-            }
-        }
+        replay_journal(&place, &self.stopped, invocation)?;
         // Only for its warnings: changes must never go to a view.
         place.clone().into_view(invocation);
         Ok(place)
     }
+}
+
+/// Replays the journal that a crash has left, unless a server has the store open.
+pub(super) fn replay_journal(
+    place: &Place,
+    stopped: &StoppedArgs,
+    invocation: &Invocation,
+) -> Result<(), CommandError> {
+    let root = &place.root;
+    let files = list_or_none(&*root.disk, &root.store_dir.join(store::JOURNAL_DIRECTORY)).map_err(inspect_error)?;
+    if files.is_empty() || !in_use::survey(root).holders.is_empty() {
+        return Ok(());
+    }
+    let writes = journal::missing_writes(&root.store_dir)?;
+    drop(in_use::hold(root, stopped.server_stopped)?);
+    if writes > 0 {
+        invocation.remark(&format!("Replayed {} from the journal.", quantity::counted(writes, "write")));
+    }
+    Ok(())
 }
 
 /// Whether servers are known to be stopped.

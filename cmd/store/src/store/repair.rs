@@ -17,7 +17,9 @@ use store_inspect::change::{Extent, Plan, UndoEntry, discard, plan_repair, undo,
 use store_inspect::consumer::ConsumerReader;
 use store_inspect::finding::Severity;
 
-use super::changing::{ChangeArgs, PlanView, StoppedArgs, carry_out, check_solved, propose, unsolved_text, write_plan};
+use super::changing::{
+    ChangeArgs, PlanView, StoppedArgs, carry_out, check_solved, propose, replay_journal, unsolved_text, write_plan,
+};
 use super::consumer::warn_of_switches;
 use super::own_settings::warn_of_own_settings;
 use super::place::{Place, StoreArgs, inspect_error, now, read_key};
@@ -171,6 +173,8 @@ fn apply(args: &ApplyArgs, invocation: &mut Invocation) -> Result<(), CommandErr
         let message = format!("the plan was made for {}", plan.store_dir);
         return Err(CommandError::message(CommandErrorKind::Refused, message).hint("create a new plan for this store"));
     }
+    // Also for an empty plan: one of `prepare-for-go` relies on it.
+    replay_journal(&place, &args.stopped, invocation)?;
     if plan.is_empty() {
         invocation.output.show(&PlanView(&plan))?;
         return check_solved(&plan);
