@@ -107,6 +107,7 @@ fn what_nats_server_has_written_in_the_place_of_an_entry_stays_and_is_reported()
     assert_eq!(Client::connect(&server).api("STREAM.MSG.GET.S", &json!({ "seq": 2 }))["message"]["data"], "aXQ=");
     let report = "stream '$G > S' was changed by another program";
     server.wait_for_log(report).expect("it is logged");
+    server.wait_for_log("with 'nats-rs server orphans rm --damaged'").expect("the next step is logged");
     let health = server.monitor("/healthz?details=true").expect("it responds");
     assert!(String::from_utf8_lossy(&health.body).contains("was changed by another program"), "{health:?}");
     let kept = std::fs::read(store.path().join("nats-rs/$G/streams/S/quarantine/1-journal1.blk")).expect("it is kept");

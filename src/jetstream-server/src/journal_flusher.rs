@@ -64,7 +64,9 @@ impl JournalFlusher {
 
     /// Returns what is wrong with the journal, as sentences. It does not wait for the disk.
     pub(crate) fn warnings(&self) -> Vec<String> {
-        let mut warnings = Vec::from_iter(self.set_aside.iter().map(|set_aside| format!("JetStream {set_aside}")));
+        let next = "no command restores them: publish what is missing again, then remove the file, which can also have erased \
+                    messages, with 'nats-rs server orphans rm --damaged'";
+        let mut warnings = Vec::from_iter(self.set_aside.iter().map(|it| format!("JetStream {it}; {next}")));
         warnings.extend(self.journal.failed_blocks().iter().map(|error| format!("JetStream {error}")));
         if let Some(reason) = self.journal.failure() {
             warnings.push(format!("JetStream cannot use its journal, so each stream syncs its own files: {reason}"));

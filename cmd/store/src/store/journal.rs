@@ -67,7 +67,9 @@ pub(super) fn replay(store_dir: &Path) -> Result<(), CommandError> {
         return Ok(());
     }
     let (kind, hint) = if failed.is_empty() {
-        (CommandErrorKind::Findings, "the rest of the journal was replayed; repeat the command to continue")
+        let hint = "the rest of the journal was replayed; repeat the command to continue. No command restores these records: \
+                    publish what is missing again, then remove the files with 'nats-rs store orphans rm'";
+        (CommandErrorKind::Findings, hint)
     } else {
         (CommandErrorKind::Failed, "remove the cause, and repeat the command")
     };
