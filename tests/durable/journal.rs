@@ -70,6 +70,8 @@ fn the_tools_see_the_journal_and_replay_it_for_nats_server() {
     let copy = tempfile::tempdir().expect("a temporary folder");
     let copied = tool("snapshot", store.path(), &[&copy.path().to_string_lossy()]);
     assert!(copied.status.success(), "{copied:?}");
+    let compared = tool("diff", copy.path(), &[&store.path().to_string_lossy()]);
+    assert!(compared.status.success(), "{compared:?}");
     assert_eq!(tool("prepare-for-go", store.path(), &["--dry-run"]).status.code(), Some(4));
 
     let prepared = tool("prepare-for-go", store.path(), &["--yes", "--server-stopped"]);
@@ -78,6 +80,20 @@ fn the_tools_see_the_journal_and_replay_it_for_nats_server() {
     for dir in [store.path(), copy.path()] {
         assert_eq!(state(&start(Implementation::NatsServer, dir))["messages"], 2);
     }
+}
+
+#[test]
+fn a_saved_plan_replays_the_journal_even_if_it_is_empty() {
+    let store = after_power_failure();
+    let plan = store.path().join("plan.json");
+    let planned = tool("compact", store.path(), &["--plan-file", &plan.to_string_lossy()]);
+    assert!(String::from_utf8_lossy(&planned.stdout).contains("No changes."), "{planned:?}");
+    let mut apply = Command::new(support::nats_rs());
+    apply.args(["store", "repair", "apply", "--server-stopped"]).arg(store.path()).arg(&plan);
+    let applied = apply.output().expect("it runs");
+    assert!(applied.status.success(), "{applied:?}");
+    assert!(String::from_utf8_lossy(&applied.stderr).contains("Replayed 1 write "), "{applied:?}");
+    assert_eq!(RealDisk.list(&store.path().join(JOURNAL_DIRECTORY)).expect("it exists"), []);
 }
 
 #[test]
@@ -91,6 +107,7 @@ fn what_nats_server_has_written_in_the_place_of_an_entry_stays_and_is_reported()
     assert_eq!(Client::connect(&server).api("STREAM.MSG.GET.S", &json!({ "seq": 2 }))["message"]["data"], "aXQ=");
     let report = "stream '$G > S' was changed by another program";
     server.wait_for_log(report).expect("it is logged");
+    server.wait_for_log("with 'nats-rs server orphans rm --damaged'").expect("the next step is logged");
     let health = server.monitor("/healthz?details=true").expect("it responds");
     assert!(String::from_utf8_lossy(&health.body).contains("was changed by another program"), "{health:?}");
     let kept = std::fs::read(store.path().join("nats-rs/$G/streams/S/quarantine/1-journal1.blk")).expect("it is kept");
