@@ -56,6 +56,8 @@ pub(crate) struct Cursor {
     count: Count,
     /// A scan or a search has found no match between `next_seq` and this sequence.
     search_from: u64,
+    /// Whether the last search has paused after a step.
+    is_search_paused: bool,
     /// Whether there was nothing at the last look, and nothing was stored since.
     is_exhausted: bool,
     /// The last sequence of the stream when that last happened.
@@ -171,6 +173,11 @@ impl Cursor {
     /// Whether a client waits for the count.
     pub(super) fn is_counting(&self) -> bool {
         !matches!(self.count, Count::Exact | Count::Unknown)
+    }
+
+    /// Whether a search is between two steps, and will find a message.
+    pub(super) fn is_searching(&self) -> bool {
+        self.is_search_paused && self.num_pending > 0
     }
 
     pub(crate) fn is_counted(&self) -> bool {
@@ -324,10 +331,12 @@ impl Cursor {
             skip.seqs.pop_front();
             self.num_pending = self.num_pending.saturating_sub(1);
         }
+        self.is_search_paused = false;
         match store.load_next_in_step(filters, self.next_seq.max(self.search_from), message)? {
             Searched::Found => return Ok(Found::Message { count: 1 }),
             Searched::Before(seq) => {
                 self.search_from = seq;
+                self.is_search_paused = true;
                 return Ok(Found::NotYet);
             }
             Searched::Nothing => {}

@@ -94,7 +94,11 @@ impl Consumer {
 
     /// Ends requests that expired, whose client is gone, or, at the end of the stream, that don't wait; sends heartbeats.
     pub(super) fn check_waiting(&mut self, is_end: bool, now: Moment, context: &mut StreamContext<'_>) {
-        let may_follow = self.uncommitted.is_some() || self.keys.as_ref().is_some_and(|it| it.is_searching());
+        let is_searching = match &self.keys {
+            Some(keys) => keys.is_searching(),
+            None => self.cursor.is_searching() && self.pause.deadline().is_none(),
+        };
+        let may_follow = self.uncommitted.is_some() || is_searching;
         let is_end = is_end && !self.cursor.is_counting() && !may_follow;
         let heartbeat = self.heartbeat();
         self.pulls.sweep(is_end, heartbeat, self.uncommitted.as_deref_mut(), now, context);

@@ -126,6 +126,26 @@ fn a_long_search_for_the_next_message_pauses() {
 }
 
 #[test]
+fn a_request_that_does_not_wait_outlasts_a_long_search() {
+    let mut bench = with_rare_subject();
+    let subject = b"$JS.API.CONSUMER.MSG.NEXT.S.C";
+    for (reply, payload) in [("eager", r#"{"batch":1,"no_wait":true}"#), ("other", r#"{"batch":1,"expires":1000000}"#)]
+    {
+        let input = Input {
+            kind: InputKind::Pull,
+            subject,
+            reply: reply.as_bytes(),
+            headers: b"",
+            payload: payload.as_bytes(),
+        };
+        assert_eq!(turn(&mut bench, |stream, context| stream.handle(&input, context)), (false, vec![]));
+    }
+    let receivers: Vec<String> = bench.wait(STEP_PAUSE).into_iter().map(|(to, ..)| to).collect();
+    assert_eq!(receivers, ["other"], "only the request that has expired ends");
+    assert!(pauses_until_delivery(&mut bench) > 0);
+}
+
+#[test]
 fn a_long_count_takes_steps_for_a_pull_and_for_a_description() {
     for is_pull in [true, false] {
         let mut bench = filled(900, &[0; 64 << 10], |seq| if seq % 2 == 1 { "s.a.odd" } else { "s.b.even" });
