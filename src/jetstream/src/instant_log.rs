@@ -69,6 +69,11 @@ impl InstantLog {
         }
     }
 
+    /// Returns the bytes of all entries.
+    pub(crate) fn len_bytes(&self) -> usize {
+        self.entries.iter().map(|(_, bytes)| bytes.len()).sum()
+    }
+
     fn push(&mut self, bytes: Vec<u8>) -> &(EntryId, Vec<u8>) {
         self.entries.push((EntryId { index: self.entries.len() as u64 + 1, term: self.term }, bytes));
         &self.entries[self.entries.len() - 1]

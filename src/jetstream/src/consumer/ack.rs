@@ -378,14 +378,23 @@ impl Consumer {
         let now = self.read_time(context);
         self.activity.record_ack(now);
         let deliveries = deliveries(self.store.state(), stream_seq);
-        self.redelivery.remove(stream_seq);
-        if let Some(letters) = &mut self.dead_letters {
-            letters.remove(stream_seq);
+        // Those of a purge are forgotten together: with the policy `all`, each would have the whole state written.
+        let gone: Vec<u64> = if departure == Departure::Purged && self.keys.is_none() {
+            let is_gone = |seq: &u64| !upstream.store.is_stored(*seq) && !upstream.store.is_being_fetched(*seq);
+            self.store.state().pending.keys().copied().filter(is_gone).collect()
+        } else {
+            vec![stream_seq]
+        };
+        for seq in &gone {
+            self.redelivery.remove(*seq);
+            if let Some(letters) = &mut self.dead_letters {
+                letters.remove(*seq);
+            }
         }
         if let Some(keys) = &mut self.keys {
             keys.end_later(stream_seq, End::Gone);
         } else {
-            let forgotten = forget(&mut *self.store, &[stream_seq]);
+            let forgotten = forget(&mut *self.store, &gone);
             self.note(forgotten);
         }
         if departure != Departure::Purged {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use clock::Timestamp;
 use disk::SimDisk;
 use jetstream_api::request::PurgeRequest;
-use jetstream_api::{StreamConfig, StreamSource};
+use jetstream_api::{AckPolicy, ConsumerConfig, StreamConfig, StreamSource};
 use store::{Durability, FileStore, Filter, StoreConfig, StoreLocation};
 
 use super::Bench;
@@ -91,6 +91,32 @@ fn a_long_purge_stops_at_its_sequence_or_at_what_it_keeps() {
     };
     test();
     as_leader(test);
+}
+
+#[test]
+fn a_step_of_a_purge_writes_the_state_of_a_cumulative_consumer_once() {
+    as_leader(|| {
+        let mut bench = filled(40_000, b"", |seq| if seq % 2 == 1 { "s.odd" } else { "s.even" });
+        let created = bench.now.wall;
+        let config = ConsumerConfig {
+            name: "C".to_owned(),
+            ack_policy: AckPolicy::All,
+            max_waiting: 512,
+            ..ConsumerConfig::default()
+        };
+        turn(&mut bench, |stream, context| {
+            let leader = stream.store_as_mut::<jetstream_replica::LeaderStore>().expect("a leader");
+            let (_, parts) = leader.put_consumer(config, created);
+            stream.add_consumer(parts, context).expect("memory doesn't fail");
+        });
+        assert_eq!(bench.handle(InputKind::Pull, "$JS.API.CONSUMER.MSG.NEXT.S.C", "80").len(), 80);
+        let logged = |bench: &Bench| bench.log.as_ref().expect("a leader").len_bytes();
+        bench.context(|_, _| {});
+        let before = logged(&bench);
+        purge_in_steps(&mut bench, PurgeRequest { filter: "s.even".to_owned(), ..PurgeRequest::default() });
+        assert_eq!(bench.stream.consumer("C").expect("it exists").store_state().pending.len(), 40);
+        assert!(logged(&bench) - before < 3000, "{} bytes", logged(&bench) - before);
+    });
 }
 
 /// A stream of 40 blocks, whose consumer has got the first of its two messages. The other one is the last.
