@@ -45,6 +45,13 @@ impl<B: Backing> BlockStore<B> {
 
     /// Makes sure that there is room for the tombstones of a purge, which removes messages up to a sequence and up to a number.
     fn find_room(&mut self, filter: &Filter, (to, count_max): (u64, u64)) -> Result<()> {
+        // The total of a wildcard takes a pass over its subjects, which each step of a purge would repeat.
+        if filter.literal().is_none() && !filter.is_all() && to < self.catalog.last().seq {
+            let span = (to + 1).saturating_sub(self.catalog.purge_start(filter));
+            if self.backing.check_room(tombstones_len(span.min(self.catalog.msgs()))).is_ok() {
+                return Ok(());
+            }
+        }
         let total = self.catalog.durable_total(std::slice::from_ref(filter), &self.ledger);
         if total.min(count_max) == 0 {
             return Ok(());
