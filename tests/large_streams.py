@@ -66,6 +66,19 @@ def check_purges(client):
     assert client.stored("S") == 11
 
 
+def check_purge_with_step_down(client, operator):
+    """Whichever comes first, a purge that succeeds counts all its messages."""
+    client.publish("$JS.API.STREAM.PURGE.S", json.dumps({"filter": "s.b.*"}), client.inbox)
+    operator.api("STREAM.LEADER.STEPDOWN.S")
+    response = json.loads(client.wait_for("inbox").payload)
+    if "error" in response:
+        assert response["error"]["err_code"] == 10008, response
+        api(client, "STREAM.PURGE.S", {"filter": "s.b.*"})
+    else:
+        assert response["purged"] == MESSAGES // 2, response
+    assert client.stored("S") == MESSAGES // 2
+
+
 def on_one_server(workspace):
     server = Server(workspace, OURS)
     server.configure(JETSTREAM)
@@ -78,6 +91,8 @@ def on_one_server(workspace):
     for _ in range(2):
         assert client.request("$JS.API.DIRECT.GET.S.s.rare.1").header("Nats-Sequence") == str(MESSAGES - 2)
     assert [fetch(client, "all") for _ in range(300)] == [(seq, MESSAGES - seq) for seq in range(1, 301)]
+    api(client, "STREAM.UPDATE.S", {"name": "S", "subjects": ["s.>"], "sources": [{"name": "O"}]})
+    wait_until("the log says that old messages may be repeated", lambda: 'starts the added source "O"' in server.log())
     check_purges(client)
     server.restart(killed=True)
     assert server.nats().stored("S") == 11
@@ -94,6 +109,9 @@ def with_three_replicas(workspace):
     check_purges(client)
     for server in servers:
         wait_until("each replica has purged", lambda: server.monitor("/jsz")["messages"] == 11)
+    api(client, "STREAM.DELETE.S")
+    fill(client, num_replicas=3)
+    check_purge_with_step_down(client, servers[0].nats())
 
 
 for test in on_one_server, with_three_replicas:

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use jetstream::{Outputs, Stream, StreamContext};
+use jetstream::{Outputs, PurgeSteps, Stream, StreamContext};
 use jetstream_api::advisory::Action;
 use jetstream_api::request::{PurgeRequest, StreamConfigRequest, StreamInfoRequest, check_empty};
 use jetstream_api::response::{
@@ -224,10 +224,23 @@ pub(super) fn remove(call: &mut Call<'_>, account: &Arc<JsAccount>, name: &str) 
 
 /// `STREAM.PURGE`.
 pub(super) fn purge(call: &mut Call<'_>, name: &str) -> Option<Answer> {
-    let (owner, purged, receipt) = match begin_purge(call, name) {
+    let (owner, mut steps, mut end) = match begin_purge(call, name) {
         Ok(begun) => begun,
         Err(error) => return Some(Answer::of::<StreamPurged>(Err(error))),
     };
+    let (purged, receipt) = loop {
+        if let Some(end) = end {
+            break end;
+        }
+        yield_claim(&owner, call.batch);
+        end = match take_purge_step(call, &owner, &mut steps) {
+            Ok(end) => end,
+            // It is not repeated: the next leader would count only the messages that are left.
+            Err(error) => return Some(Answer { error: None, ..Answer::of::<StreamPurged>(Err(error)) }),
+        };
+    };
+    // Blocks that are mostly dead now are written anew at once, since space may be what this is about.
+    owner.ask_maintenance(call.batch.now.wall);
     let body = |purged| Done::from(StreamPurged { success: true, purged });
     if let Some(count) = receipt.purged_msgs(purged) {
         call.record_change(&owner, receipt, ChangeKind::Stream);
@@ -247,21 +260,24 @@ pub(super) fn purge(call: &mut Call<'_>, name: &str) -> Option<Answer> {
     None
 }
 
-fn begin_purge(call: &mut Call<'_>, name: &str) -> Result<(Arc<StreamOwner>, jetstream::Purged, Receipt), ApiError> {
+/// The result of a purge, once its last step is taken.
+type PurgeEnd = Option<(jetstream::Purged, Receipt)>;
+
+fn take_purge_step(call: &mut Call<'_>, owner: &StreamOwner, steps: &mut PurgeSteps) -> Result<PurgeEnd, ApiError> {
+    let (purged, receipt) = call.run_with_receipt(owner, |stream, turn| steps.step(stream, turn))?;
+    Ok(purged?.map(|purged| (purged, receipt)))
+}
+
+/// Takes the first step, and logs the purge: messages are gone from then on, also if it is interrupted.
+fn begin_purge(call: &mut Call<'_>, name: &str) -> Result<(Arc<StreamOwner>, PurgeSteps, PurgeEnd), ApiError> {
     let account = call.admit()?;
     let request: PurgeRequest = call.decode_optional()?;
     if request.seq > 0 && request.keep > 0 {
         return Err(ErrorCode::BadRequest.error());
     }
     let owner = find(call.api.cluster(), account, name)?;
-    let mut steps = jetstream::PurgeSteps::new(request.clone());
-    let (purged, receipt) = loop {
-        let (purged, receipt) = call.run_with_receipt(&owner, |stream, turn| steps.step(stream, turn))?;
-        match purged? {
-            Some(purged) => break (purged, receipt),
-            None => yield_claim(&owner, call.batch),
-        }
-    };
+    let mut steps = PurgeSteps::new(request.clone());
+    let end = take_purge_step(call, &owner, &mut steps)?;
     // Buckets and object stores purge a single subject for each key or object that they remove.
     if request.filter.is_empty() || request.filter.contains(['*', '>']) {
         call.log_action(account.state(), name, "purged");
@@ -275,7 +291,5 @@ fn begin_purge(call: &mut Call<'_>, name: &str) -> Result<(Arc<StreamOwner>, jet
             call.requester()
         );
     }
-    // Blocks that are mostly dead now are written anew at once, since space may be what this is about.
-    owner.ask_maintenance(call.batch.now.wall);
-    Ok((owner, purged, receipt))
+    Ok((owner, steps, end))
 }

@@ -149,7 +149,20 @@ impl<'a> Positions<'a> {
         let wanted = unknown.map(wanted_entry).collect();
         known.append(&mut self.search(wanted, 1..stamp.min(since.unwrap_or(u64::MAX)))?);
         let recent = (RECENT_BYTES_MAX / (state.bytes / state.msgs.max(1)).max(1)).clamp(1, RECENT_MSGS_MAX);
-        known.append(&mut self.search(added.into_iter().map(wanted_entry).collect(), end.saturating_sub(recent)..end)?);
+        let recent_seq = end.saturating_sub(recent);
+        known.append(&mut self.search(added.iter().copied().map(wanted_entry).collect(), recent_seq..end)?);
+        // Neither the record nor the search covers the messages before this sequence.
+        let covered_seq = recent_seq.min(since.unwrap_or(u64::MAX));
+        for upstream in added.into_iter().filter(|it| !known.contains_key(&it.index_name)) {
+            let StreamSource { name, opt_start_seq, opt_start_time, .. } = &upstream.config;
+            if state.msgs > 0 && state.first_seq < covered_seq && *opt_start_seq == 0 && opt_start_time.is_none() {
+                tracing::warn!(
+                    "JetStream stream '{}' starts the added source {name:?} at its first message. If it had this source before \
+                     sequence {covered_seq}, it stores those messages again",
+                    self.config.name
+                );
+            }
+        }
 
         let mut entries = Vec::from_iter(emptied);
         for upstream in sourcing {
