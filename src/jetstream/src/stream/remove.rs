@@ -85,9 +85,16 @@ pub(super) fn purge_part(
     stream.in_flight.purge(|seq, subject| seq < below && filter.matches(subject));
     // A purge beyond the end moves the end.
     stream.last.seq = stream.last.seq.max(request.seq.saturating_sub(1).min(stream.store.state().last_seq));
-    stream.finish_purge(&filter, kind, context);
     if purged.msgs > 0 {
         stream.removed = purged.position;
+    }
+    let position = stream.store.durable();
+    if stream.in_flight.first_position().is_some_and(|first| first <= position) {
+        // The purge has synced messages. Consumers must hear of them first, or they would count them twice.
+        stream.rounds.push_purge(PendingPurge { position, filter, below: 0, kind });
+        stream.handle_durable(context);
+    } else {
+        stream.finish_purge(&filter, kind, context);
     }
     stream.left_ids.keep(stream.store.as_mut(), stream.created, context.now.wall, true);
     Ok(Purged { msgs: purged.msgs, position: purged.position })

@@ -119,6 +119,27 @@ fn a_step_of_a_purge_writes_the_state_of_a_cumulative_consumer_once() {
     });
 }
 
+#[test]
+fn messages_that_a_purge_has_synced_are_pending_once() {
+    let open = |config| -> Box<dyn store::StreamStore> {
+        let location = StoreLocation::plain(Arc::new(SimDisk::new(1)), Path::new("/A/streams/S"));
+        let config = StoreConfig { block_len: 1000, ..config };
+        Box::new(FileStore::open(location, config, Timestamp::EPOCH).expect("it opens"))
+    };
+    let mut bench = Bench::on(|_| {}, open);
+    bench.add_consumer_to_disk("C");
+    let mut pending = None;
+    super::say(&mut bench, |stream, context| {
+        for _ in 0..6 {
+            publish(stream, "s.a", &[0; 400], context);
+        }
+        stream.purge(&PurgeRequest { seq: 4, ..PurgeRequest::default() }, context).expect("it may");
+        drop(stream.start_sync(context));
+        pending = stream.with_consumer("C", context, |it, upstream, context| it.info(upstream, context).num_pending);
+    });
+    assert_eq!(pending, Some(3));
+}
+
 /// A stream of 40 blocks, whose consumer has got the first of its two messages. The other one is the last.
 fn with_rare_subject() -> Bench {
     let mut bench = filled(600, &[0; 64 << 10], |seq| if seq == 1 || seq == 600 { "s.rare.a" } else { "s.other" });
