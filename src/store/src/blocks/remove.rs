@@ -219,9 +219,7 @@ impl<B: Backing> BlockStore<B> {
             return Ok(false);
         }
         // Maintenance asks again and again about the blocks that a large removal has filled with tombstones.
-        let before = self.catalog.edge_before(index).seq;
-        let tombstones = block.tombstones.iter().flat_map(|tombstones| tombstones.iter());
-        if tombstones.take_while(|seq| *seq <= before).any(|seq| self.is_on_disk(seq)) {
+        if names_earlier_record(self, index) {
             return Ok(false);
         }
         self.ensure_loaded(index)?;
@@ -273,9 +271,11 @@ impl<B: Backing> BlockStore<B> {
     pub(super) fn needed_tombstones(&self, index: usize) -> Vec<(u64, Timestamp)> {
         let Some(block) = self.catalog.blocks().get(index) else { return Vec::new() };
         let (Some(tombstones), Some(content)) = (&block.tombstones, &block.content) else { return Vec::new() };
+        let from = if names_earlier_record(self, index) { 0 } else { self.catalog.edge_before(index).seq + 1 };
         // What lies in the block itself goes with it.
-        let is_needed =
-            |seq: u64| content.slot(seq).is_none() && self.is_on_disk(seq) || seq == self.catalog.last().seq;
+        let is_needed = |seq: u64| {
+            seq >= from && content.slot(seq).is_none() && self.is_on_disk(seq) || seq == self.catalog.last().seq
+        };
         let needed = tombstones.iter().filter(|seq| is_needed(*seq));
         needed.map(|seq| (seq, block.last.time)).collect()
     }
@@ -293,4 +293,27 @@ impl<B: Backing> BlockStore<B> {
             None => true,
         }
     }
+}
+
+/// Whether [`BlockStore::is_on_disk`] holds for a known tombstone of a block that names a sequence before it.
+///
+/// It compares block by block. A block can have 280,000 tombstones, and looking each up would hold the stream for 50 ms.
+fn names_earlier_record<B: Backing>(store: &BlockStore<B>, index: usize) -> bool {
+    let catalog = &store.catalog;
+    let Some(tombstones) = catalog.blocks().get(index).and_then(|block| block.tombstones.as_ref()) else {
+        return false;
+    };
+    let Some(start) = tombstones.first().and_then(|seq| catalog.block_index(seq)) else { return false };
+    let before = catalog.edge_before(index).seq;
+    let is_named =
+        |retired: &RetiredBlock| tombstones.count_range(retired.lowest_seq, retired.last_seq.min(before)) > 0;
+    let has_record = |earlier: usize| {
+        let Some(block) = catalog.blocks().get(earlier) else { return false };
+        let first = catalog.edge_before(earlier).seq + 1;
+        let has_tombstone = |seq: u64| (first..=block.last.seq).contains(&seq) && tombstones.contains(seq);
+        let content = block.content.as_ref().filter(|_| !block.is_damaged);
+        tombstones.count_range(first, block.last.seq) > 0
+            && content.is_none_or(|content| content.slots().any(|slot| has_tombstone(slot.seq)))
+    };
+    store.pending.retired.iter().any(is_named) || (start..index).any(has_record)
 }
