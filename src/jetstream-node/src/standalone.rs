@@ -24,6 +24,10 @@ pub(crate) const MAINTENANCE_DELAY: Duration = Duration::from_secs(1);
 /// The pause between two steps of maintenance, if a stream needs many.
 pub(crate) const MAINTENANCE_PAUSE: Duration = Duration::from_millis(20);
 
+/// While a request takes steps, the maintenance of the store is postponed by this much at a time, and in all.
+const POSTPONEMENT: Duration = Duration::from_millis(250);
+const POSTPONEMENT_MAX: Duration = Duration::from_secs(60);
+
 /// Messages that one consumer may deliver before others get their turn.
 const DELIVERY_BUDGET: usize = 256;
 
@@ -65,6 +69,8 @@ pub(crate) struct Standalone {
     idle_since: Option<Position>,
     /// When the stream counts as idle if it stays there; `None` once its memory is freed.
     rest_at: Option<Timestamp>,
+    /// When maintenance was first postponed since it last had nothing to do.
+    postponed_at: Option<Timestamp>,
     losses: LoggedLosses,
 }
 
@@ -160,6 +166,7 @@ impl Standalone {
             bytes_since_checkpoint: 0,
             idle_since: None,
             rest_at: None,
+            postponed_at: None,
             losses: LoggedLosses::default(),
         })
     }
@@ -510,16 +517,25 @@ impl Standalone {
             host.perform(Effect::MaintainAt(at.max(now + MAINTENANCE_PAUSE)));
         }
         // As long as something can be done while the stream takes messages, the rest waits.
-        let has_more = was_slow || self.maintain_store(now, has_time, host);
+        let is_postponed = !was_slow && self.postpone_maintenance(now);
+        let has_more = was_slow || is_postponed || self.maintain_store(now, has_time, host);
+        self.postponed_at = self.postponed_at.filter(|_| has_more);
         self.write_checkpoint_if_due(host);
         let interval = host.storage().checkpoint_interval;
         if let Some(at) = self.rest_if_idle(now, interval.min(REST_DELAY_MAX), is_checkpoint) {
             host.perform(Effect::MaintainAt(at));
         }
-        let next =
-            if has_more { Effect::MaintainAt(now + MAINTENANCE_PAUSE) } else { Effect::CheckpointAt(now + interval) };
-        host.perform(next);
+        let pause = if is_postponed { POSTPONEMENT } else { MAINTENANCE_PAUSE };
+        host.perform(if has_more { Effect::MaintainAt(now + pause) } else { Effect::CheckpointAt(now + interval) });
         None
+    }
+
+    /// Returns whether the maintenance of the store waits for the steps of a request. Each would otherwise use the pause of the
+    /// other, and a message would wait for both. A full disk needs the space that maintenance frees.
+    fn postpone_maintenance(&mut self, now: Timestamp) -> bool {
+        jetstream::take_stepped(&mut self.stream)
+            && self.stream.store().obstacle().is_none()
+            && now.since(*self.postponed_at.get_or_insert(now)) < POSTPONEMENT_MAX
     }
 
     /// Returns whether there is more to do.

@@ -32,6 +32,7 @@ pub use outputs::{OutputMessage, Outputs};
 pub use step_pace::STEP_PAUSE;
 pub use stream::count_ahead::{CountAhead, Counted};
 pub use stream::from_memory::{FromMemory, Need};
+pub use stream::maintenance::take_stepped;
 pub use stream::purge_steps::PurgeSteps;
 pub use stream::{
     BATCH_BYTES_MAX, ConsumerBackup, ConsumerCounts, ConsumerId, DirectGets, FastBatchProgress, FastBatches,

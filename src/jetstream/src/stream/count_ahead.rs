@@ -34,7 +34,9 @@ impl<'a> CountAhead<'a> {
         if self.steps.is_none() {
             self.steps = self.plan(stream);
         }
-        self.steps.as_mut().is_some_and(|steps| stream.store.prepare_count(steps).unwrap_or(false))
+        let has_more = self.steps.as_mut().is_some_and(|steps| stream.store.prepare_count(steps).unwrap_or(false));
+        stream.has_stepped |= has_more;
+        has_more
     }
 
     /// `None` if the number is known, or counted from the first or the last messages.

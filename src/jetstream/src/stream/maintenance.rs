@@ -94,3 +94,8 @@ impl Stream {
         !self.in_flight.is_empty() || !self.is_durable(self.removed)
     }
 }
+
+/// Returns whether a long count, purge or deletion of a consumer has taken a step since the last call.
+pub fn take_stepped(stream: &mut Stream) -> bool {
+    std::mem::take(&mut stream.has_stepped)
+}

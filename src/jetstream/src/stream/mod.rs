@@ -27,7 +27,7 @@ mod ingest_batches;
 mod last_message;
 mod leader;
 mod left_ids;
-mod maintenance;
+pub(crate) mod maintenance;
 mod marker;
 mod message;
 mod pending_counts;
@@ -121,6 +121,8 @@ pub struct Stream {
     removed: Position,
     /// Whether all of it was purged since it was opened: then even a stream that never had a message has a first sequence.
     is_purged: bool,
+    /// Whether long work has taken a step since maintenance last asked, and has more to take.
+    has_stepped: bool,
     in_flight: InFlight,
     held_acks: HeldAcks,
     postponed: Option<Box<PostponedRequests>>,
@@ -158,6 +160,7 @@ impl Stream {
             durable_seq: state.last_seq,
             removed: Position::default(),
             is_purged: false,
+            has_stepped: false,
             in_flight: InFlight::default(),
             held_acks: HeldAcks::default(),
             postponed: None,

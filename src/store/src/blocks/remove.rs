@@ -297,7 +297,7 @@ impl<B: Backing> BlockStore<B> {
 
 /// Whether [`BlockStore::is_on_disk`] holds for a known tombstone of a block that names a sequence before it.
 ///
-/// It compares block by block. A block can have 280,000 tombstones, and looking each up would hold the stream for 50 ms.
+/// It compares block by block. A block can have 280,000 tombstones, and publishers would wait while each is looked up.
 fn names_earlier_record<B: Backing>(store: &BlockStore<B>, index: usize) -> bool {
     let catalog = &store.catalog;
     let Some(tombstones) = catalog.blocks().get(index).and_then(|block| block.tombstones.as_ref()) else {
