@@ -6,7 +6,7 @@ use std::sync::Arc;
 use clock::Timestamp;
 use disk::SimDisk;
 use jetstream_api::request::PurgeRequest;
-use jetstream_api::{StreamConfig, StreamSource};
+use jetstream_api::{AckPolicy, ConsumerConfig, StreamConfig, StreamSource};
 use store::{Durability, FileStore, Filter, StoreConfig, StoreLocation};
 
 use super::Bench;
@@ -51,6 +51,7 @@ fn purge_in_steps(bench: &mut Bench, request: PurgeRequest) -> (u64, u64) {
         let (_, sent) = turn(bench, |stream, context| done = steps.step(stream, context).expect("it may"));
         assert_eq!(sent, [], "a purge publishes no advisory for the messages that are out");
         assert!(before - bench.stream.state(false).messages <= 1 << 14);
+        assert_eq!(crate::take_stepped(&mut bench.stream), done.is_none(), "maintenance waits for further steps");
         if let Some(purged) = done {
             return (bench.stream.purged_msgs(purged), number);
         }
@@ -93,6 +94,53 @@ fn a_long_purge_stops_at_its_sequence_or_at_what_it_keeps() {
     as_leader(test);
 }
 
+#[test]
+fn a_step_of_a_purge_writes_the_state_of_a_cumulative_consumer_once() {
+    as_leader(|| {
+        let mut bench = filled(40_000, b"", |seq| if seq % 2 == 1 { "s.odd" } else { "s.even" });
+        let created = bench.now.wall;
+        let config = ConsumerConfig {
+            name: "C".to_owned(),
+            ack_policy: AckPolicy::All,
+            max_waiting: 512,
+            ..ConsumerConfig::default()
+        };
+        turn(&mut bench, |stream, context| {
+            let leader = stream.store_as_mut::<jetstream_replica::LeaderStore>().expect("a leader");
+            let (_, parts) = leader.put_consumer(config, created);
+            stream.add_consumer(parts, context).expect("memory doesn't fail");
+        });
+        assert_eq!(bench.handle(InputKind::Pull, "$JS.API.CONSUMER.MSG.NEXT.S.C", "80").len(), 80);
+        let logged = |bench: &Bench| bench.log.as_ref().expect("a leader").len_bytes();
+        bench.context(|_, _| {});
+        let before = logged(&bench);
+        purge_in_steps(&mut bench, PurgeRequest { filter: "s.even".to_owned(), ..PurgeRequest::default() });
+        assert_eq!(bench.stream.consumer("C").expect("it exists").store_state().pending.len(), 40);
+        assert!(logged(&bench) - before < 3000, "{} bytes", logged(&bench) - before);
+    });
+}
+
+#[test]
+fn messages_that_a_purge_has_synced_are_pending_once() {
+    let open = |config| -> Box<dyn store::StreamStore> {
+        let location = StoreLocation::plain(Arc::new(SimDisk::new(1)), Path::new("/A/streams/S"));
+        let config = StoreConfig { block_len: 1000, ..config };
+        Box::new(FileStore::open(location, config, Timestamp::EPOCH).expect("it opens"))
+    };
+    let mut bench = Bench::on(|_| {}, open);
+    bench.add_consumer_to_disk("C");
+    let mut pending = None;
+    super::say(&mut bench, |stream, context| {
+        for _ in 0..6 {
+            publish(stream, "s.a", &[0; 400], context);
+        }
+        stream.purge(&PurgeRequest { seq: 4, ..PurgeRequest::default() }, context).expect("it may");
+        drop(stream.start_sync(context));
+        pending = stream.with_consumer("C", context, |it, upstream, context| it.info(upstream, context).num_pending);
+    });
+    assert_eq!(pending, Some(3));
+}
+
 /// A stream of 40 blocks, whose consumer has got the first of its two messages. The other one is the last.
 fn with_rare_subject() -> Bench {
     let mut bench = filled(600, &[0; 64 << 10], |seq| if seq == 1 || seq == 600 { "s.rare.a" } else { "s.other" });
@@ -123,6 +171,26 @@ fn a_long_search_for_the_next_message_pauses() {
     let mut bench = with_rare_subject();
     assert_eq!(turn(&mut bench, |stream, context| pull(stream, "C", context)), (false, vec![]));
     assert!((5..20).contains(&pauses_until_delivery(&mut bench)));
+}
+
+#[test]
+fn a_request_that_does_not_wait_outlasts_a_long_search() {
+    let mut bench = with_rare_subject();
+    let subject = b"$JS.API.CONSUMER.MSG.NEXT.S.C";
+    for (reply, payload) in [("eager", r#"{"batch":1,"no_wait":true}"#), ("other", r#"{"batch":1,"expires":1000000}"#)]
+    {
+        let input = Input {
+            kind: InputKind::Pull,
+            subject,
+            reply: reply.as_bytes(),
+            headers: b"",
+            payload: payload.as_bytes(),
+        };
+        assert_eq!(turn(&mut bench, |stream, context| stream.handle(&input, context)), (false, vec![]));
+    }
+    let receivers: Vec<String> = bench.wait(STEP_PAUSE).into_iter().map(|(to, ..)| to).collect();
+    assert_eq!(receivers, ["other"], "only the request that has expired ends");
+    assert!(pauses_until_delivery(&mut bench) > 0);
 }
 
 #[test]
