@@ -19,7 +19,7 @@ use store::SyncRequest;
 use threads::fault;
 use threads::tasks::Threads;
 
-use crate::shared_syncs::SharedSyncs;
+use crate::shared_syncs::{SharedSyncs, pause_after_commit};
 use crate::stream_owner::StreamOwner;
 use crate::thread_plan::PoolPlan;
 use crate::turns::Turns;
@@ -226,10 +226,15 @@ impl Pool {
     fn commit(&self, mut syncs: Vec<(Arc<StreamOwner>, SyncRequest)>, clock: &Clock) {
         let Some(context) = syncs.first().map(|(owner, _)| Arc::clone(owner.account().context())) else { return };
         let began = clock.mono();
-        context.flusher.commit(&mut Vec::from_iter(syncs.iter_mut().map(|(_, request)| request)));
+        let mut requests = Vec::from_iter(syncs.iter_mut().map(|(_, request)| request));
+        if let Err(fault) = fault::catch(|| context.flusher.commit(&mut requests)) {
+            fault.report("a commit of the journal was cut short, so its streams sync their own files");
+        }
+        let mut pause = None;
         if syncs.iter().any(|(_, request)| request.is_done()) {
             let now = clock.mono();
             context.sync_latency.record(now, now.since(began));
+            pause = pause_after_commit(now.since(began));
         }
         for (owner, request) in syncs {
             if request.is_done() {
@@ -237,6 +242,10 @@ impl Pool {
             } else {
                 self.state.lock().jobs.push(account_of(&owner), (owner, Job::Sync(SyncTarget::Messages, request)));
             }
+        }
+        if let Some(pause) = pause {
+            self.unlock(self.state.lock());
+            std::thread::sleep(pause);
         }
     }
 

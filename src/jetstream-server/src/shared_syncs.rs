@@ -3,8 +3,22 @@
 //! A few streams are fastest when each syncs its own block at once: they write their bytes only once, and none waits for the sync of
 //! another. So sharing begins when a sync would have to wait for a thread, and ends when few streams are busy again.
 
+use std::time::Duration;
+
 /// Sharing ends after so many commits in a row in which few streams were busy.
 const QUIET_COMMITS_MAX: u8 = 16;
+
+/// A commit that takes longer is followed by a pause, of at most the second time.
+const SLOW_COMMIT: Duration = Duration::from_micros(500);
+const PAUSE_MAX: Duration = Duration::from_millis(2);
+
+/// Returns how long the next commit waits after one that `took` so long.
+///
+/// The publishers that a commit has acknowledged send their next messages at once. On a slow disk they would just miss the next
+/// commit, and wait for two syncs each time.
+pub(crate) fn pause_after_commit(took: Duration) -> Option<Duration> {
+    (took > SLOW_COMMIT).then(|| (took / 4).min(PAUSE_MAX))
+}
 
 /// The syncs that wait. Each stream has at most one.
 #[derive(Debug)]
@@ -81,6 +95,12 @@ mod tests {
             commit(&mut syncs, 2);
         }
         assert!(!syncs.wants(false));
+    }
+
+    #[test]
+    fn only_a_slow_commit_is_followed_by_a_pause() {
+        let pause = |micros| pause_after_commit(Duration::from_micros(micros)).map(|pause| pause.as_micros());
+        assert_eq!([100, 2_000, 60_000_000].map(pause), [None, Some(500), Some(2_000)]);
     }
 
     #[test]
