@@ -29,6 +29,9 @@ impl JournalFlusher {
         if replay.writes > 0 {
             tracing::info!("Replayed {} writes from the journal", replay.writes);
         }
+        if replay.dropped > 0 {
+            tracing::warn!("Dropped {} writes from the journal, because their streams no longer exist", replay.dropped);
+        }
         Ok(Arc::new(Self { journal, signal: StopSignal::default(), set_aside: replay.set_aside }))
     }
 

@@ -41,6 +41,8 @@ pub enum JournalError {
 pub struct Replay {
     /// Entries that were written to their blocks.
     pub writes: u64,
+    /// Entries that were dropped, because the directory of their stream is gone.
+    pub dropped: u64,
     pub set_aside: Vec<SetAside>,
 }
 
@@ -95,6 +97,7 @@ pub(super) fn replay(disk: &dyn Disk, root: &Path) -> std::result::Result<(Vec<S
         match replayed {
             Ok(replay) => {
                 total.writes += replay.writes;
+                total.dropped += replay.dropped;
                 total.set_aside.extend(replay.set_aside);
             }
             Err(error) => {
@@ -148,7 +151,7 @@ fn replay_block(disk: &dyn Disk, root: &Path, name: &str, writes: &[&BlockWrite]
     let path = root.join(name);
     let mut misfits = Vec::new();
     match disk.open(&path, OpenMode::Write) {
-        Err(error) if error.is_not_found() && is_deleted(disk, root, block)? => {}
+        Err(error) if error.is_not_found() && is_deleted(disk, root, block)? => replay.dropped = writes.len() as u64,
         Err(error) if error.is_not_found() => misfits.extend(writes),
         opened => {
             let file = opened?;
