@@ -30,6 +30,9 @@ const KEPT_OUTPUT_BYTES: usize = 1 << 20;
 /// A part of a transfer of this size ends the rounds of a thread. A worker continues.
 const BULK_BYTES_MIN: usize = 64 << 10;
 
+/// A round with so many messages is the last one while a command waits.
+const FLOOD_MIN: usize = 1024;
+
 /// How long acknowledgements for which nothing waits stay in the inbox, unless another message takes them along.
 const DEFERRAL: Duration = Duration::from_millis(5);
 
@@ -206,6 +209,7 @@ impl<'a> Shell<'a> {
             self.owner.inbox.lock().take_messages(&mut taken);
             self.workspace.is_holding = false;
             is_fed = true;
+            self.ends_rounds |= taken.len() >= FLOOD_MIN && self.owner.callers.load(Ordering::Relaxed) > 0;
             if let Err(fault) = fault::catch(|| self.pass_messages(runner, &mut taken)) {
                 // A failed runner rejects each of them.
                 self.fail(runner, &fault);
