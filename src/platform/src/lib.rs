@@ -3,6 +3,7 @@
 //! Each function also compiles on other Unix systems, and documents what it returns there.
 
 mod arguments;
+mod code_pages;
 mod file;
 mod host_names;
 mod machine;
@@ -11,6 +12,7 @@ mod process;
 mod thread;
 
 pub use arguments::{restart_with_arguments, take_hidden_arguments};
+pub use code_pages::release_code_pages;
 pub use file::{Advice, advise, is_damaged_file_system, raise_open_file_limit, reserve_space};
 pub use host_names::resolve_host_names_without_libraries;
 pub use machine::{boot_id, interface_addresses};

@@ -433,6 +433,7 @@ impl Hub {
         }
         self.shared.tls.announce();
         self.write_process_files();
+        platform::release_code_pages();
         tracing::info!("Server is ready");
         threads::tasks::spawn_local(
             "topology",
