@@ -137,6 +137,7 @@ pub fn run(
         Work::Recover(_) => {
             launch = launch.config(Sync::Defaults.config(implementation)).ready_patience(RECOVERY_MAX);
         }
+        Work::JustStarted { has_jetstream: true } => launch = launch.config(Sync::Defaults.config(implementation)),
         Work::Reopen(_) => {
             launch = launch.config(Sync::Lazy.config(implementation)).ready_patience(RECOVERY_MAX);
             if Path::new(TMPFS).is_dir() {
@@ -152,7 +153,7 @@ pub fn run(
         | Work::Connect { .. }
         | Work::IdleConnections { .. }
         | Work::Subscriptions { .. }
-        | Work::JustStarted => {}
+        | Work::JustStarted { has_jetstream: false } => {}
     }
     let mut server = launch.start()?;
     let figures = perform(&mut server, (tls, number, scale), scenario.work);
@@ -187,6 +188,6 @@ fn perform(
         Work::JetStream(work) => work.run(round),
         Work::IdleConnections { count } => memory::idle_connections(round, count),
         Work::Subscriptions { count } => memory::subscriptions(round, count),
-        Work::JustStarted => memory::just_started(round),
+        Work::JustStarted { .. } => memory::just_started(round),
     }
 }

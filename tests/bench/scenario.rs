@@ -85,7 +85,7 @@ pub enum Work {
     /// Memory of subscriptions on one connection.
     Subscriptions { count: u64 },
     /// Memory of a server that has just started.
-    JustStarted,
+    JustStarted { has_jetstream: bool },
 }
 
 /// What a row should reach; all ratios are ours / Go.
@@ -373,7 +373,12 @@ fn memory() -> Vec<Scenario> {
     vec![
         plain("mem.conn2000", Work::IdleConnections { count: 2000 }, bytes(8.0 * 1024.0)),
         plain("mem.sub1M", Work::Subscriptions { count: 1_000_000 }, bytes(250.0)),
-        plain("mem.start", Work::JustStarted, bytes(7.0 * 1024.0 * 1024.0)),
+        plain("mem.start", Work::JustStarted { has_jetstream: false }, bytes(7.0 * 1024.0 * 1024.0)),
+        plain(
+            "mem.start.js",
+            Work::JustStarted { has_jetstream: true },
+            Goal { item_ratio: Some(1.0), ..Goal::default() },
+        ),
     ]
 }
 

@@ -79,7 +79,7 @@ const GROUPS: &[Group] = &[
 ];
 
 const MEMORY: &[Load] = &[
-    load("mem.start", "a fresh server without JetStream"),
+    load("mem.start.js", "a fresh server with JetStream"),
     load("mem.conn2000", "an idle connection"),
     load("mem.sub1M", "a subscription"),
 ];

@@ -107,7 +107,8 @@ fn a_step_of_a_purge_writes_the_state_of_a_cumulative_consumer_once() {
         };
         turn(&mut bench, |stream, context| {
             let leader = stream.store_as_mut::<jetstream_replica::LeaderStore>().expect("a leader");
-            let (_, parts) = leader.put_consumer(config, created);
+            let store = leader.put_consumer(config.clone(), created).1.store;
+            let parts = crate::ConsumerParts { config, created, store };
             stream.add_consumer(parts, context).expect("memory doesn't fail");
         });
         assert_eq!(bench.handle(InputKind::Pull, "$JS.API.CONSUMER.MSG.NEXT.S.C", "80").len(), 80);
