@@ -400,17 +400,15 @@ impl<'a> AckSubject<'a> {
         Self::read(subject, Some(u64::MAX))
     }
 
+    /// Returns only the name of the consumer, without a look at the numbers.
+    pub fn consumer_of(subject: &'a str) -> Option<&'a str> {
+        let (_, mut rest) = split_route(subject)?;
+        take_token(&mut rest)?;
+        take_token(&mut rest)
+    }
+
     fn read(subject: &'a str, unreadable: Option<u64>) -> Option<Self> {
-        let rest = subject.strip_prefix(ACK_PREFIX)?;
-        let (route, mut rest) = match rest.bytes().filter(|byte| *byte == b'.').count() + 1 {
-            7 => (None, rest),
-            9.. => {
-                let (domain, behind) = rest.split_once('.')?;
-                let (account_hash, behind) = behind.split_once('.')?;
-                (Some(AckRoute { domain, account_hash }), behind)
-            }
-            _ => return None,
-        };
+        let (route, mut rest) = split_route(subject)?;
         let stream = take_token(&mut rest)?;
         let consumer = take_token(&mut rest)?;
         let mut number = || take_token(&mut rest).and_then(|token| number(token).or(unreadable));
@@ -419,6 +417,20 @@ impl<'a> AckSubject<'a> {
         let consumer_seq = number()?;
         let timestamp_ns = i64::try_from(number()?).ok().or(unreadable.map(|_| -1))?;
         Some(Self { route, stream, consumer, delivered, stream_seq, consumer_seq, timestamp_ns, pending: number()? })
+    }
+}
+
+/// Returns the route of an acknowledgement, and the tokens from the stream on.
+fn split_route(subject: &str) -> Option<(Option<AckRoute<'_>>, &str)> {
+    let rest = subject.strip_prefix(ACK_PREFIX)?;
+    match memchr::memchr_iter(b'.', rest.as_bytes()).count() + 1 {
+        7 => Some((None, rest)),
+        9.. => {
+            let (domain, behind) = rest.split_once('.')?;
+            let (account_hash, behind) = behind.split_once('.')?;
+            Some((Some(AckRoute { domain, account_hash }), behind))
+        }
+        _ => None,
     }
 }
 
@@ -514,6 +526,8 @@ mod tests {
         let parsed = AckSubject::parse(old).expect("valid");
         assert_eq!((parsed.stream, parsed.consumer, parsed.stream_seq, parsed.pending), ("S", "C", 22, 7));
         assert_eq!(parsed.to_string(), old);
+        let subjects = [old, "$JS.ACK._.hash.S.C.1.22.3.17.7", "$JS.ACK.S.C.1"];
+        assert_eq!(subjects.map(AckSubject::consumer_of), [Some("C"), Some("C"), None]);
         let new = AckSubject::parse("$JS.ACK._.abcd.S.C.1.22.3.4.7.random").expect("valid");
         assert_eq!(new.route, Some(AckRoute { domain: "_", account_hash: "abcd" }));
         for bad in ["$JS.ACK.S.C.1.22.3.4", "$JS.ACK.S.C.1.x.3.4.5", "$JS.ACK.S.C.1.2.3.4.5.6", "$JS.ACK.S.C.1..3.4.5"]

@@ -16,7 +16,7 @@ mod subjects;
 mod upstream;
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -109,8 +109,6 @@ pub(crate) struct StreamOwner {
     running: Mutex<Running>,
     /// Whether there is more to do than what waits in the inbox; only changed under the claim.
     has_rest: AtomicBool,
-    /// How many threads wait for the claim or hold it for a command; see [`StreamOwner::claim`].
-    callers: AtomicU8,
     /// Whether it waits for a worker; only the pool uses it.
     pub(crate) is_queued: AtomicBool,
     usage: StreamUsage,
@@ -166,7 +164,6 @@ impl StreamOwner {
             synced: Condvar::new(),
             running: Mutex::new(Running { runner, workspace: Workspace::default() }),
             has_rest: AtomicBool::new(false),
-            callers: AtomicU8::new(0),
             is_queued: AtomicBool::new(false),
             usage: StreamUsage::default(),
             status: SharedStatus::default(),
@@ -389,24 +386,12 @@ impl StreamOwner {
         batch: &mut Batch,
         act: impl FnOnce(&mut StreamRunner, &mut Shell<'_>) -> T,
     ) -> Option<T> {
-        self.claim(batch, |runner, shell| {
+        disk::assert_may_wait();
+        let acted = self.use_claim(self.running.lock(), batch, |runner, shell| {
             self.has_rest.store(false, Ordering::Relaxed);
             shell.feed(runner);
             (act(runner, shell), shell.run_rounds(runner, ROUNDS_MAX, true))
-        })
-    }
-
-    /// Waits for the claim, and uses it. A stream that publishers flood takes only one round at a time meanwhile, or each step of a
-    /// request would wait for millions of messages.
-    fn claim<T>(
-        &self,
-        batch: &mut Batch,
-        act: impl FnOnce(&mut StreamRunner, &mut Shell<'_>) -> (T, Round),
-    ) -> Option<T> {
-        disk::assert_may_wait();
-        self.callers.fetch_add(1, Ordering::Relaxed);
-        let acted = self.use_claim(self.running.lock(), batch, act);
-        self.callers.fetch_sub(1, Ordering::Relaxed);
+        });
         batch.flush();
         acted
     }
@@ -417,7 +402,10 @@ impl StreamOwner {
         batch: &mut Batch,
         act: impl FnOnce(&mut StreamRunner, &mut Shell<'_>) -> T,
     ) -> Option<T> {
-        self.claim(batch, |runner, shell| (act(runner, shell), Round::Done))
+        disk::assert_may_wait();
+        let seen = self.use_claim(self.running.lock(), batch, |runner, shell| (act(runner, shell), Round::Done));
+        batch.flush();
+        seen
     }
 
     /// Repeats a command until it no longer waits for the disk. The claim is free in between.

@@ -53,8 +53,7 @@ impl<'a> FromMemory<'a> {
                 Need::Memory
             }
             InputKind::Ack if input.reply.is_empty() && matches!(input.payload, b"" | b"+ACK") => {
-                let Some(consumer) = AckSubject::parse_answer(text(input.subject)).and_then(|ack| plain(ack.consumer))
-                else {
+                let Some(consumer) = AckSubject::consumer_of(text(input.subject)).and_then(plain) else {
                     return Need::Disk;
                 };
                 let out_max = usize::try_from(consumer.config().max_ack_pending).ok().filter(|max| *max > 0);
