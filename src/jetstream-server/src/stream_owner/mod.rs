@@ -10,6 +10,7 @@
 //! must then do that work.
 
 mod alarm;
+mod callers;
 mod file_gate;
 mod shell;
 mod subjects;
@@ -42,6 +43,7 @@ use super::inbox::Inbox;
 use super::timers::Duty;
 use super::usage::StreamUsage;
 use alarm::Alarm;
+use callers::Callers;
 use file_gate::FileGate;
 use shell::{Round, SharedStatus, Workspace, traced};
 use subjects::Subjects;
@@ -109,6 +111,7 @@ pub(crate) struct StreamOwner {
     running: Mutex<Running>,
     /// Whether there is more to do than what waits in the inbox; only changed under the claim.
     has_rest: AtomicBool,
+    callers: Callers,
     /// Whether it waits for a worker; only the pool uses it.
     pub(crate) is_queued: AtomicBool,
     usage: StreamUsage,
@@ -164,6 +167,7 @@ impl StreamOwner {
             synced: Condvar::new(),
             running: Mutex::new(Running { runner, workspace: Workspace::default() }),
             has_rest: AtomicBool::new(false),
+            callers: Callers::default(),
             is_queued: AtomicBool::new(false),
             usage: StreamUsage::default(),
             status: SharedStatus::default(),
@@ -387,6 +391,7 @@ impl StreamOwner {
         act: impl FnOnce(&mut StreamRunner, &mut Shell<'_>) -> T,
     ) -> Option<T> {
         disk::assert_may_wait();
+        let _calling = self.callers.enter();
         let acted = self.use_claim(self.running.lock(), batch, |runner, shell| {
             self.has_rest.store(false, Ordering::Relaxed);
             shell.feed(runner);
@@ -403,6 +408,7 @@ impl StreamOwner {
         act: impl FnOnce(&mut StreamRunner, &mut Shell<'_>) -> T,
     ) -> Option<T> {
         disk::assert_may_wait();
+        let _calling = self.callers.enter();
         let seen = self.use_claim(self.running.lock(), batch, |runner, shell| (act(runner, shell), Round::Done));
         batch.flush();
         seen

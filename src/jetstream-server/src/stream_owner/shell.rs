@@ -209,7 +209,7 @@ impl<'a> Shell<'a> {
             self.owner.inbox.lock().take_messages(&mut taken);
             self.workspace.is_holding = false;
             is_fed = true;
-            self.ends_rounds |= taken.len() >= FLOOD_MIN && self.owner.callers.load(Ordering::Relaxed) > 0;
+            self.ends_rounds |= taken.len() >= FLOOD_MIN && self.owner.callers.are_present();
             if let Err(fault) = fault::catch(|| self.pass_messages(runner, &mut taken)) {
                 // A failed runner rejects each of them.
                 self.fail(runner, &fault);

@@ -221,7 +221,7 @@ impl Stream {
         }
         let (next_seq, has_more) = self.release_unneeded(from, RELEASE_STEP);
         self.consumers.deletion_step = self.store.assigned();
-        self.has_stepped |= has_more;
+        self.rounds.has_stepped |= has_more;
         if let Some(consumer) = self.consumers.set.give_out(id) {
             consumer.activity().set_leaving(next_seq, next_at);
         }

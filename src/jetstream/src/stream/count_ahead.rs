@@ -35,7 +35,7 @@ impl<'a> CountAhead<'a> {
             self.steps = self.plan(stream);
         }
         let has_more = self.steps.as_mut().is_some_and(|steps| stream.store.prepare_count(steps).unwrap_or(false));
-        stream.has_stepped |= has_more;
+        stream.rounds.has_stepped |= has_more;
         has_more
     }
 

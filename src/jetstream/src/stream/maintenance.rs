@@ -97,5 +97,5 @@ impl Stream {
 
 /// Returns whether a long count, purge or deletion of a consumer has taken a step since the last call.
 pub fn take_stepped(stream: &mut Stream) -> bool {
-    std::mem::take(&mut stream.has_stepped)
+    std::mem::take(&mut stream.rounds.has_stepped)
 }

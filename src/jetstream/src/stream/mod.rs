@@ -121,8 +121,6 @@ pub struct Stream {
     removed: Position,
     /// Whether all of it was purged since it was opened: then even a stream that never had a message has a first sequence.
     is_purged: bool,
-    /// Whether long work has taken a step since maintenance last asked, and has more to take.
-    has_stepped: bool,
     in_flight: InFlight,
     held_acks: HeldAcks,
     postponed: Option<Box<PostponedRequests>>,
@@ -160,7 +158,6 @@ impl Stream {
             durable_seq: state.last_seq,
             removed: Position::default(),
             is_purged: false,
-            has_stepped: false,
             in_flight: InFlight::default(),
             held_acks: HeldAcks::default(),
             postponed: None,

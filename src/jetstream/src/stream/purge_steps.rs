@@ -57,7 +57,7 @@ impl PurgeSteps {
             let step = PurgeRequest { seq: end + 1, keep: 0, ..self.request.clone() };
             self.uncounted = Some(purge_part(stream, &step, true, context)?);
             self.from = end + 1;
-            stream.has_stepped = true;
+            stream.rounds.has_stepped = true;
             return Ok(None);
         }
         if self.from > 0 && self.request.keep == 0 && !filter.is_all() {

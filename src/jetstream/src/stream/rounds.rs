@@ -32,6 +32,8 @@ pub(super) enum PurgeKind {
 #[derive(Debug)]
 pub(super) struct Rounds {
     are_held: bool,
+    /// Whether long work has taken a step since maintenance last asked, and has more to take.
+    pub(super) has_stepped: bool,
     purges: VecDeque<PendingPurge>,
     /// Unused if rounds are held: such a store has the clock of its log.
     clock: LogClock,
@@ -39,7 +41,12 @@ pub(super) struct Rounds {
 
 impl Rounds {
     pub(super) fn of(store: &dyn StreamStore) -> Self {
-        Self { are_held: store.holds_rounds_together(), purges: VecDeque::new(), clock: LogClock::default() }
+        Self {
+            are_held: store.holds_rounds_together(),
+            has_stepped: false,
+            purges: VecDeque::new(),
+            clock: LogClock::default(),
+        }
     }
 
     /// See [`StreamStore::holds_rounds_together`].
