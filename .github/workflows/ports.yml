@@ -21,7 +21,7 @@ jobs:
       # Power cuts and full disks need root. The stage of the clients needs Chromium, which Ubuntu has only as a snap.
       - run: sudo env "PATH=$PATH" "RUSTUP_HOME=$HOME/.rustup" CI=true ./tests/run unit server links cluster faults tools
 
-  # The process tests read /proc, so they are only compiled here.
+  # The package `tests`, with the process tests and the bench, needs Linux: it uses /proc, epoll and network namespaces.
   macos:
     runs-on: macos-15
     timeout-minutes: 90
@@ -30,7 +30,7 @@ jobs:
         with:
           persist-credentials: false
       - run: rustup update stable && rustup default stable
-      - run: cargo check --locked --workspace --all-targets
+      - run: cargo check --locked --workspace --exclude tests --all-targets
       - run: cargo test --locked --package disk --package store --package store-scan --package platform
       - name: Store a message, and read it after a kill
         run: |

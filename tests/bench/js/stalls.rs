@@ -81,6 +81,8 @@ impl Stall {
         preload(&mut client.connection, messages, 4000, subject, &"x".repeat(128))?;
         // The system still writes those messages to the disk, which would count as an effect of the request.
         rustix::fs::sync();
+        // The response comes when the work is done.
+        client.connection.stream.socket().set_read_timeout(Some(BOUND)).map_err(BenchError::io("setting a timeout"))?;
         let mut writer = Writer::new(round.servers().map(Server::address).collect());
         let span = Span::begin_all(round.servers())?;
         let load = under_load(&mut writer, || self.request(&mut client, config, messages))?;
