@@ -244,6 +244,17 @@ fn what_another_program_has_done_since_the_crash_stays_and_is_reported() {
 }
 
 #[test]
+fn the_entries_of_a_stream_that_is_gone_are_dropped_and_counted() {
+    let server = Server::start(&SimDisk::new(1));
+    let _stores = ["S", "T"].map(|name| server.filled(name));
+    let disk = server.disk.after_crash(CrashOutcome::Lost);
+    let without_journal = StoreDirectory::new(Arc::new(disk.clone()), Path::new(ROOT), None);
+    without_journal.delete_stream("A", "S").expect("the disk works");
+    let Replay { writes, dropped, set_aside } = Server::start(&disk).replay;
+    assert_eq!((writes, dropped, set_aside.len()), (1, 1, 0));
+}
+
+#[test]
 fn streams_sync_their_own_blocks_while_the_journal_fails() {
     for operation in [Operation::CreateDir, Operation::Open, Operation::Write, Operation::Sync, Operation::SyncDir] {
         for skip in 0..12 {
