@@ -56,7 +56,7 @@ pub(super) struct Consumers {
     released: Vec<u64>,
     /// There are consumers that can't be run: what they need is not known, so that nothing is removed for lack of need.
     has_absent: bool,
-    account: String,
+    account: Box<str>,
     /// Exists while consumers wait for the count of their pending messages.
     counts: Option<Box<PendingCounts>>,
     pub(super) copy_inbox: Option<Box<CopyInbox>>,
@@ -68,7 +68,7 @@ pub(super) struct Consumers {
 
 impl Consumers {
     pub(super) fn new(account: String) -> Self {
-        Self { account, ..Self::default() }
+        Self { account: account.into(), ..Self::default() }
     }
 
     pub(super) fn account(&self) -> &str {

@@ -89,7 +89,7 @@ pub struct FileBacking {
     pub(super) empty_in_state: Option<u64>,
     /// A state that is written aside, until something happens that it must not outlive.
     pub(super) staged: Option<Box<StateFiles>>,
-    /// Memory for blocks, while the store is opened.
+    /// Memory for blocks: while the store is opened, and from the eviction of one to the read of the next.
     pub(super) buffers: Buffers,
     /// Whether other servers have the messages too.
     pub(super) is_replica: bool,

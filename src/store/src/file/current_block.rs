@@ -38,7 +38,7 @@ pub(super) struct CurrentBlock {
     pub(super) lengths_end: Option<Checksum>,
     /// Whether it was never written to and has no file yet.
     pub(super) is_to_be_made: bool,
-    pub(super) copies: WriteCopies,
+    pub(super) copies: Box<WriteCopies>,
 }
 
 impl CurrentBlock {

@@ -1,7 +1,5 @@
 //! Searches and purges in steps. The owner of a store takes no messages during a call, so one step reads about one block.
 
-use std::collections::VecDeque;
-
 use store_format::record::RECORD_LEN_MIN;
 use store_scan::filter::Filter;
 
@@ -32,7 +30,7 @@ pub enum Searched {
 /// For the filters of the latest purges, the sequence before which they have no match. The blocks of a subject are known only
 /// roughly, so each step of a purge would otherwise read the blocks of all earlier steps again.
 #[derive(Debug, Default)]
-pub(super) struct PurgedPrefixes(VecDeque<(Filter, u64)>);
+pub(super) struct PurgedPrefixes(Vec<(Filter, u64)>);
 
 impl Catalog {
     /// Returns the sequence from which on a purge has to look for matches.
@@ -50,7 +48,7 @@ impl Catalog {
         let purges = &mut self.cache.purged.0;
         purges.retain(|(purged, _)| purged != filter);
         purges.truncate(PURGES_MAX - 1);
-        purges.push_front((filter.clone(), start));
+        purges.insert(0, (filter.clone(), start));
     }
 }
 
