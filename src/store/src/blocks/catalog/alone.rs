@@ -263,7 +263,7 @@ impl<B: Backing> MessageReader<'_, B> {
             return Ok(true);
         }
         let Some(alone) = self.read_alone(index, seq, &mut Alone::of)? else { return Ok(false) };
-        self.catalog.cache.alone = alone;
+        *self.catalog.cache.alone = alone;
         Ok(true)
     }
 }

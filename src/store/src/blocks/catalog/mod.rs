@@ -64,7 +64,7 @@ struct Cache {
     /// How many in a row were taken out close behind the one before.
     taken_run: usize,
     /// The message that was looked at last without its block.
-    alone: alone::Alone,
+    alone: Box<alone::Alone>,
     /// The matches of recent filters, per block.
     counts: filter_counts::FilterCounts,
     purged: steps::PurgedPrefixes,
@@ -75,7 +75,7 @@ struct Cache {
 impl Cache {
     /// Forgets what was found under sequences that are about to be given out again.
     fn forget_sequences(&mut self) {
-        self.alone = alone::Alone::default();
+        *self.alone = alone::Alone::default();
         self.counts.clear();
         self.purged = steps::PurgedPrefixes::default();
     }

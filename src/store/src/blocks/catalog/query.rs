@@ -47,7 +47,7 @@ impl<B: Backing> MessageReader<'_, B> {
             let mut take_and_keep = |record: &Record<'_>, len| (take(record), Alone::of(record, len));
             if let Some((taken, alone)) = self.read_alone(index, seq, &mut take_and_keep)? {
                 // A work queue removes the message next.
-                self.catalog.cache.alone = alone;
+                *self.catalog.cache.alone = alone;
                 return Ok(Some(taken));
             }
         }
