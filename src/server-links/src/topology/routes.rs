@@ -70,6 +70,7 @@ impl Topology {
             if let Goal::Route(route) = target.goal {
                 for server_id in route.earlier_servers.into_iter().chain([route.server_id]) {
                     if !self.is_configured_server(&server_id) {
+                        self.drop_learnt_targets(&server_id);
                         self.close_routes(ClosedReason::RouteRemoved, |id, _| id == server_id);
                         self.replication.dismiss(server_id);
                     }
@@ -218,6 +219,8 @@ impl Topology {
                 route.own_addresses.push(address);
             } else {
                 route.is_balanced = true;
+                let last = route.server_id.clone();
+                self.dial_directly(&last);
             }
             return;
         }
@@ -226,13 +229,32 @@ impl Topology {
         // A server that has restarted has a new ID too, while its old routes may still seem open.
         if is_same_address && self.servers.get(&earlier).is_some_and(|it| it.info.server_name != info.server_name) {
             route.is_balanced = true;
-            route.earlier_servers.insert(earlier);
+            route.earlier_servers.insert(earlier.clone());
         }
         route.earlier_servers.retain(|id| self.servers.contains_key(id));
-        if !configured.is_empty() && !route.is_balanced {
-            self.targets.retain(|_, target| {
-                target.is_configured() || !matches!(&target.goal, Goal::Route(route) if route.server_id == server_id)
-            });
+        if route.is_balanced {
+            self.dial_directly(&earlier);
+        } else if !configured.is_empty() {
+            self.drop_learnt_targets(server_id);
+        }
+    }
+
+    fn drop_learnt_targets(&mut self, server_id: &str) {
+        self.targets.retain(|_, target| {
+            target.is_configured() || !matches!(&target.goal, Goal::Route(route) if route.server_id == server_id)
+        });
+    }
+
+    /// Makes sure that the pool with a server does not depend on a balancer, which may never lead there again.
+    fn dial_directly(&mut self, server_id: &str) {
+        let Some(info) = self.servers.get(server_id).map(|server| &server.info) else { return };
+        let Some(url) = parse_url(&info.ip) else { return };
+        // A server without `advertise` seems to have the address of its balancer.
+        let is_dialled = self.route_targets().any(|(target, route)| {
+            if route.is_balanced { target.urls().any(|it| is_same_port(it, &url)) } else { route.server_id == server_id }
+        });
+        if !is_dialled {
+            self.add_target(learnt_target(info, GOSSIP_BY_ACCEPTOR));
         }
     }
 
@@ -273,6 +295,9 @@ impl Topology {
         }
         server.routes.insert(slot.clone(), connection);
         self.replication.readmit(&info.server_id);
+        if dial.is_some() {
+            self.dial_directly(&info.server_id);
+        }
         let is_first = matches!(slot, Slot::Pool(0) | Slot::Only);
         if dial.is_some() {
             let route_pool_idx = if let Slot::Pool(index) = slot { index } else { 0 };
@@ -377,11 +402,7 @@ impl Topology {
                 return;
             }
         }
-        let route =
-            RouteGoal { server_id: info.server_id.clone(), gossip_mode: info.gossip_mode, ..RouteGoal::default() };
-        let mut target = Target::new(Goal::Route(route), Vec::new(), 0);
-        target.discover(std::slice::from_ref(&info.ip));
-        self.add_target(target);
+        self.add_target(learnt_target(info, info.gossip_mode));
     }
 
     /// Notes that a server is in lame duck mode.
@@ -459,4 +480,12 @@ impl Topology {
             .values()
             .filter_map(|target| if let Goal::Route(route) = &target.goal { Some((target, route)) } else { None })
     }
+}
+
+/// The target for the address that a server has named itself.
+fn learnt_target(info: &PeerInfo, gossip_mode: u8) -> Target {
+    let route = RouteGoal { server_id: info.server_id.clone(), gossip_mode, ..RouteGoal::default() };
+    let mut target = Target::new(Goal::Route(route), Vec::new(), 0);
+    target.discover(std::slice::from_ref(&info.ip));
+    target
 }

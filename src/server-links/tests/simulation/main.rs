@@ -261,6 +261,31 @@ fn a_balancer_leads_to_complete_pools_also_if_it_first_leads_back() {
     }
 }
 
+/// A balancer that takes turns does this to servers that try again in step.
+#[test]
+fn pools_are_completed_although_a_balancer_never_leads_to_the_same_server_again() {
+    for seed in seeds() {
+        let mut network = Network::new(seed);
+        for number in 0..3 {
+            network
+                .start(&format!("cluster {{ name: A, port: 1{number}, routes: [\"nats://127.0.0.1:{BALANCER}\"] }}"));
+        }
+        for _ in 0..network.pick(60) {
+            network.balanced = vec![network.pick(3)];
+            if network.pick(4) == 0 {
+                network.tick();
+            }
+            network.step();
+        }
+        network.balanced = vec![network.pick(3)];
+        network.run(Duration::from_secs(20));
+        for server in &network.servers {
+            let routes = server.peering.records().len();
+            assert_eq!(routes % 4, 0, "a pool is incomplete, seed {seed}");
+        }
+    }
+}
+
 #[test]
 fn the_leafnodes_of_a_hub_that_stops_move_to_the_servers_that_it_has_named() {
     for seed in seeds() {
