@@ -50,6 +50,31 @@ fn tool(command: &str, store_dir: &Path, more: &[&str]) -> Output {
     Command::new(support::nats_rs()).args(["store", command]).arg(store_dir).args(more).output().expect("it runs")
 }
 
+fn finding_of_journal(store_dir: &Path) -> Value {
+    let verified = tool("verify", store_dir, &["--json"]);
+    assert_eq!(verified.status.code(), Some(4), "{verified:?}");
+    let report: Value = serde_json::from_slice(&verified.stdout).expect("it is JSON");
+    let findings = report["findings"].as_array().expect("there are some");
+    findings.iter().find(|found| found["kind"] == "journal").expect("it is one of them").clone()
+}
+
+#[test]
+fn a_journal_that_cannot_be_read_is_a_finding() {
+    let store = after_power_failure();
+    let journal = store.path().join(JOURNAL_DIRECTORY);
+    std::fs::remove_dir_all(&journal).expect("the disk works");
+    std::os::unix::fs::symlink(&journal, &journal).expect("the disk works");
+    assert_eq!(finding_of_journal(store.path())["effect"], "the server does not start");
+}
+
+#[test]
+fn the_tools_report_what_they_drop_from_the_journal() {
+    let store = after_power_failure();
+    std::fs::remove_dir_all(store.path().join("jetstream/$G/streams/S")).expect("the disk works");
+    let prepared = tool("prepare-for-go", store.path(), &["--yes", "--server-stopped"]);
+    assert!(String::from_utf8_lossy(&prepared.stderr).contains("Dropped 1 write "), "{prepared:?}");
+}
+
 #[test]
 fn a_start_replays_the_journal_and_reports_no_loss() {
     let store = after_power_failure();
@@ -102,6 +127,7 @@ fn what_nats_server_has_written_in_the_place_of_an_entry_stays_and_is_reported()
     let mut theirs = start(Implementation::NatsServer, store.path());
     Client::connect(&theirs).publish("S", "");
     theirs.stop().expect("it stops");
+    assert_eq!(finding_of_journal(store.path())["stream"], "S");
 
     let server = start(Implementation::NatsRs, store.path());
     assert_eq!(Client::connect(&server).api("STREAM.MSG.GET.S", &json!({ "seq": 2 }))["message"]["data"], "aXQ=");

@@ -84,6 +84,8 @@ pub enum FindingKind {
     Leftover,
     /// A change of the store was stopped half-way.
     ChangeCutShort,
+    /// The journal of the latest messages cannot be read or replayed.
+    Journal,
     /// A consensus group's file is damaged.
     RaftDamaged,
     /// A consensus group's log does not continue its snapshot, or has a hole.

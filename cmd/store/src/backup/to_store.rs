@@ -114,7 +114,7 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
         consumers: summary.consumers,
     };
     if !args.dry_run {
-        let _held = hold_dir(&store_dir, args.server_stopped)?;
+        let _held = hold_dir(&store_dir, args.server_stopped, invocation)?;
         if let Some(fields) = config.as_object_mut() {
             fields.entry("Created").or_insert_with(|| json!(now().to_string()));
         }

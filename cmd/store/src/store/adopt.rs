@@ -84,7 +84,8 @@ pub fn take_over(store_dir: &Path, keys: &[String]) -> Result<Vec<String>, Comma
     if !root.groups().is_ok_and(|groups| groups.iter().any(|(_, group)| group == META_GROUP)) {
         return Ok(Vec::new());
     }
-    let _held = in_use::hold(&root, true)?;
+    let mut logged = Vec::new();
+    let _held = in_use::hold(&root, true, |line| logged.push(line.to_owned()))?;
     let changer = Changer { root, keys: KeyRing::new(keys), new_key: None, now: now() };
     let convert = || -> Result<_, InspectError> {
         if let Some(id) = interrupted_take_over(&changer.root)? {
@@ -96,5 +97,6 @@ pub fn take_over(store_dir: &Path, keys: &[String]) -> Result<Vec<String>, Comma
     };
     let Summary { losses, steps } = convert().map_err(inspect_error)?;
     let lines = losses.into_iter().map(|loss| format!("loses {loss}")).chain(steps);
-    Ok(lines.map(|line| format!("The take-over from nats-server {line}")).collect())
+    logged.extend(lines.map(|line| format!("The take-over from nats-server {line}")));
+    Ok(logged)
 }

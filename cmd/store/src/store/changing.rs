@@ -13,8 +13,8 @@ use store_format::cipher::ServerKey;
 use store_inspect::change::{Applied, Changer, Plan, Summary, apply};
 use store_inspect::layout::list_or_none;
 
+use super::in_use;
 use super::place::{Place, StoreArgs, inspect_error, now};
-use super::{in_use, journal};
 
 /// How a change is made.
 #[derive(Clone, Debug, clap::Args)]
@@ -65,12 +65,7 @@ pub(super) fn replay_journal(
     if files.is_empty() || !in_use::survey(root).holders.is_empty() {
         return Ok(());
     }
-    let writes = journal::missing_writes(&root.store_dir)?;
-    drop(in_use::hold(root, stopped.server_stopped)?);
-    if writes > 0 {
-        invocation.remark(&format!("Replayed {} from the journal.", quantity::counted(writes, "write")));
-    }
-    Ok(())
+    in_use::hold(root, stopped.server_stopped, |line| invocation.remark(line)).map(drop)
 }
 
 /// Whether servers are known to be stopped.
@@ -207,7 +202,7 @@ pub(super) fn carry_out(
     new_key: Option<ServerKey>,
     invocation: &mut Invocation,
 ) -> Result<(), CommandError> {
-    let _held = in_use::hold(&place.root, stopped.server_stopped)?;
+    let _held = in_use::hold(&place.root, stopped.server_stopped, |line| invocation.remark(line))?;
     let dir = place.root.store_dir.to_string_lossy();
     let changer = Changer { root: place.root.clone(), keys: place.keys.clone(), new_key, now: now() };
     let applied = apply(&changer, plan).map_err(|error| {

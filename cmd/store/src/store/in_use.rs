@@ -17,8 +17,13 @@ pub(super) fn survey(root: &StoreRoot) -> Survey {
     store_lock::survey(&root.own_dir(), &root.jetstream)
 }
 
-/// Refuses a store that a process uses or may use, or that a newer build has written; else holds it until dropped.
-pub(super) fn hold(root: &StoreRoot, is_server_stopped: bool) -> Result<DirLock, CommandError> {
+/// Refuses a store that a process uses or may use, or that a newer build has written; else holds it until dropped. `remark`
+/// learns what became of the journal.
+pub(super) fn hold(
+    root: &StoreRoot,
+    is_server_stopped: bool,
+    remark: impl FnMut(&str),
+) -> Result<DirLock, CommandError> {
     refuse_if_used(root, is_server_stopped)?;
     let held = store_lock::hold(&root.own_dir(), "nats-rs store")
         .map_err(|error| CommandError::new(CommandErrorKind::Refused, error))?;
@@ -26,7 +31,7 @@ pub(super) fn hold(root: &StoreRoot, is_server_stopped: bool) -> Result<DirLock,
         .map_err(|error| CommandError::new(CommandErrorKind::Refused, error))?;
     store::sync_names(&*root.disk, &root.store_dir)
         .map_err(|error| CommandError::new(CommandErrorKind::Failed, error))?;
-    super::journal::replay(&root.store_dir)?;
+    super::journal::replay(&root.store_dir, remark)?;
     // Otherwise the next server would create again what this command removes.
     journal(root).recover().map_err(|error| CommandError::new(CommandErrorKind::Failed, error))?;
     Ok(held)
@@ -62,11 +67,15 @@ pub(super) fn refuse_if_used(root: &StoreRoot, is_server_stopped: bool) -> Resul
 }
 
 /// Takes the lock of a directory that may hold a store already.
-pub(crate) fn hold_dir(store_dir: &Path, is_server_stopped: bool) -> Result<DirLock, CommandError> {
+pub(crate) fn hold_dir(
+    store_dir: &Path,
+    is_server_stopped: bool,
+    invocation: &Invocation,
+) -> Result<DirLock, CommandError> {
     let jetstream = store_dir.join("jetstream");
     fs::create_dir_all(&jetstream).map_err(|error| {
         CommandError::message(CommandErrorKind::Failed, format!("cannot create {}: {error}", jetstream.display()))
     })?;
     let (root, _) = StoreRoot::find(Arc::new(RealDisk), store_dir).map_err(super::inspect_error)?;
-    hold(&root, is_server_stopped)
+    hold(&root, is_server_stopped, |line| invocation.remark(line))
 }

@@ -7,39 +7,50 @@ use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::{quantity, shell};
 use disk::RealDisk;
-use store::{JournalError, MessageJournal};
+use store::{JOURNAL_DIRECTORY, JournalError, MessageJournal, SetAside};
+use store_inspect::finding::{Finding, FindingKind, FindingPlace, Severity};
 use store_inspect::layout::StoreRoot;
 
 use crate::cluster::Overlay;
 
-/// Returns the store as a replay would leave it, and warns if that differs from its files.
-pub(super) fn replayed_view(root: StoreRoot, invocation: &Invocation) -> StoreRoot {
+/// Returns the store as a replay would leave it, and what a replay could not do. It warns if that store differs from the files.
+pub(super) fn replayed_view(root: StoreRoot, invocation: &Invocation) -> (StoreRoot, Vec<Finding>) {
+    let finding = |account: &str, stream: &str, message: String| {
+        let place = FindingPlace { account, stream, consumer: None, file: JOURNAL_DIRECTORY.to_owned() };
+        Finding::new(Severity::Error, FindingKind::Journal, &place, message)
+    };
     let view = Arc::new(Overlay::default());
     let (journal, replay) = match MessageJournal::open(view.clone(), &root.store_dir) {
         Ok(opened) => opened,
         Err(error) => {
-            invocation.remark(&format!("warning: {error}"));
-            return root;
+            let unreadable = finding("", "", error.to_string())
+                .effect("the server does not start")
+                .next("remove the cause; removing the journal's files gives up the messages that only they have");
+            return (root, vec![unreadable]);
         }
     };
+    let mut findings = Vec::new();
     for error in journal.failed_blocks() {
-        invocation.remark(&format!("warning: {error}"));
+        findings.push(finding("", "", error.to_string()).effect("its stream stays offline").next("remove the cause"));
     }
-    for set_aside in &replay.set_aside {
-        invocation.remark(&format!(
-            "warning: the journal does not fit the stream {}, which was changed or damaged after a crash; it may lack messages",
-            quantity::one_line(&set_aside.stream)
-        ));
+    for SetAside { account, stream, .. } in &replay.set_aside {
+        let message =
+            format!("the journal does not fit the stream {stream}, which was changed or damaged after a crash");
+        findings.push(
+            finding(account, stream, message)
+                .effect("after a power failure, it may lack acknowledged messages")
+                .next("the next start keeps their records in the stream's quarantine; publish what is missing again"),
+        );
     }
     if replay.writes == 0 {
-        return root;
+        return (root, findings);
     }
     invocation.remark(&format!(
         "warning: the latest messages are only in the journal, and are included here; nats-server and earlier releases need \
          this first: {}",
         prepare_command(&root.store_dir)
     ));
-    StoreRoot { disk: view, ..root }
+    (StoreRoot { disk: view, ..root }, findings)
 }
 
 /// Returns how many writes the blocks lack. It changes nothing.
@@ -58,8 +69,15 @@ pub(super) fn refuse_if_incomplete(store_dir: &Path) -> Result<(), CommandError>
 }
 
 /// Replays and empties the journal, as a start does. The caller holds the lock of the store.
-pub(super) fn replay(store_dir: &Path) -> Result<(), CommandError> {
+pub(super) fn replay(store_dir: &Path, mut remark: impl FnMut(&str)) -> Result<(), CommandError> {
     let (journal, replay) = MessageJournal::open(Arc::new(RealDisk), store_dir).map_err(refused)?;
+    if replay.writes > 0 {
+        remark(&format!("Replayed {} from the journal.", quantity::counted(replay.writes, "write")));
+    }
+    if replay.dropped > 0 {
+        let writes = quantity::counted(replay.dropped, "write");
+        remark(&format!("Dropped {writes} from the journal, for streams that no longer exist."));
+    }
     let mut problems = Vec::from_iter(replay.set_aside.iter().map(ToString::to_string));
     let failed = journal.failed_blocks();
     problems.extend(failed.iter().map(ToString::to_string));

@@ -75,7 +75,7 @@ pub enum Command {
     /// Plan, apply or undo a repair
     #[command(subcommand)]
     Repair(repair::Command),
-    /// Prepare the store of a crashed server, or those of a cluster, for nats-server
+    /// Prepare a store or a cluster for nats-server; after a crash, replay the journal
     PrepareForGo(repair::PrepareArgs),
     /// Copy a stream's directory into the store, or convert a clustered server's store for a single server
     Adopt(adopt::Args),

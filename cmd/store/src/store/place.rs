@@ -7,9 +7,10 @@ use clock::{Clock, Timestamp};
 use cmd_base::document::read_text;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::sort;
+use cmd_base::{quantity, sort};
 use disk::RealDisk;
 use store_inspect::InspectError;
+use store_inspect::finding::Finding;
 use store_inspect::key_ring::KeyRing;
 use store_inspect::layout::{Scope, StoreRoot, StreamEntry};
 use store_inspect::stream::StreamReader;
@@ -120,14 +121,24 @@ impl StoreArgs {
 impl Place {
     /// Returns the store for reading, and warns if a server has it open. Its blocks have what only the journal has, so it must not be
     /// changed.
-    pub(super) fn into_view(mut self, invocation: &Invocation) -> Self {
+    pub(super) fn into_view(self, invocation: &Invocation) -> Self {
+        let (view, findings) = self.into_view_and_findings(invocation);
+        for Finding { message, effect, .. } in findings {
+            invocation.remark(&format!("warning: {}; {effect}", quantity::one_line(&message)));
+        }
+        view
+    }
+
+    /// The same, but what is wrong with the journal is returned instead of printed.
+    pub(super) fn into_view_and_findings(mut self, invocation: &Invocation) -> (Self, Vec<Finding>) {
+        let mut findings = Vec::new();
         if let Some(holder) = in_use::survey(&self.root).holders.first() {
             invocation.remark(&format!("warning: the store is in use: {holder}; the data read may be inconsistent"));
         } else {
             in_use::warn_of_unfinished(&self.root, invocation);
-            self.root = journal::replayed_view(self.root, invocation);
+            (self.root, findings) = journal::replayed_view(self.root, invocation);
         }
-        self
+        (self, findings)
     }
 
     /// The streams that are meant: those named, else all of the scope.

@@ -215,7 +215,7 @@ async fn take_back(args: &UndoArgs, invocation: &mut Invocation) -> Result<(), C
         let freed_bytes = discard(&place.root, id).map_err(inspect_error)?;
         return Ok(invocation.output.show(&Discarded { id, freed_bytes })?);
     }
-    let _held = in_use::hold(&place.root, args.stopped.server_stopped)?;
+    let _held = in_use::hold(&place.root, args.stopped.server_stopped, |line| invocation.remark(line))?;
     let failed = |error| {
         let is_unknown = matches!(error, InspectError::NotFound { .. });
         if !is_unknown {

@@ -72,7 +72,7 @@ struct StreamRow {
 
 /// Verifies the streams; errors and warnings end with the status of findings.
 pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let place = args.store.open(invocation)?;
+    let (place, mut findings) = args.store.find()?.into_view_and_findings(invocation);
     let depth = if args.fast && !args.full { Depth::Fast } else { Depth::Full };
     let entries = place.streams(&args.streams)?;
     let mut total = 0;
@@ -83,7 +83,9 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
     let progress = invocation.progress(depth == Depth::Full);
     let bar = progress.byte_bar("verify", total);
     let mut streams = Vec::new();
-    let mut findings = cut_short(&place.root).map_err(inspect_error)?;
+    let is_meant = |found: &Finding| entries.iter().any(|it| it.account == found.account && it.name == found.stream);
+    findings.retain(|found| found.stream.is_empty() || is_meant(found));
+    findings.extend(cut_short(&place.root).map_err(inspect_error)?);
     for entry in &entries {
         let seen = verify_stream(&place.root, entry, &place.keys, depth, &mut |bytes| bar.inc(bytes));
         let seen = seen.map_err(inspect_error)?;
@@ -127,10 +129,13 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
     };
     invocation.output.show(&verified)?;
     let plan = shell::Command::new(["store", "repair", "plan"]).name(&verified.store);
-    let is_raft = |found: &Finding| {
-        found.severity == Severity::Note || found.file.starts_with("nats-rs/raft") || found.file.ends_with("/mark")
+    let has_no_plan = |found: &Finding| {
+        found.severity == Severity::Note
+            || found.kind == FindingKind::Journal
+            || found.file.starts_with("nats-rs/raft")
+            || found.file.ends_with("/mark")
     };
-    let has_plan = !verified.findings.iter().all(is_raft);
+    let has_plan = !verified.findings.iter().all(has_no_plan);
     fail_on_findings(&verified.findings)
         .map_err(|error| if has_plan { error.hint_command("plan a repair", plan) } else { error })
 }

@@ -160,8 +160,7 @@ fn plan_stream(
                 wants_index = true;
                 if !blocks_done.contains(&block) {
                     blocks_done.push(block);
-                    let losses = findings.iter().filter(|other| other.block == Some(block) && other.lost > 0);
-                    let lost: Vec<(u64, u64)> = losses.flat_map(|other| other.sequences.clone()).collect();
+                    let lost = lost_in(block, findings);
                     // What is torn at the end was never written whole.
                     let cost = if finding.kind == FindingKind::TailTorn {
                         String::new()
@@ -236,6 +235,7 @@ fn plan_stream(
             | FindingKind::ConsumerRange
             | FindingKind::Leftover
             | FindingKind::ChangeCutShort
+            | FindingKind::Journal
             | FindingKind::RaftDamaged
             | FindingKind::RaftGap
             | FindingKind::Backup => plan.leave(finding),
@@ -247,6 +247,12 @@ fn plan_stream(
     if extent == Extent::All {
         plan_restoring(plan, entry, findings);
     }
+}
+
+/// The sequences that are lost in a block.
+fn lost_in(block: u64, findings: &[Finding]) -> Vec<(u64, u64)> {
+    let losses = findings.iter().filter(|found| found.block == Some(block) && found.lost > 0);
+    losses.flat_map(|found| found.sequences.clone()).collect()
 }
 
 /// Plans a new index, which gives up the messages of missing blocks.

@@ -82,7 +82,7 @@ pub(super) async fn run(
     let version = args.go_version.unwrap_or_default();
     let layout = (!reports.is_empty()).then(|| Layout::choose(&reports, &args.without, version)).transpose();
     let layout = layout.map_err(|reason| CommandError::message(CommandErrorKind::Refused, reason))?;
-    let held = in_use::hold(&place.root, change.stopped.server_stopped)?;
+    let held = in_use::hold(&place.root, change.stopped.server_stopped, |line| invocation.remark(line))?;
     if let Some(finding) = cut_short(&place.root).map_err(inspect_error)?.pop() {
         return Err(CommandError::message(CommandErrorKind::Refused, finding.message).hint(finding.next));
     }
