@@ -75,7 +75,9 @@ impl PurgeSteps {
             return None;
         }
         let work = 1 + stream.consumers.set.unfiltered_len() as u64 + if filter.is_all() { 0 } else { FILTERED_WORK };
-        let end = stream.store.purge_step_end(filter, self.from, STEP_WORK / work).ok()?;
+        let name = &stream.config.name;
+        let warn = |error: &store::Error| tracing::warn!("JetStream stream '{name}' is purged in one step: {error}");
+        let end = stream.store.purge_step_end(filter, self.from, STEP_WORK / work).inspect_err(warn).ok()?;
         // Consumers know only of durable messages.
         let end = end.filter(|end| *end < to.min(stream.durable_seq))?;
         let mut left = || stream.store.count_matches(std::slice::from_ref(filter), end + 1).unwrap_or(0);
