@@ -10,10 +10,6 @@ const FILE_LINES_MAX: usize = 800;
 /// Lines of a `lib.rs`.
 const LIB_LINES_MAX: usize = 150;
 
-/// Files that may be longer, each with its reason.
-const LONG_FILES: &[(&str, &str)] =
-    &[("src/server-core/src/imports.rs", "it has both directions of a service import: the request and its replies")];
-
 /// Names that say nothing about what a file owns.
 const EMPTY_NAMES: [&str; 6] = ["util", "common", "helpers", "types", "misc", "v2"];
 
@@ -160,7 +156,7 @@ fn files_are_short_enough_to_be_read() {
         let lines = text.lines().take_while(|line| *line != "#[cfg(test)]").count();
         let name = relative(path);
         let max = if name.ends_with("/lib.rs") { LIB_LINES_MAX } else { FILE_LINES_MAX };
-        if lines > max && !LONG_FILES.iter().any(|(exception, _)| *exception == name) {
+        if lines > max {
             long.push(format!("{name}: {lines} lines, {max} are allowed"));
         }
     }

@@ -24,6 +24,7 @@ mod peer;
 mod publish_internal;
 mod remote_latency;
 mod run;
+mod services;
 mod session;
 mod shares;
 mod subscription;
@@ -49,8 +50,7 @@ pub use frames::{
     FrameReceiver, HubState, HubStateCell, LeafnodeCarrier, Neighbours, ReplicationHost, ReplicationSender,
 };
 pub use imports::{
-    CROSSINGS_MAX, ImportChain, ImportingSubscription, OwedReply, ReplyRoutes, ServiceRoute, install_services,
-    install_services_of, remove_services, sweep_replies,
+    CROSSINGS_MAX, ImportChain, ImportingSubscription, OwedReply, ReplyRoutes, ServiceRoute, sweep_replies,
 };
 pub use interest::{Interest, InterestKey, Matches, RemoteEntry, Scope};
 pub use interest_watch::InterestWatch;
@@ -65,6 +65,7 @@ pub use peer::{
 };
 pub use publish_internal::{publish_all, publish_internal};
 pub use remote_latency::join_remote_latency;
+pub use services::{install_services, install_services_of, remove_services};
 pub use session::{
     Admission, ClientSession, CookieCredentials, Greeting, LogLine, SessionOutput, asks_for_websocket,
     closed_reason_of, expiry_error,
