@@ -251,7 +251,11 @@ impl Topology {
         let Some(url) = parse_url(&info.ip) else { return };
         // A server without `advertise` seems to have the address of its balancer.
         let is_dialled = self.route_targets().any(|(target, route)| {
-            if route.is_balanced { target.urls().any(|it| is_same_port(it, &url)) } else { route.server_id == server_id }
+            if route.is_balanced {
+                target.urls().any(|it| is_same_port(it, &url))
+            } else {
+                route.server_id == server_id
+            }
         });
         if !is_dialled {
             self.add_target(learnt_target(info, GOSSIP_BY_ACCEPTOR));
