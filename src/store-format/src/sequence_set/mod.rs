@@ -72,16 +72,22 @@ impl SequenceSet {
     /// Adds `seq`; returns whether it was new.
     pub fn insert(&mut self, seq: u64) -> bool {
         let (chunk, word, bit) = place(seq);
+        self.insert_word(chunk, word, bit)
+    }
+
+    /// Adds the sequences of `added`, which is not 0; returns whether any was new.
+    fn insert_word(&mut self, chunk: u64, word: usize, added: u64) -> bool {
         if self.is_full(chunk) {
             return false;
         }
         let bitmap = self.partial.entry(chunk).or_insert_with(|| Box::new([0; CHUNK_WORDS]));
         let Some(bits) = bitmap.get_mut(word) else { return false };
-        if *bits & bit != 0 {
+        let new = added & !*bits;
+        if new == 0 {
             return false;
         }
-        *bits |= bit;
-        self.len += 1;
+        *bits |= new;
+        self.len += u64::from(new.count_ones());
         if bitmap.iter().all(|bits| *bits == u64::MAX) {
             self.partial.remove(&chunk);
             self.add_full(chunk, chunk);
@@ -94,22 +100,36 @@ impl SequenceSet {
         if first > last {
             return;
         }
-        // Chunks that are covered whole become a run; the edges go in one by one.
+        // Chunks that are covered whole become a run; the edges go in word by word.
         let first_full = first.div_ceil(CHUNK_LEN);
         let end_full = (last / CHUNK_LEN) + u64::from(last % CHUNK_LEN == CHUNK_LEN - 1);
         if first_full >= end_full {
-            for seq in first..=last {
-                self.insert(seq);
-            }
-            return;
+            return self.insert_words(first, last);
         }
-        for seq in first..first_full * CHUNK_LEN {
-            self.insert(seq);
+        if first < first_full * CHUNK_LEN {
+            self.insert_words(first, first_full * CHUNK_LEN - 1);
         }
         self.fill_chunks(first_full, end_full - 1);
-        if let Some(after) = end_full.checked_mul(CHUNK_LEN) {
-            for seq in after..=last {
-                self.insert(seq);
+        if let Some(after) = end_full.checked_mul(CHUNK_LEN).filter(|after| *after <= last) {
+            self.insert_words(after, last);
+        }
+    }
+
+    fn insert_words(&mut self, first: u64, last: u64) {
+        for word_first in (first / 64..=last / 64).map(|word| word * 64) {
+            let (chunk, word, _) = place(word_first);
+            self.insert_word(chunk, word, word_mask(word_first, first, last));
+        }
+    }
+
+    /// Adds all of another set. Costs depend on its size in memory, not on the number of its runs.
+    pub fn insert_all(&mut self, other: &Self) {
+        for (first, last) in &other.full {
+            self.fill_chunks(*first, *last);
+        }
+        for (chunk, bitmap) in &other.partial {
+            for (word, bits) in bitmap.iter().enumerate().filter(|(_, bits)| **bits != 0) {
+                self.insert_word(*chunk, word, *bits);
             }
         }
     }
@@ -346,11 +366,16 @@ fn count_within(bitmap: &Bitmap, chunk_first: u64, first: u64, last: u64) -> u64
         if word_last < first || word_first > last {
             continue;
         }
-        let low = u64::MAX << first.saturating_sub(word_first).min(63);
-        let high = u64::MAX >> word_last.saturating_sub(last).min(63);
-        total += u64::from((bits & low & high).count_ones());
+        total += u64::from((bits & word_mask(word_first, first, last)).count_ones());
     }
     total
+}
+
+/// The bits of `first..=last` in the word that begins at `word_first`. The two overlap.
+fn word_mask(word_first: u64, first: u64, last: u64) -> u64 {
+    let low = u64::MAX << first.saturating_sub(word_first).min(63);
+    let high = u64::MAX >> (word_first + 63).saturating_sub(last).min(63);
+    low & high
 }
 
 fn bitmap_runs(chunk_first: u64, bitmap: &Bitmap) -> Vec<(u64, u64)> {
@@ -385,14 +410,18 @@ mod tests {
     enum Step {
         Insert(u64),
         InsertRange(u64, u64),
+        /// A run with a hole, as another set.
+        InsertAll(u64, u64),
         Remove(u64),
         RemoveBelow(u64),
     }
 
     fn steps() -> impl Strategy<Value = Vec<Step>> {
         let step = (0..8_u8, 0..9000_u64, 0..6000_u64).prop_map(|(kind, a, b)| match kind {
-            0..=2 => Step::Insert(a),
-            3 | 4 => Step::InsertRange(a, a + b),
+            0 | 1 => Step::Insert(a),
+            2 => Step::InsertRange(a, a + b % 100),
+            3 => Step::InsertRange(a, a + b),
+            4 => Step::InsertAll(a, a + b),
             5 | 6 => Step::Remove(a),
             _ => Step::RemoveBelow(a / 2),
         });
@@ -409,6 +438,11 @@ mod tests {
                     Step::InsertRange(first, last) => {
                         set.insert_range(first, last);
                         model.extend(first..=last);
+                    }
+                    Step::InsertAll(first, last) => {
+                        let seqs = (first..=last).filter(|seq| *seq != first + 9);
+                        set.insert_all(&seqs.clone().collect());
+                        model.extend(seqs);
                     }
                     Step::Remove(seq) => prop_assert_eq!(set.remove(seq), model.remove(&seq)),
                     Step::RemoveBelow(seq) => {

@@ -167,9 +167,7 @@ impl<B: Backing> BlockStore<B> {
             if block.first.seq > next {
                 deleted.insert_range(next, block.first.seq - 1);
             }
-            for (first, last) in block.deleted.ranges() {
-                deleted.insert_range(first, last);
-            }
+            deleted.insert_all(&block.deleted);
             next = block.last.seq + 1;
         }
         if self.catalog.msgs() > 0 && next <= self.catalog.last().seq {
