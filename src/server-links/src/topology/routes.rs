@@ -70,7 +70,7 @@ impl Topology {
             if let Goal::Route(route) = target.goal {
                 for server_id in route.earlier_servers.into_iter().chain([route.server_id]) {
                     if !self.is_configured_server(&server_id) {
-                        self.drop_learnt_targets(&server_id);
+                        self.remove_targets(ClosedReason::RouteRemoved, |target| is_learnt(target, &server_id));
                         self.close_routes(ClosedReason::RouteRemoved, |id, _| id == server_id);
                         self.replication.dismiss(server_id);
                     }
@@ -235,27 +235,21 @@ impl Topology {
         if route.is_balanced {
             self.dial_directly(&earlier);
         } else if !configured.is_empty() {
-            self.drop_learnt_targets(server_id);
+            self.targets.retain(|_, target| !is_learnt(target, server_id));
         }
-    }
-
-    fn drop_learnt_targets(&mut self, server_id: &str) {
-        self.targets.retain(|_, target| {
-            target.is_configured() || !matches!(&target.goal, Goal::Route(route) if route.server_id == server_id)
-        });
     }
 
     /// Makes sure that the pool with a server does not depend on a balancer, which may never lead there again.
     fn dial_directly(&mut self, server_id: &str) {
         let Some(info) = self.servers.get(server_id).map(|server| &server.info) else { return };
         let Some(url) = parse_url(&info.ip) else { return };
-        // A server without `advertise` seems to have the address of its balancer.
+        let address = url.host.parse().ok().zip(url.port).map(|(ip, port)| SocketAddr::new(ip, port));
         let is_dialled = self.route_targets().any(|(target, route)| {
-            if route.is_balanced {
-                target.urls().any(|it| is_same_port(it, &url))
-            } else {
-                route.server_id == server_id
+            if !route.is_balanced {
+                return route.server_id == server_id;
             }
+            // A server without `advertise` seems to have the address of its balancer.
+            address.is_some() && route.address == address || target.urls().any(|known| is_same_port(known, &url))
         });
         if !is_dialled {
             self.add_target(learnt_target(info, GOSSIP_BY_ACCEPTOR));
@@ -492,4 +486,8 @@ fn learnt_target(info: &PeerInfo, gossip_mode: u8) -> Target {
     let mut target = Target::new(Goal::Route(route), Vec::new(), 0);
     target.discover(std::slice::from_ref(&info.ip));
     target
+}
+
+fn is_learnt(target: &Target, server_id: &str) -> bool {
+    !target.is_configured() && matches!(&target.goal, Goal::Route(route) if route.server_id == server_id)
 }

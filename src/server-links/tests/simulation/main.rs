@@ -279,9 +279,11 @@ fn pools_are_completed_although_a_balancer_never_leads_to_the_same_server_again(
         }
         network.balanced = vec![network.pick(3)];
         network.run(Duration::from_secs(20));
-        for server in &network.servers {
+        for (number, server) in network.servers.iter().enumerate() {
             let routes = server.peering.records().len();
-            assert_eq!(routes % 4, 0, "a pool is incomplete, seed {seed}");
+            // The server that the balancer leads to stays alone if the others have found each other.
+            let is_alone = routes == 0 && network.balanced == [number];
+            assert!(is_alone || routes == 4 || routes == 8, "{routes} routes, seed {seed}");
         }
     }
 }
