@@ -31,11 +31,15 @@ pub(super) fn replayed_view(root: StoreRoot, invocation: &Invocation) -> (StoreR
     };
     let mut findings = Vec::new();
     for error in journal.failed_blocks() {
-        findings.push(finding("", "", error.to_string()).effect("its stream stays offline").next("remove the cause"));
+        // The path ends with ACCOUNT/streams/STREAM/msgs/BLOCK.
+        let name = |from_end| error.path.iter().nth_back(from_end).unwrap_or_default().to_string_lossy();
+        let failed = finding(&name(4), &name(2), error.to_string());
+        findings.push(failed.effect("its stream stays offline").next("remove the cause"));
     }
     for SetAside { account, stream, .. } in &replay.set_aside {
+        let name = quantity::one_line(&format!("{account} > {stream}"));
         let message =
-            format!("the journal does not fit the stream {stream}, which was changed or damaged after a crash");
+            format!("the journal does not fit the stream '{name}', which was changed or damaged after a crash");
         findings.push(
             finding(account, stream, message)
                 .effect("after a power failure, it may lack acknowledged messages")
