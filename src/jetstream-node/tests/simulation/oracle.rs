@@ -136,6 +136,8 @@ impl World {
         assert!(first.cluster_id() == metadata.cluster_id(), "two clusters have begun");
         let is_read = |server: &Server| metadata.server(server.id).is_none() || server.level >= metadata.level();
         assert!(self.servers.iter().all(is_read), "the level rises before all servers are upgraded");
+        // Also of older metadata: one server can act on a revision that the others have passed within one change.
+        self.record_releases(metadata, changed);
         if self.metadata.as_ref().is_some_and(|newest| newest.revision() >= revision) {
             return;
         }
@@ -190,6 +192,11 @@ impl World {
             self.history(record.id).record_config(&record.config);
             self.oracle.streams.insert(record.id, (record.name().to_owned(), record.created));
             self.oracle.memory_streams.extend((record.config.storage == StorageType::Memory).then_some(record.id));
+        }
+    }
+
+    fn record_releases(&mut self, metadata: &ClusterMetadata, changed: &[StreamId]) {
+        for record in metadata.streams().filter(|record| changed.contains(&record.id)) {
             // Judged here without the rule that the servers use.
             let reported = record.assignment.reported_membership();
             let is_released = |id: &ServerId| {
