@@ -214,6 +214,12 @@ impl World {
         self.slots().for_each(|slot| self.kill(slot));
         // The clocks of the servers differ by less.
         self.run_for(3 * SECOND);
+        // Two quick restarts put terms up to 10 s ahead of the clocks. Restored servers cannot outbid those before then.
+        let logs = self.servers.iter().flat_map(|server| server.files.log.states());
+        let last_term = logs.map(|state| state.term).max().unwrap_or_default();
+        let millis = |slot: &usize| self.servers[*slot].clock(self.now).wall.nanos().unsigned_abs() / 1_000_000;
+        let earliest = restored.iter().map(millis).min().unwrap_or_default();
+        self.run_for(last_term.saturating_sub(earliest) * MS);
         (self.oracle, self.histories, self.metadata) = imaged;
         for slot in restored.iter().copied() {
             self.servers[slot].files = self.servers[slot].image.take().expect("an image");
