@@ -3,11 +3,13 @@
 //! Waits are measured in monotonic time ([`Moment`]), which cannot be set. Times that are needed after a restart are stored
 //! as wall-clock time ([`Timestamp`]), because monotonic time starts at 0 with each start of the server.
 
+use std::time::Duration;
+
 use clock::{Moment, Now, Timestamp};
 
 /// If the two clocks differ by less than this, the wall clock was not set: a thread can be interrupted between reading one clock
 /// and the other, and time servers adjust the wall clock in small steps.
-const CHANGE_NANOS_MIN: u64 = 250_000_000;
+pub(super) const CHANGE_MIN: Duration = Duration::from_millis(250);
 
 /// Monotonic time, and what the wall clock shows at each moment of it.
 #[derive(Debug)]
@@ -32,7 +34,7 @@ impl ConsumerClock {
     /// Notices that the wall clock was set. Returns the change in nanoseconds, by which the caller changes stored times.
     pub(super) fn follow_wall_clock(&mut self, now: Now) -> Option<i64> {
         let change = origin_nanos(now).saturating_sub(self.origin_nanos);
-        if change.unsigned_abs() < CHANGE_NANOS_MIN {
+        if Duration::from_nanos(change.unsigned_abs()) < CHANGE_MIN {
             return None;
         }
         self.origin_nanos = self.origin_nanos.saturating_add(change);

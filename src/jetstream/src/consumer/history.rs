@@ -1,4 +1,5 @@
-//! [`History`]: what has happened to a consumer and its messages, for `doctor`. No delivery depends on it.
+//! [`History`]: what has happened to a consumer and its messages, for `doctor`. Deliveries depend only on its
+//! delays, and only when the clock is set.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -103,6 +104,11 @@ impl History {
         if delays.len() > 2 * state.pending.len() + DELAYS_KEPT {
             delays.retain(|seq, _| state.pending.contains_key(seq));
         }
+    }
+
+    /// Whether a NAK has delayed a message since the consumer was opened.
+    pub(super) fn is_delayed(&self, seq: u64) -> bool {
+        self.events.as_ref().is_some_and(|events| events.delays.contains_key(&seq))
     }
 
     /// Notes whether an acknowledgement is late. Due before it takes effect.

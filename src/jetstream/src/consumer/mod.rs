@@ -198,8 +198,12 @@ impl Consumer {
     /// so that they are right after a restart.
     fn read_time(&mut self, context: &StreamContext<'_>) -> Moment {
         if let Some(nanos) = self.clock.follow_wall_clock(context.now) {
-            let shifted = stored_state::shift_times(&mut *self.store, nanos);
+            let is_delayed = |seq| self.history.is_delayed(seq);
+            let shifted = stored_state::shift_times(&mut *self.store, nanos, context.now.wall, is_delayed);
             self.note(shifted);
+            if nanos > 0 && !self.store.state().pending.is_empty() {
+                self.redelivery.check_by(context.now.mono);
+            }
             self.pause.follow_wall_clock(&self.config, &self.clock, context.now.mono);
         }
         self.clock.read(context.now)

@@ -7,6 +7,7 @@ use store::{ConsumerStore, StoredMessage, StreamStore};
 use store_format::consumer::{ConsumerState, SequencePair};
 use store_format::consumer_switches::SwitchState;
 
+use super::consumer_clock::CHANGE_MIN;
 use super::settings::Settings;
 use crate::environment::StreamContext;
 
@@ -172,14 +173,25 @@ pub(super) fn adapt_state(
     Ok(switches)
 }
 
-/// Moves the delivery times of pending messages, after the wall clock was set by `nanos`.
-pub(super) fn shift_times(store: &mut dyn ConsumerStore, nanos: i64) -> store::Result<()> {
+/// Moves the delivery times of pending messages, after the wall clock was set by `nanos` and shows `now`.
+///
+/// A time that was in the future stays if the clock has advanced, unless the message `is_delayed` by a NAK. It was stored before
+/// the consumer was opened on a clock that was behind, as on a machine that starts before it has asked a time server.
+pub(super) fn shift_times(
+    store: &mut dyn ConsumerStore,
+    nanos: i64,
+    now: Timestamp,
+    is_delayed: impl Fn(u64) -> bool,
+) -> store::Result<()> {
     if store.state().pending.is_empty() {
         return Ok(());
     }
     let mut state = store.state().clone();
-    for pending in state.pending.values_mut() {
-        pending.delivered_at = Timestamp::from_nanos(pending.delivered_at.nanos().saturating_add(nanos));
+    for (seq, pending) in &mut state.pending {
+        let shifted = Timestamp::from_nanos(pending.delivered_at.nanos().saturating_add(nanos));
+        if nanos < 0 || shifted <= now + CHANGE_MIN || is_delayed(*seq) {
+            pending.delivered_at = shifted;
+        }
     }
     store.force_update(state)?;
     Ok(())

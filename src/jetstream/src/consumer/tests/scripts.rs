@@ -90,6 +90,12 @@ impl Runner {
                 (0..number(count)).for_each(|_| bench.deliver_late(parse_duration(span).expect("a duration")));
             }
             "set-back" => bench.now.wall = bench.now.wall - parse_duration(rest).expect("a duration"),
+            "set-forward" => bench.now.wall = bench.now.wall + parse_duration(rest).expect("a duration"),
+            "restart-behind" => {
+                bench.sync();
+                bench.now.wall = bench.now.wall - parse_duration(rest).expect("a duration");
+                bench.crash(CrashOutcome::Lost);
+            }
             "listen" => bench.listens(rest, true),
             "unlisten" => bench.listens(rest, false),
             "pressure" => bench.ears.pressure = u8::try_from(number(rest)).expect("per cent"),
