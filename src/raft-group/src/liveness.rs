@@ -62,8 +62,10 @@ struct Other {
     server: ServerId,
     /// Incarnation and synced position in its last server heartbeat.
     current: (Incarnation, u64),
-    /// The same pair for its previous incarnation.
+    /// The same pair for an earlier incarnation, see [`Other::for_next_incarnation`].
     earlier: Option<(Incarnation, u64)>,
+    /// Whether the position has risen in the current incarnation.
+    has_written: bool,
     /// `None` while it is offline.
     heard: Option<Moment>,
     /// When it was last heard before it last went offline.
@@ -72,6 +74,15 @@ struct Other {
 }
 
 impl Other {
+    /// Returns what its next incarnation must compare with its log.
+    ///
+    /// One that has started on an old image writes nothing before it has recorded that. If it ends first, the next one needs the
+    /// same evidence.
+    fn for_next_incarnation(&self) -> (Incarnation, u64) {
+        let is_unrecorded = |(_, position): &(Incarnation, u64)| !self.has_written && *position > self.current.1;
+        self.earlier.filter(is_unrecorded).unwrap_or(self.current)
+    }
+
     /// Takes the server for offline. Returns whether it was not before.
     fn lose(&mut self) -> bool {
         self.lost = self.heard.or(self.lost);
@@ -188,9 +199,9 @@ impl Liveness {
         synced_position: u64,
         stats: Bytes,
     ) -> ServerHeartbeat {
-        let remembered = self
-            .other(to)
-            .and_then(|other| if other.current.0 == incarnation { other.earlier } else { Some(other.current) });
+        let remembered = self.other(to).and_then(|other| {
+            if other.current.0 == incarnation { other.earlier } else { Some(other.for_next_incarnation()) }
+        });
         ServerHeartbeat { incarnation: self.incarnation, synced_position, remembered, stats }
     }
 
@@ -205,11 +216,14 @@ impl Liveness {
             }
         };
         if heartbeat.incarnation == other.current.0 {
+            other.has_written |= current > other.current;
             other.current = other.current.max(current);
             return None;
         }
         // A lower number is a restart too: from an image of the disk, with a clock that is behind.
-        other.earlier = Some(std::mem::replace(&mut other.current, current));
+        other.earlier = Some(other.for_next_incarnation());
+        other.current = current;
+        other.has_written = false;
         other.lose();
         Some(ServerChange::Restarted(from))
     }
@@ -259,5 +273,27 @@ impl Liveness {
 
     fn other_mut(&mut self, server: ServerId) -> Option<&mut Other> {
         self.others.binary_search_by_key(&server, |other| other.server).ok().map(|at| &mut self.others[at])
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_old_image_is_remembered_until_its_server_writes_again() {
+        let mut liveness = Liveness::new(ServerId(1), Incarnation(1), Moment::default());
+        let mut hear = |incarnation, synced_position| {
+            let incarnation = Incarnation(incarnation);
+            let sent = |liveness: &Liveness| liveness.heartbeat(ServerId(2), incarnation, 0, Bytes::new()).remembered;
+            let before = sent(&liveness);
+            let heartbeat = ServerHeartbeat { incarnation, synced_position, remembered: None, stats: Bytes::new() };
+            liveness.handle_heartbeat(ServerId(2), &heartbeat);
+            assert_eq!(sent(&liveness), before, "the order of the first heartbeats does not matter");
+            before.map(|(incarnation, position)| (incarnation.0, position))
+        };
+        assert_eq!(hear(5, 100), None);
+        assert_eq!([hear(6, 40), hear(7, 40), hear(7, 41)], [Some((5, 100)); 3]);
+        assert_eq!(hear(8, 41), Some((7, 41)));
     }
 }
