@@ -64,6 +64,8 @@ pub(crate) struct Oracle {
     deletions: BTreeMap<(String, Timestamp), StreamId>,
     /// Servers that metadata has released from a stream.
     released: BTreeSet<(usize, StreamId)>,
+    /// The server IDs that metadata has assigned to a stream at any time.
+    assigned: BTreeSet<(ServerId, StreamId)>,
     /// Logs that were to be removed. A power failure can bring one back after its snapshot was deleted.
     removed: BTreeSet<(StreamId, PeerId)>,
     /// Servers that have begun to delete a replica. A crash can leave its log without its files.
@@ -202,7 +204,13 @@ impl World {
             let is_released = |id: &ServerId| {
                 !record.assignment.wants(*id) && reported.is_some_and(|it| it.members.iter().all(|it| it.server != *id))
             };
-            let released = self.servers.iter().enumerate().filter(|(_, server)| server.ids.iter().all(is_released));
+            self.oracle.assigned.extend(record.assignment.servers_with_data.iter().map(|id| (*id, record.id)));
+            // If the present ID was assigned, this membership was committed after the earlier IDs had ended. They may still be
+            // listed in it, but a quorum without them has all their entries.
+            let is_current = reported.is_some_and(|it| it.version == record.assignment.version);
+            let is_superseded = |id| is_current && self.oracle.assigned.contains(&(id, record.id)) && is_released(&id);
+            let is_free = |server: &Server| is_superseded(server.id) || server.ids.iter().all(is_released);
+            let released = self.servers.iter().enumerate().filter(|(_, server)| is_free(server));
             self.oracle.released.extend(released.map(|(slot, _)| (slot, record.id)));
         }
     }
