@@ -286,7 +286,7 @@ fn two_clusters_with_gateways_share_one_jetstream() {
     ];
     for (right, wrong, reason) in mistakes {
         restarted.kill().unwrap();
-        std::fs::write(restarted.config_path(), config.replace(right, wrong)).unwrap();
+        std::fs::write(restarted.config_path(), config.replace(right, &support::with_keys(wrong))).unwrap();
         restarted.restart().unwrap();
         let names_link = || {
             let probe = restarted.monitor("/readyz")?.text();
