@@ -107,7 +107,8 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
                 world.lose_meta(false);
                 world.heal();
             }
-            let is_outdated = !world.one_in(3);
+            // The first loss has been the case without outdated servers. Only some losses with them forget a stream.
+            let is_outdated = !world.one_in(3) || !profile.is_short;
             world.lose_meta(is_outdated);
         }
         Some(Trial::LostQuorum) => {
