@@ -19,7 +19,13 @@ STREAMS = {"S": "s", "$MQTT_S": "m"}
 
 
 async def pull(side, stream, consumer):
-    return await side.client.request(f"$JS.API.CONSUMER.MSG.NEXT.{stream}.{consumer}", b"1", PATIENCE, old_style=True)
+    """Pulls as clients do. A cluster of nats-servers can overlook a request that arrives while its consumer is being resumed."""
+    body = json.dumps({"batch": 1, "expires": 2 * SECOND}).encode()
+    for _ in range(int(PATIENCE) // 2):
+        message = await side.client.request(f"$JS.API.CONSUMER.MSG.NEXT.{stream}.{consumer}", body, PATIENCE, old_style=True)
+        if message.reply:
+            return message
+    raise AssertionError(f"{stream} > {consumer} delivers nothing")
 
 
 async def take_all(side, stream, consumer, count):
