@@ -2,6 +2,8 @@
 
 use clock::Timestamp;
 use store_format::consumer::ConsumerState;
+#[cfg(doc)]
+use store_scan::consumer::ConsumerRefusal;
 use store_scan::consumer::{ConsumerStoreConfig, Delivery, SwitchChange};
 
 use crate::consumer::StateWrite;
