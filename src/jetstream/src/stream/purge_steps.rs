@@ -80,7 +80,7 @@ impl PurgeSteps {
         let end = stream.store.purge_step_end(filter, self.from, STEP_WORK / work).inspect_err(warn).ok()?;
         // Consumers know only of durable messages.
         let end = end.filter(|end| *end < to.min(stream.durable_seq))?;
-        let mut left = || stream.store.count_matches(std::slice::from_ref(filter), end + 1).unwrap_or(0);
-        (keep == 0 || left() >= keep).then_some(end)
+        let mut left = || stream.store.count_matches(std::slice::from_ref(filter), end + 1).inspect_err(warn).ok();
+        (keep == 0 || left()? >= keep).then_some(end)
     }
 }
