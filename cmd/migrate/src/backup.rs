@@ -19,13 +19,13 @@ use serde_json::{Value, json};
 use store::StoredMessage;
 use store_backup::{BackupItem, BackupWriter, read_backup};
 
-use crate::cutover::create;
-use crate::position::Search;
+use crate::position::{Search, create_at};
 use crate::relay::reader::{Inboxes, Reader, Stored};
+use crate::rules::Facts;
 use crate::rules::consumer::{self, Position};
 use crate::rules::state::SavedStream;
 use crate::rules::stream::{self, without_origin_identity};
-use crate::side::{Side, unless_gone};
+use crate::side::Side;
 use crate::task::{failed, for_all, persist};
 
 /// How long a server may take for a chunk of a restore, and for its end.
@@ -43,8 +43,10 @@ pub(crate) struct Written {
     info: StreamInfo,
     /// The state of the backup.
     state: StreamState,
-    /// The consumers that their configurations describe better than a position does.
-    fresh: Vec<ConsumerConfig>,
+    /// The names of the consumers in the backup.
+    included: Vec<String>,
+    /// The consumers that were left out, because their configurations describe them better than their positions do.
+    fresh: Vec<(ConsumerConfig, u64)>,
 }
 
 impl Backups<'_> {
@@ -59,9 +61,8 @@ impl Backups<'_> {
         let name = &saved.config.name;
         let config = stream::staged(&saved.wanted, id);
         let folder = scratch.join(Rng::from_system().alphanumeric(8));
-        let stage = |own: &ConsumerConfig| consumer::staged(own, &saved.wanted, &target.facts);
-        let Written { info, state, fresh } = loop {
-            let written = self.write(saved, &config, stage, &folder).await?;
+        let Written { info, state, included, fresh } = loop {
+            let written = self.write(saved, &config, Some(&target.facts), &folder).await?;
             let Written { info, state, .. } = &written;
             // A mirror continues from its origin, wherever its backup ends.
             if config.mirror.is_some() || (state.last_seq >= saved.final_seq && !self.side.has_grown(info).await?) {
@@ -96,22 +97,19 @@ impl Backups<'_> {
             let shown = |state: &StreamState| format!("{} messages up to sequence {}", state.messages, state.last_seq);
             return Err(failed(format!("the copy has {}, and the source {}", shown(&got), shown(&state))));
         }
-        // Other streams would drop messages while a consumer is missing.
-        for_all(fresh.iter().filter(|_| config.retention == RetentionPolicy::Limits), async |own| {
-            persist(async || unless_gone(target.jetstream.delete_consumer(name, &own.durable_name).await)).await?;
-            create(target, name, own).await
-        })
-        .await?;
+        target.wait_until_listed(name, &included).await?;
+        for_all(&fresh, async |(own, seq)| create_at(target, name, own, *seq).await).await?;
         fs::remove_dir_all(&folder).ok();
         Ok(info)
     }
 
-    /// Writes a backup that `backup restore` accepts into a new directory.
+    /// Writes a backup that `backup restore` accepts into a new directory. For a `target`, its consumers are staged, and
+    /// the caller creates the fresh ones.
     pub(crate) async fn write(
         &self,
         saved: &SavedStream,
         config: &StreamConfig,
-        stage: impl Fn(&ConsumerConfig) -> ConsumerConfig,
+        target: Option<&Facts>,
         folder: &Path,
     ) -> Result<Written, CommandError> {
         let name = &config.name;
@@ -121,10 +119,15 @@ impl Backups<'_> {
         let mut fresh = Vec::new();
         for (found, own) in consumers.iter().filter_map(|it| Some((it, saved.consumers.get(&it.name)?))) {
             let Position { seq, is_fresh } = Search::new(self.side, &info, own).position(saved, found).await?;
-            fresh.extend(is_fresh.then(|| stage(own)));
+            let own = target.map_or_else(|| own.clone(), |facts| consumer::staged(own, &saved.wanted, facts));
+            // Other streams would drop messages while a consumer is missing.
+            if is_fresh && target.is_some() && config.retention == RetentionPolicy::Limits {
+                fresh.push((own, seq));
+                continue;
+            }
             let position = json!({ "consumer_seq": found.delivered.consumer_seq, "stream_seq": seq.saturating_sub(1) });
             let state = json!({ "delivered": position, "ack_floor": position });
-            entries.push((found.name.clone(), json!({ "config": stage(own), "state": state })));
+            entries.push((found.name.clone(), json!({ "config": own, "state": state })));
         }
         fs::remove_dir_all(folder).ok();
         fs::create_dir_all(folder)?;
@@ -159,8 +162,9 @@ impl Backups<'_> {
         spool.finish().map_err(io::Error::other)?.into_inner().map_err(io::Error::from)?;
         let folder = folder.to_owned();
         let head = json!({ "config": config, "state": state });
+        let included = entries.iter().map(|(name, _)| name.clone()).collect();
         blocking(move || Ok(assemble(&folder, &head, &entries)?)).await?;
-        Ok(Written { info, state, fresh })
+        Ok(Written { info, state, included, fresh })
     }
 }
 

@@ -9,7 +9,6 @@ use async_nats::HeaderMap;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use jetstream_api::headers::EXPECTED_LAST_SEQUENCE;
-use jetstream_api::request::ConsumerAction;
 use jetstream_api::{
     ConsumerConfig, ConsumerInfo, DeliverPolicy, ErrorCode, PubAckResponse, RetentionPolicy, StreamConfig, StreamInfo,
 };
@@ -17,7 +16,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::backup::Backups;
 use crate::follow::Follower;
-use crate::position::Search;
+use crate::position::{Search, create_at};
 use crate::relay::forward::Forwarder;
 use crate::rules::consumer::{self, HELD_UNTIL, Placing};
 use crate::rules::state::{SavedStream, State, opening_waves, waves};
@@ -67,12 +66,12 @@ impl Cutover<'_> {
                 saved.consumers.contains_key(&it.name) || it.config.as_ref().is_some_and(consumer::is_held)
             };
             for_all(target.consumers(name).await?.into_iter().filter(is_left), async |left| {
-                persist(async || unless_gone(target.jetstream.delete_consumer(name, &left.name).await)).await
+                target.delete_consumer(name, &left.name).await
             })
             .await?;
             let early = saved.consumers.values().filter(|it| consumer::keeps_config(&saved.config, it, &target.facts));
             for_all(early, async |config| {
-                create(target, name, &consumer::staged(config, &saved.wanted, &target.facts)).await
+                target.create_consumer(name, &consumer::staged(config, &saved.wanted, &target.facts)).await
             })
             .await
         })
@@ -81,7 +80,7 @@ impl Cutover<'_> {
             let stand_in = stream::stand_in(&saved.wanted, &self.state.id);
             persist(async || target.jetstream.create_stream(&stand_in).await).await?;
             for_all(saved.consumers.values(), async |config| {
-                create(target, &stand_in.name, &consumer::staged(config, &saved.wanted, &target.facts)).await
+                target.create_consumer(&stand_in.name, &consumer::staged(config, &saved.wanted, &target.facts)).await
             })
             .await
         })
@@ -248,18 +247,18 @@ impl Cutover<'_> {
                     if placed.deliver_policy != config.deliver_policy {
                         tell_policy();
                     }
-                    create(target, name, &placed).await
+                    create_at(target, name, &placed, position.seq).await
                 }
                 // After a refusal, the position is before the consumer's start time, where it already is.
                 Placing::Reset(seq) => reset(target, name, &info.name, seq).await.map(drop),
                 Placing::Rewind(fixed) => {
-                    create(target, name, &config).await?;
+                    target.create_consumer(name, &config).await?;
                     if reset(target, name, &info.name, fixed.opt_start_seq).await? {
                         return Ok(());
                     }
                     tell_policy();
-                    persist(async || unless_gone(target.jetstream.delete_consumer(name, &info.name).await)).await?;
-                    create(target, name, &fixed).await
+                    target.delete_consumer(name, &info.name).await?;
+                    create_at(target, name, &fixed, position.seq).await
                 }
             }
         };
@@ -311,12 +310,6 @@ pub(crate) async fn each<'a, T>(
 
 pub(crate) fn named<'a>(streams: &'a BTreeMap<String, SavedStream>, names: &[&str]) -> Vec<&'a SavedStream> {
     names.iter().filter_map(|name| streams.get(*name)).collect()
-}
-
-pub(crate) async fn create(target: &Side, stream: &str, config: &ConsumerConfig) -> Result<(), CommandError> {
-    persist(async || target.jetstream.create_consumer(stream, config, ConsumerAction::CreateOrUpdate).await)
-        .await
-        .map(drop)
 }
 
 /// Returns whether the consumer's deliver policy has allowed the reset.

@@ -443,7 +443,7 @@ impl Migration<'_> {
             let name = &saved.config.name;
             let written = self.scratch().join("backup");
             if !backups.join(name).exists() && old.find(name).await?.is_some() {
-                Backups { side: old, inboxes: &inboxes }.write(saved, &saved.config, Clone::clone, &written).await?;
+                Backups { side: old, inboxes: &inboxes }.write(saved, &saved.config, None, &written).await?;
                 backup::keep(&written, &backups.join(name))?;
             }
         }

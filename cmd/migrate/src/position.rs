@@ -1,5 +1,5 @@
-//! Finds where a consumer continues. One that has acknowledged nothing may report the ack floor 0 wherever it has started, so
-//! its start is searched in the stream.
+//! Finds where a consumer continues, and creates it there. One that has acknowledged nothing may report the ack floor 0
+//! wherever it has started, so its start is searched in the stream.
 
 use std::cell::Cell;
 
@@ -13,12 +13,42 @@ use jetstream_api::{ConsumerConfig, ConsumerInfo, DeliverPolicy, StoredMessage, 
 use crate::rules::consumer::{self, Position, StartByTime};
 use crate::rules::state::SavedStream;
 use crate::side::Side;
-use crate::task::{for_all, persist};
+use crate::task::{for_all, persist, warn};
 
 /// A search stops after about this many requests, because publishers wait. The consumer then starts earlier than it did.
 const REQUESTS_MAX: usize = 2048;
 /// In a cluster, the time of a consumer and those of its messages may come from different servers.
 const CLOCK_SKEW_NS: i64 = 5_000_000_000;
+/// With five replicas, all these creations miss the stream's leader for about one consumer in 7,500.
+const CREATIONS_MAX: usize = 40;
+
+/// Creates a consumer whose configuration makes it start at `seq` in the complete stream.
+///
+/// nats-server chooses a consumer's leader at random, so a consumer that may have started too early is created again.
+pub(crate) async fn create_at(
+    target: &Side,
+    stream: &str,
+    config: &ConsumerConfig,
+    seq: u64,
+) -> Result<(), CommandError> {
+    let name = &config.durable_name;
+    for attempt in 0..CREATIONS_MAX {
+        if attempt > 0 {
+            target.delete_consumer(stream, name).await?;
+        }
+        let created = target.create_consumer(stream, config).await?;
+        let Some(server) = consumer::doubted_leader(&created, seq, &target.facts) else { return Ok(()) };
+        let info = persist(async || target.jetstream.stream(stream).await).await?;
+        let takes_all = config.deliver_policy == DeliverPolicy::LastPerSubject && info.config.max_msgs_per_subject == 1;
+        if takes_all || info.cluster.is_some_and(|group| group.leader == server) {
+            return Ok(());
+        }
+    }
+    warn(&format!(
+        "the consumer {stream} > {name} may receive older messages too: its server may lag behind the stream"
+    ));
+    Ok(())
+}
 
 /// The messages of a stream as one consumer sees them.
 pub(crate) struct Search<'a> {

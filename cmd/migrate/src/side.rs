@@ -1,5 +1,6 @@
 //! [`Side`]: the source or the target of a migration.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use client::secret::Environment;
@@ -7,7 +8,8 @@ use client::{Connection, ConnectionSettings, Context, ContextJetStream, JetStrea
 use clock::Rng;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use jetstream_api::{ApiError, ConsumerInfo, ErrorCode, PubAckResponse, StreamConfig, StreamInfo};
+use jetstream_api::request::ConsumerAction;
+use jetstream_api::{ApiError, ConsumerConfig, ConsumerInfo, ErrorCode, PubAckResponse, StreamConfig, StreamInfo};
 
 use crate::rules::Facts;
 use crate::rules::consumer::READER_PREFIX;
@@ -84,6 +86,31 @@ impl Side {
 
     pub(crate) async fn delete(&self, name: &str) -> Result<(), CommandError> {
         persist(async || unless_gone(self.jetstream.delete_stream(name).await)).await.map(drop)
+    }
+
+    pub(crate) async fn delete_consumer(&self, stream: &str, name: &str) -> Result<(), CommandError> {
+        persist(async || unless_gone(self.jetstream.delete_consumer(stream, name).await)).await.map(drop)
+    }
+
+    /// Creates a consumer, or updates the one that an earlier attempt has created.
+    pub(crate) async fn create_consumer(
+        &self,
+        stream: &str,
+        config: &ConsumerConfig,
+    ) -> Result<ConsumerInfo, CommandError> {
+        persist(async || self.jetstream.create_consumer(stream, config, ConsumerAction::CreateOrUpdate).await).await
+    }
+
+    /// Waits until a restored stream lists these consumers. A consumer that is not listed would never be resumed.
+    ///
+    /// Observed: a cluster of nats-server 2.15.1 confirms a restore before its meta leader knows the consumers.
+    pub(crate) async fn wait_until_listed(&self, stream: &str, consumers: &[String]) -> Result<(), CommandError> {
+        persist(async || {
+            let listed = BTreeSet::from_iter(self.jetstream.consumer_names(stream).await?);
+            let Some(absent) = consumers.iter().find(|name| !listed.contains(*name)) else { return Ok(()) };
+            Err(CommandError::message(CommandErrorKind::Unavailable, format!("the copy lacks the consumer {absent}")))
+        })
+        .await
     }
 
     /// Gives the stream that has `config` the `max_bytes` and `consumer_limits` of `wanted`, unless it has these already.

@@ -12,18 +12,7 @@ fn run_script(name: &str, arguments: &str) {
 
 #[test]
 fn an_account_moves_and_returns() {
-    let run = |arguments: &str| run_script("there_and_back", arguments);
-    run("go ours commit operator");
-    if test_size::is_long() {
-        for (source, target) in DIRECTIONS {
-            run(&format!("{source} {target} kills mqtt"));
-            run(&format!("{source}*3 {target}*3 kills leaders mqtt"));
-        }
-        for sides in ["2.12.8 ours", "2.10.26 ours", "go*3 ours", "go ours*3", "go*3 ours*3 operator"] {
-            run(&format!("{sides} commit"));
-        }
-        run("2.10.26 ours commit mqtt");
-    }
+    run_script("there_and_back", "go ours commit operator");
 }
 
 #[test]
@@ -69,4 +58,39 @@ fn a_stored_subject_with_white_space_is_named_and_not_sent() {
 #[test]
 fn the_bench_finds_every_acknowledged_message() {
     run_script("bench", "cutover --gigabytes 0.001 --keys 200 --streams 4 --accounts 2 --rate 100");
+}
+
+/// Migrations between other servers. `.config/nextest.toml` leaves them to a long run.
+mod repeated {
+    use super::{DIRECTIONS, run_script};
+
+    #[test]
+    fn an_account_moves_between_servers_amid_kills() {
+        for (source, target) in DIRECTIONS {
+            run_script("there_and_back", &format!("{source} {target} kills mqtt"));
+        }
+    }
+
+    #[test]
+    fn an_account_moves_between_clusters_amid_kills() {
+        for (source, target) in DIRECTIONS {
+            run_script("there_and_back", &format!("{source}*3 {target}*3 kills leaders mqtt"));
+        }
+    }
+
+    #[test]
+    fn an_account_moves_from_older_releases_and_to_other_sizes() {
+        for sides in
+            ["2.12.8 ours", "2.10.26 ours", "2.10.26 ours mqtt", "go*3 ours", "go ours*3", "go*3 ours*3 operator"]
+        {
+            run_script("there_and_back", &format!("{sides} commit"));
+        }
+    }
+
+    #[test]
+    fn consumers_keep_their_starts_while_the_replicas_of_a_copy_are_filled() {
+        for sides in ["ours*3 go*3", "go*3 ours*3"] {
+            run_script("large_copy", sides);
+        }
+    }
 }

@@ -18,19 +18,9 @@ ACCESS = Passwords(A='mappings { "e.>": "e.v1.>", a: b, b: c, w: [{dest: x, weig
 STREAMS = {"S": "s", "$MQTT_S": "m"}
 
 
-async def pull(side, stream, consumer):
-    """Pulls as clients do. A cluster of nats-servers can overlook a request that arrives while its consumer is being resumed."""
-    body = json.dumps({"batch": 1, "expires": 2 * SECOND}).encode()
-    for _ in range(int(PATIENCE) // 2):
-        message = await side.client.request(f"$JS.API.CONSUMER.MSG.NEXT.{stream}.{consumer}", body, PATIENCE, old_style=True)
-        if message.reply:
-            return message
-    raise AssertionError(f"{stream} > {consumer} delivers nothing")
-
-
 async def take_all(side, stream, consumer, count):
     """Returns the sequences of a consumer's messages, of which there must be no more."""
-    seqs = [(await pull(side, stream, consumer)).metadata.sequence.stream for _ in range(count)]
+    seqs = [(await side.pull(stream, consumer)).metadata.sequence.stream for _ in range(count)]
     assert not (await side.api(f"CONSUMER.INFO.{stream}.{consumer}"))["num_pending"], (stream, consumer, seqs)
     return seqs
 
@@ -60,9 +50,9 @@ async def add_consumers(side, stream, prefix):
     expected = {"last": [8, 9, 10], "repeated": [8, 9, 10], "filtered": [2], "new": [9, 10], "sequence": [6, 7, 8, 9, 10],
                 "time": [7, 8, 9, 10], "each": [2, 8], "replaced": [8, 9, 10]}
     for _ in range(3):
-        await side.client.request((await pull(side, stream, "repeated")).reply, b"-NAK", PATIENCE)
+        await side.client.request((await side.pull(stream, "repeated")).reply, b"-NAK", PATIENCE)
     for name in [*expected, "last"]:
-        await pull(side, stream, name)
+        await side.pull(stream, name)
     return expected
 
 

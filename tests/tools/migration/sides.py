@@ -79,6 +79,7 @@ class Side:
         kind, _, size = description.partition("*")
         self.name = name
         self.access = access
+        self.is_ours = kind == "ours"
         self.size = int(size or 1)
         self.release = (2, 15) if kind in SIDES else tuple(map(int, kind.split(".")[:2]))
         self.servers = [Server(workspace, SIDES.get(kind, kind), f"{name}{index}") for index in range(self.size)]
@@ -158,6 +159,16 @@ class Side:
             gets = [self.api(f"STREAM.MSG.GET.{stream}", {"seq": seq}, True) for seq in seqs[start:start + 200]]
             found.update({got["message"]["seq"]: got["message"] for got in await asyncio.gather(*gets) if "message" in got})
         return found
+
+    async def pull(self, stream, consumer):
+        """Only a cluster of nats-servers gets several requests: it can overlook one while the consumer is being resumed."""
+        seconds = int(PATIENCE) if self.is_ours or self.size == 1 else 2
+        body = json.dumps({"batch": 1, "expires": seconds * SECOND}).encode()
+        for _ in range(int(PATIENCE) // seconds):
+            message = await self.client.request(f"$JS.API.CONSUMER.MSG.NEXT.{stream}.{consumer}", body, PATIENCE, old_style=True)
+            if message.reply:
+                return message
+        raise AssertionError(f"{stream} > {consumer} delivers nothing")
 
     async def kill_leader(self, stream):
         if self.size > 1:

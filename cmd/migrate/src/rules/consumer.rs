@@ -125,6 +125,17 @@ pub(crate) fn first_delivered(info: &ConsumerInfo, latest: &[u64], by_time: Opti
     }
 }
 
+/// The leader of a new consumer, if it may have chosen a start before `seq` because its replica of the stream lags.
+///
+/// In a cluster of nats-servers, a consumer's leader finds the start in its own replica, which is filled only after a restore
+/// was confirmed. The reported start shows that, except with `last_per_subject`, which chooses a message for each subject.
+pub(crate) fn doubted_leader<'a>(created: &'a ConsumerInfo, seq: u64, target: &Facts) -> Option<&'a str> {
+    let is_early = created.delivered.stream_seq.saturating_add(1) < seq;
+    let has_many_starts = created.config.as_ref().is_some_and(|it| it.deliver_policy == DeliverPolicy::LastPerSubject);
+    let group = created.cluster.as_ref().filter(|_| !target.is_nats_rs)?;
+    (is_early || has_many_starts).then_some(group.leader.as_str())
+}
+
 /// How a consumer of a followed stream gets its position.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Placing {

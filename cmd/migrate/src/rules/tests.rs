@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 use cmd_base::output::View;
 use jetstream_api::switches::{AccountFeatures, ORDER_BY, ORDER_BY_KEY, SwitchesInfo};
 use jetstream_api::{
-    ConsumerConfig, ConsumerInfo, DeliverPolicy, Placement, RetentionPolicy, StreamConfig, StreamInfo, StreamSource,
-    StreamSourceInfo, StreamState,
+    ClusterInfo, ConsumerConfig, ConsumerInfo, DeliverPolicy, Placement, RetentionPolicy, StreamConfig, StreamInfo,
+    StreamSource, StreamSourceInfo, StreamState,
 };
 
 use super::Facts;
-use super::consumer::{Placing, Position, StartByTime, first_delivered, placing, resume_seq};
+use super::consumer::{Placing, Position, StartByTime, doubted_leader, first_delivered, placing, resume_seq};
 use super::holdings::{Holdings, surplus_below};
 use super::mapping::{BothMappings, Mapping, Mappings};
 use super::plan::Survey;
@@ -363,6 +363,24 @@ fn origins_come_before_the_streams_that_depend_on_them() {
     assert_eq!(opening_waves(&state.streams).concat(), ["X", "Y", "A", "C", "B"]);
     let written = serde_json::to_vec(&state).expect("it has only texts and numbers");
     assert_eq!(serde_json::from_slice::<State>(&written).expect("it was just written"), state);
+}
+
+#[test]
+fn only_a_cluster_of_nats_servers_can_start_a_consumer_too_early() {
+    let created = |deliver_policy, start: u64| {
+        let config = Some(ConsumerConfig { deliver_policy, ..ConsumerConfig::default() });
+        let cluster = Some(ClusterInfo { leader: "n1".to_owned(), ..ClusterInfo::default() });
+        let mut created = ConsumerInfo { config, cluster, ..ConsumerInfo::default() };
+        created.delivered.stream_seq = start - 1;
+        created
+    };
+    let go = facts(5);
+    assert_eq!(doubted_leader(&created(DeliverPolicy::New, 7), 7, &go), None);
+    for doubted in [created(DeliverPolicy::New, 6), created(DeliverPolicy::LastPerSubject, 7)] {
+        assert_eq!(doubted_leader(&doubted, 7, &go), Some("n1"));
+        assert_eq!(doubted_leader(&doubted, 7, &Facts { is_nats_rs: true, ..facts(5) }), None);
+        assert_eq!(doubted_leader(&ConsumerInfo { cluster: None, ..doubted }, 7, &go), None);
+    }
 }
 
 #[test]
