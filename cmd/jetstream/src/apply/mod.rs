@@ -23,7 +23,7 @@ use self::plan::{Action, Step};
 pub struct Args {
     #[command(flatten)]
     file: FileArgument,
-    /// Delete streams that the file omits, and consumers that it omits of streams it contains
+    /// Delete the streams, buckets and object stores that the file omits, and the omitted consumers of its streams
     #[arg(long)]
     prune: bool,
     /// Only print the differences; exit status 4 if there are any
@@ -36,7 +36,7 @@ pub struct Args {
 pub struct DiffArgs {
     #[command(flatten)]
     file: FileArgument,
-    /// Also report streams and consumers that the file omits
+    /// Also report what apply --prune would delete
     #[arg(long)]
     prune: bool,
 }
