@@ -64,7 +64,7 @@ const GROUPS: &[Group] = &[
     Group {
         title: "JetStream with three replicas",
         loads: &[
-            load("daily.r3.pub1", "1 waiting publisher"),
+            charted("daily.r3.pub1", "1 waiting publisher"),
             charted("daily.r3.pub50.streams50", "50 waiting publishers, 50 streams"),
             charted("cl.r3.async256", "1 publisher, 256 messages in flight"),
         ],
@@ -175,7 +175,7 @@ fn files(root: &Path, results: &Results) -> Result<[(&'static str, String); 3], 
     let page = fs::read_to_string(root.join("docs/performance.md"))?;
     let page = replace(&page, "results", &tables::results(results)?)?;
     let page = replace(&page, "losses", &tables::losses(results)?)?;
-    let image = "![Throughput and CPU time of nats-rs and nats-server under eight loads](docs/performance.svg)\n";
+    let image = "![Throughput and CPU time of nats-rs and nats-server under several loads](docs/performance.svg)\n";
     let readme = replace(&fs::read_to_string(root.join("README.md"))?, "chart", image)?;
     Ok([("docs/performance.md", page), ("docs/performance.svg", chart::draw(results)?), ("README.md", readme)])
 }
