@@ -97,17 +97,8 @@ impl ClusterLaunch {
     /// # Errors
     /// As of [`Launch::start`] and [`Cluster::wait_ready`].
     pub fn start(self) -> Result<Cluster> {
-        let mut cluster = self.spawn()?;
-        match cluster.wait_ready() {
-            // New servers of nats-server 2.10 rarely form a meta group that leaves one of them out for good.
-            Err(error) if cluster.servers.iter().all(|server| server.log().contains("Version:  2.10.")) => {
-                eprintln!("the nats-servers start again with empty directories: {error}");
-                (0..cluster.servers.len()).try_for_each(|index| cluster.kill(index))?;
-                (0..cluster.servers.len()).try_for_each(|index| cluster.replace(index))?;
-                cluster.wait_ready()?;
-            }
-            ready => ready?,
-        }
+        let cluster = self.spawn()?;
+        cluster.wait_ready()?;
         Ok(cluster)
     }
 

@@ -263,8 +263,12 @@ fn start_process(
 ) -> Result<Child> {
     let output = File::options().create(true).append(true).open(log).map_err(Error::io("opening the server's log"))?;
     let errors = output.try_clone().map_err(Error::io("opening the server's log"))?;
+    // nats-server 2.10.26 starts the goroutine that sends Raft's messages before it stores the system account. If another thread
+    // runs that goroutine at once, the server never sends any.
+    let has_start_race = program.iter().any(|part| part == "2.10.26");
     Command::new(program)
         .args(arguments)
+        .envs(has_start_race.then_some(("GOMAXPROCS", "1")))
         .envs(environment.iter().map(|(name, value)| (name, value)))
         .stdin(Stdio::null())
         .stdout(output)

@@ -148,6 +148,8 @@ fn endure(mut old: Cluster, variant: Variant) {
     old.restart(0).unwrap();
     thread::sleep(DELETION_WAIT);
     assert_holds(&old, "SOLO", 4);
+    // The other two can only elect a leader if both take part.
+    old.wait_ready().unwrap();
     let leader = old.stream_leader("LOG").unwrap();
     old.kill(leader).unwrap();
     publish(&old, "LOG", 14..=14);
