@@ -286,7 +286,7 @@ fn half_handshakes_are_dropped_in_time_while_others_go_on() {
     let server = credentials.start(Implementation::NatsRs, "timeout: 0.5 }");
     let honest_config = unknown_client();
     let mut honest = connect(&server, &honest_config).expect("a connection");
-    let before = server.process().resident_bytes().expect("it runs");
+    let before = server.process().anonymous_bytes().expect("it runs");
     let halves: [&[u8]; 4] =
         [b"", b"\x16", b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03", b"\x16\x03\x01\x40\x00\x01\x00\xff\xff"];
     let mut dawdlers: Vec<Peer> = (0..200)
@@ -310,7 +310,7 @@ fn half_handshakes_are_dropped_in_time_while_others_go_on() {
     for (number, peer) in dawdlers.iter_mut().enumerate().filter(|(number, _)| *number != 2) {
         peer.read_to_close().unwrap_or_else(|error| panic!("dawdler {number}: {error}"));
     }
-    let after = server.process().resident_bytes().expect("it runs");
+    let after = server.process().anonymous_bytes().expect("it runs");
     assert!(after.saturating_sub(before) < 200 * 16 * 1024, "{before} to {after}");
     honest.ping().expect("the honest client goes on");
     server.wait_for_log("TLS handshake timeout").expect("logged");

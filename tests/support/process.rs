@@ -42,6 +42,14 @@ impl Process {
         self.status_bytes("VmRSS:")
     }
 
+    /// Reads the resident memory without the pages of the program, which a server drops after its start and maps again.
+    ///
+    /// # Errors
+    /// [`Error::Io`] when the process has ended.
+    pub fn anonymous_bytes(self) -> Result<u64> {
+        self.status_bytes("RssAnon:")
+    }
+
     /// Reads the largest resident memory since the start, in bytes.
     ///
     /// # Errors
