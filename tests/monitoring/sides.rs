@@ -46,18 +46,22 @@ impl Side {
     /// Connects a client; `json` is what CONNECT says.
     pub fn connect(&mut self, json: &str) -> Result<usize> {
         let mut peer = self.server.open()?;
-        peer.handshake(json)?;
-        Ok(self.keep(peer))
+        let info = peer.handshake(json)?;
+        Ok(self.keep(peer, &info))
     }
 
     /// Opens a connection and says nothing.
     pub fn open(&mut self) -> Result<usize> {
         let mut peer = self.server.open()?;
-        peer.info()?;
-        Ok(self.keep(peer))
+        let info = peer.info()?;
+        Ok(self.keep(peer, &info))
     }
 
-    fn keep(&mut self, peer: Peer) -> usize {
+    fn keep(&mut self, peer: Peer, info: &Value) -> usize {
+        // nats-server also numbers its internal clients, so a number may have been used since the start.
+        if let Some(cid) = info["client_id"].as_u64().filter(|_| self.peers.is_empty()) {
+            self.base = cid - 1;
+        }
         self.peers.push(peer);
         self.peers.len() - 1
     }
