@@ -2,7 +2,7 @@
 
 from nats.js import api, errors
 from stored import MEMORY, fill, missing, refusal, state, state_with
-from waiting import PATIENCE
+from waiting import PATIENCE, eventually
 
 
 async def making_and_changing_streams(server):
@@ -128,7 +128,8 @@ async def what_an_account_uses(server):
     await js.add_stream(name="SHORT", subjects=["short"], storage=MEMORY)
     await js.add_consumer("KEPT", durable_name="C")
     await js.publish("kept", b"x" * 1000)
-    info = await js.account_info()
+    # The servers of a cluster exchange their usage at intervals, also those of nats-server.
+    info = await eventually(js.account_info, lambda info: info.storage > 1000)
     return [info.streams, info.consumers, info.storage > 1000, info.memory, info.limits.max_streams, info.domain, info.api.level]
 
 

@@ -154,6 +154,8 @@ export async function what_an_account_uses(server) {
   await jsm.streams.add({ name: "SHORT", subjects: ["short"], storage: "memory" });
   await jsm.consumers.add("KEPT", { durable_name: "C", ack_policy: "explicit" });
   await js.publish("kept", "x".repeat(1000));
+  // The servers of a cluster exchange their usage at intervals, also those of nats-server.
+  await until(async () => (await jsm.getAccountInfo()).storage > 1000);
   const info = await jsm.getAccountInfo();
   return [info.streams, info.consumers, info.storage > 1000, info.memory, info.limits.max_streams, info.domain ?? null, info.api.level];
 }
