@@ -23,7 +23,9 @@ async def main(workspace):
     for _ in range(BATCHES):
         for _ in range(BATCH - 1):
             await old.client.publish("s.bulk", b"x" * 100)
-        last = (await old.request("s.bulk"))["seq"]
+        await old.request("s.bulk")
+    # Messages that nats-rs stores together have the same time, so this one is sent alone.
+    last = (await old.request("s.bulk"))["seq"]
     time = (await old.api(f"STREAM.MSG.GET.{STREAM}", {"seq": last}))["message"]["time"]
     kinds = [({"deliver_policy": "last_per_subject", "filter_subject": "s.*"}, [1, last]),
              ({"deliver_policy": "by_start_time", "opt_start_time": time}, [last]),
