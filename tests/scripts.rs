@@ -42,6 +42,32 @@ fn rerun(path: &str) -> Command {
     command
 }
 
+/// Returns whether these programs are installed. If not, the test is skipped, and must return.
+fn has_programs(names: &[&str]) -> bool {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let is_missing = |name: &&str| !std::env::split_paths(&path).any(|directory| directory.join(name).is_file());
+    let missing: Vec<&str> = names.iter().copied().filter(is_missing).collect();
+    if !missing.is_empty() {
+        support::skip(&format!("it needs {}", missing.join(", ")));
+    }
+    missing.is_empty()
+}
+
+/// The same for the right to create namespaces.
+fn has_namespaces() -> bool {
+    let probe = Command::new("unshare").args(["--mount", "--net", "true"]).output();
+    let is_allowed = probe.is_ok_and(|output| output.status.success());
+    if !is_allowed {
+        support::skip("it needs root");
+    }
+    is_allowed
+}
+
+#[test]
+fn the_runner_installs_or_names_what_is_missing_before_it_builds() {
+    succeed(&mut script("set_up.py"));
+}
+
 #[test]
 fn the_official_clients_behave_alike_on_both_servers() {
     succeed(&mut script("interop/run.py"));
@@ -82,13 +108,10 @@ fn a_sample_of_mqtt_links_and_clusters_works_in_operator_mode() {
 
 #[test]
 fn the_package_can_be_installed_used_and_removed() {
-    let probe = "command -v dpkg-deb && command -v ip && command -v nc.openbsd && command -v wget && unshare --mount --net true";
-    if !Command::new("sh").args(["-c", probe]).output().is_ok_and(|output| output.status.success()) {
-        return support::skip(
-            "it needs root, dpkg, iproute2, netcat-openbsd and wget. To use sudo, run tests/package/run PROGRAM",
-        );
+    let lintian: &[&str] = if test_size::is_long() { &["lintian"] } else { &[] };
+    if has_namespaces() && has_programs(&[&["dpkg-deb", "ip", "nc.openbsd", "wget"], lintian].concat()) {
+        succeed(Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/package/run")).arg(support::nats_rs()));
     }
-    succeed(Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/package/run")).arg(support::nats_rs()));
 }
 
 #[test]
@@ -98,16 +121,14 @@ fn the_links_of_the_manual_lead_somewhere() {
 
 #[test]
 fn the_commands_of_the_manual_work_as_written() {
-    let probe = "command -v ip && command -v openssl && unshare --mount --net true";
-    if !Command::new("sh").args(["-c", probe]).output().is_ok_and(|output| output.status.success()) {
-        return support::skip("it needs root, iproute2 and openssl");
+    if has_namespaces() && has_programs(&["ip", "openssl", "restic"]) {
+        succeed(&mut script("manual/run.py"));
     }
-    succeed(&mut script("manual/run.py"));
 }
 
 /// Whole suites once more, with other servers. `.config/nextest.toml` leaves them to a long run.
 mod repeated {
-    use super::{rerun, script, succeed};
+    use super::{has_programs, rerun, script, succeed};
 
     #[test]
     fn the_official_clients_with_three_replicas() {
@@ -121,7 +142,9 @@ mod repeated {
 
     #[test]
     fn the_main_paths_take_the_recorded_instructions_and_system_calls() {
-        succeed(&mut script("counts/run.py"));
+        if has_programs(&["valgrind", "strace"]) {
+            succeed(&mut script("counts/run.py"));
+        }
     }
 
     #[test]

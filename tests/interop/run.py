@@ -36,6 +36,7 @@ from server import ScenarioServer  # noqa: E402
 from support.programs import GO, OURS, ROOT, node_environment, program, server_command  # noqa: E402
 from support.server import HOST, Workspace  # noqa: E402
 from support.size import is_long  # noqa: E402
+from support.skip import can_run  # noqa: E402
 
 HERE = pathlib.Path(__file__).resolve().parent
 # How long a runner may be silent; a scenario ends itself before.
@@ -113,8 +114,7 @@ def runner(client):
         return Runner([program("ASYNC_NATS_RUNNER")])
     environment = node_environment(HERE / "transport_node") | {"NODE": program("NODE")}
     if client == "chromium":
-        chromium = shutil.which("chromium") or sys.exit("tests/interop: chromium is not on the PATH (Debian: apt-get install chromium)")
-        return Runner([sys.executable, str(HERE / "browser" / "runner.py"), chromium], environment)
+        return Runner([sys.executable, str(HERE / "browser" / "runner.py"), shutil.which("chromium")], environment)
     return Runner([program("NODE"), str(HERE / "transport_node" / "runner.mjs")], environment)
 
 
@@ -206,6 +206,7 @@ def main():
     for side in servers:
         server_command(side)
     clients, differences = asked.client or ALL_CLIENTS, meant_differences()
+    clients = [client for client in clients if client != "chromium" or can_run("the scenarios in a browser", "chromium")]
     with tempfile.TemporaryDirectory() as folder, concurrent.futures.ThreadPoolExecutor(len(LANGUAGES)) as pool:
         make_certificates(pathlib.Path(folder))
         work = [

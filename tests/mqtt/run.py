@@ -21,6 +21,7 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
 from operator_mode import NotApplicable  # noqa: E402
 from scene import CASES, Scene  # noqa: E402
 from support.programs import GO, OURS, server_command  # noqa: E402
+from support.skip import can_run  # noqa: E402
 from three_servers import NeedsOneServer  # noqa: E402
 
 
@@ -67,6 +68,11 @@ def main():
     cases = [case for case in cases if any(name in case.name for name in asked.names or [""])]
     if not cases:
         parser.error("there is no such test")
+    cases = [
+        case
+        for case in cases
+        if not case.name.startswith("clients.mosquitto_") or can_run(f"MQTT {case.name} on {case.side}", "mosquitto_pub")
+    ]
     for side in {case.side for case in cases}:
         server_command(side)
     files_max = resource.getrlimit(resource.RLIMIT_NOFILE)[1]

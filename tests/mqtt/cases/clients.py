@@ -3,7 +3,6 @@
 import json
 import pathlib
 import queue
-import shutil
 import subprocess
 
 import paho.mqtt.client as paho
@@ -116,7 +115,6 @@ def output_of(command, **options):
 
 
 def mosquitto(tool, broker, *arguments):
-    assert shutil.which(tool), f"{tool} is missing: install it (Debian: apt-get install mosquitto-clients)"
     return output_of([tool, "-h", HOST, "-p", str(broker.port), *arguments])
 
 
