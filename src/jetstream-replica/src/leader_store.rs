@@ -8,9 +8,9 @@ use jetstream::LogClock;
 use jetstream::{ConsumerParts, consumer_store_config};
 use jetstream_api::{ConsumerConfig, json};
 use store::{
-    Ahead, Appended, ConsumerStore, CountSteps, Durability, Error, Filter, FilteredState, Limits, Lost, NewMessage,
-    Position, Purge, Purged, Removal, RemovedMessage, Result, ScrubStep, Searched, StoreConfig, StoredMessage,
-    StreamState, StreamStore, SubjectState, SyncOutcome, SyncRequest, UsageChange,
+    Ahead, Appended, ConsumerStore, CountSteps, Durability, Error, Filter, FilteredState, HeldMessages, Limits, Lost,
+    NewMessage, Position, Purge, Purged, Removal, RemovedMessage, Result, ScrubStep, Searched, StoreConfig,
+    StoredMessage, StreamState, StreamStore, SubjectState, SyncOutcome, SyncRequest, UsageChange,
 };
 use store_format::SequenceSet;
 use store_format::message_ids::{KeptMessageIds, MessageId};
@@ -280,6 +280,8 @@ impl StreamStore for LeaderStore {
         fn set_reports_removed(&mut self, reports_removed: bool);
         fn drop_caches(&mut self);
         fn end_read_run(&mut self);
+        fn hold_messages(&mut self) -> Result<HeldMessages>;
+        fn keep_next_block(&mut self, held: &HeldMessages);
         ref fn is_stored(&self, seq: u64) -> bool;
         ref fn schedules(&self) -> Schedules;
         ref fn deleted(&self) -> SequenceSet;

@@ -31,6 +31,8 @@ mod file;
 #[cfg(test)]
 mod fixtures;
 mod held_snapshot;
+#[cfg(test)]
+mod hold_tests;
 mod journal;
 mod ledger;
 mod location;
@@ -56,7 +58,8 @@ mod sync_request;
 mod usage;
 
 pub use blocks::{
-    Backing, BlockStore, CountSteps, Hold, MessageReader, NoBacking, ScrubStep, Searched, SideFiles, supersedes,
+    Backing, BlockStore, CountSteps, HeldMessages, Hold, MessageReader, NoBacking, ScrubStep, Searched, SideFiles,
+    StoreAccess, supersedes,
 };
 pub use config::{Limits, StoreConfig};
 pub use consumer::{ConsumerLocation, FileConsumerStore, MemoryConsumerStore, StateWrite};

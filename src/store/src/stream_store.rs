@@ -7,7 +7,7 @@ use store_format::schedule::{ScheduleEntry, Schedules};
 use store_format::sources::{SourceEntry, Sources};
 use store_scan::filter::Filter;
 
-use crate::blocks::{Backing, BlockStore, CountSteps, ScrubStep, Searched};
+use crate::blocks::{Backing, BlockStore, CountSteps, HeldMessages, ScrubStep, Searched};
 use crate::config::StoreConfig;
 use crate::error::Result;
 use crate::ledger::Position;
@@ -46,6 +46,15 @@ macro_rules! stream_store {
             /// Notes that the next read does not continue the last one, even if it is close. So it loads no whole block if the
             /// message can be read alone.
             fn end_read_run(&mut self);
+
+            /// Holds the messages that are durable now, for a backup.
+            ///
+            /// # Errors
+            /// On a replica: [`crate::Error::Missing`], or the disk fails.
+            fn hold_messages(&mut self) -> Result<HeldMessages>;
+
+            /// Opens or copies the block that [`HeldMessages::next_message`] needs.
+            fn keep_next_block(&mut self, held: &HeldMessages);
 
             /// The last sequence up to which reads from `seq` on need no disk, within one block; `u64::MAX` in the last block and
             /// after it. `None` if the read of `seq` may need it.
@@ -91,6 +100,14 @@ macro_rules! stream_store {
 
             fn memory_end(&self, seq: u64) -> Option<u64> {
                 self.catalog().memory_end(seq)
+            }
+
+            fn hold_messages(&mut self) -> Result<HeldMessages> {
+                HeldMessages::of(self)
+            }
+
+            fn keep_next_block(&mut self, held: &HeldMessages) {
+                held.keep_next(self);
             }
 
             fn end_read_run(&mut self) {

@@ -66,6 +66,22 @@ impl<B: Backing> BlockStore<B> {
         Ok(Appended { seq, timestamp, position })
     }
 
+    /// As [`BlockStore::append_at`] for any later sequence, in a store that is discarded if this fails.
+    ///
+    /// A gap between two messages of one block gets no record, as after a compaction. An old bucket has a gap before nearly
+    /// every message, and would need much more space after a restore than before it.
+    pub fn append_after_gap(&mut self, message: NewMessage<'_>, seq: u64, timestamp: Timestamp) -> Result<Appended> {
+        let gap = seq.saturating_sub(self.catalog.last().seq + 1);
+        let len = encoded_len(message.subject.len(), message.headers.len(), message.payload.len());
+        let used = self.catalog.blocks().back().filter(|block| !block.is_empty()).and_then(|block| block.raw_len);
+        if gap > 0 && seq <= SEQUENCE_MAX && used.is_some_and(|used| used + len <= self.config.block_len) {
+            self.catalog.skip_to(Edge { seq: seq - 1, time: timestamp });
+        } else {
+            self.skip(gap, timestamp)?;
+        }
+        self.append_at(message, seq, timestamp)
+    }
+
     /// Checks whether a message can be stored within `limits`, after the changes that are `ahead` of it.
     ///
     /// # Errors

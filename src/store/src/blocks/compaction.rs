@@ -108,6 +108,7 @@ impl<B: Backing> BlockStore<B> {
         let Some(index) = self.catalog.index_of(number) else { return Ok(()) };
         let Some(bytes) = self.compacted(index, listed)? else { return Ok(()) };
         let is_last = index + 1 == self.catalog.blocks().len();
+        self.message_holds.keep(self, index);
         self.outdate_checkpoint();
         if self.config.is_compressed && !is_last {
             self.backing.seal_block(number, &bytes)?;
@@ -201,6 +202,9 @@ impl<B: Backing> BlockStore<B> {
         let Some(index) = self.catalog.blocks().iter().take(full).position(|block| block.number == number) else {
             return;
         };
+        if !is_same {
+            self.message_holds.keep(self, index);
+        }
         if !is_written || self.backing.put_staged_block(number).is_err() {
             self.maintenance.has_failed_aside = true;
             return;

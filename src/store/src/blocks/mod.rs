@@ -18,6 +18,7 @@ mod compaction;
 mod content;
 mod damage;
 mod durable;
+mod held_messages;
 mod high_water;
 mod hold;
 mod losses;
@@ -63,6 +64,7 @@ pub(crate) use catalog::Catalog;
 pub use catalog::{CountSteps, MessageReader, Searched};
 pub(crate) use content::{Content, Parsed, side_counts};
 pub use damage::ScrubStep;
+pub use held_messages::{HeldMessages, StoreAccess};
 pub use hold::Hold;
 pub(crate) use hold::verify_block;
 pub(crate) use side_state::SideState;
@@ -82,6 +84,7 @@ pub struct BlockStore<B> {
     high_water: high_water::HighWaterWriter,
     usage: Usage,
     maintenance: Maintenance,
+    message_holds: held_messages::MessageHolds,
     /// Present while the entries of a log are applied to the store.
     snapshots: Option<Box<snapshot::Snapshots>>,
 }
@@ -177,6 +180,7 @@ impl<B: Backing> BlockStore<B> {
             high_water: high_water::HighWaterWriter::default(),
             usage: Usage::default(),
             maintenance: Maintenance::default(),
+            message_holds: held_messages::MessageHolds::default(),
             snapshots: None,
         }
     }

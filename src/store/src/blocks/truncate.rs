@@ -28,6 +28,7 @@ impl<B: Backing> BlockStore<B> {
         }
         // Numbers of blocks are given out again, too. A rewrite that is under way would replace a new block with an old one.
         self.maintenance.rewriting = None;
+        self.message_holds.end();
         if !B::IS_VOLATILE {
             self.write_all_limit_tombstones()?;
             self.backing.remove_state()?;

@@ -398,7 +398,14 @@ impl StoreDirectory {
         if self.disk.exists(&self.stream_location(account, stream).dir)? {
             return Err(Error::AlreadyThere { name: stream.to_owned() });
         }
-        let root: Arc<Path> = self.root.join(OWN).join(RESTORING).join(account).join(stream).into();
+        self.stage_as(account, stream)
+    }
+
+    /// As [`StoreDirectory::stage`], under any `name`. So the same stream can be made twice at the same time.
+    pub fn stage_as(&self, account: &str, name: &str) -> Result<Self> {
+        check_name(account)?;
+        check_name(name)?;
+        let root: Arc<Path> = self.root.join(OWN).join(RESTORING).join(account).join(name).into();
         self.disk.remove_tree(&root)?;
         create_dir_durably(&*self.disk, &root)?;
         Ok(Self { root, journal: None, ..self.clone() })

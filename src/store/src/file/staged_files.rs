@@ -25,7 +25,7 @@ pub const CATCH_UP: &str = "catch-up";
 const INSTALLING: &str = "installing";
 
 /// A transfer reads and syncs blocks in pieces of this length. A sync of the Raft log may have to wait for one of them.
-const PIECE_LEN: usize = 256 << 10;
+pub(super) const PIECE_LEN: usize = 256 << 10;
 
 /// The fetched blocks of one stream.
 #[derive(Clone, Debug)]

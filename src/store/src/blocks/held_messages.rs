@@ -1,0 +1,265 @@
+//! [`HeldMessages`]: the messages of a store at one moment, which a backup reads while the store continues.
+//!
+//! A removed message stays in its block until the block is rewritten or dropped. So a hold begins as a list of the live
+//! sequences of each block. Just before the store rewrites or drops a listed block, it *keeps* the block for the hold: it
+//! opens the file, whose bytes then outlive its name, or it copies the memory. The reader has each other block kept when
+//! it gets there, reads it without the store, and releases it.
+//!
+//! So a hold delays no removal, and a crash leaves nothing of it. If it keeps too much, it ends, and its reader fails.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::io;
+use std::sync::{Arc, Weak};
+
+use parking_lot::Mutex;
+use store_format::SequenceSet;
+use store_format::checksum::Hasher;
+use store_format::sources::Sources;
+
+use super::{Backing, BlockStore, Content, Parsed};
+use crate::error::{Error, Result};
+use crate::file::OpenBlock;
+use crate::location::StoreLocation;
+use crate::message::StoredMessage;
+use crate::stream_store::StreamStore;
+
+/// The most that one hold keeps of a store in memory.
+const KEPT_MEMORY_MAX: u64 = 64 << 20;
+/// The most files that one hold keeps open.
+const KEPT_FILES_MAX: usize = 1024;
+
+/// Calls its argument with the store, unless that has ended.
+pub type StoreAccess<'a> = dyn FnMut(&mut dyn FnMut(&mut dyn StreamStore)) + 'a;
+
+/// The durable messages of a store at one moment. Any thread can read them.
+#[derive(Debug)]
+pub struct HeldMessages {
+    hold: Arc<Mutex<MessageHold>>,
+    stream: String,
+    /// The block that is being read, and its sequences that are left.
+    content: Content,
+    seqs: VecDeque<u64>,
+    /// The positions of sources, if the store knows all of them. They include the messages in flight.
+    pub sources: Option<Sources>,
+    /// With `sources`, the headers of the messages that were in flight, in order.
+    pub later_headers: Vec<Vec<u8>>,
+}
+
+/// What the store and the reader share.
+#[derive(Debug, Default)]
+struct MessageHold {
+    /// The blocks that the reader has yet to begin, by number.
+    blocks: BTreeMap<u64, ListedBlock>,
+    kept: BTreeMap<u64, KeptBlock>,
+    erased: SequenceSet,
+    /// `None` in memory.
+    location: Option<StoreLocation>,
+    /// Why the hold has ended.
+    failure: Option<String>,
+}
+
+#[derive(Debug)]
+struct ListedBlock {
+    first_seq: u64,
+    last_seq: u64,
+    deleted: SequenceSet,
+}
+
+#[derive(Debug)]
+enum KeptBlock {
+    File(Box<OpenBlock>),
+    Memory(Content),
+}
+
+/// The holds on a store's messages, including some that have been dropped.
+#[derive(Debug, Default)]
+pub(super) struct MessageHolds(Vec<Weak<Mutex<MessageHold>>>);
+
+impl HeldMessages {
+    /// Holds the messages that are durable now. It reads no block.
+    pub(crate) fn of<B: Backing>(store: &mut BlockStore<B>) -> Result<Self> {
+        store.check_complete()?;
+        if store.is_applying() {
+            // The log makes the messages of a replica durable, so they may not be in its file yet.
+            store.flush()?;
+        }
+        let last_seq = store.visible_last();
+        let catalog = &store.catalog;
+        let mut hold = MessageHold { location: store.backing.location().cloned(), ..MessageHold::default() };
+        for block in catalog.blocks().iter().filter(|block| !block.is_empty() && block.first.seq <= last_seq) {
+            let last_seq = last_seq.min(block.last.seq);
+            let listed = ListedBlock { first_seq: block.first.seq, last_seq, deleted: block.deleted.clone() };
+            hold.blocks.insert(block.number, listed);
+        }
+        let sources = Some(store.sources()).filter(|it| it.stamp > catalog.last().seq && !it.entries.is_empty());
+        let later_blocks = catalog.blocks().iter().filter(|block| sources.is_some() && block.last.seq > last_seq);
+        let mut later_headers = Vec::new();
+        for content in later_blocks.filter_map(|block| block.content.as_ref()) {
+            let records = content.slots().filter(|slot| slot.seq > last_seq).filter_map(|slot| content.record(slot));
+            later_headers.extend(records.map(|record| record.headers.to_vec()));
+        }
+        let hold = Arc::new(Mutex::new(hold));
+        store.message_holds.0.retain(|hold| hold.strong_count() > 0);
+        store.message_holds.0.push(Arc::downgrade(&hold));
+        let stream = store.config.name.clone();
+        Ok(Self { hold, stream, content: Content::default(), seqs: VecDeque::new(), sources, later_headers })
+    }
+
+    /// Returns the next message. Messages that were erased meanwhile, or are lost to damage, are left out.
+    ///
+    /// # Errors
+    /// [`Error::Backup`] if the hold or the store has ended; [`Error::Missing`] for damage in a replica; the disk fails.
+    pub fn next_message(&mut self, with_store: &mut StoreAccess<'_>) -> Result<Option<StoredMessage>> {
+        loop {
+            let Some(seq) = self.seqs.pop_front() else {
+                if self.begin_block(with_store)? {
+                    continue;
+                }
+                return Ok(None);
+            };
+            if self.hold.lock().erased.contains(seq) {
+                continue;
+            }
+            if let Some(record) = self.content.slot(seq).and_then(|slot| self.content.record(slot)) {
+                return Ok(Some(StoredMessage::from_record(&record)));
+            }
+            // The file is damaged. The store has the message in its cache, or finds the damage too and reports it.
+            let mut loaded = Err(store_ended());
+            with_store(&mut |store| loaded = store.load_seq(seq));
+            if let Some(message) = loaded? {
+                return Ok(Some(message));
+            }
+        }
+    }
+
+    /// Checks that the hold still has room, which other streams can take too. `lacks_space`: no disk space is to spare.
+    ///
+    /// # Errors
+    /// [`Error::Backup`] if the hold has ended, now or earlier.
+    pub fn check_room(&self, lacks_space: bool) -> Result<()> {
+        let mut hold = self.hold.lock();
+        hold.enforce_limits(lacks_space);
+        hold.check()
+    }
+
+    /// Keeps the block that the reader needs next. A store that has replaced the held one keeps nothing.
+    pub(crate) fn keep_next<B: Backing>(&self, store: &BlockStore<B>) {
+        let is_held = store.message_holds.iter().any(|hold| Arc::ptr_eq(&hold, &self.hold));
+        let mut hold = self.hold.lock();
+        let index = hold.blocks.keys().next().and_then(|number| store.catalog.index_of(*number));
+        if let Some(index) = index.filter(|_| is_held) {
+            hold.keep(store, index);
+        }
+    }
+
+    /// Reads the next block, and releases the previous one. Returns whether there is one.
+    fn begin_block(&mut self, with_store: &mut StoreAccess<'_>) -> Result<bool> {
+        let buffer = std::mem::take(&mut self.content).into_bytes();
+        with_store(&mut |store| store.keep_next_block(self));
+        let mut hold = self.hold.lock();
+        hold.check()?;
+        let Some((number, listed)) = hold.blocks.pop_first() else { return Ok(false) };
+        let kept = hold.kept.remove(&number).ok_or_else(store_ended)?;
+        drop(hold);
+        self.content = match kept {
+            KeptBlock::Memory(content) => content,
+            KeptBlock::File(file) => {
+                Parsed::from_bytes(file.read(buffer)?, &Hasher::for_block(&self.stream, number)).content
+            }
+        };
+        let mut next = listed.first_seq;
+        for (first, last) in listed.deleted.ranges().take_while(|(first, _)| *first <= listed.last_seq) {
+            self.seqs.extend(next..first);
+            next = next.max(last + 1);
+        }
+        self.seqs.extend(next..=listed.last_seq);
+        Ok(true)
+    }
+}
+
+fn store_ended() -> Error {
+    Error::Backup(io::Error::other("the stream has ended on this server"))
+}
+
+impl MessageHold {
+    /// Keeps the block at this index if the reader still needs it. Returns whether the hold has grown.
+    fn keep<B: Backing>(&mut self, store: &BlockStore<B>, index: usize) -> bool {
+        let is_needed = |number| self.blocks.contains_key(&number) && !self.kept.contains_key(&number);
+        let Some(block) = store.catalog.blocks().get(index).filter(|block| is_needed(block.number)) else {
+            return false;
+        };
+        let written_len = (index == store.catalog.last_index()).then(|| store.backing.written_len());
+        let kept = match &self.location {
+            None => KeptBlock::Memory(block.content.clone().unwrap_or_default()),
+            Some(location) => match OpenBlock::open(location, &store.config.name, block.number, written_len) {
+                Ok(file) => KeptBlock::File(Box::new(file)),
+                Err(error) => {
+                    self.end(error.to_string());
+                    return false;
+                }
+            },
+        };
+        self.kept.insert(block.number, kept);
+        true
+    }
+
+    /// Ends a hold that keeps too much. On disk, it may take half of the space that would be free without it.
+    fn enforce_limits(&mut self, lacks_space: bool) {
+        if self.kept.is_empty() {
+            return;
+        }
+        let len = |kept: &KeptBlock| match kept {
+            KeptBlock::File(file) => file.len() as u64,
+            KeptBlock::Memory(content) => content.memory_len() as u64,
+        };
+        let bytes: u64 = self.kept.values().map(len).sum();
+        let is_short = |it: &StoreLocation| lacks_space || it.disk.free_bytes(&it.dir).is_some_and(|free| free < bytes);
+        let needed = match &self.location {
+            None if bytes > KEPT_MEMORY_MAX => "memory",
+            Some(it) if self.kept.len() > KEPT_FILES_MAX.min(it.disk.open_files().reserve() / 2) => "open files",
+            Some(it) if is_short(it) => "disk space",
+            None | Some(_) => return,
+        };
+        self.end(format!("the server lacks the {needed} to keep the messages that have left the stream meanwhile"));
+    }
+
+    fn end(&mut self, reason: String) {
+        self.blocks.clear();
+        self.kept.clear();
+        self.failure.get_or_insert(reason);
+    }
+
+    fn check(&self) -> Result<()> {
+        self.failure.as_deref().map_or(Ok(()), |reason| Err(Error::Backup(io::Error::other(reason))))
+    }
+}
+
+impl MessageHolds {
+    /// Keeps the block at this index for the holds that need it. Due before it loses records, other than by an erasure.
+    pub(super) fn keep<B: Backing>(&self, store: &BlockStore<B>, index: usize) {
+        for hold in self.iter() {
+            let mut hold = hold.lock();
+            if hold.keep(store, index) {
+                hold.enforce_limits(false);
+            }
+        }
+    }
+
+    /// Lets no reader return this message from now on. Due before its record is overwritten.
+    pub(super) fn erase(&self, seq: u64) {
+        for hold in self.iter() {
+            hold.lock().erased.insert(seq);
+        }
+    }
+
+    /// Ends all holds, because sequences and the numbers of blocks are about to be used again.
+    pub(super) fn end(&self) {
+        for hold in self.iter() {
+            hold.lock().end("the stream was truncated".to_owned());
+        }
+    }
+
+    fn iter(&self) -> impl Iterator<Item = Arc<Mutex<MessageHold>>> {
+        self.0.iter().filter_map(Weak::upgrade)
+    }
+}
