@@ -17,14 +17,14 @@ use cmd_store::backup::{DATA_FILE, HEAD_FILE, to_older};
 use jetstream_api::{ConsumerConfig, RetentionPolicy, StorageType, StreamConfig, StreamInfo, StreamState};
 use serde_json::{Value, json};
 use store::StoredMessage;
-use store_backup::{BackupItem, BackupWriter, read_backup};
+use store_backup::{BackupItem, BackupWriter, read_backup, without_origin_identity};
 
 use crate::position::{Search, create_at};
 use crate::relay::reader::{Inboxes, Reader, Stored};
 use crate::rules::Facts;
 use crate::rules::consumer::{self, Position};
 use crate::rules::state::SavedStream;
-use crate::rules::stream::{self, without_origin_identity};
+use crate::rules::stream;
 use crate::side::Side;
 use crate::task::{failed, for_all, persist};
 

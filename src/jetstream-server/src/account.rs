@@ -238,7 +238,7 @@ impl JsAccount {
         *self.is_closed.lock() = true;
     }
 
-    /// A restore holds this, so that no two restores prepare the same stream. It is locked before
+    /// A restore holds this, so that no two restores place the same stream. It is locked before
     /// [`JsAccount::lock_changes`].
     pub(super) fn lock_restores(&self) -> MutexGuard<'_, ()> {
         self.restoring.lock()

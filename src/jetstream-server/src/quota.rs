@@ -19,6 +19,11 @@ const FEEDING_CONSUMERS_MIN: u64 = 1000;
 const MQTT_STREAMS: [&str; 2] = ["$MQTT_msgs", "$MQTT_out"];
 
 impl JsAccount {
+    /// Whether the rest of the disk is for the Raft log, which all replicas of this server need.
+    pub(crate) fn lacks_disk_space(&self) -> bool {
+        self.context().membership().is_some_and(|cluster| cluster.node().lacks_space())
+    }
+
     /// Counts a stream that holds the first footprint with the second on top, if server and account have room for that.
     ///
     /// # Errors
@@ -29,9 +34,7 @@ impl JsAccount {
         storage: StorageType,
         (held, more): (Footprint, Footprint),
     ) -> Result<(), ApiError> {
-        // The rest of the disk is for the Raft log, which all replicas of this server need.
-        let lacks_space = || self.context().membership().is_some_and(|cluster| cluster.node().lacks_space());
-        if storage == StorageType::File && more.message_bytes > 0 && lacks_space() {
+        if storage == StorageType::File && more.message_bytes > 0 && self.lacks_disk_space() {
             return Err(ErrorCode::StorageResourcesExceeded.error());
         }
         let mut tier = 1;

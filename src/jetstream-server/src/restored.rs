@@ -1,8 +1,7 @@
 //! A backup becomes a stream of an account.
 
-use std::io::ErrorKind;
-use std::ops::ControlFlow;
-use std::path::Path;
+use std::collections::BTreeMap;
+use std::io::{self, ErrorKind};
 use std::sync::Arc;
 
 use clock::Timestamp;
@@ -11,12 +10,10 @@ use jetstream_api::{
     ApiError, ConsumerConfig, ConsumerContext, ErrorCode, StorageType, StreamConfig, check_restored_consumer, json,
     read_stored_consumer,
 };
+use serde_json::Value;
 use server_core::Batch;
 use store::{ConsumerStore, KeptStream, MemoryConsumerStore, MemoryStore, StoreDirectory};
-use store_backup::reader::Backup;
-use store_backup::{Prepared, Restore, RestoredConsumer};
-use store_scan::InspectError;
-use store_scan::messages::Selection;
+use store_backup::{BackupItem, Contents, ItemVisitor, Items, Prepared, Restore, RestoredConsumer};
 
 use super::account::JsAccount;
 use super::assets::stream_meta;
@@ -24,16 +21,12 @@ use super::quota::{RestoreRoom, no_room};
 use super::recover;
 use super::stream_owner::StreamOwner;
 
-/// A backup may decompress to twice the room for its messages, and this many bytes more. It also holds consumers and, in the older
-/// form, deleted messages.
-const PLAIN_SLACK: u64 = 32 << 20;
+/// A restore takes room again after this many bytes of messages.
+const ROOM_STEP: u64 = 256 << 10;
 
 /// Why a backup doesn't become a stream.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum RestoreError {
-    /// It can't be read.
-    #[error(transparent)]
-    Backup(#[from] InspectError),
     /// It is too large, or has too many consumers.
     #[error("{0}")]
     Limit(ApiError),
@@ -46,12 +39,56 @@ pub(super) enum RestoreError {
 }
 
 impl RestoreError {
-    /// Returns the error for the client, without this prefix of its text.
-    pub(super) fn for_client(self, hidden: &str) -> ApiError {
-        if let Self::Limit(error) = self {
-            return error;
+    pub(super) fn for_client(self, storage: StorageType) -> ApiError {
+        match self {
+            Self::Limit(error) => error,
+            Self::Store(store::Error::Backup(error)) if error.kind() == ErrorKind::QuotaExceeded => no_room(storage),
+            Self::Store(store::Error::Backup(error)) if error.kind() == ErrorKind::UnexpectedEof => {
+                ErrorCode::StreamRestore.because("the backup was cut short")
+            }
+            Self::Store(store::Error::Backup(error)) => ErrorCode::StreamRestore.because(error),
+            error @ (Self::Store(_) | Self::Consumer { .. }) => ErrorCode::StreamRestore.because(error),
         }
-        ErrorCode::StreamRestore.because(self.to_string().trim_start_matches(hidden))
+    }
+}
+
+/// Applies the limits of an account and the server to the items of a backup, before they are stored.
+pub(super) struct BackupAdmission<'a> {
+    account: &'a JsAccount,
+    config: &'a StreamConfig,
+    room: &'a RestoreRoom<'a>,
+    pub(super) contents: Contents,
+    /// The bytes for which it has room; `None` until the consumers are admitted.
+    admitted_bytes: Option<u64>,
+    /// Why it has ended the reading. A visitor can return only errors of the store.
+    pub(super) refusal: Option<RestoreError>,
+}
+
+impl<'a> BackupAdmission<'a> {
+    pub(super) fn new(account: &'a JsAccount, config: &'a StreamConfig, room: &'a RestoreRoom<'a>) -> Self {
+        Self { account, config, room, contents: Contents::default(), admitted_bytes: None, refusal: None }
+    }
+
+    /// Passes the items to `visit`, as long as they are within the limits.
+    pub(super) fn pass(&mut self, items: &mut Items<'_>, visit: &mut ItemVisitor<'_>) -> store::Result<()> {
+        items(&mut |item| {
+            self.contents.add(&item)?;
+            let is_due = self.admitted_bytes.is_none_or(|bytes| self.contents.found.bytes > bytes + ROOM_STEP);
+            if is_due && matches!(item, BackupItem::Message(_)) {
+                self.admit()?;
+            }
+            visit(item)
+        })?;
+        self.admit()
+    }
+
+    fn admit(&mut self) -> store::Result<()> {
+        let bytes = self.contents.found.bytes;
+        let mut admitted = self.room.resize(bytes).map_err(RestoreError::Limit);
+        if self.admitted_bytes.replace(bytes).is_none() {
+            admitted = admitted.and_then(|()| self.account.check_consumers_of(&self.contents.consumers, self.config));
+        }
+        admitted.map_err(|refusal| store::Error::Backup(io::Error::other(self.refusal.insert(refusal).to_string())))
     }
 }
 
@@ -70,69 +107,31 @@ enum PreparedStore {
 }
 
 impl JsAccount {
-    /// Opens a backup, and takes the room for its messages before any of them is stored. Returns it with their bytes.
-    ///
-    /// # Errors
-    /// It exceeds a limit of the account or the server; it is damaged, or the disk fails.
-    pub(super) fn admit_backup(
-        &self,
-        file: &Path,
-        config: &StreamConfig,
-        room: &RestoreRoom<'_>,
-    ) -> Result<(Backup, u64), RestoreError> {
-        let failed = |error: InspectError| {
-            let is_too_large =
-                matches!(&error, InspectError::Backup { source, .. } if source.kind() == ErrorKind::QuotaExceeded);
-            if is_too_large { RestoreError::Limit(no_room(config.storage)) } else { RestoreError::Backup(error) }
-        };
-        let plain_max = room.most().saturating_mul(2).saturating_add(PLAIN_SLACK);
-        let backup =
-            Backup::read_within(Arc::clone(self.context().directory.disk()), file, plain_max).map_err(failed)?;
-        let mut bytes = 0;
-        let measured = backup.for_each(&Selection::default(), |found| {
-            bytes += found.record.encoded_len() as u64;
-            Ok(ControlFlow::Continue(()))
-        });
-        match measured {
-            // The restore has its own words for a backup that is cut.
-            Err(InspectError::Backup { source, .. }) if source.kind() == ErrorKind::UnexpectedEof => {}
-            measured => measured.map_err(failed)?,
-        }
-        room.resize(bytes).map_err(RestoreError::Limit)?;
-        let mut consumers = Vec::new();
-        for consumer in backup.consumers().map_err(failed)?.values() {
-            // One that cannot be read counts as an ordinary one.
-            let config = json::decode_fields(consumer["config"].to_string().as_bytes(), "ConsumerConfig");
-            consumers.push(config.unwrap_or_default());
-        }
-        let present = (ConsumerCounts::default(), std::iter::empty());
-        self.admit_consumers(config, present, &consumers).map_err(RestoreError::Limit)?;
-        Ok((backup, bytes))
-    }
-
-    /// Makes a stream of a backup that was admitted, with its consumers. This takes as long as the backup is large, so the changes of
-    /// the account are not locked; its restores are.
+    /// Makes a stream with its consumers aside, while the admitted items of a backup arrive. No other restore has this `id`,
+    /// so nothing is locked meanwhile.
     ///
     /// # Errors
     /// The backup is damaged or cut, or the disk fails.
     pub(super) fn prepare_restore(
         &self,
-        backup: &Backup,
+        id: &str,
+        items: &mut Items<'_>,
         config: StreamConfig,
         created: Timestamp,
     ) -> Result<PreparedStream, RestoreError> {
         let context = self.context();
         let directory = &context.directory;
-        self.check_consumers_of(backup, &config)?;
         let now = context.clock.wall();
         let meta = stream_meta(&config, created);
         let store_config = context.storage().store_config(&config);
         let restore = Restore { directory, account: self.name(), meta: &meta, config: store_config, now };
         let store = match config.storage {
-            StorageType::File => PreparedStore::File(Box::new(restore.prepare(backup)?)),
+            StorageType::File => {
+                PreparedStore::File(Box::new(restore.prepare_in(directory.stage_as(self.name(), id)?, items)?))
+            }
             StorageType::Memory => {
                 let mut store = Box::new(MemoryStore::new(restore.config.clone()));
-                let consumers = restore.fill_memory(&mut *store, backup)?.into_iter();
+                let consumers = restore.fill_memory(&mut store, items)?.into_iter();
                 let consumers = consumers.map(|consumer| self.consumer_parts(&config, consumer));
                 PreparedStore::Memory(store, consumers.collect::<Result<_, _>>()?)
             }
@@ -158,10 +157,15 @@ impl JsAccount {
         Ok(PreparedStream { config, created, store: PreparedStore::Kept(kept.directory.clone()) })
     }
 
-    /// Checks the consumers of a backup before anything is written.
-    fn check_consumers_of(&self, backup: &Backup, stream: &StreamConfig) -> Result<(), RestoreError> {
+    /// Checks the consumers of a backup before any message is written.
+    fn check_consumers_of(
+        &self,
+        consumers: &BTreeMap<String, Value>,
+        stream: &StreamConfig,
+    ) -> Result<(), RestoreError> {
+        let mut configs = Vec::new();
         let server = self.context().settings().limits;
-        for (name, value) in backup.consumers()? {
+        for (name, value) in consumers {
             let refused = |problem: String| RestoreError::Consumer { name: name.clone(), problem };
             let read = jetstream_api::read_consumer_config(value["config"].to_string().as_bytes());
             let (config, unsupported) = read.map_err(|problem| refused(problem.to_string()))?;
@@ -170,11 +174,13 @@ impl JsAccount {
                 return Err(refused(reason));
             }
             let checked = self.policy().select(stream.num_replicas).and_then(|(account, _)| {
-                check_restored_consumer(&name, &config, ConsumerContext { server, account, stream, is_pedantic: false })
+                check_restored_consumer(name, &config, ConsumerContext { server, account, stream, is_pedantic: false })
             });
             checked.map_err(|error| refused(error.description))?;
+            configs.push(config);
         }
-        Ok(())
+        let present = (ConsumerCounts::default(), std::iter::empty());
+        self.admit_consumers(stream, present, &configs).map_err(RestoreError::Limit)
     }
 
     /// Opens a prepared stream, which the caller enters in the account; the changes of the account are locked. Durable on

@@ -37,5 +37,5 @@ pub use stream::purge_steps::PurgeSteps;
 pub use stream::{
     BATCH_BYTES_MAX, ConsumerBackup, ConsumerCounts, ConsumerId, DirectGets, FastBatchProgress, FastBatches,
     HandedOver, Listener, OpenedStream, Purged, StateWrites, Stream, StreamOnDisk, StreamParts, SubscriptionChange,
-    TraceResult, WrittenStates, has_ready_consumers, store_config, store_state, take_redefined,
+    TraceResult, WrittenStates, has_ready_consumers, store_config, store_for_backup, store_state, take_redefined,
 };

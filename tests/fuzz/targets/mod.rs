@@ -3,6 +3,7 @@
 //! The functions know no fuzzer. `tests/fuzz/main.rs` replays the corpus and mutates it on stable Rust; `tests/fuzz/guided/` hands
 //! them to `cargo fuzz`.
 
+mod backups;
 mod blocks;
 mod client;
 mod cluster_metadata;
@@ -63,6 +64,7 @@ pub const TARGETS: &[Target] = &[
     Target { name: "request", run: operations::run_request, words: operations::WORDS },
     Target { name: "advisory", run: operations::run_advisory, words: operations::WORDS },
     Target { name: "manifest", run: operations::run_manifest, words: operations::WORDS },
+    Target { name: "backup", run: backups::run, words: &[] },
     Target { name: "block", run: blocks::run_block, words: &[] },
     Target { name: "lengths", run: blocks::run_lengths, words: &[] },
     Target { name: "compression", run: blocks::run_compression, words: &[] },

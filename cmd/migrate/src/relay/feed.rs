@@ -25,7 +25,7 @@ use tokio::time::timeout;
 use super::codec::{self, Message, Role};
 use super::reader::{Inboxes, Reader, Stored};
 use super::wire::{Event, Wire};
-use crate::rules::stream::{PLACEHOLDER_SUBJECT, api_prefix, deliver_prefix, without_origin_identity};
+use crate::rules::stream::{PLACEHOLDER_SUBJECT, api_prefix, deliver_prefix};
 use crate::side::Side;
 use crate::task::{Task, failed, persist};
 
@@ -359,7 +359,7 @@ impl Session {
                 let (Some(ack), Some(subject)) = (Word::new(&ack), Word::new(&message.subject)) else {
                     return failed(format!("the subject of message {seq} has white space"));
                 };
-                let headers = without_origin_identity(&message.headers);
+                let headers = store_backup::without_origin_identity(&message.headers);
                 // The target would close the connection, which all streams share.
                 let len = headers.len() + message.payload.len();
                 if len > feeds.payload_max {

@@ -1,8 +1,5 @@
 //! The configurations that a stream has during a migration.
 
-use std::borrow::Cow;
-
-use jetstream_api::headers::STREAM_SOURCE;
 use jetstream_api::{
     DiscardPolicy, ExternalStream, Nanos, RetentionPolicy, StreamConfig, StreamInfo, StreamSource, fit_mqtt_stream,
     short_hash,
@@ -264,20 +261,4 @@ pub(crate) fn forwarded_subjects(config: &StreamConfig) -> Vec<String> {
         subjects.extend(["", ".>"].map(|rest| format!("$JS.API.DIRECT.GET.{}{rest}", config.name)));
     }
     subjects
-}
-
-/// Removes the sixth field of `Nats-Stream-Source`. It identifies the origin by its creation time, which is another on the
-/// target, so the stream would source everything again.
-pub(crate) fn without_origin_identity(headers: &[u8]) -> Cow<'_, [u8]> {
-    let mut start = 0;
-    for line in headers.split_inclusive(|byte| *byte == b'\n') {
-        if let Some(value) = line.strip_prefix(STREAM_SOURCE.as_bytes()).and_then(|rest| rest.strip_prefix(b": ")) {
-            let value = value.trim_ascii_end();
-            let Some((cut, _)) = value.iter().enumerate().filter(|(_, byte)| **byte == b' ').nth(4) else { break };
-            let value_start = start + STREAM_SOURCE.len() + 2;
-            return [&headers[..value_start + cut], &headers[value_start + value.len()..]].concat().into();
-        }
-        start += line.len();
-    }
-    headers.into()
 }

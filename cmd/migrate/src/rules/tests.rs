@@ -162,9 +162,9 @@ fn fenced_and_staged_streams_accept_no_publishes() {
 #[test]
 fn sources_keep_their_positions() {
     let headers = b"NATS/1.0\r\nb: 1\r\nNats-Stream-Source: O 5 > > o Ident123\r\na: 2\r\n\r\n";
-    let changed = stream::without_origin_identity(headers);
+    let changed = store_backup::without_origin_identity(headers);
     assert_eq!(&changed[..], b"NATS/1.0\r\nb: 1\r\nNats-Stream-Source: O 5 > > o\r\na: 2\r\n\r\n");
-    assert_eq!(stream::without_origin_identity(&changed), changed);
+    assert_eq!(store_backup::without_origin_identity(&changed), changed);
 
     let mut emptied = info("S", |it| it.sources = vec![origin("O")]);
     emptied.state.last_seq = 3;

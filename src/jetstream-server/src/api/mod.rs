@@ -31,6 +31,7 @@ mod tasks;
 mod transfer;
 mod undelete;
 mod unknown;
+mod upload;
 
 use std::sync::Arc;
 

@@ -62,7 +62,7 @@ impl Placement {
         batch: &mut Batch,
     ) -> Result<StreamCreated, ApiError> {
         let account = &self.account;
-        let failed = |error: RestoreError| error.for_client("");
+        let failed = |error: RestoreError| error.for_client(self.config.storage);
         let context = self.api.context();
         let info = if let (Some(cluster), Some(record)) = (context.cluster(), &self.record) {
             let place = |batch: &mut Batch| {

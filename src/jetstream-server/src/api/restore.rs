@@ -1,109 +1,42 @@
 //! `STREAM.RESTORE`: a backup comes in piece by piece and becomes a stream.
 //!
-//! The pieces are written to a file beside the stores; once all of them are there the stream is made aside, read back, and
-//! takes its place. Whatever fails leaves nothing behind. In a cluster, the meta group first reserves the name and chooses the
-//! server that receives the pieces; the other replicas then copy the stream from it.
+//! The stream is made aside while the pieces arrive. Then it is read back, and takes its place. Only a backup of the older
+//! form is first written to a file. Whatever fails leaves nothing behind. In a cluster, the meta group first reserves the name
+//! and chooses the server that receives the pieces; the other replicas then copy the stream from it.
 
-use std::collections::VecDeque;
-use std::path::PathBuf;
+use std::io::{self, Read};
+use std::path::Path;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
 
 use clock::Timestamp;
-use disk::{File, OpenMode};
+use disk::OpenMode;
 use jetstream_api::advisory::{Action, Client, Event};
 use jetstream_api::request::{RestoreRequest, StreamConfigRequest};
 use jetstream_api::response::{RestoreStarted, StreamCreated};
 use jetstream_api::{ApiError, ErrorCode, StreamConfig};
 use jetstream_meta::{Request, StreamRecord, StreamReport};
-use parking_lot::{Condvar, Mutex};
-use server_core::{Batch, InternalDelivery, InternalReceiver};
+use server_core::Batch;
+use store_backup::reader::Backup;
+use store_backup::{BackupVersion, ItemVisitor, peek_version, read_backup_within};
+use store_scan::InspectError;
 
 use super::answer::{Answer, Outcome};
 use super::call::Call;
 use super::cluster::envelope::Stage;
 use super::placement::Placement;
 use super::transfer::Listening;
+use super::upload::{Upload, UploadEnd, UploadReader};
 use crate::account::JsAccount;
 use crate::cluster::Cluster;
 use crate::quota::RestoreRoom;
-use crate::restored::RestoreError;
-
-/// How long the sender may be silent.
-const SILENCE_MAX: Duration = Duration::from_secs(5);
-
-/// Bytes that may wait to be written; whoever sends more without waiting for acknowledgements fails.
-const WAITING_BYTES_MAX: usize = 64 << 20;
-
-/// What a piece counts besides its bytes, so that empty ones are bounded, too.
-const PIECE_OVERHEAD: usize = 256;
+use crate::restored::{BackupAdmission, PreparedStream};
 
 /// Letters and digits of a restore's id.
 const ID_LENGTH: usize = 22;
 
-/// A piece of the backup; an empty one is the end.
-struct Piece {
-    bytes: Vec<u8>,
-    reply: Vec<u8>,
-}
-
-impl Piece {
-    fn weight(&self) -> usize {
-        self.bytes.len() + self.reply.len() + PIECE_OVERHEAD
-    }
-}
-
-#[derive(Default)]
-struct Waiting {
-    pieces: VecDeque<Piece>,
-    bytes: usize,
-    is_over: bool,
-}
-
-/// Pieces on their way from whoever reads them to the thread of the restore.
-#[derive(Default)]
-struct Upload {
-    waiting: Mutex<Waiting>,
-    arrived: Condvar,
-}
-
-impl Upload {
-    /// Waits for the next piece; `None` if none comes in time, or too many came at once.
-    fn next(&self) -> Option<Piece> {
-        let until = Instant::now() + SILENCE_MAX;
-        let mut waiting = self.waiting.lock();
-        loop {
-            if waiting.is_over {
-                return None;
-            }
-            if let Some(piece) = waiting.pieces.pop_front() {
-                waiting.bytes -= piece.weight();
-                return Some(piece);
-            }
-            if self.arrived.wait_until(&mut waiting, until).timed_out() && waiting.pieces.is_empty() {
-                return None;
-            }
-        }
-    }
-}
-
-impl InternalReceiver for Upload {
-    fn receive(&self, _: &mut Batch, message: &InternalDelivery<'_>) {
-        let mut waiting = self.waiting.lock();
-        if waiting.is_over {
-            return;
-        }
-        let piece = Piece { bytes: message.payload.to_vec(), reply: message.reply.to_vec() };
-        waiting.bytes += piece.weight();
-        if waiting.bytes > WAITING_BYTES_MAX {
-            waiting.is_over = true;
-            waiting.pieces.clear();
-        } else {
-            waiting.pieces.push_back(piece);
-        }
-        self.arrived.notify_one();
-    }
-}
+/// A backup may decompress to twice the room for its messages, and this many bytes more. It also holds consumers and, in the older
+/// form, deleted messages.
+const PLAIN_SLACK: u64 = 32 << 20;
 
 /// One restore.
 struct Restoring {
@@ -113,7 +46,7 @@ struct Restoring {
     upload: Arc<Upload>,
     /// Ends with the restore.
     _listening: Listening,
-    file: PathBuf,
+    id: String,
 }
 
 /// Answers with the subject on which the pieces are awaited.
@@ -160,7 +93,6 @@ fn start(call: &mut Call<'_>, config: StreamConfig, record: Option<Arc<StreamRec
     let listening = Listening::start(call.state(), &deliver_subject, Arc::<Upload>::clone(&upload));
     let client = call.api.client_of(call.message);
     let start = call.batch.now.wall;
-    let file = account.context().directory.upload_path(&id);
     let api = Arc::clone(call.api);
     let account = Arc::clone(account);
     let event =
@@ -173,7 +105,7 @@ fn start(call: &mut Call<'_>, config: StreamConfig, record: Option<Arc<StreamRec
         start,
         upload,
         _listening: listening,
-        file,
+        id,
     };
     if !api.transfers().start("restore", &call.message.account.name, api.clock(), move |batch| restoring.run(batch)) {
         return Err(ErrorCode::StreamRestore.because("too many concurrent backups and restores"));
@@ -183,95 +115,106 @@ fn start(call: &mut Call<'_>, config: StreamConfig, record: Option<Arc<StreamRec
 
 impl Restoring {
     fn run(self, batch: &mut Batch) {
-        let room = RestoreRoom::new(&self.placement.account, &self.placement.config);
-        let received = self.receive(&room, batch);
-        self.refresh(batch);
-        let name = self.placement.config.name.clone();
-        let account = self.placement.account.name().to_owned();
-        match received {
-            Received::Stalled => {
-                tracing::warn!("restore for stream '{account} > {name}' is stalled");
-                self.placement.release(&restore_failed("the upload has stalled"));
+        let Placement { api, account, config, .. } = &self.placement;
+        let mut acknowledge = |reply: &[u8]| {
+            batch.begin(api.clock().now());
+            api.publish(batch, account.state(), (reply, b""), b"", b"");
+            batch.flush();
+        };
+        let mut input = UploadReader::new(&self.upload, &mut acknowledge);
+        let prepared = self.prepare(&mut input);
+        input.drain();
+        let UploadReader { reply, bytes, end, .. } = input;
+        batch.begin(api.clock().now());
+        let restore = format!("restore for stream '{} > {}'", account.name(), config.name);
+        let made = match end {
+            Some(UploadEnd::Stalled) => {
+                tracing::warn!("{restore} is stalled");
+                let error = restore_failed("the upload has stalled");
+                self.placement.release(&error);
+                return self.respond(batch, &reply, Err(error));
             }
-            Received::Refused(reply, reason) => {
-                drop(room);
-                self.finish(batch, reply, 0, Err(restore_failed(&reason)));
+            Some(UploadEnd::NoReply) => {
+                Err(restore_failed(&format!("{restore} requires reply subject for each chunk")))
             }
-            Received::All(reply, bytes) => {
-                let made = self.make(room, batch);
-                self.refresh(batch);
-                self.finish(batch, reply, bytes, made);
+            Some(UploadEnd::Complete) | None => {
+                prepared.and_then(|(stream, room)| self.placement.finish(stream, room, account.lock_restores(), batch))
             }
+        };
+        batch.begin(api.clock().now());
+        self.finish(batch, &reply, bytes, made);
+    }
+
+    /// Makes the stream aside, and returns it with its room.
+    fn prepare(&self, input: &mut dyn Read) -> Result<(PreparedStream, RestoreRoom<'_>), ApiError> {
+        let Placement { api, account, config, record } = &self.placement;
+        self.placement.check()?;
+        let room = RestoreRoom::new(account, config);
+        let created = record.as_ref().map_or(api.clock().wall(), |record| record.created);
+        let mut admission = BackupAdmission::new(account, config, &room);
+        let mut admitted =
+            |visit: &mut ItemVisitor<'_>| admission.pass(&mut |visit| self.read(input, &room, visit), visit);
+        let prepared = account.prepare_restore(&self.id, &mut admitted, config.clone(), created);
+        let BackupAdmission { contents, refusal, .. } = admission;
+        let prepared = prepared.map_err(|error| refusal.unwrap_or(error).for_client(config.storage))?;
+        self.placement.check_room_of_others(contents.found.bytes)?;
+        if contents.absent() > 0 {
+            tracing::warn!(
+                "The backup of stream '{} > {}' lacks {} messages that left the stream while it was made",
+                account.name(),
+                config.name,
+                contents.absent()
+            );
         }
-        if let Err(error) = self.placement.account.context().directory.disk().remove_file(&self.file)
+        Ok((prepared, room))
+    }
+
+    fn read(&self, input: &mut dyn Read, room: &RestoreRoom<'_>, visit: &mut ItemVisitor<'_>) -> store::Result<()> {
+        let plain_max = room.most().saturating_mul(2).saturating_add(PLAIN_SLACK);
+        let (version, mut input) = peek_version(input)?;
+        if version == BackupVersion::Messages {
+            return read_backup_within(input, plain_max, visit).map(drop);
+        }
+        // Its later files say which messages of the earlier ones are deleted.
+        let directory = &self.placement.account.context().directory;
+        let path = directory.upload_path(&self.id);
+        let unpacked = self
+            .save(&mut input, room, &path)
+            .map(|()| Backup::read_within(Arc::clone(directory.disk()), &path, plain_max));
+        if let Err(error) = directory.disk().remove_file(&path)
             && !error.is_not_found()
         {
-            tracing::warn!("cannot remove the upload of a restore in {}: {error}", self.file.display());
+            tracing::warn!("cannot remove the upload of a restore in {}: {error}", path.display());
+        }
+        match unpacked? {
+            Ok(backup) => backup.items(visit),
+            Err(InspectError::Backup { source, .. }) => Err(store::Error::Backup(source)),
+            Err(error) => {
+                // It does not concern the client where the server keeps the upload.
+                let text = error.to_string().replace(&path.display().to_string(), "the upload");
+                Err(store::Error::Backup(io::Error::other(text)))
+            }
         }
     }
 
-    fn refresh(&self, batch: &mut Batch) {
-        batch.begin(self.placement.api.clock().now());
-    }
-
-    fn create_file(&self) -> Result<Arc<dyn File>, disk::Error> {
+    fn save(&self, input: &mut dyn Read, room: &RestoreRoom<'_>, path: &Path) -> store::Result<()> {
         let disk = self.placement.account.context().directory.disk();
-        if let Some(dir) = self.file.parent() {
-            disk.create_dir_all(dir)?;
+        path.parent().map_or(Ok(()), |dir| disk.create_dir_all(dir))?;
+        let file = disk.open(path, OpenMode::CreateNew)?;
+        let mut buffer = vec![0; 256 << 10];
+        let mut offset = 0;
+        loop {
+            let len = input.read(&mut buffer).map_err(store::Error::Backup)?;
+            if len == 0 {
+                return Ok(());
+            }
+            room.resize(offset + len as u64).map_err(|_| store::Error::Backup(io::ErrorKind::QuotaExceeded.into()))?;
+            file.write_all_at(&buffer[..len], offset)?;
+            offset += len as u64;
         }
-        disk.open(&self.file, OpenMode::CreateNew)
     }
 
-    fn receive(&self, room: &RestoreRoom<'_>, batch: &mut Batch) -> Received {
-        let state = self.placement.account.state();
-        let file = match self.create_file() {
-            Ok(file) => file,
-            Err(error) => return Received::Refused(Vec::new(), error.to_string()),
-        };
-        let mut bytes = 0_u64;
-        while let Some(piece) = self.upload.next() {
-            if piece.reply.is_empty() {
-                let what = format!(
-                    "restore for stream '{} > {}' requires reply subject for each chunk",
-                    self.placement.account.name(),
-                    self.placement.config.name
-                );
-                return Received::Refused(piece.reply, what);
-            }
-            if piece.bytes.is_empty() {
-                return Received::All(piece.reply, bytes);
-            }
-            let end = bytes + piece.bytes.len() as u64;
-            if let Err(error) = room.resize(end) {
-                return Received::Refused(piece.reply, error.description);
-            }
-            if let Err(error) = file.write_all_at(&piece.bytes, bytes) {
-                return Received::Refused(piece.reply, error.to_string());
-            }
-            bytes = end;
-            self.refresh(batch);
-            self.placement.api.publish(batch, state, (&piece.reply, b""), b"", b"");
-            batch.flush();
-        }
-        Received::Stalled
-    }
-
-    fn make(&self, room: RestoreRoom<'_>, batch: &mut Batch) -> Result<StreamCreated, ApiError> {
-        let placement = &self.placement;
-        let account = &self.placement.account;
-        let restoring = account.lock_restores();
-        placement.check()?;
-        // It does not concern the client where the server keeps the upload.
-        let failed = |error: RestoreError| error.for_client(&format!("{}: ", self.file.display()));
-        let (backup, bytes) = account.admit_backup(&self.file, &self.placement.config, &room).map_err(failed)?;
-        placement.check_room_of_others(bytes)?;
-        let created = self.placement.record.as_ref().map_or(self.placement.api.clock().wall(), |record| record.created);
-        let prepared = account.prepare_restore(&backup, self.placement.config.clone(), created).map_err(failed)?;
-        drop(backup);
-        placement.finish(prepared, room, restoring, batch)
-    }
-
-    fn finish(&self, batch: &mut Batch, reply: Vec<u8>, bytes: u64, made: Result<StreamCreated, ApiError>) {
+    fn finish(&self, batch: &mut Batch, reply: &[u8], bytes: u64, made: Result<StreamCreated, ApiError>) {
         let stream = self.placement.config.name.clone();
         let domain = self.placement.api.domain();
         match &made {
@@ -295,9 +238,14 @@ impl Restoring {
         let client = self.client.clone();
         let state = self.placement.account.state();
         self.placement.api.advise(batch, state, Event::RestoreComplete { stream, start, end, bytes, client, domain });
+        self.respond(batch, reply, made);
+    }
+
+    fn respond(&self, batch: &mut Batch, reply: &[u8], made: Result<StreamCreated, ApiError>) {
+        let state = self.placement.account.state();
         if !reply.is_empty() {
             let answer = Answer::of::<StreamCreated>(made.map(Into::into));
-            self.placement.api.publish(batch, state, (&reply, b""), b"", &answer.payload);
+            self.placement.api.publish(batch, state, (reply, b""), b"", &answer.payload);
         }
         batch.flush();
     }
@@ -305,14 +253,4 @@ impl Restoring {
 
 fn restore_failed(reason: &str) -> ApiError {
     ErrorCode::StreamRestore.because(reason)
-}
-
-/// How an upload ended.
-enum Received {
-    /// All of it is there: where the answer goes, and how many bytes came.
-    All(Vec<u8>, u64),
-    /// It can't be taken: where that is told, and why.
-    Refused(Vec<u8>, String),
-    /// Nothing came for too long.
-    Stalled,
 }

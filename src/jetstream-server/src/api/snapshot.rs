@@ -1,20 +1,21 @@
 //! `STREAM.SNAPSHOT`: a stream is sent piece by piece, as fast as its receiver acknowledges.
 //!
-//! The backup is that of the moment of the answer: messages that come later are not part of it, those that go meanwhile may be.
+//! The backup has the messages and consumers of the moment of the request, except messages that are erased before they are sent.
 
 use std::io::{self, Write};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use clock::Timestamp;
-use jetstream::ConsumerBackup;
+use jetstream::{ConsumerBackup, store_for_backup};
 use jetstream_api::advisory::{Client, Event};
 use jetstream_api::request::SnapshotRequest;
 use jetstream_api::response::SnapshotStarted;
-use jetstream_api::{ApiError, ErrorCode, StreamState, json};
+use jetstream_api::{ApiError, ErrorCode, StreamState};
 use parking_lot::{Condvar, Mutex};
 use server_core::{AccountState, Batch, InternalDelivery, InternalReceiver};
-use store_backup::BackupWriter;
+use store::{HeldMessages, StreamStore};
+use store_backup::{BackupWriter, Sourcing};
 use subject::subject::is_valid_publish_subject;
 
 use super::answer::{Answer, Outcome};
@@ -31,9 +32,6 @@ const INTEREST_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// How often is looked whether somebody listens.
 const INTEREST_POLL: Duration = Duration::from_millis(20);
-
-/// Bytes of messages that are taken from the stream at a time, in between others get at it.
-const LOADED_BYTES_MAX: usize = 256 << 10;
 
 /// Bytes that are verified at a time, in between others get at the stream.
 const CHECKED_BYTES_MAX: u64 = 1 << 20;
@@ -109,6 +107,7 @@ struct Backup {
     request: SnapshotRequest,
     state: StreamState,
     consumers: Vec<ConsumerBackup>,
+    sourcing: Sourcing,
     client: Client,
     start: Timestamp,
 }
@@ -117,7 +116,7 @@ struct Backup {
 pub(super) fn begin(call: &mut Call<'_>, name: &str) -> Option<Answer> {
     match prepare(call, name) {
         Err(error) => Some(Answer::of::<SnapshotStarted>(Err(error))),
-        Ok((answer, backup)) => {
+        Ok((answer, backup, held)) => {
             let api = Arc::clone(call.api);
             let account = call.account().ok().cloned();
             let message = Arc::clone(call.message);
@@ -128,7 +127,7 @@ pub(super) fn begin(call: &mut Call<'_>, name: &str) -> Option<Answer> {
                 let answer = checked.and(answer);
                 answered.send(batch, account.as_ref(), &message, Answer::of(answer));
                 if is_whole {
-                    backup.run(batch);
+                    backup.run(held, batch);
                 }
             });
             let busy = || ErrorCode::StreamSnapshot.because("too many concurrent backups and restores");
@@ -137,7 +136,7 @@ pub(super) fn begin(call: &mut Call<'_>, name: &str) -> Option<Answer> {
     }
 }
 
-fn prepare(call: &mut Call<'_>, name: &str) -> Result<(Outcome<SnapshotStarted>, Backup), ApiError> {
+fn prepare(call: &mut Call<'_>, name: &str) -> Result<(Outcome<SnapshotStarted>, Backup, HeldMessages), ApiError> {
     let account = call.admit()?;
     call.check_not_empty()?;
     let owner = find(call.api.cluster(), account, name)?;
@@ -151,11 +150,14 @@ fn prepare(call: &mut Call<'_>, name: &str) -> Result<(Outcome<SnapshotStarted>,
         let text = format!("consumer {name} is offline ({reason}); delete it, or leave the consumers out");
         return Err(ErrorCode::StreamSnapshot.because(text));
     }
-    let (state, consumers) = call.run(&owner, |stream, _| {
+    let (held, state, consumers, identity) = call.run(&owner, |stream, _| {
+        let held = store_for_backup(stream).hold_messages();
         let state = stream.state(false);
         let consumers = if no_consumers { Vec::new() } else { stream.consumer_backups(state.last_seq) };
-        (state, consumers)
+        (held, state, consumers, stream.identity())
     })?;
+    let held = held.map_err(|error| ErrorCode::StreamSnapshot.because(error))?;
+    let sourcing = Sourcing::of_held(&held, identity);
     let mut config = (*owner.config()).clone();
     config.set_first_created(None);
     let body = SnapshotStarted { config: Some(config), state: Some(state.clone()) };
@@ -163,7 +165,7 @@ fn prepare(call: &mut Call<'_>, name: &str) -> Result<(Outcome<SnapshotStarted>,
     let account = Arc::clone(call.state());
     let client = call.api.client_of(call.message);
     let start = call.batch.now.wall;
-    Ok((Ok(body.into()), Backup { api, account, owner, request, state, consumers, client, start }))
+    Ok((Ok(body.into()), Backup { api, account, owner, request, state, consumers, sourcing, client, start }, held))
 }
 
 impl Backup {
@@ -190,7 +192,7 @@ impl Backup {
         if lost == 0 { Ok(()) } else { Err(found()) }
     }
 
-    fn run(mut self, batch: &mut Batch) {
+    fn run(mut self, held: HeldMessages, batch: &mut Batch) {
         let stream = self.owner.name().to_owned();
         let domain = self.api.domain();
         let account = self.owner.account().name().to_owned();
@@ -199,7 +201,7 @@ impl Backup {
         let client = self.client.clone();
         self.api.advise(batch, &self.account, Event::SnapshotCreate { stream: stream.clone(), state, client, domain });
         batch.flush();
-        let sent = self.send(batch);
+        let sent = self.send(held, batch);
         self.refresh(batch);
         let (headers, error) = match &sent {
             Ok(()) => ("NATS/1.0 204\r\n\r\n".to_owned(), String::new()),
@@ -223,7 +225,7 @@ impl Backup {
         batch.begin(self.api.clock().now());
     }
 
-    fn send(&self, batch: &mut Batch) -> Result<(), Failure> {
+    fn send(&self, held: HeldMessages, batch: &mut Batch) -> Result<(), Failure> {
         let id = batch.rng.alphanumeric(ID_LENGTH);
         let ack_subject = format!("$JS.SNAPSHOT.ACK.{}.{id}", self.owner.name());
         let chunk_len = self.request.chunk_len();
@@ -241,7 +243,7 @@ impl Backup {
             sent: 0,
             stopped: None,
         };
-        self.write(pieces)
+        self.write(held, pieces)
     }
 
     /// Waits for a subscription to the deliver subject itself.
@@ -260,29 +262,39 @@ impl Backup {
         self.account.interest.has_interest(self.request.deliver_subject.as_bytes())
     }
 
-    fn write(&self, pieces: Pieces<'_>) -> Result<(), Failure> {
-        let mut state = self.state.clone();
-        state.consumer_count = self.consumers.len() as u64;
-        let mut writer = BackupWriter::begin(pieces, &json::encode(&state), self.start)?;
+    fn write(&self, mut held: HeldMessages, pieces: Pieces<'_>) -> Result<(), Failure> {
+        let state = StreamState { consumer_count: self.consumers.len() as u64, ..self.state.clone() };
+        let mut state = serde_json::to_value(state).map_err(Failure::internal)?;
+        self.sourcing.add_to(&mut state);
+        let mut writer = BackupWriter::begin(pieces, state.to_string().as_bytes(), self.start)?;
         for consumer in &self.consumers {
             writer.put_consumer(&consumer.name, &consumer.json, self.start)?;
         }
-        let mut next = self.state.first_seq;
-        loop {
-            let last = self.state.last_seq;
-            let batch = writer.get_mut().batch();
-            let load = |stream: &mut jetstream::Stream, _: &mut jetstream::StreamContext<'_>| {
-                stream.messages_between(next, last, LOADED_BYTES_MAX)
-            };
-            let loaded = self.owner.with_stream(batch, load);
-            let messages = loaded.ok_or_else(|| Failure::internal("the stream has ended"))??;
-            let Some(last) = messages.last() else { break };
-            next = last.seq + 1;
-            for message in messages {
-                writer.put_message(message)?;
+        let mut absent = self.state.messages;
+        while let Some(message) = held.next_message(&mut |act| self.with_store(writer.get_mut().batch(), act))? {
+            absent = absent.saturating_sub(1);
+            let sent = writer.get_mut().sent;
+            writer.put_message(message)?;
+            // The receiver may have kept this thread waiting.
+            if writer.get_mut().sent != sent {
+                held.check_room(self.owner.account().lacks_disk_space())?;
             }
         }
+        if absent > 0 {
+            let account = self.owner.account().name();
+            let stream = self.owner.name();
+            tracing::warn!("Snapshot for stream '{account} > {stream}' lacks {absent} erased or damaged messages");
+        }
         writer.finish()?.finish()
+    }
+
+    /// A replica keeps its store when it stops leading, so the backup continues.
+    fn with_store(&self, batch: &mut Batch, act: &mut dyn FnMut(&mut dyn StreamStore)) {
+        self.refresh(batch);
+        if self.owner.with_stream(batch, |stream, _| act(store_for_backup(stream))).is_none() {
+            self.owner.with_applied(batch, |applied| act(applied.store_mut()));
+        }
+        batch.flush();
     }
 }
 
@@ -308,7 +320,7 @@ impl From<store::Error> for Failure {
             Some(StoppedError(stopped)) => {
                 Self { status: stopped.status().to_owned(), text: stopped.text().to_owned() }
             }
-            None => Self::internal(error),
+            None => source.map_or_else(|| Self::internal(&error), Self::internal),
         }
     }
 }

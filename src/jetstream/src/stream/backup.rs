@@ -3,7 +3,7 @@
 use jetstream_api::{ConsumerConfig, DeliverPolicy};
 use serde::Serialize;
 use serde_json::value::RawValue;
-use store::{Filter, StoredMessage};
+use store::{Filter, StoredMessage, StreamStore};
 use store_format::consumer::{ConsumerState, SequencePair};
 
 use super::Stream;
@@ -69,6 +69,11 @@ impl ShownState {
             redelivered: members(redelivered),
         }
     }
+}
+
+/// Returns the store of a stream, to hold its messages and to read them. The stream would not notice a change.
+pub fn store_for_backup(stream: &mut Stream) -> &mut dyn StreamStore {
+    &mut *stream.store
 }
 
 impl Stream {

@@ -73,7 +73,7 @@ use sourcing::Sourcing;
 use crate::environment::StreamContext;
 use crate::input::{Input, InputKind};
 
-pub use backup::ConsumerBackup;
+pub use backup::{ConsumerBackup, store_for_backup};
 pub use batch::BATCH_BYTES_MAX;
 pub use consumer_set::{ConsumerCounts, ConsumerId};
 pub use consumers::{has_ready_consumers, take_redefined};

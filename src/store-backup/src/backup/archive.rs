@@ -73,7 +73,7 @@ impl<R: Read> ArchiveReader<R> {
 
     /// Exactly `len` bytes; memory grows with what is there, not with what is claimed.
     fn take(&mut self, len: u64) -> io::Result<Vec<u8>> {
-        let mut bytes = Vec::new();
+        let mut bytes = Vec::with_capacity(len.min(NAME_LEN_MAX) as usize);
         let got = (&mut self.inner).take(len).read_to_end(&mut bytes)?;
         if got as u64 == len { Ok(bytes) } else { Err(io::Error::from(io::ErrorKind::UnexpectedEof)) }
     }

@@ -18,7 +18,7 @@ use s2_stream::{S2Reader, S2Writer};
 pub use salvage::BackupDamage;
 pub(crate) use salvage::salvage_backup;
 use store::{Error, Result, StoredMessage};
-use store_format::record::Record;
+use store_format::record::{Record, encoded_len};
 
 const STATE: &[u8] = b"state.json";
 const CONSUMER_PREFIX: &[u8] = b"consumers/";
@@ -57,6 +57,37 @@ pub enum BackupItem {
 /// Takes one item after the other, until it breaks.
 pub type ItemVisitor<'a> = dyn FnMut(BackupItem) -> Result<ControlFlow<()>> + 'a;
 
+/// Passes the state, the consumers and the messages of a backup to a visitor, and fails unless the backup is whole.
+pub type Items<'a> = dyn FnMut(&mut ItemVisitor<'_>) -> Result<()> + 'a;
+
+/// Reads the version of a backup that can be read only once. Returns it with the whole input.
+///
+/// # Errors
+/// As [`read_backup`].
+pub fn peek_version(mut input: impl Read) -> Result<(BackupVersion, impl Read)> {
+    /// More than the longest chunk.
+    const START_LEN_MAX: u64 = 8 << 20;
+    let mut start = Copying { input: (&mut input).take(START_LEN_MAX), copy: Vec::new() };
+    let mut magic = [0; MAGIC.len()];
+    S2Reader::new(&mut start).read_exact(&mut magic).map_err(Error::Backup)?;
+    let version = if magic == MAGIC { BackupVersion::Messages } else { BackupVersion::Files };
+    Ok((version, io::Cursor::new(start.copy).chain(input)))
+}
+
+/// Keeps what is read.
+struct Copying<R> {
+    input: R,
+    copy: Vec<u8>,
+}
+
+impl<R: Read> Read for Copying<R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let len = self.input.read(buffer)?;
+        self.copy.extend_from_slice(buffer.get(..len).unwrap_or_default());
+        Ok(len)
+    }
+}
+
 /// Reads a backup and hands over its items in order, to its end or until `visit` breaks.
 ///
 /// The bytes after the last item are read too, so that every checksum is verified.
@@ -69,11 +100,7 @@ pub fn read_backup(input: impl Read, visit: &mut ItemVisitor<'_>) -> Result<Back
 }
 
 /// As [`read_backup`]; fails with [`io::ErrorKind::QuotaExceeded`] once more than `plain_max` bytes were decompressed.
-pub(crate) fn read_backup_within(
-    input: impl Read,
-    plain_max: u64,
-    visit: &mut ItemVisitor<'_>,
-) -> Result<BackupVersion> {
+pub fn read_backup_within(input: impl Read, plain_max: u64, visit: &mut ItemVisitor<'_>) -> Result<BackupVersion> {
     let mut plain = S2Reader::new(input).within(plain_max);
     let mut magic = [0; MAGIC.len()];
     plain.read_exact(&mut magic).map_err(Error::Backup)?;
@@ -176,9 +203,14 @@ pub(crate) fn invalid(what: &'static str) -> Error {
 }
 
 /// Writes a backup of version 2: the state, the consumers, the messages in order, the end.
+///
+/// Equal runs of messages become equal bytes, whatever comes before them. So programs such as restic store the messages
+/// that several backups share only once. For that, a chunk ends after the consumers, and after messages that are chosen by
+/// their sequence and length alone.
 #[derive(Debug)]
 pub struct BackupWriter<W> {
     out: S2Writer<W>,
+    has_messages: bool,
 }
 
 impl<W: Write> BackupWriter<W> {
@@ -189,7 +221,7 @@ impl<W: Write> BackupWriter<W> {
     pub fn begin(out: W, state: &[u8], now: Timestamp) -> Result<Self> {
         let mut out = S2Writer::new(out);
         out.write_all(&MAGIC).map_err(Error::Backup)?;
-        let mut writer = Self { out };
+        let mut writer = Self { out, has_messages: false };
         writer.put(&ArchiveEntry {
             name: STATE.to_vec(),
             timestamp: now,
@@ -208,7 +240,21 @@ impl<W: Write> BackupWriter<W> {
     /// Adds a message; sequences ascend.
     pub fn put_message(&mut self, message: StoredMessage) -> Result<()> {
         let StoredMessage { seq, timestamp, subject, headers, payload } = message;
-        self.put(&ArchiveEntry { name: subject, timestamp, seq, headers, payload })
+        if !std::mem::replace(&mut self.has_messages, true) {
+            self.out.write_chunk().map_err(Error::Backup)?;
+        }
+        let len = encoded_len(subject.len(), headers.len(), payload.len());
+        self.put(&ArchiveEntry { name: subject, timestamp, seq, headers, payload })?;
+        if ends_chunk(seq, len) { self.out.write_chunk().map_err(Error::Backup) } else { Ok(()) }
+    }
+
+    /// Adds a consumer or a message, and ignores other items.
+    pub fn put_item(&mut self, item: BackupItem, now: Timestamp) -> Result<()> {
+        match item {
+            BackupItem::Consumer { name, json } => self.put_consumer(&name, &json, now),
+            BackupItem::Message(message) => self.put_message(message),
+            BackupItem::State(_) | BackupItem::File { .. } => Ok(()),
+        }
     }
 
     /// Adds a message from its record; sequences ascend.
@@ -230,6 +276,14 @@ impl<W: Write> BackupWriter<W> {
     fn put(&mut self, entry: &ArchiveEntry) -> Result<()> {
         entry.write(&mut self.out).map_err(Error::Backup)
     }
+}
+
+/// Whether a chunk ends after this message. The chance is in proportion to its length, for 256 KiB in the mean.
+fn ends_chunk(seq: u64, len: usize) -> bool {
+    const MEAN_LEN_BITS: u32 = 18;
+    /// 2^64 divided by the golden ratio, whose multiples are spread evenly.
+    const SPREAD: u64 = 0x9E37_79B9_7F4A_7C15;
+    seq.wrapping_mul(SPREAD) >> (u64::BITS - MEAN_LEN_BITS) < len as u64
 }
 
 #[cfg(test)]
@@ -266,12 +320,7 @@ mod tests {
             let now = Timestamp::from_nanos(5);
             let mut writer = BackupWriter::begin(Vec::new(), state, now).expect("a vector");
             for item in read.iter().cloned() {
-                match item {
-                    BackupItem::Message(message) => writer.put_message(message),
-                    BackupItem::Consumer { name, json } => writer.put_consumer(&name, &json, now),
-                    BackupItem::State(_) | BackupItem::File { .. } => Ok(()),
-                }
-                .expect("a vector");
+                writer.put_item(item, now).expect("a vector");
             }
             let written = writer.finish().expect("a vector");
             assert_eq!(items(&written).expect("just written").1, read);
@@ -349,6 +398,24 @@ mod tests {
                 }
             }
             assert!(refused > whole.len() * 7, "{refused} of {}", whole.len() * 8);
+        }
+    }
+
+    #[test]
+    fn equal_messages_become_equal_bytes_after_the_oldest_have_expired() {
+        for (len, count, step) in [(20, 60_000, 1), (1000, 4000, 1024), (300_000, 12, 3)] {
+            let written = |first: u64| {
+                let now = Timestamp::from_nanos(5);
+                let mut writer = BackupWriter::begin(Vec::new(), first.to_string().as_bytes(), now).expect("a vector");
+                for seq in (first..count).map(|number| number * step) {
+                    let payload = vec![seq as u8; len];
+                    let message = StoredMessage { seq, subject: b"s".to_vec(), payload, ..StoredMessage::default() };
+                    writer.put_message(message).expect("a vector");
+                }
+                writer.finish().expect("a vector")
+            };
+            let later = written(2 + count / 100);
+            assert!(written(1).ends_with(&later[later.len() / 4..]), "messages of {len} bytes");
         }
     }
 

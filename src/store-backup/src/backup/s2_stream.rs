@@ -110,11 +110,7 @@ impl<R: Read> Read for S2Reader<R> {
                 return Ok(0);
             }
         }
-        let rest = self.plain.get(self.position..).unwrap_or_default();
-        let taken = rest.len().min(out.len());
-        for (to, from) in out.iter_mut().zip(rest) {
-            *to = *from;
-        }
+        let taken = self.plain.get(self.position..).unwrap_or_default().read(out)?;
         self.position += taken;
         Ok(taken)
     }

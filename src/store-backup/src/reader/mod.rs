@@ -14,7 +14,7 @@ use std::sync::Arc;
 
 use clock::Timestamp;
 use disk::{Disk, File, OpenMode};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use store::StoredMessage;
 use store_format::record::{Record, RecordKind};
@@ -28,8 +28,10 @@ use store_scan::{InspectError, Result};
 
 use self::archive_disk::ArchiveDisk;
 use self::unpacked::{CONTENT_LEN_MAX, MEMORY_MAX, Unpacked};
-use crate::backup::{BackupDamage, BackupItem, BackupVersion, read_backup_within, salvage_backup};
-use crate::store_error;
+use crate::backup::{
+    BackupDamage, BackupItem, BackupVersion, ItemVisitor, invalid, read_backup_within, salvage_backup,
+};
+use crate::error::{Failure, of_inspect, store_error};
 
 /// Our addition to a consumer, which nats-server ignores: false if its state is only a placeholder.
 pub(crate) const HAS_STATE: &str = "has_state";
@@ -43,7 +45,7 @@ const BUFFER_LEN: usize = 256 << 10;
 const ACCOUNT: &str = "backup";
 
 /// The form of a backup.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum BackupFormat {
     /// A tar archive of the stream's files.
@@ -79,7 +81,7 @@ enum Content {
 }
 
 /// A backup in figures.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct BackupSummary {
     /// Its form.
     pub format: BackupFormat,
@@ -303,28 +305,60 @@ impl Backup {
         };
         let name = self.config().and_then(|config| config.get("name").and_then(Value::as_str).map(str::to_owned));
         let is_complete = match &self.content {
-            Content::Files { root, entry } => {
-                !root.disk.exists(&root.stream_dir(&entry.account, &entry.name).join(ERRORS))?
-            }
+            Content::Files { root, entry } => !has_errors(root, entry)?,
             Content::Archive { .. } => !is_cut,
         };
         let consumers = self.consumers()?.into_keys().collect();
         Ok(BackupSummary { format: self.format(), stream: name, messages, first_seq, last_seq, consumers, is_complete })
     }
 
-    /// Visits all entries of the newer form; the older form has none.
+    /// Visits the state, the consumers and the messages, also of the older form, until `visit` breaks.
     ///
     /// # Errors
-    /// The backup is damaged.
-    pub fn for_each_item(&self, visit: &mut dyn FnMut(&BackupItem)) -> Result<()> {
-        if let Content::Archive { disk } = &self.content {
-            walk(&**disk, &self.path, self.reading, &mut |item| {
-                visit(&item);
-                ControlFlow::Continue(())
-            })?;
+    /// The backup is damaged or cut, or `visit` fails.
+    pub fn items(&self, visit: &mut ItemVisitor<'_>) -> store::Result<()> {
+        match &self.content {
+            Content::Files { root, entry } => items_of_files(self, root, entry, visit).map_err(|failure| failure.0),
+            Content::Archive { disk } => {
+                let mut outcome = Ok(());
+                let walked = walk(&**disk, &self.path, self.reading, &mut |item| {
+                    visit(item).unwrap_or_else(|error| {
+                        outcome = Err(error);
+                        ControlFlow::Break(())
+                    })
+                });
+                walked.map_err(of_inspect).and(outcome)
+            }
         }
-        Ok(())
     }
+}
+
+fn items_of_files(
+    backup: &Backup,
+    root: &StoreRoot,
+    entry: &StreamEntry,
+    visit: &mut ItemVisitor<'_>,
+) -> std::result::Result<(), Failure> {
+    if has_errors(root, entry)? {
+        return Err(invalid("the backup was cut short").into());
+    }
+    let reader = StreamReader::open(root, entry, &KeyRing::default())?;
+    let contents = StreamContents::load(&reader)?;
+    let consumers = backup.consumers()?;
+    let state = archive_state(&contents.totals, 0, consumers.len() as u64);
+    let consumers = consumers.into_iter().map(|(name, it)| BackupItem::Consumer { name, json: it.to_string().into() });
+    for item in std::iter::once(BackupItem::State(state.to_string().into())).chain(consumers) {
+        if visit(item)?.is_break() {
+            return Ok(());
+        }
+    }
+    for_each(&reader, &contents, &Selection::default(), |found| {
+        Ok(visit(BackupItem::Message(StoredMessage::from_record(&found.record)))?)
+    })
+}
+
+fn has_errors(root: &StoreRoot, entry: &StreamEntry) -> Result<bool> {
+    Ok(root.disk.exists(&root.stream_dir(&entry.account, &entry.name).join(ERRORS))?)
 }
 
 /// Reads a file's items until `visit` breaks.
@@ -480,7 +514,7 @@ impl Backup {
 }
 
 /// The figures in the JSON of a stream's state.
-fn totals_of(state: &Value) -> Option<Totals> {
+pub(crate) fn totals_of(state: &Value) -> Option<Totals> {
     let number = |name: &str| state.get(name).and_then(Value::as_u64);
     let time = |name: &str| {
         let text = state.get(name).and_then(Value::as_str).unwrap_or_default();

@@ -3,26 +3,25 @@
 //! The stream is made aside, read back, and then moved to its place in one step: a restore that fails or is cut leaves
 //! nothing that any server takes for a stream.
 
-use std::io;
 use std::ops::ControlFlow;
 
 use clock::Timestamp;
+use jetstream_api::{read_stored_stream, short_hash};
 use serde_json::{Value, json};
 use store::{
-    AckPolicy, ConsumerStore, ConsumerStoreConfig, Error, FileConsumerStore, FileStore, Filter, Limits, NewMessage,
-    Result, StoreConfig, StoreDirectory, StoreLocation, StreamStore,
+    AckPolicy, Backing, BlockStore, ConsumerStore, ConsumerStoreConfig, FileConsumerStore, FileStore, Filter, Limits,
+    MemoryStore, NewMessage, Result, StoreConfig, StoreDirectory, StoreLocation, StoredMessage, StreamStore,
 };
 use store_format::checksum::{Checksum, Hasher};
-use store_format::consumer::{ConsumerState, Pending, SequencePair};
-use store_format::record::Record;
-use store_scan::InspectError;
-use store_scan::messages::Selection;
 
-use crate::backup::invalid;
-use crate::reader::{Backup, CREATED, HAS_STATE};
+use crate::backup::{BackupItem, Items, invalid};
+use crate::contents::Contents;
+use crate::reader::Backup;
+use crate::restored_consumer::RestoredConsumer;
+use crate::sourcing::Sourcing;
 
 /// After as many bytes what was restored is synced.
-const SYNC_AFTER: usize = 8 << 20;
+const SYNC_AFTER: u64 = 8 << 20;
 
 /// What a backup shall become.
 #[derive(Clone, Debug)]
@@ -53,7 +52,7 @@ impl Prepared {
     /// Moves the stream to its place in one step. Durable on return.
     ///
     /// # Errors
-    /// [`Error::AlreadyThere`]; the disk fails. Then there is no such stream.
+    /// [`store::Error::AlreadyThere`]; the disk fails. Then there is no such stream.
     pub fn place(mut self) -> Result<Restored> {
         let location = self.directory.take_staged(&self.staged, &self.account, &self.stream)?;
         self.is_placed = true;
@@ -82,39 +81,6 @@ pub struct Restored {
     pub consumers: Vec<String>,
 }
 
-/// A consumer of a backup.
-#[derive(Clone, Debug)]
-pub struct RestoredConsumer {
-    pub name: String,
-    /// The JSON of its configuration.
-    pub config: Vec<u8>,
-    /// When it counts as created.
-    pub created: Timestamp,
-    /// What was delivered and acknowledged; `None` if it starts by its deliver policy.
-    pub state: Option<ConsumerState>,
-}
-
-impl RestoredConsumer {
-    /// Reads a consumer that is restored at `now`, beside messages that were stored from `first_time` on.
-    fn read(name: String, value: &Value, first_time: Timestamp, now: Timestamp) -> Result<Self> {
-        let config = value.get("config").ok_or_else(|| invalid("a consumer has no configuration"))?;
-        let state = consumer_state(value.get("state").unwrap_or(&Value::Null))
-            .ok_or_else(|| invalid("a consumer's state makes no sense"))?;
-        let policy = config.get("deliver_policy").and_then(Value::as_str).unwrap_or("all");
-        // A consumer that was created on an empty stream is at position 0, and all messages wait for it. Most policies would
-        // now choose a later start. Only these two lead to the same one, which is why servers store no state for them.
-        let starts_as_before = matches!(policy, "all" | "by_start_sequence") || value[HAS_STATE] == false;
-        let state = Some(state).filter(|state| *state != ConsumerState::default() || !starts_as_before);
-        // This policy skips all but the last message of each subject among those that are older than the consumer. If the
-        // backup does not say when that was, no message may count as older.
-        let created = match (policy, &state) {
-            ("last_per_subject", Some(_)) => value[CREATED].as_str().and_then(Timestamp::parse).unwrap_or(first_time),
-            _ => now,
-        };
-        Ok(Self { name, config: config.to_string().into_bytes(), created, state })
-    }
-}
-
 /// What went in, to be compared with what is read back.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Digest {
@@ -140,20 +106,8 @@ impl Restore<'_> {
     ///
     /// # Errors
     /// As [`Restore::run`]; the store is of no use then.
-    pub fn fill_memory(&self, store: &mut dyn StreamStore, backup: &Backup) -> Result<Vec<RestoredConsumer>> {
-        self.write_messages(store, backup)?;
-        self.consumers(backup)
-    }
-
-    fn consumers(&self, backup: &Backup) -> Result<Vec<RestoredConsumer>> {
-        let mut first_time = self.now;
-        let walked: std::result::Result<(), Failure> = backup.for_each(&Selection::default(), |found| {
-            first_time = first_time.min(found.record.timestamp);
-            Ok(ControlFlow::Break(()))
-        });
-        walked.map_err(|failure| failure.0)?;
-        let consumers = backup.consumers().map_err(of_inspect)?.into_iter();
-        consumers.map(|(name, value)| RestoredConsumer::read(name, &value, first_time, self.now)).collect()
+    pub fn fill_memory(&self, store: &mut MemoryStore, items: &mut Items<'_>) -> Result<Vec<RestoredConsumer>> {
+        Ok(self.write_messages(store, items)?.1)
     }
 
     /// Makes the stream with its consumers. Durable on return.
@@ -168,77 +122,74 @@ impl Restore<'_> {
     /// stream may run at the same time.
     ///
     /// # Errors
-    /// [`Error::BadName`]; [`Error::AlreadyThere`]; [`Error::Backup`] for a backup that is damaged, cut, or holds
-    /// another number of messages or consumers than its summary says; the disk fails or is full.
+    /// [`store::Error::BadName`]; [`store::Error::AlreadyThere`]; [`store::Error::Backup`] for a backup that is damaged or cut; the disk fails
+    /// or is full.
     pub fn prepare(&self, backup: &Backup) -> Result<Prepared> {
-        let account = self.account.to_owned();
-        let stream = self.config.name.clone();
-        let staged = self.directory.stage(&account, &stream)?;
+        self.prepare_in(self.directory.stage(self.account, &self.config.name)?, &mut |visit| backup.items(visit))
+    }
+
+    /// As [`Restore::prepare`], in a directory that the caller has staged. It reads the items once.
+    pub fn prepare_in(&self, staged: StoreDirectory, items: &mut Items<'_>) -> Result<Prepared> {
         let mut prepared = Prepared {
             directory: self.directory.clone(),
             staged,
-            account,
-            stream,
+            account: self.account.to_owned(),
+            stream: self.config.name.clone(),
             is_placed: false,
             digest: Digest::default(),
             consumers: Vec::new(),
         };
-        (prepared.digest, prepared.consumers) = self.fill(&prepared.staged, backup)?;
+        let location = prepared.staged.create_stream(self.account, &self.config.name, self.meta)?;
+        let config = StoreConfig {
+            limits: Limits::default(),
+            cache_len_max: 2 * self.config.block_len,
+            checkpoint_interval: None,
+            ..self.config.clone()
+        };
+        let open = || FileStore::open(location.clone(), config.clone(), Timestamp::EPOCH);
+        let (written, consumers) = self.write_messages(&mut open()?, items)?;
+        if self.read_back(open()?)? != written {
+            return Err(invalid("what was restored does not read back as it was"));
+        }
+        prepared.digest = written;
+        prepared.consumers = self.write_consumers(&prepared.staged, consumers)?;
         Ok(prepared)
     }
 
-    fn fill(&self, staged: &StoreDirectory, backup: &Backup) -> Result<(Digest, Vec<String>)> {
-        let summary = backup.summary().map_err(of_inspect)?;
-        if !summary.is_complete {
-            return Err(invalid("the backup was cut short"));
-        }
-        let location = staged.create_stream(self.account, &self.config.name, self.meta)?;
-        let config = StoreConfig { limits: Limits::default(), ..self.config.clone() };
-        let mut written =
-            self.write_messages(&mut FileStore::open(location.clone(), config.clone(), Timestamp::EPOCH)?, backup)?;
-        if written.msgs != summary.messages {
-            return Err(invalid("the backup has changed while it was read"));
-        }
-        let read = self.read_back(FileStore::open(location, config, Timestamp::EPOCH)?)?;
-        let last_seq = std::mem::replace(&mut written.last_seq, read.last_seq);
-        if read != written {
-            return Err(invalid("what was restored does not read back as it was"));
-        }
-        let consumers = self.write_consumers(staged, backup)?;
-        Ok((Digest { last_seq, ..written }, consumers))
-    }
-
-    fn write_messages(&self, store: &mut dyn StreamStore, backup: &Backup) -> Result<Digest> {
+    fn write_messages<B: Backing>(
+        &self,
+        store: &mut BlockStore<B>,
+        items: &mut Items<'_>,
+    ) -> Result<(Digest, Vec<RestoredConsumer>)> {
         let mut digest = Digest::default();
+        let mut contents = Contents::default();
         let hasher = Hasher::named(&self.config.name);
-        let mut unsynced = 0;
-        let totals = backup.totals().map_err(of_inspect)?;
-        let walked: std::result::Result<(), Failure> = backup.for_each(&Selection::default(), |found| {
-            let Record { seq, timestamp, subject, headers, payload, .. } = found.record;
-            if protocol::Word::required(subject).is_none() {
-                return Err(invalid("a message has a subject that is empty or contains white space").into());
+        let mut synced_bytes = 0;
+        items(&mut |item| {
+            contents.add(&item)?;
+            if let BackupItem::Message(StoredMessage { seq, timestamp, subject, headers, payload }) = &item {
+                store.append_after_gap(NewMessage { subject, headers, payload }, *seq, *timestamp)?;
+                digest.add(&hasher, *seq, *timestamp, [subject, headers, payload]);
             }
-            // What is not there was deleted, or was never stored.
-            store.skip(seq.saturating_sub(digest.last_seq + 1), timestamp)?;
-            store.append_at(NewMessage { subject, headers, payload }, seq, timestamp)?;
-            digest.add(&hasher, seq, timestamp, [subject, headers, payload]);
-            unsynced += found.len;
-            if unsynced >= SYNC_AFTER {
-                unsynced = 0;
+            if contents.found.bytes >= synced_bytes + SYNC_AFTER {
+                synced_bytes = contents.found.bytes;
                 sync(store)?;
             }
             Ok(ControlFlow::Continue(()))
-        });
-        walked.map_err(|failure| failure.0)?;
-        if let Some(totals) = totals {
-            if totals.msgs != digest.msgs && !backup.is_partial() {
-                return Err(invalid("the backup holds another number of messages than it tells"));
-            }
-            store.skip(totals.last_seq.saturating_sub(digest.last_seq), totals.last_time)?;
-            digest.last_seq = digest.last_seq.max(totals.last_seq);
+        })?;
+        store.skip(contents.last_seq() - digest.last_seq, contents.listed.unwrap_or_default().last_time)?;
+        digest.last_seq = contents.last_seq();
+        if let Some(sourcing) = Sourcing::of_state(&contents.state).filter(|it| !it.sources.is_empty()) {
+            let stream = read_stored_stream(self.meta).map_err(|_| invalid("the configuration is invalid"))?;
+            store.set_sources(sourcing.into_record(short_hash(&stream.created.to_string()), digest.last_seq));
+        }
+        if self.config.is_compressed {
+            sync(store)?;
         }
         store.stop()?;
-        Ok(digest)
+        let first_time = if digest.msgs > 0 { contents.found.first_time.min(self.now) } else { self.now };
+        let read = |(name, value)| RestoredConsumer::read(name, &value, first_time, self.now);
+        Ok((digest, contents.consumers.into_iter().map(read).collect::<Result<_>>()?))
     }
 
     fn read_back(&self, mut store: FileStore) -> Result<Digest> {
@@ -254,11 +205,11 @@ impl Restore<'_> {
         Ok(digest)
     }
 
-    fn write_consumers(&self, staged: &StoreDirectory, backup: &Backup) -> Result<Vec<String>> {
+    fn write_consumers(&self, staged: &StoreDirectory, consumers: Vec<RestoredConsumer>) -> Result<Vec<String>> {
         let mut names = Vec::new();
         let meta: Value = serde_json::from_slice(self.meta).unwrap_or(Value::Null);
         let replicas = meta.get("num_replicas").and_then(Value::as_u64).unwrap_or(1);
-        for RestoredConsumer { name, config, created, state } in self.consumers(backup)? {
+        for RestoredConsumer { name, config, created, state } in consumers {
             store::check_name(&name)?;
             let location = staged.consumer_location(self.account, &self.config.name, &name);
             let config = serde_json::from_slice(&config).unwrap_or(Value::Null);
@@ -274,41 +225,12 @@ impl Restore<'_> {
     }
 }
 
-/// Either side of a restore fails.
-struct Failure(Error);
-
-impl From<InspectError> for Failure {
-    fn from(error: InspectError) -> Self {
-        Self(of_inspect(error))
-    }
-}
-
-impl From<Error> for Failure {
-    fn from(error: Error) -> Self {
-        Self(error)
-    }
-}
-
-fn of_inspect(error: InspectError) -> Error {
-    match error {
-        InspectError::Disk(error) => Error::Disk(error),
-        InspectError::Backup { source, .. } => Error::Backup(source),
-        other @ (InspectError::NotAStore { .. }
-        | InspectError::NotFound { .. }
-        | InspectError::Ambiguous { .. }
-        | InspectError::Key { .. }
-        | InspectError::Format { .. }
-        | InspectError::Json { .. }
-        | InspectError::Changed { .. }
-        | InspectError::Refused { .. }) => Error::Backup(io::Error::new(io::ErrorKind::InvalidData, other)),
-    }
-}
-
-/// Makes durable what was written, so that it need not stay in memory.
+/// Makes durable what was written, so that it need not stay in memory, and compresses the full blocks.
 fn sync(store: &mut dyn StreamStore) -> Result<()> {
     if let Some(request) = store.start_sync()? {
         store.handle_synced(request.run())?;
     }
+    while store.config().is_compressed && store.maintain(Timestamp::EPOCH)? {}
     Ok(())
 }
 
@@ -334,29 +256,6 @@ fn consumer_config(config: &Value) -> ConsumerStoreConfig {
     };
     let max_deliver = config.get("max_deliver").and_then(Value::as_u64).filter(|max| *max > 0);
     ConsumerStoreConfig { max_deliver, ..ConsumerStoreConfig::new(ack_policy) }
-}
-
-/// The state in a backup; `None` for a value of another shape.
-fn consumer_state(value: &Value) -> Option<ConsumerState> {
-    let number = |value: &Value, name: &str| value.get(name).map_or(Some(0), Value::as_u64);
-    let pair = |name: &str| {
-        let pair = value.get(name).unwrap_or(&Value::Null);
-        let consumer_seq = number(pair, "consumer_seq")?;
-        let stream_seq = number(pair, "stream_seq")?;
-        Some(SequencePair { consumer_seq, stream_seq })
-    };
-    let entries = |name: &str| value.get(name).and_then(Value::as_object).into_iter().flatten();
-    let mut state =
-        ConsumerState { delivered: pair("delivered")?, ack_floor: pair("ack_floor")?, ..ConsumerState::default() };
-    for (seq, entry) in entries("pending") {
-        let delivered_at = Timestamp::from_nanos(entry.get("Timestamp")?.as_i64()?);
-        let consumer_seq = number(entry, "Sequence")?;
-        state.pending.insert(seq.parse().ok()?, Pending { consumer_seq, delivered_at });
-    }
-    for (seq, times) in entries("redelivered") {
-        state.redelivered.insert(seq.parse().ok()?, times.as_u64()?);
-    }
-    Some(state)
 }
 
 #[cfg(test)]

@@ -4,8 +4,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use disk::{CrashOutcome, Disk, RealDisk, SimDisk};
-use store::{Delivery, DirectoryKeys};
+use store::{Delivery, DirectoryKeys, Error};
 use store_format::cipher::{Cipher, ServerKey};
+use store_format::consumer::{ConsumerState, SequencePair};
 use store_inspect::change::{Action, Changer, Extent, Plan, apply, plan_repair};
 use store_inspect::digest::sha256_text;
 use store_inspect::finding::FindingKind;
@@ -15,6 +16,7 @@ use store_inspect::verify::{Depth, verify_stream};
 
 use super::*;
 use crate::fixtures::backup_fixture;
+use crate::reader::HAS_STATE;
 use crate::write_files_backup;
 
 const NOW: Timestamp = Timestamp::from_nanos(1_800_000_000_000_000_000);
@@ -232,4 +234,43 @@ fn a_consumer_at_position_zero_keeps_it_through_both_formats() {
         );
         archive = write_files_backup(&disk, &restored.location.dir, NOW, Vec::new()).expect("in memory");
     }
+}
+
+/// Restores messages of 20 bytes under these sequences, and returns the result with the bytes of its blocks.
+fn restore_seqs(state: &Value, seqs: &[u64], config: StoreConfig) -> Result<(Restored, usize)> {
+    let disk = SimDisk::new(1);
+    let directory = directory(&disk, None);
+    let restore = Restore { directory: &directory, account: "A", meta: b"{}", config, now: NOW };
+    let message =
+        |seq: &u64| StoredMessage { seq: *seq, subject: b"s".to_vec(), payload: vec![1; 20], ..Default::default() };
+    let state = BackupItem::State(state.to_string().into_bytes());
+    let mut items = std::iter::once(state).chain(seqs.iter().map(message).map(BackupItem::Message));
+    let prepared =
+        restore.prepare_in(directory.stage("A", "BK")?, &mut |visit| items.try_for_each(|it| visit(it).map(drop)));
+    let restored = prepared?.place()?;
+    let blocks = disk.files().into_iter().filter(|(path, _)| path.extension().is_some_and(|it| it == "blk"));
+    Ok((restored, blocks.map(|(_, bytes)| bytes.len()).sum()))
+}
+
+#[test]
+fn messages_may_have_left_during_a_backup_but_none_may_be_added() {
+    let state = json!({"messages": 3, "bytes": 0, "first_seq": 1, "last_seq": 5});
+    let restored = |seqs| restore_seqs(&state, seqs, StoreConfig::new("BK")).ok().map(|(it, _)| (it.msgs, it.last_seq));
+    assert_eq!(restored(&[2]), Some((1, 5)));
+    assert_eq!(restored(&[1, 2, 3, 9]), Some((4, 9)));
+    assert_eq!(restored(&[1, 2, 3, 4]), None);
+}
+
+#[test]
+fn gaps_take_no_space_and_a_compressed_stream_is_compressed_at_once() {
+    let seqs = Vec::from_iter((1..=2000).map(|number| 3 * number));
+    let data_len = 51 * seqs.len();
+    let config = StoreConfig { block_len: 10_000, ..StoreConfig::new("BK") };
+    let (restored, len) = restore_seqs(&json!({}), &seqs, config.clone()).expect("it is whole");
+    assert!(len < data_len * 101 / 100, "{len}");
+    restored.location.disk.remove_file(&restored.location.dir.join("msgs/index.db")).expect("it was written");
+    let scanned = FileStore::open(restored.location, config.clone(), NOW).expect("it opens");
+    assert_eq!((scanned.state().msgs, scanned.lost().seqs.len()), (2000, 0));
+    let (_, len) = restore_seqs(&json!({}), &seqs, StoreConfig { is_compressed: true, ..config }).expect("it is whole");
+    assert!(len < data_len * 2 / 3, "{len}");
 }

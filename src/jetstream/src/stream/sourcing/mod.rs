@@ -235,6 +235,7 @@ impl Stream {
                 upstream.handle_probe(subscription_changes, context);
             } else if upstream.is_asking() {
                 let ask = self.ask_for(upstream);
+                let lacked_identity = upstream.progress.identity.is_empty() && upstream.progress.stream_seq > 0;
                 let answer = upstream.take_answer(input, &ask, subscription_changes, context);
                 if let Some((accepted, info)) = answer {
                     let begun =
@@ -246,7 +247,12 @@ impl Stream {
                     match begun {
                         Ok(seq) => {
                             upstream.follow(info, seq, subscription_changes, context);
-                            Positions::new(&self.config, self.store.as_mut()).keep_guess(upstream);
+                            let mut positions = Positions::new(&self.config, self.store.as_mut());
+                            positions.keep_guess(upstream);
+                            // A restored position fits any origin. It must not fit the one that replaces this one.
+                            if lacked_identity && !upstream.progress.identity.is_empty() {
+                                positions.keep(upstream);
+                            }
                         }
                         Err(error) if upstream.origin.is_in_doubt() => {
                             upstream.back_off(error, subscription_changes, context)

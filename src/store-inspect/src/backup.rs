@@ -1,11 +1,11 @@
 //! What is wrong with a backup, and what is lost by it.
 
-mod faults;
+use std::io::ErrorKind;
+use std::ops::ControlFlow;
 
-use store_backup::BackupDamage;
 pub use store_backup::reader::{Backup, BackupFormat, BackupSummary, archive_state, consumer_value, raise_floor};
+use store_backup::{BackupDamage, BackupItem, Contents};
 
-use self::faults::Faults;
 use crate::Result;
 use crate::finding::{Finding, FindingKind, FindingPlace, Severity};
 use crate::key_ring::KeyRing;
@@ -32,24 +32,48 @@ pub fn damage(backup: &Backup) -> Result<BackupDamage> {
 /// # Errors
 /// Its files can't be read at all.
 pub fn validate(backup: &Backup) -> Result<Vec<Finding>> {
+    Ok(examine(backup, &mut |_| {})?.1)
+}
+
+/// As [`validate`], and shows each valid item to `observe`. Findings of the kind [`FindingKind::Backup`] prevent a restore;
+/// the others are about the files of the older form.
+pub fn examine(backup: &Backup, observe: &mut dyn FnMut(BackupItem)) -> Result<(Contents, Vec<Finding>)> {
+    let mut findings = Vec::new();
     if let Some((root, entry)) = backup.files() {
-        let seen = verify_stream(root, entry, &KeyRing::default(), Depth::Full, &mut |_| {})?;
-        return Ok(seen.findings.into_iter().filter(|found| found.severity != Severity::Note).collect());
+        findings = verify_stream(root, entry, &KeyRing::default(), Depth::Full, &mut |_| {})?.findings;
+        findings.retain(|found| found.severity != Severity::Note);
     }
-    let place = FindingPlace { account: "", stream: "", consumer: None, file: backup.path().display().to_string() };
-    let of = |message: String| {
-        Finding::new(Severity::Error, FindingKind::Backup, &place, message)
-            .effect("servers reject it, or restore only a part")
-            .next("create a new backup; 'backup cat' shows the content of this one")
+    let mut contents = Contents::default();
+    let mut entries = 0_u64;
+    let read = backup.items(&mut |item| {
+        contents.add(&item)?;
+        observe(item);
+        entries += 1;
+        Ok(ControlFlow::Continue(()))
+    });
+    let listed = contents.state["consumer_count"].as_u64().unwrap_or(0);
+    let found = contents.consumers.len() as u64;
+    let fault = match read {
+        Err(store::Error::Backup(error)) if error.kind() == ErrorKind::UnexpectedEof => {
+            "the backup is truncated".to_owned()
+        }
+        Err(store::Error::Backup(error)) => format!("entry {entries} cannot be read: {error}"),
+        Err(error) => format!("entry {entries} cannot be read: {error}"),
+        // nats-server relies on both.
+        Ok(()) if contents.state.is_null() => "the first entry is not the stream's state".to_owned(),
+        Ok(()) if listed != found => format!("the state lists consumer_count {listed}, but there are {found}"),
+        Ok(()) => return Ok((contents, findings)),
     };
-    let mut faults = Faults::default();
-    let read = backup.for_each_item(&mut |item| faults.look_at(item));
-    Ok(faults.finish(read.err()).into_iter().map(of).collect())
+    let place = FindingPlace { account: "", stream: "", consumer: None, file: backup.path().display().to_string() };
+    let finding = Finding::new(Severity::Error, FindingKind::Backup, &place, fault)
+        .effect("servers reject it, or restore only a part")
+        .next("create a new backup; 'backup cat' shows the content of this one");
+    findings.push(finding);
+    Ok((contents, findings))
 }
 
 #[cfg(test)]
 mod tests {
-    use std::ops::ControlFlow;
     use std::path::PathBuf;
     use std::sync::Arc;
 
