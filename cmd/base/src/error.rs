@@ -543,7 +543,11 @@ fn classify(error: &client::Error) -> (CommandErrorKind, Option<&'static str>) {
         }
         Error::ObjectUnknown { .. } => (CommandErrorKind::NotFound, None),
         Error::ObjectDamaged { .. } => (CommandErrorKind::Findings, None),
-        Error::SnapshotFailed { .. } => (CommandErrorKind::Failed, Some("the edited text was not valid; try again")),
+        Error::SnapshotFailed { .. } => (CommandErrorKind::Failed, None),
+        Error::RestoreBroken { .. } => (
+            CommandErrorKind::Timeout,
+            Some("check with 'nats-rs stream ls' whether the stream exists, and repeat the restore"),
+        ),
         Error::Object { .. } | Error::Input { .. } | Error::Output { .. } | Error::DirectRefused { .. } => {
             (CommandErrorKind::Failed, None)
         }

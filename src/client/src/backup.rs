@@ -4,6 +4,7 @@
 //!
 //! Source: NATS documentation, "JetStream wire API reference", snapshot and restore.
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -15,15 +16,9 @@ use jetstream_api::{ApiError, ErrorCode, StorageType, StreamConfig, StreamInfo, 
 use serde_json::{Value, json};
 
 use crate::error::Error;
-use crate::features::MEMORY_BACKUP;
+use crate::features::{MEMORY_BACKUP, MESSAGE_BACKUP};
 use crate::jetstream::{JetStream, stream_name};
-
-/// The longest chunk of a restore, if the server takes messages that long.
-const CHUNK_LEN_MAX: usize = 512 * 1024;
-
-/// How often, and after which pause, the first chunk of a restore is repeated if it has found no subscriber.
-const INTEREST_WAITS: u32 = 100;
-const INTEREST_PAUSE: Duration = Duration::from_millis(20);
+use crate::upload::Upload;
 
 /// Statuses from here on mean that something failed.
 const FAILURE: u16 = 300;
@@ -85,12 +80,18 @@ impl JetStream {
         };
         let head = SnapshotHead { config: head["config"].take(), state: head["state"].take() };
         begin(&head);
+        let connects = || connection.client().statistics().connects.load(Ordering::Relaxed);
+        let connects_before = connects();
         loop {
             let chunk = match tokio::time::timeout(options.idle, chunks.next()).await {
                 Ok(Some(chunk)) => chunk,
                 Ok(None) => return Err(Error::ConnectionLost),
                 Err(_) => return Err(Error::RequestTimeout { subject: inbox, timeout: options.idle }),
             };
+            // The checksums would not show the loss of a chunk that has only whole messages.
+            if connects() != connects_before {
+                return Err(Error::ConnectionLost);
+            }
             take(&chunk.payload).map_err(|source| Error::Output { source })?;
             if let Some(reply) = &chunk.reply {
                 connection.publish(reply, None, None, Bytes::new()).await?;
@@ -109,7 +110,7 @@ impl JetStream {
     /// Makes a stream of a backup; `give` fills a chunk as far as it can, and gives none at the end.
     ///
     /// # Errors
-    /// As of [`JetStream::stream`]; [`Error::Input`] when `give` fails.
+    /// As of [`JetStream::stream`]; [`Error::Input`] when `give` fails; [`Error::RestoreBroken`].
     pub async fn restore(
         &self,
         head: &SnapshotHead,
@@ -121,42 +122,26 @@ impl JetStream {
         // What is not understood here is left to the server.
         let config: StreamConfig = serde_json::from_value(head.config.clone()).unwrap_or_default();
         self.require_for_stream(&config).await?;
+        // nats-server 2.10 stops reading the connection if the end is repeated.
+        let may_repeat_end =
+            self.require([MESSAGE_BACKUP]).await.is_ok() && self.api_level.get().is_some_and(Option::is_some);
         let request = json!({"config": head.config, "state": head.state}).to_string();
         let started: RestoreStarted = match self.send(&path, request.into_bytes()).await {
             Err(error) => return Err(self.name_overlap(&config, error).await),
             Ok(started) => started,
         };
-        let connection = self.connection();
-        let chunk_len = connection.client().server_info().max_payload.clamp(1024, CHUNK_LEN_MAX);
-        let mut interest_waits = INTEREST_WAITS;
-        loop {
-            let chunk = Bytes::from(give(chunk_len).map_err(|source| Error::Input { source })?);
-            let is_end = chunk.is_empty();
-            // In a cluster of nats-server, the response can overtake the interest in the subject that it names.
-            let answer = loop {
-                match connection.request_within(&started.deliver_subject, chunk.clone(), idle).await {
-                    Err(Error::NoResponders { .. }) if interest_waits > 0 => interest_waits -= 1,
-                    answer => break answer?,
+        let subject = started.deliver_subject;
+        let upload = Upload { connection: self.connection(), stream: name, subject: &subject, idle, may_repeat_end };
+        match decode_response::<StreamCreated>(&upload.send(&mut give).await?) {
+            Ok(Ok(created)) => Ok(created.info.unwrap_or_default()),
+            Ok(Err(error)) => {
+                // This is how an older server rejects the form of backup that it does not know.
+                if error.description.contains("invalid tar header") {
+                    self.require([MESSAGE_BACKUP]).await?;
                 }
-                tokio::time::sleep(INTEREST_PAUSE).await;
-            };
-            interest_waits = 0;
-            // A chunk is answered by nothing unless the restore has failed; the end is answered by the stream.
-            if answer.payload.is_empty() && !is_end {
-                continue;
+                Err(self.name_overlap(&config, Error::Api { error }).await)
             }
-            let subject = || started.deliver_subject.clone();
-            return match decode_response::<StreamCreated>(&answer.payload) {
-                Ok(Ok(created)) => Ok(created.info.unwrap_or_default()),
-                Ok(Err(error)) => {
-                    // This is how an older server rejects the form of backup that it does not know.
-                    if error.description.contains("invalid tar header") {
-                        self.require([crate::MESSAGE_BACKUP]).await?;
-                    }
-                    Err(self.name_overlap(&config, Error::Api { error }).await)
-                }
-                Err(source) => Err(Error::ApiAnswer { subject: subject(), source }),
-            };
+            Err(source) => Err(Error::ApiAnswer { subject, source }),
         }
     }
 

@@ -253,6 +253,9 @@ pub enum Error {
     /// A server gave up sending a backup.
     #[error("the server aborted the backup of the stream {stream}: {description}")]
     SnapshotFailed { stream: String, description: String },
+    /// A restore has ended without a result from the server. It may have succeeded if the whole backup `was_sent`.
+    #[error("the restore of the stream {stream} {}: {reason}", if *was_sent { "has an unknown outcome" } else { "has failed" })]
+    RestoreBroken { stream: String, reason: &'static str, was_sent: bool },
     /// A message could not be had directly.
     #[error("the stream {stream} did not return the message: {description}")]
     DirectRefused { stream: String, description: String },

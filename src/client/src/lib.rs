@@ -55,6 +55,7 @@ pub mod switches;
 mod system;
 mod tls;
 mod unfinished;
+mod upload;
 mod user_info;
 
 pub use ack_window::{AckWindow, NumberedAck};
