@@ -24,16 +24,17 @@ const SNAPSHOT: SnapshotOptions = SnapshotOptions {
 };
 
 /// Which messages are hashed, and how.
-#[derive(Clone, Copy)]
-pub(crate) struct MessageHash {
+#[derive(Clone)]
+pub(crate) struct MessageHash<F> {
     /// Later messages are left out.
     pub(crate) last_seq: u64,
     /// See [`RangeHasher::new`].
     pub(crate) range_len: u64,
-    pub(crate) includes: fn(&MessageParts<'_>) -> bool,
+    /// Sees the messages in order, and all of them again if the snapshot fails.
+    pub(crate) includes: F,
 }
 
-impl MessageHash {
+impl<F: Fn(&MessageParts<'_>) -> bool + Clone + Send + 'static> MessageHash<F> {
     /// Hashes the leader's messages. Without a snapshot, which the login or the server may refuse, it requests each one.
     pub(crate) async fn of(
         self,
@@ -42,7 +43,7 @@ impl MessageHash {
         invocation: &Invocation,
     ) -> Result<Vec<RangeDigest>, CommandError> {
         let progress = invocation.progress(true);
-        let mut hashed = self.of_snapshot(jetstream, stream, &progress).await;
+        let mut hashed = self.clone().of_snapshot(jetstream, stream, &progress).await;
         if let Err(error) = &hashed {
             progress.clear();
             invocation.remark(&format!("Requesting each message of {stream}, which is slow: {}", error.summary()));
@@ -52,7 +53,7 @@ impl MessageHash {
         hashed
     }
 
-    fn add(self, hasher: &mut RangeHasher, message: &MessageParts<'_>) {
+    fn add(&self, hasher: &mut RangeHasher, message: &MessageParts<'_>) {
         if message.seq <= self.last_seq && (self.includes)(message) {
             hasher.add(message);
         }

@@ -1,29 +1,28 @@
 //! `nats-rs backup create`, `stream backup` and `account backup`: backups over the network.
 
-use std::fs::File;
-use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use client::{JetStream, SnapshotHead, SnapshotOptions};
+use client::{JetStream, SnapshotOptions};
 use cmd_base::argument;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns, View};
-use cmd_base::progress::Progress;
-use cmd_base::quantity;
-use cmd_store::backup::{DATA_FILE, HEAD_FILE, MANIFEST_FILE};
+use cmd_base::{quantity, sort};
+use cmd_store::backup::{data_file, is_file_name, warn};
 use serde::Serialize;
-use serde_json::{Value, json};
-use store_inspect::digest::sha256_of;
+use store_inspect::backup::BackupSummary;
 
+use super::download::Download;
+use super::order;
+use super::target::{Target, not_written};
 use crate::object::ProgressFlags;
 
-/// What is appended to the name of a backup that is not complete.
-const PARTIAL: &str = ".partial";
-
-/// What is appended to the name of a backup while a newer one takes its place.
-const REPLACED: &str = ".replaced";
+/// The pause before another attempt, in which a stream can elect a leader.
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
+/// The most that a later attempt has on the line. A server closes a connection that cannot take the window within 10 s.
+const RETRY_CHUNK_LEN: i64 = 32 << 10;
+const RETRY_WINDOW_LEN: i64 = 256 << 10;
 
 /// Arguments of `backup create`.
 #[derive(Debug, clap::Args)]
@@ -94,7 +93,7 @@ pub(crate) struct HowArgs {
     /// Number of retries after an interrupted backup
     #[arg(long, value_name = "COUNT", default_value_t = 2)]
     retry: u32,
-    /// Skip streams that have an up-to-date backup
+    /// Replace the outdated backups in the directory, and leave its other files alone
     #[arg(long)]
     pub(super) resume: bool,
 }
@@ -110,6 +109,8 @@ pub(crate) struct Taken {
     bytes: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) warnings: Vec<String>,
 }
 
 /// Takes the backups that are named.
@@ -147,14 +148,13 @@ pub async fn account(args: &AccountArgs, invocation: &mut Invocation) -> Result<
 async fn one(name: &str, target: &Path, how: &HowArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
     let jetstream = invocation.jetstream().await?;
     if target.as_os_str() == "-" {
-        let mut out = std::io::stdout();
-        jetstream.snapshot(name, how.options()?, |_| {}, |chunk| out.write_all(chunk)).await?;
-        return Ok(out.flush()?);
+        let warning = Download { jetstream: &jetstream, stream: name, options: how.options()? }.to_output().await?;
+        warn(invocation, name, warning.as_slice());
+        return Ok(());
     }
-    let progress = invocation.progress(how.progress.is_wanted());
-    let taken = how.take(&jetstream, name, target, &progress).await;
-    progress.clear();
-    Ok(invocation.output.show(&taken?)?)
+    let target = if how.resume { &Target::within(target, name) } else { target };
+    let (taken, _) = how.take(&jetstream, name, target, invocation).await?;
+    Ok(invocation.output.show(&taken)?)
 }
 
 async fn all(
@@ -174,22 +174,22 @@ async fn all(
     if !names.is_empty() {
         streams.items.retain(|info| names.contains(&info.config.name));
     }
-    std::fs::create_dir_all(target).map_err(|error| crate::kv::not_written(target, &error))?;
-    let progress = invocation.progress(how.progress.is_wanted());
+    std::fs::create_dir_all(target).map_err(|error| not_written(target, &error))?;
     let mut rows = Vec::new();
     let mut failures = Vec::new();
-    for info in &streams.items {
-        let name = &info.config.name;
-        let place = target.join(&info.config.name);
-        match how.take(&jetstream, name, &place, &progress).await {
-            Ok(taken) => rows.push(taken),
+    let configs: Vec<_> = streams.items.iter().map(|info| ("", &info.config)).collect();
+    for index in order::for_backup(&configs) {
+        let name = &streams.items[index].config.name;
+        let place = target.join(name);
+        match how.take(&jetstream, name, &place, invocation).await {
+            Ok((taken, _)) => rows.push(taken),
             Err(error) => {
                 rows.push(Taken::skipped(name, &place, "failed", &error.summary()));
                 failures.push(error);
             }
         }
     }
-    progress.clear();
+    sort::by(&mut rows, |a, b| a.stream.cmp(&b.stream));
     let left_out = streams.missing.len() + streams.offline.len();
     for name in streams.missing.iter().chain(streams.offline.keys()) {
         invocation.remark(&format!("Skipped the stream {name}, which does not respond"));
@@ -215,139 +215,55 @@ impl HowArgs {
         })
     }
 
-    /// Takes a backup beside its place and moves it there when it is complete.
+    /// Backs up a stream into its directory. Returns what was done, and the figures of the backup that is there now.
     pub(super) async fn take(
         &self,
         jetstream: &JetStream,
         name: &str,
-        target: &Path,
-        progress: &Progress,
-    ) -> Result<Taken, CommandError> {
-        if self.resume && is_up_to_date(jetstream, name, target).await? {
-            return Ok(Taken::skipped(name, target, "unchanged", "the backup is up to date"));
+        path: &Path,
+        invocation: &Invocation,
+    ) -> Result<(Taken, BackupSummary), CommandError> {
+        if !is_file_name(name) {
+            return Err(CommandError::usage(format!("{name:?} is not a valid name of a stream")));
         }
-        let is_taken = std::fs::read_dir(target).is_ok_and(|mut entries| entries.next().is_some());
-        if is_taken && !self.resume {
-            let text = format!("{} is not empty", target.display());
-            return Err(
-                CommandError::message(CommandErrorKind::Refused, text).hint("update existing backups with --resume")
-            );
+        let target = Target::open(path, name, self.resume)?;
+        let mut download = Download { jetstream, stream: name, options: self.options()? };
+        if let Some(summary) = download.up_to_date(&target).await? {
+            return Ok((Taken::skipped(name, path, "unchanged", "the backup is up to date"), summary));
         }
-        let mut attempt = 0;
-        loop {
-            let error = match self.attempt(jetstream, name, target, progress).await {
-                Ok(taken) => return Ok(taken),
+        let progress = invocation.progress(self.progress.is_wanted());
+        let mut retries = 0..self.retry;
+        let (summary, warnings) = loop {
+            let attempt = download.to_directory(&target, &progress).await;
+            progress.clear();
+            let error = match attempt {
+                Ok(written) => break written,
                 Err(error) => error,
             };
-            // What was written is no backup.
-            std::fs::remove_dir_all(partial(target)).ok();
-            let may_help = matches!(error.kind(), CommandErrorKind::Timeout | CommandErrorKind::Failed);
-            if attempt >= self.retry || !may_help {
+            let may_help = matches!(
+                error.kind(),
+                CommandErrorKind::Timeout | CommandErrorKind::Failed | CommandErrorKind::Unavailable
+            );
+            if !may_help || retries.next().is_none() {
                 return Err(error);
             }
-            attempt += 1;
-        }
+            invocation.remark(&format!("Repeating the backup of {name}: {}", error.summary()));
+            download.options.chunk_len = download.options.chunk_len.min(RETRY_CHUNK_LEN);
+            download.options.window_len = download.options.window_len.min(RETRY_WINDOW_LEN);
+            tokio::time::sleep(RETRY_PAUSE).await;
+        };
+        warn(invocation, name, &warnings);
+        let taken = Taken {
+            stream: name.to_owned(),
+            backup: path.display().to_string(),
+            result: "written",
+            messages: summary.messages,
+            bytes: data_file(path).metadata()?.len(),
+            reason: None,
+            warnings,
+        };
+        Ok((taken, summary))
     }
-
-    async fn attempt(
-        &self,
-        jetstream: &JetStream,
-        name: &str,
-        target: &Path,
-        progress: &Progress,
-    ) -> Result<Taken, CommandError> {
-        let failed = |error: std::io::Error| crate::kv::not_written(target, &error);
-        let folder = partial(target);
-        std::fs::create_dir_all(&folder).map_err(failed)?;
-        let mut file = BufWriter::new(File::create(folder.join(DATA_FILE)).map_err(failed)?);
-        let mut bytes = 0_u64;
-        let bar = progress.byte_bar(name, 0);
-        let total = |head: &SnapshotHead| bar.set_length(head.state["bytes"].as_u64().unwrap_or(0));
-        let head = jetstream
-            .snapshot(name, self.options()?, total, |chunk| {
-                bytes = bytes.saturating_add(chunk.len() as u64);
-                bar.inc(chunk.len() as u64);
-                file.write_all(chunk)
-            })
-            .await;
-        bar.finish_and_clear();
-        let head = head?;
-        file.flush().and_then(|()| file.get_ref().sync_all()).map_err(failed)?;
-        write_head(&folder, &head).map_err(failed)?;
-        write_manifest(&folder).map_err(failed)?;
-        replace(target, &folder).map_err(failed)?;
-        let messages = head.state["messages"].as_u64().unwrap_or(0);
-        let backup = target.display().to_string();
-        Ok(Taken { stream: name.to_owned(), backup, result: "written", messages, bytes, reason: None })
-    }
-}
-
-fn partial(target: &Path) -> PathBuf {
-    let mut name = target.as_os_str().to_owned();
-    name.push(PARTIAL);
-    PathBuf::from(name)
-}
-
-/// Puts a complete backup into its place. The one that is there goes when the new one can't be lost any more.
-fn replace(target: &Path, complete: &Path) -> std::io::Result<()> {
-    let mut old = target.as_os_str().to_owned();
-    old.push(REPLACED);
-    let old = PathBuf::from(old);
-    File::open(complete)?.sync_all()?;
-    let is_there = target.exists();
-    if is_there {
-        if old.exists() {
-            // Left by a replacement that was cut short after the new backup had its place.
-            std::fs::remove_dir_all(&old)?;
-        }
-        std::fs::rename(target, &old)?;
-    }
-    std::fs::rename(complete, target)?;
-    let parent = target.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    disk::sync_path(&disk::RealDisk, parent).map_err(|error| error.source)?;
-    if is_there { std::fs::remove_dir_all(&old) } else { Ok(()) }
-}
-
-fn write_head(folder: &Path, head: &SnapshotHead) -> std::io::Result<()> {
-    let text = serde_json::to_vec_pretty(&json!({"config": head.config, "state": head.state}))?;
-    let mut file = File::create(folder.join(HEAD_FILE))?;
-    file.write_all(&text)?;
-    file.sync_all()
-}
-
-/// Writes the hashes of the files, by which damage on the way to another place shows.
-fn write_manifest(folder: &Path) -> std::io::Result<()> {
-    let mut files = Vec::new();
-    for name in [DATA_FILE, HEAD_FILE] {
-        let sha256 = hash_file(&folder.join(name))?;
-        let bytes = std::fs::metadata(folder.join(name))?.len();
-        files.push(json!({"file": name, "bytes": bytes, "sha256": sha256}));
-    }
-    let created = clock::Clock::real().wall().to_string();
-    let manifest = json!({"schema_version": 1, "created": created, "files": files});
-    let mut file = File::create(folder.join(MANIFEST_FILE))?;
-    file.write_all(&serde_json::to_vec_pretty(&manifest)?)?;
-    file.sync_all()
-}
-
-/// The SHA-256 of a file, in hexadecimal.
-pub(super) fn hash_file(path: &Path) -> std::io::Result<String> {
-    sha256_of(&mut File::open(path)?)
-}
-
-/// Whether a complete backup holds what the stream has.
-async fn is_up_to_date(jetstream: &JetStream, name: &str, target: &Path) -> Result<bool, CommandError> {
-    let Ok(text) = std::fs::read(target.join(HEAD_FILE)) else { return Ok(false) };
-    let Ok(head) = serde_json::from_slice::<Value>(&text) else { return Ok(false) };
-    if !target.join(DATA_FILE).exists() {
-        return Ok(false);
-    }
-    let state = jetstream.stream(name).await?.state;
-    let kept = |field: &str| head["state"][field].as_u64();
-    let is_same = (kept("messages"), kept("first_seq"), kept("last_seq"))
-        == (Some(state.messages), Some(state.first_seq), Some(state.last_seq));
-    // How far consumers have come is not told here.
-    Ok(is_same && state.consumer_count == 0)
 }
 
 impl Taken {
@@ -359,6 +275,7 @@ impl Taken {
             messages: 0,
             bytes: 0,
             reason: Some(reason.to_owned()),
+            warnings: Vec::new(),
         }
     }
 }
@@ -387,32 +304,4 @@ fn blocks(rows: &[Taken]) -> Vec<Block> {
         .text("Reason", |row| row.reason.as_deref().unwrap_or_default())
         .titled("Backups");
     vec![table]
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_backup_takes_the_place_of_the_one_before() {
-        let scratch = tempfile::tempdir().expect("a temporary folder");
-        let (target, complete) = (scratch.path().join("ORDERS"), scratch.path().join("ORDERS.partial"));
-        let write = |folder: &Path, text: &str| {
-            std::fs::create_dir_all(folder).expect("a folder");
-            std::fs::write(folder.join(DATA_FILE), text).expect("a file");
-        };
-        let text = || std::fs::read_to_string(target.join(DATA_FILE)).expect("a file");
-        for (number, leaves_old) in [("1", false), ("2", false), ("3", true)] {
-            write(&complete, number);
-            if leaves_old {
-                write(&scratch.path().join("ORDERS.replaced"), "cut short");
-            }
-            replace(&target, &complete).expect("it has its place");
-            assert_eq!(text(), number);
-        }
-        let left = std::fs::read_dir(scratch.path()).expect("a folder").count();
-        assert_eq!(left, 1, "nothing else is left");
-        let hash = hash_file(&target.join(DATA_FILE)).expect("a file");
-        assert_eq!(hash, store_inspect::digest::sha256_text(b"3"));
-    }
 }

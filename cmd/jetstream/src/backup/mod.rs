@@ -1,18 +1,26 @@
 //! `nats-rs backup`: backups of streams in both forms: taken and put back over the network, looked into without a server.
 
+mod adaptation;
+mod completion;
 mod create;
+mod download;
 mod installation;
+mod order;
+mod restorable;
 mod restore;
+mod scratch;
+mod target;
+mod together;
 
 use clap::Subcommand;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
+pub use cmd_store::backup::installation::manifest_paths;
 
 pub use self::create::{
     AccountArgs as AccountBackupArgs, StreamArgs as StreamBackupArgs, account as backup_account,
     stream as backup_stream,
 };
-pub use self::installation::manifest_paths;
 pub use self::restore::{AccountArgs as AccountRestoreArgs, RestoreArgs, account as restore_account, restore};
 
 /// Backup subcommands.

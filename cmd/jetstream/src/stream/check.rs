@@ -54,7 +54,11 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let mut hashes = Vec::new();
     let mut replicas = Vec::new();
     if args.hash {
-        let hash = MessageHash { last_seq: info.state.last_seq, range_len: args.ranges, includes: |_| true };
+        let hash = MessageHash {
+            last_seq: info.state.last_seq,
+            range_len: args.ranges,
+            includes: |_: &store_inspect::digest::MessageParts<'_>| true,
+        };
         hashes = hash.of(&jetstream, &args.name, invocation).await?.into_iter().map(HashRow::from).collect();
         let read: u64 = hashes.iter().map(|row| row.messages).sum();
         let now = jetstream.stream(&args.name).await?.state;

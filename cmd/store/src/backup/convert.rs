@@ -100,11 +100,6 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
     Ok(invocation.output.show(&write_newer(&args.target, &backup)?)?)
 }
 
-/// Writes a backup in the newer form beside it.
-pub fn to_newer(path: &Path, target: &Path) -> Result<(), CommandError> {
-    write_newer(target, &read(path)?).map(drop)
-}
-
 /// Writes a backup in the older form beside it.
 pub fn to_older(path: &Path, target: &Path) -> Result<(), CommandError> {
     write_files(target, &read(path)?).map(drop)

@@ -1,10 +1,15 @@
 //! `nats-rs backup`, as far as it needs no server: what is in a backup, whether it is whole, its other form.
 
 mod cat;
+mod check;
 mod convert;
 mod diff;
+mod directory;
+pub mod installation;
+mod rename;
 mod summary;
 mod to_store;
+mod validate;
 
 use std::path::Path;
 use std::sync::Arc;
@@ -19,19 +24,14 @@ use store_backup::BackupDamage;
 use store_inspect::backup::Backup;
 use store_inspect::finding::messages_text;
 
-pub use self::convert::{ToBackupArgs, to_backup, to_newer, to_older};
+pub use self::check::{Checked, Expected, absence_warning, check, may_lack_keys};
+pub use self::convert::{ToBackupArgs, to_backup, to_older};
+pub use self::directory::{
+    DATA_FILE, HEAD_FILE, MANIFEST_FILE, StreamManifest, data_file, entries_of, has_backup, is_file_name, read_json,
+    write_json,
+};
+pub use self::rename::BucketRename;
 use crate::store::inspect_error;
-
-/// The file with a stream's content in the directory of a backup, in both forms.
-pub const DATA_FILE: &str = "stream.tar.s2";
-/// Its name in backups of the newer form by newer tools.
-pub const DATA_FILE_NEWER: &str = "stream.arc.s2";
-/// The file with its configuration and state.
-pub const HEAD_FILE: &str = "backup.json";
-/// The file with the hashes of both.
-pub const MANIFEST_FILE: &str = "nats-rs-manifest.json";
-/// The manifest of a whole installation, beside the directories of its accounts.
-pub const INSTALLATION_FILE: &str = "nats-rs-installation.json";
 
 /// Offline backup subcommands.
 #[derive(Debug, Subcommand)]
@@ -40,12 +40,12 @@ pub enum Command {
     ToStore(to_store::Args),
     /// Show format, messages, consumers and configuration of a backup
     Info(summary::InfoArgs),
-    /// List backups
+    /// List backups with their dates and sizes
     #[command(visible_alias = "list")]
     Ls(summary::LsArgs),
-    /// Check for damage; exit status 4 if there is any
+    /// Check that backups can be restored; exit status 4 if any is damaged or lacks files
     #[command(visible_alias = "check")]
-    Validate(summary::ValidateArgs),
+    Validate(validate::Args),
     /// Print messages
     Cat(cat::Args),
     /// Convert a backup to the format of servers 2.15 and later, or to the older one
@@ -63,7 +63,7 @@ pub fn run(command: Command, invocation: &mut Invocation) -> Result<(), CommandE
         Command::ToStore(args) => to_store::run(&args, invocation),
         Command::Info(args) => summary::info(&args, invocation),
         Command::Ls(args) => summary::ls(&args, invocation),
-        Command::Validate(args) => summary::validate(&args, invocation),
+        Command::Validate(args) => validate::run(&args, invocation),
         Command::Cat(args) => cat::run(&args, invocation),
         Command::Convert(args) => convert::run(&args, invocation),
         Command::Diff(args) => diff::run(&args, invocation),
@@ -119,4 +119,11 @@ fn known_config(backup: &Backup) -> Result<Value, CommandError> {
 /// It can't be read.
 pub fn read(path: &Path) -> Result<Backup, CommandError> {
     Backup::read(Arc::new(RealDisk), path).map_err(inspect_error)
+}
+
+/// Prints warnings about a stream or its backup.
+pub fn warn(invocation: &Invocation, about: &str, warnings: &[String]) {
+    for warning in warnings {
+        invocation.remark(&format!("warning: {about}: {warning}"));
+    }
 }

@@ -1,5 +1,6 @@
 //! `nats-rs backup to-store`: a backup put into a store directory, without a server.
 
+use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -12,12 +13,12 @@ use jetstream_api::{StreamName, read_stored_stream};
 use serde::Serialize;
 use serde_json::{Value, json};
 use store::{DirectoryKeys, StoreConfig, StoreDirectory};
-use store_backup::Restore;
+use store_backup::{Contents, ItemVisitor, Restore};
 use store_format::cipher::{Cipher, ServerKey};
 use store_inspect::store_error;
 use subject::overlap::filters_overlap;
 
-use super::{PartialArgs, known_config};
+use super::{BucketRename, PartialArgs, absence_warning, known_config, warn};
 use crate::store::{KEYS, KeyArgs, hold_dir, inspect_error, now};
 
 /// The account of servers that have none configured.
@@ -90,12 +91,18 @@ struct Placed {
 pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let backup = args.partial.read(&args.backup, invocation)?;
     let mut config = known_config(&backup)?;
+    let old_name = config["name"].as_str().unwrap_or_default().to_owned();
     if let Some(name) = &args.rename {
         // The store takes names that no client could ever ask for.
         let name = StreamName::new(name).map_err(|error| CommandError::new(CommandErrorKind::Usage, error))?;
         config["name"] = json!(name.as_str());
     }
     let name = config["name"].as_str().unwrap_or_default().to_owned();
+    let rename = BucketRename::of(&old_name, &name);
+    if let Some(rename) = &rename {
+        rename.change_config(&mut config);
+    }
+    warn(invocation, &name, BucketRename::warning(&old_name, &name).as_slice());
     let store_dir = std::path::absolute(&args.store_dir)?;
     let failed = |error| inspect_error(store_error(store_dir.display().to_string())(error));
     let summary = backup.summary().map_err(inspect_error)?;
@@ -127,7 +134,17 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
             config: StoreConfig { allows_ttl, ..StoreConfig::new(&name) },
             now: now(),
         };
-        let restored = restore.run(&backup).map_err(failed)?;
+        let mut contents = Contents::default();
+        let mut items = |visit: &mut ItemVisitor<'_>| {
+            backup.items(&mut |item| {
+                contents.add(&item)?;
+                let item = if let Some(rename) = &rename { rename.change(item) } else { Some(item) };
+                item.map_or(Ok(ControlFlow::Continue(())), &mut *visit)
+            })
+        };
+        let staged = directory.stage(&args.account, &name);
+        let restored = staged.and_then(|staged| restore.prepare_in(staged, &mut items)?.place()).map_err(failed)?;
+        warn(invocation, &name, absence_warning(&config, &contents).filter(|_| !backup.is_partial()).as_slice());
         placed.messages = restored.msgs;
         placed.last_seq = restored.last_seq;
         placed.consumers = restored.consumers;

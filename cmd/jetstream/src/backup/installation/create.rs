@@ -6,22 +6,18 @@ use std::path::Path;
 use client::Connection;
 use client::diagnosis::RollCall;
 use cmd_base::error::{CommandError, CommandErrorKind};
-use cmd_base::interrupt::interruptible;
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity::listed;
-use cmd_base::sort;
+use cmd_store::backup::installation::{Manifest, SCHEMA_VERSION, Stream};
 use jetstream_api::StreamConfig;
 
 use super::logins::{Login, Logins};
-use super::manifest::{Manifest, SCHEMA_VERSION, Stream, is_file_name};
 use super::report::{Report, Row};
-use crate::backup::create::HowArgs;
-use crate::kv::not_written;
+use crate::backup::create::{HowArgs, Taken};
+use crate::backup::order;
+use crate::backup::target::not_written;
 
-/// Longer chains of mirrors and sources, and cycles, are backed up in any order.
-const CHAIN_MAX: usize = 16;
-
-/// Backs up the streams of all accounts, reads each backup again, and writes the manifest.
+/// Backs up the streams of all accounts, and writes the manifest.
 pub(in crate::backup) async fn create(
     root: &Path,
     contexts: &[String],
@@ -56,15 +52,25 @@ pub(in crate::backup) async fn create(
     for system in &logins.systems {
         manifest.missing.extend(left_out(system, &streams).await?);
     }
-    sort_copies_first(&mut streams);
+    let configs: Vec<_> = streams.iter().map(|(login, config)| (login.account.directory.as_str(), config)).collect();
     std::fs::create_dir_all(root).map_err(|error| not_written(root, &error))?;
     let mut rows = Vec::new();
-    for (login, StreamConfig { name, .. }) in streams {
+    for index in order::for_backup(&configs) {
+        let (login, StreamConfig { name, .. }) = &streams[index];
         let account = login.account.name.clone();
-        match take(root, login, &name, how).await {
-            Ok((result, stream @ Stream { messages, consumers, .. })) => {
-                rows.push(Row { account, stream: name, result, messages, consumers, notes: Vec::new() });
-                manifest.streams.push(stream);
+        let directory = login.account.directory.clone();
+        match how.take(&login.jetstream, name, &root.join(&directory).join(name), &login.invocation).await {
+            Ok((Taken { result, warnings, .. }, summary)) => {
+                let messages = summary.messages;
+                let consumers = summary.consumers.len() as u64;
+                rows.push(Row { account, stream: name.clone(), result, messages, consumers, notes: warnings });
+                manifest.streams.push(Stream {
+                    directory,
+                    name: name.clone(),
+                    messages,
+                    last_seq: summary.last_seq,
+                    consumers,
+                });
             }
             Err(error) => manifest.missing.push(format!("{account} > {name}: {}", error.summary())),
         }
@@ -74,48 +80,6 @@ pub(in crate::backup) async fn create(
         invocation.remark("To check that no account is left out, add a context of the system account.");
     }
     Report { title: "Backups", streams: rows, missing: manifest.missing }.finish(invocation)
-}
-
-async fn take(root: &Path, login: &Login, name: &str, how: &HowArgs) -> Result<(&'static str, Stream), CommandError> {
-    if !is_file_name(name) {
-        return Err(CommandError::message(CommandErrorKind::Failed, "no directory can have this name"));
-    }
-    let directory = login.account.directory.clone();
-    let path = root.join(&directory).join(name);
-    let progress = login.invocation.progress(how.progress.is_wanted());
-    let taken = how.take(&login.jetstream, name, &path, &progress).await;
-    progress.clear();
-    let result = taken?.result;
-    let read = move || {
-        cmd_store::backup::read(&path)?.summary().map_err(|error| CommandError::new(CommandErrorKind::Failed, error))
-    };
-    let summary = interruptible(read).await?;
-    if !summary.is_complete {
-        return Err(CommandError::message(CommandErrorKind::Failed, "the server has sent only a part of it"));
-    }
-    let messages = summary.messages;
-    let last_seq = summary.last_seq;
-    let consumers = summary.consumers.len() as u64;
-    Ok((result, Stream { directory, name: name.to_owned(), messages, last_seq, consumers }))
-}
-
-/// Puts each mirror, and each stream with sources, before the streams that it copies.
-///
-/// A later backup of a mirror could have sequences that the backup of its origin lacks. The restored origin would use
-/// them for new messages, which the mirror would skip. An origin may be in any account, so only names are compared.
-fn sort_copies_first<T>(streams: &mut [(T, StreamConfig)]) {
-    let mut depths: BTreeMap<String, usize> = BTreeMap::new();
-    let depth = |config: &StreamConfig, depths: &BTreeMap<String, usize>| {
-        let origins = config.sources.iter().chain(config.mirror.as_deref());
-        origins.map(|it| 1 + depths.get(&it.name).filter(|_| it.name != config.name).unwrap_or(&0)).max().unwrap_or(0)
-    };
-    for _ in 0..CHAIN_MAX {
-        for (_, config) in streams.iter() {
-            let own = depth(config, &depths);
-            depths.entry(config.name.clone()).and_modify(|known| *known = own.max(*known)).or_insert(own);
-        }
-    }
-    sort::by_key(streams, |(_, config)| std::cmp::Reverse(depth(config, &depths)));
 }
 
 /// Describes the streams that the system account sees, but no login has listed.
@@ -159,24 +123,4 @@ async fn left_out(system: &Connection, streams: &[(&Login, StreamConfig)]) -> Re
         }
     }
     Ok(missing)
-}
-
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
-
-    use super::*;
-
-    #[test]
-    fn copies_come_before_their_origins() {
-        let mut streams = [
-            (4, json!({"name": "A"})),
-            (1, json!({"name": "C", "sources": [{"name": "A"}, {"name": "B"}]})),
-            (3, json!({"name": "A", "mirror": {"name": "A"}})),
-            (2, json!({"name": "B", "mirror": {"name": "A"}})),
-        ]
-        .map(|(place, config)| (place, serde_json::from_value(config).unwrap()));
-        sort_copies_first(&mut streams);
-        assert_eq!(streams.map(|(place, _)| place), [1, 2, 3, 4]);
-    }
 }

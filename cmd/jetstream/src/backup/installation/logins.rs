@@ -7,8 +7,8 @@ use client::diagnosis::RollCall;
 use client::{Connection, JetStream};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-
-use super::manifest::{Account, Manifest, is_file_name};
+use cmd_store::backup::installation::{Account, Manifest};
+use cmd_store::backup::is_file_name;
 
 /// The login to one account.
 pub(super) struct Login {

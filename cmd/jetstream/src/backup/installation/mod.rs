@@ -2,12 +2,10 @@
 
 mod comparison;
 mod create;
+mod departures;
 mod logins;
-mod manifest;
 mod report;
 mod restore;
 
 pub(super) use self::create::create;
-pub use self::manifest::manifest_paths;
-pub(super) use self::manifest::refuse_without_contexts;
 pub(super) use self::restore::{CompareArgs, compare, restore};

@@ -4,14 +4,16 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use cmd_base::error::{CommandError, CommandErrorKind};
-use cmd_base::interrupt::interruptible;
 use cmd_base::invocation::Invocation;
+use cmd_store::backup::Expected;
+use cmd_store::backup::installation::{Manifest, Stream};
 
 use super::comparison::compare_stream;
 use super::logins::{Login, Logins};
-use super::manifest::{Manifest, Stream};
 use super::report::{FAILED, Report, Row};
-use crate::backup::restore::{EditArgs, HowArgs, head, name_of, one, verify_manifest};
+use crate::backup::restorable::Restorable;
+use crate::backup::restore::{EditArgs, HowArgs};
+use crate::backup::together::{Member, Together};
 
 /// Arguments of `backup compare`.
 #[derive(Debug, clap::Args)]
@@ -24,8 +26,6 @@ pub struct CompareArgs {
 }
 
 /// Restores all streams of a manifest, and compares each with its backup. It starts only if all files are intact.
-///
-/// The manifest lists mirrors before their origins, so a mirror is compared before it can change.
 pub(in crate::backup) async fn restore(
     root: &Path,
     contexts: &[String],
@@ -40,32 +40,34 @@ pub(in crate::backup) async fn restore(
     for (directory, login) in &logins {
         existing.extend(login.jetstream.stream_names("").await?.into_iter().map(|name| (*directory, name)));
     }
-    let mut plan = Vec::new();
+    let mut members = Vec::new();
     for stream in &manifest.streams {
         let login = logins[stream.directory.as_str()];
-        let path = stream.path(root);
         let exists = existing.contains(&(stream.directory.as_str(), stream.name.clone()));
         if exists && !how.resume {
             let text = format!("stream {} > {} already exists; nothing was restored", login.account.name, stream.name);
             return Err(CommandError::message(CommandErrorKind::Refused, text)
                 .hint("with --resume, existing streams are only compared"));
         }
-        let edits = edits.clone();
-        let name = stream.name.clone();
-        let checked = interruptible(move || check_files(&path, &edits, &name)).await;
-        checked.map_err(|error| error.hint("nothing was restored"))?;
-        plan.push((stream, login, exists));
+        let backup = check(root, stream, edits).await.map_err(|error| error.hint("nothing was restored"))?;
+        members.push(Member { account: &stream.directory, invocation: &login.invocation, backup, exists });
     }
+    edits.explain_until(members.iter().map(|member| &member.backup), invocation);
+    let mut together = Together::new(members);
     let mut rows = Vec::new();
-    for (stream, login, exists) in plan {
-        let path = stream.path(root);
-        let restored = if exists { Ok(()) } else { one(&path, how, edits, &login.invocation).await.map(drop) };
+    for index in together.order.clone() {
+        let restored = together.restore(index, how).await;
+        let Member { account, backup, .. } = &together.members[index];
         let outcome = match restored {
-            Ok(()) if how.dry_run => Ok((if exists { "skipped" } else { "planned" }, Vec::new())),
-            Ok(()) => compare_stream(login, &path, edits).await,
+            Ok(None) if how.dry_run => Ok(("skipped", Vec::new())),
+            Ok(Some(_)) if how.dry_run => Ok(("planned", Vec::new())),
+            Ok(_) => compare_stream(logins[account], backup, true).await,
             Err(error) => Err(error),
         };
-        rows.push(row(login, stream, outcome));
+        let mut row = row(logins[account], &manifest.streams[index], outcome);
+        row.messages = backup.adaptation.survey.kept.msgs;
+        row.notes.extend_from_slice(&backup.warnings);
+        rows.push(row);
     }
     let title = if how.dry_run { "Dry run, nothing was changed" } else { "Restored, and compared with the backup" };
     Report { title, streams: rows, missing: manifest.missing }.finish(invocation)
@@ -79,15 +81,21 @@ pub(in crate::backup) async fn compare(args: &CompareArgs, invocation: &mut Invo
     let mut rows = Vec::new();
     for stream in &manifest.streams {
         let login = logins[stream.directory.as_str()];
-        rows.push(row(login, stream, compare_stream(login, &stream.path(&args.backup), &EditArgs::default()).await));
+        let outcome = match check(&args.backup, stream, &EditArgs::default()).await {
+            Ok(backup) => compare_stream(login, &backup, false).await,
+            Err(error) => Err(error),
+        };
+        rows.push(row(login, stream, outcome));
     }
     Report { title: "Compared with the backup", streams: rows, missing: manifest.missing }.finish(invocation)
 }
 
-fn check_files(path: &Path, edits: &EditArgs, name: &str) -> Result<(), CommandError> {
-    verify_manifest(path)?;
-    if name_of(&head(path, edits)?) == name {
-        return Ok(());
+async fn check(root: &Path, stream: &Stream, edits: &EditArgs) -> Result<Restorable, CommandError> {
+    let path = stream.path(root);
+    let name = &stream.name;
+    let backup = Restorable::check(&path, Expected::Stream(name.clone()), edits).await?;
+    if backup.config.name == *name {
+        return Ok(backup);
     }
     Err(CommandError::message(
         CommandErrorKind::Failed,

@@ -1,52 +1,54 @@
 //! The list of the accounts and streams in the backup of an installation. It is written last.
 
 use std::fs::File;
-use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use cmd_base::error::{CommandError, CommandErrorKind};
-use cmd_store::backup::INSTALLATION_FILE as FILE;
 use serde::{Deserialize, Serialize};
 
-pub(super) const SCHEMA_VERSION: u32 = 1;
+use super::directory::{is_file_name, write_json};
+
+/// The manifest, beside the directories of the accounts.
+pub const FILE: &str = "nats-rs-installation.json";
+pub const SCHEMA_VERSION: u32 = 1;
 
 #[derive(Debug, Serialize, Deserialize)]
-pub(super) struct Manifest {
-    pub(super) schema_version: u32,
-    pub(super) created: String,
-    pub(super) accounts: Vec<Account>,
+pub struct Manifest {
+    pub schema_version: u32,
+    pub created: String,
+    pub accounts: Vec<Account>,
     /// In the order in which they were backed up.
-    pub(super) streams: Vec<Stream>,
+    pub streams: Vec<Stream>,
     /// What the backup lacks, each with the reason.
-    pub(super) missing: Vec<String>,
+    pub missing: Vec<String>,
     /// Whether the streams were compared with the list of the system account.
-    pub(super) is_coverage_checked: bool,
+    pub is_coverage_checked: bool,
 }
 
 /// An account in one JetStream domain.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Account {
+pub struct Account {
     /// The name of its context, and of its directory in the backup.
-    pub(super) directory: String,
+    pub directory: String,
     /// Its name or public key; `None` if its user may not request that.
-    pub(super) id: Option<String>,
+    pub id: Option<String>,
     /// Its name for people.
-    pub(super) name: String,
-    pub(super) domain: String,
+    pub name: String,
+    pub domain: String,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
-pub(super) struct Stream {
+pub struct Stream {
     /// See [`Account::directory`].
-    pub(super) directory: String,
-    pub(super) name: String,
-    pub(super) messages: u64,
-    pub(super) last_seq: u64,
-    pub(super) consumers: u64,
+    pub directory: String,
+    pub name: String,
+    pub messages: u64,
+    pub last_seq: u64,
+    pub consumers: u64,
 }
 
 impl Stream {
-    pub(super) fn path(&self, root: &Path) -> PathBuf {
+    pub fn path(&self, root: &Path) -> PathBuf {
         root.join(&self.directory).join(&self.name)
     }
 }
@@ -56,13 +58,8 @@ pub fn manifest_paths(text: &[u8], root: &Path) -> Option<Vec<PathBuf>> {
     Some(Manifest::decode(text).ok()?.streams.iter().map(|stream| stream.path(root)).collect())
 }
 
-/// Whether a name stays inside the directory that it is joined to.
-pub(super) fn is_file_name(name: &str) -> bool {
-    Path::new(name).file_name().is_some_and(|last| last == name)
-}
-
 /// Fails for the backup of an installation, which a single login cannot restore.
-pub(in crate::backup) fn refuse_without_contexts(root: &Path) -> Result<(), CommandError> {
+pub fn refuse_without_contexts(root: &Path) -> Result<(), CommandError> {
     if !root.join(FILE).exists() {
         return Ok(());
     }
@@ -72,7 +69,7 @@ pub(in crate::backup) fn refuse_without_contexts(root: &Path) -> Result<(), Comm
 }
 
 impl Manifest {
-    pub(super) fn read(root: &Path) -> Result<Self, CommandError> {
+    pub fn read(root: &Path) -> Result<Self, CommandError> {
         let path = root.join(FILE);
         let text = std::fs::read(&path).map_err(|error| {
             CommandError::unreadable(&path, &error)
@@ -98,11 +95,9 @@ impl Manifest {
         Ok(manifest)
     }
 
-    pub(super) fn write(&self, root: &Path) -> std::io::Result<()> {
+    pub fn write(&self, root: &Path) -> std::io::Result<()> {
         let partial = root.join(FILE).with_added_extension("partial");
-        let mut file = File::create(&partial)?;
-        file.write_all(&serde_json::to_vec_pretty(self)?)?;
-        file.sync_all()?;
+        write_json(&partial, self)?;
         std::fs::rename(partial, root.join(FILE))?;
         File::open(root)?.sync_all()
     }

@@ -1,0 +1,207 @@
+//! [`Adaptation`]: how a backup is changed on its way to the server. The tool does that, so it works with every server.
+
+use std::collections::BTreeMap;
+use std::io::Write;
+use std::ops::ControlFlow;
+
+use clock::{Clock, Timestamp};
+use cmd_store::backup::BucketRename;
+use serde_json::Value;
+use store::StoredMessage;
+use store_backup::reader::Backup;
+use store_backup::{
+    BackupItem, BackupWriter, Contents, ItemVisitor, SourcePosition, Sourcing, corrected_state, count_message,
+    without_origin_identity,
+};
+use store_inspect::contents::Totals;
+
+/// What one pass over the messages finds.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Survey {
+    /// Later messages are left out.
+    until: Option<Timestamp>,
+    pub(super) kept: Totals,
+    pub(super) left_out: u64,
+    pub(super) first_subject: Option<String>,
+    /// The sequence before the messages that are left out at the end.
+    cut_seq: Option<u64>,
+    sources: BTreeMap<String, SourcedMessages>,
+}
+
+/// The messages from one source.
+#[derive(Clone, Debug, Default)]
+struct SourcedMessages {
+    /// The sequence of the last one that is kept, and the position after it.
+    newest: Option<(u64, SourcePosition)>,
+    /// The position before those that are left out.
+    cut: Option<SourcePosition>,
+    last_time: Timestamp,
+}
+
+impl Survey {
+    pub(super) fn until(until: Option<Timestamp>) -> Self {
+        Self { until, ..Self::default() }
+    }
+
+    pub(super) fn observe(&mut self, item: &BackupItem) {
+        let BackupItem::Message(message) = item else { return };
+        self.first_subject.get_or_insert_with(|| String::from_utf8_lossy(&message.subject).into_owned());
+        let is_kept = self.keeps(message);
+        if is_kept {
+            count_message(&mut self.kept, message);
+            self.cut_seq = None;
+        } else {
+            self.left_out += 1;
+            self.cut_seq.get_or_insert(message.seq - 1);
+        }
+        let Some((name, position)) = SourcePosition::of(&message.headers) else { return };
+        let source = self.sources.entry(name).or_default();
+        source.last_time = message.timestamp;
+        if is_kept {
+            source.newest = Some((message.seq, position));
+            source.cut = None;
+        } else {
+            source.cut.get_or_insert(position.previous());
+        }
+    }
+
+    fn keeps(&self, message: &StoredMessage) -> bool {
+        self.until.is_none_or(|until| message.timestamp <= until)
+    }
+}
+
+/// The default changes nothing.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Adaptation {
+    pub(super) survey: Survey,
+    pub(super) last_seq: u64,
+    /// Whether anything changes.
+    pub(super) is_needed: bool,
+    rename: Option<BucketRename>,
+    saved_state: Value,
+    /// The figures of all saved messages.
+    saved: Totals,
+    consumers: usize,
+    sourcing: Sourcing,
+    /// The messages whose headers lose the identity of their origin.
+    without_identity: Vec<u64>,
+}
+
+impl Adaptation {
+    /// `sources` are the names of the configured ones. Headers can also name those of a stream that this one copies.
+    pub(super) fn new(survey: Survey, contents: &Contents, sources: &[String], rename: Option<BucketRename>) -> Self {
+        let mut sourcing = Sourcing::of_state(&contents.state).unwrap_or_default();
+        for (name, messages) in &survey.sources {
+            let recorded = sourcing.sources.get(name);
+            let position = messages.cut.as_ref().or(recorded).or(messages.newest.as_ref().map(|(_, it)| it));
+            if let Some(position) = position.filter(|_| recorded.is_some() || sources.contains(name)).cloned() {
+                sourcing.sources.insert(name.clone(), position);
+            }
+        }
+        // Releases before 0.5.0 reject a backup whose state lists another number of messages.
+        let is_miscounted = contents.listed.is_some_and(|listed| listed.msgs != contents.found.msgs);
+        Self {
+            last_seq: survey.cut_seq.unwrap_or(contents.last_seq()),
+            is_needed: survey.left_out > 0 || rename.is_some() || is_miscounted,
+            saved_state: contents.state.clone(),
+            saved: contents.found,
+            consumers: contents.consumers.values().filter(|it| rename.is_none() || BucketRename::keeps(it)).count(),
+            without_identity: Vec::new(),
+            survey,
+            rename,
+            sourcing,
+        }
+    }
+
+    /// Returns the position of a source, unless that is in an earlier stream of the origin's name.
+    ///
+    /// Not every backup has the identity of its stream. But if all messages of the origin are newer than the last sourced
+    /// one, the source can start over without repeating any.
+    pub(super) fn position_in(&self, source: &str, origin: &Self) -> Option<u64> {
+        let SourcePosition { seq, identity } = self.sourcing.sources.get(source)?;
+        let sourced_at = self.survey.sources.get(source).map(|messages| messages.last_time);
+        let would_repeat = origin.saved.msgs > 0 && sourced_at.is_some_and(|time| origin.saved.first_time <= time);
+        (identity.is_empty() || *identity == origin.sourcing.identity || would_repeat).then_some(*seq)
+    }
+
+    /// Lets a source continue in its restored origin, which has a new identity.
+    pub(super) fn continue_source(&mut self, source: &str) {
+        let Some(position) = self.sourcing.sources.get_mut(source) else { return };
+        self.is_needed |= !std::mem::take(&mut position.identity).is_empty();
+        // nats-server takes the position from this message.
+        let newest = self.survey.sources.get(source).and_then(|messages| messages.newest.as_ref());
+        if let Some((seq, _)) = newest.filter(|(_, it)| !it.identity.is_empty() && it.seq <= position.seq) {
+            self.without_identity.push(*seq);
+            self.is_needed = true;
+        }
+    }
+
+    /// Keeps the sequences up to this one from being used again.
+    pub(super) fn raise_last_seq(&mut self, seq: u64) {
+        self.is_needed |= seq > self.last_seq;
+        self.last_seq = self.last_seq.max(seq);
+    }
+
+    /// Returns the sequence of the last saved message, also if that is left out.
+    pub(super) fn last_saved_seq(&self) -> u64 {
+        self.saved.last_seq
+    }
+
+    pub(super) fn state(&self) -> Value {
+        corrected_state(&self.saved_state, &self.survey.kept, self.last_seq, self.consumers)
+    }
+
+    /// Writes the changed backup in the newer form.
+    pub(super) fn write(&self, backup: &Backup, out: impl Write) -> store::Result<()> {
+        let mut state = self.state();
+        self.sourcing.add_to(&mut state);
+        let now = Clock::real().wall();
+        let mut writer = BackupWriter::begin(out, state.to_string().as_bytes(), now)?;
+        self.items(backup, &mut |item| writer.put_item(item, now).map(ControlFlow::Continue))?;
+        writer.finish().map(drop)
+    }
+
+    /// Visits the changed consumers and messages.
+    pub(super) fn items(&self, backup: &Backup, visit: &mut ItemVisitor<'_>) -> store::Result<()> {
+        backup.items(&mut |mut item| {
+            match (&mut item, self.survey.cut_seq) {
+                (BackupItem::Message(message), Some(cut_seq)) if message.seq > cut_seq => {
+                    return Ok(ControlFlow::Break(()));
+                }
+                (BackupItem::Message(message), _) if !self.survey.keeps(message) => {
+                    return Ok(ControlFlow::Continue(()));
+                }
+                (BackupItem::Message(message), _) if self.without_identity.contains(&message.seq) => {
+                    message.headers = without_origin_identity(&message.headers).into_owned();
+                }
+                (BackupItem::Consumer { json, .. }, Some(cut_seq)) => {
+                    let mut consumer = serde_json::from_slice(json).unwrap_or_default();
+                    end_consumer_at(&mut consumer, cut_seq);
+                    *json = consumer.to_string().into_bytes();
+                }
+                _ => {}
+            }
+            let item = if let Some(rename) = &self.rename { rename.change(item) } else { Some(item) };
+            item.map_or(Ok(ControlFlow::Continue(())), &mut *visit)
+        })
+    }
+}
+
+/// Takes a consumer back to `last_seq` if it is beyond. It would skip the new messages that get those sequences.
+fn end_consumer_at(consumer: &mut Value, last_seq: u64) {
+    let limits = [
+        ("/state/delivered/stream_seq", last_seq),
+        ("/state/ack_floor/stream_seq", last_seq),
+        ("/config/opt_start_seq", last_seq + 1),
+    ];
+    for (pointer, max) in limits {
+        if let Some(seq) = consumer.pointer_mut(pointer).filter(|seq| seq.as_u64() > Some(max)) {
+            *seq = max.into();
+        }
+    }
+    for pointer in ["/state/pending", "/state/redelivered"] {
+        if let Some(by_seq) = consumer.pointer_mut(pointer).and_then(Value::as_object_mut) {
+            by_seq.retain(|seq, _| seq.parse().is_ok_and(|seq: u64| seq <= last_seq));
+        }
+    }
+}

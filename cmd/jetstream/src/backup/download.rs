@@ -1,0 +1,147 @@
+//! Receives the backup of one stream, checks it, and completes it if necessary.
+
+use std::fs::File;
+use std::io::{self, Write};
+use std::ops::ControlFlow;
+use std::path::Path;
+
+use client::{JetStream, SnapshotHead, SnapshotOptions};
+use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::interrupt::interruptible;
+use cmd_base::progress::Progress;
+use cmd_store::backup::{
+    Checked, Expected, HEAD_FILE, StreamManifest, absence_warning, check, may_lack_keys, read_json, write_json,
+};
+use jetstream_api::{StreamConfig, StreamInfo, StreamState, short_hash};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use store_backup::{BackupItem, Contents, Sourcing, read_backup};
+use store_inspect::backup::BackupSummary;
+
+use super::completion::complete;
+use super::target::{Target, not_written};
+
+/// The data file is synced after this many bytes. One sync of gigabytes would stall a server that uses the same disk.
+const SYNC_AFTER: usize = 4 << 20;
+
+#[derive(Clone, Copy)]
+pub(super) struct Download<'a> {
+    pub(super) jetstream: &'a JetStream,
+    pub(super) stream: &'a str,
+    pub(super) options: SnapshotOptions,
+}
+
+impl Download<'_> {
+    /// Writes a backup beside the previous one, and replaces that once it is checked. Returns its figures and warnings.
+    pub(super) async fn to_directory(
+        self,
+        target: &Target,
+        progress: &Progress,
+    ) -> Result<(BackupSummary, Vec<String>), CommandError> {
+        let failed = |error: io::Error| not_written(target.path(), &error);
+        let (staged, data) = target.stage().map_err(failed)?;
+        let created = clock::Clock::real().wall();
+        let SnapshotHead { config, state } = self.to_file(File::create_new(&data).map_err(failed)?, progress).await?;
+        let check_with = async |state: Value| {
+            write_json(&staged.path().join(HEAD_FILE), &json!({ "config": config, "state": state })).map_err(failed)?;
+            self.check(staged.path()).await
+        };
+        let mut checked = check_with(state).await?;
+        let mut obstacle = None;
+        if may_lack_keys(&checked.config, &checked.contents) {
+            match complete(self.jetstream, self.stream, &data, checked.contents.clone()).await {
+                Ok(state) => checked = check_with(state).await?,
+                // Another attempt would end the same way, and most keys are better than no backup.
+                Err(error) if matches!(error.kind(), CommandErrorKind::Denied | CommandErrorKind::Unavailable) => {
+                    obstacle = Some(format!("the backup cannot be completed: {}", error.summary()));
+                }
+                Err(error) => return Err(error),
+            }
+        }
+        let directory = staged.path().to_owned();
+        let summary = checked.summary();
+        interruptible(move || Ok(StreamManifest::write(&directory, created, summary))).await?.map_err(failed)?;
+        target.replace(&staged).map_err(failed)?;
+        Ok((checked.summary(), checked.warnings().into_iter().chain(obstacle).collect()))
+    }
+
+    /// Writes a backup to standard output, and checks it on the way. Returns a warning if it lacks messages.
+    pub(super) async fn to_output(self) -> Result<Option<String>, CommandError> {
+        let (reader, mut copy) = io::pipe()?;
+        let checking = tokio::task::spawn_blocking(move || {
+            let mut contents = Contents::default();
+            let read = read_backup(io::BufReader::new(reader), &mut |item| {
+                let is_file = matches!(item, BackupItem::File { .. });
+                if is_file { Ok(()) } else { contents.add(&item) }.map(ControlFlow::Continue)
+            });
+            read.map(|_| contents)
+        });
+        let take = move |chunk: &[u8]| {
+            // It fails only if the check has, which knows the reason.
+            copy.write_all(chunk).ok();
+            io::stdout().write_all(chunk)
+        };
+        let head = self.jetstream.snapshot(self.stream, self.options, |_| {}, take).await?;
+        io::stdout().flush()?;
+        let checked = checking.await.map_err(io::Error::other)?;
+        Ok(absence_warning(&head.config, &checked.map_err(|error| CommandError::new(CommandErrorKind::Failed, error))?))
+    }
+
+    /// Returns the figures of an intact backup that has exactly what a new one would have.
+    pub(super) async fn up_to_date(self, target: &Target) -> Result<Option<BackupSummary>, CommandError> {
+        let path = target.path();
+        // Without a manifest, its replacement may have been interrupted.
+        let (Ok(Some(head)), Ok(Some(_))) = (read_json(&path.join(HEAD_FILE)), StreamManifest::read(path)) else {
+            return Ok(None);
+        };
+        let live = self.jetstream.stream(self.stream).await?;
+        // The positions of consumers cannot be requested in full.
+        if !is_unchanged(&head, &live) || (live.state.consumer_count > 0 && !self.options.no_consumers) {
+            return Ok(None);
+        }
+        let Ok(checked) = self.check(path).await else { return Ok(None) };
+        let identity = live.created.map(|created| short_hash(&created.to_string()));
+        let is_same_stream = Sourcing::of_state(&checked.contents.state).is_none_or(|it| Some(it.identity) == identity);
+        let is_equal = checked.contents.consumers.is_empty() && checked.contents.found.msgs == live.state.messages;
+        Ok((is_same_stream && is_equal).then(|| checked.summary()))
+    }
+
+    async fn to_file(self, mut file: File, progress: &Progress) -> Result<SnapshotHead, CommandError> {
+        let bar = progress.byte_bar(self.stream, 0);
+        let total = |head: &SnapshotHead| bar.set_length(head.state["bytes"].as_u64().unwrap_or(0));
+        let mut unsynced = 0;
+        let take = |chunk: &[u8]| {
+            bar.inc(chunk.len() as u64);
+            file.write_all(chunk)?;
+            unsynced += chunk.len();
+            if unsynced >= SYNC_AFTER || chunk.is_empty() {
+                unsynced = 0;
+                file.sync_data()?;
+            }
+            Ok(())
+        };
+        let head = self.jetstream.snapshot(self.stream, self.options, total, take).await;
+        bar.finish_and_clear();
+        Ok(head?)
+    }
+
+    async fn check(self, directory: &Path) -> Result<Checked, CommandError> {
+        let directory = directory.to_owned();
+        let expected = Expected::Stream(self.stream.to_owned());
+        interruptible(move || check(&directory, &expected, &mut |_| {})?.restorable()).await
+    }
+}
+
+/// Whether a stream has the configuration and the state of a backup's head. The times tell it from a stream that was
+/// created again with as many messages.
+fn is_unchanged(head: &Value, live: &StreamInfo) -> bool {
+    let figures = |it: &StreamState| (it.messages, it.bytes, it.first_seq, it.first_ts, it.last_seq, it.last_ts);
+    let settings = |mut config: StreamConfig| {
+        // Servers add their version to some responses.
+        config.metadata.retain(|key, _| !key.starts_with("_nats."));
+        config
+    };
+    StreamState::deserialize(&head["state"]).is_ok_and(|saved| figures(&saved) == figures(&live.state))
+        && StreamConfig::deserialize(&head["config"])
+            .is_ok_and(|saved| settings(saved) == settings(live.config.clone()))
+}

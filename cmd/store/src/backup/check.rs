@@ -1,0 +1,210 @@
+//! The check of a stream's backup that `create`, `validate` and `restore` share.
+
+use std::error::Error;
+use std::fs::File;
+use std::io::ErrorKind;
+use std::path::Path;
+use std::sync::Arc;
+
+use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::quantity::counted;
+use disk::RealDisk;
+use jetstream_api::StreamConfig;
+use serde::Deserialize;
+use serde_json::Value;
+use store_backup::{BackupItem, Contents, Sourcing};
+use store_inspect::InspectError;
+use store_inspect::backup::{Backup, BackupFormat, BackupSummary, examine};
+use store_inspect::digest::sha256_of;
+use store_inspect::finding::{Finding, FindingKind, FindingPlace, Severity};
+
+use super::directory::{HEAD_FILE, MANIFEST_FILE, StreamManifest, data_file, has_backup, is_file_name, read_json};
+use crate::store::inspect_error;
+
+/// What a backup must have besides its messages.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Expected {
+    /// Nothing, because the configuration comes from elsewhere.
+    Messages,
+    Config,
+    /// The configuration of this stream.
+    Stream(String),
+}
+
+/// The result of [`check`].
+#[derive(Debug)]
+pub struct Checked {
+    pub format: BackupFormat,
+    /// The saved configuration; null if there is none.
+    pub config: Value,
+    pub contents: Contents,
+    /// Files that are missing, or differ from a manifest.
+    pub(super) of_manifests: Vec<Finding>,
+    pub(super) of_data: Vec<Finding>,
+    pub(super) of_config: Option<Finding>,
+}
+
+/// Reads a whole backup, and shows its items to `observe`.
+///
+/// # Errors
+/// There is no backup, or it cannot be opened. What is wrong with one is in the result.
+pub fn check(path: &Path, expected: &Expected, observe: &mut dyn FnMut(BackupItem)) -> Result<Checked, CommandError> {
+    let mut checked = Checked {
+        format: BackupFormat::V2,
+        config: Value::Null,
+        contents: Contents::default(),
+        of_manifests: compare_with_manifest(path),
+        of_data: Vec::new(),
+        of_config: None,
+    };
+    let data = data_file(path);
+    let is_listed = matches!(expected, Expected::Stream(_));
+    if (is_listed || has_backup(path)) && data.try_exists().is_ok_and(|exists| !exists) {
+        if checked.of_manifests.is_empty() {
+            checked.of_manifests.push(fault(&data, "it is missing"));
+        }
+        return Ok(checked);
+    }
+    let examined = Backup::read(Arc::new(RealDisk), path).and_then(|backup| {
+        checked.format = backup.format();
+        checked.config = backup.config().unwrap_or_default();
+        examine(&backup, observe)
+    });
+    match examined {
+        Ok((contents, findings)) => {
+            checked.contents = contents;
+            checked.of_data = findings;
+        }
+        Err(error) => checked.of_data.push(unreadable(path, error)?),
+    }
+    checked.of_config = checked.read_config(&data.with_file_name(HEAD_FILE), expected);
+    Ok(checked)
+}
+
+impl Checked {
+    /// Fails unless the backup can be restored.
+    pub fn restorable(self) -> Result<Self, CommandError> {
+        let mut others = self.of_data.iter().chain(&self.of_config).filter(|it| it.kind == FindingKind::Backup);
+        let (kind, found) = match (self.of_manifests.first(), others.next()) {
+            (Some(found), _) => (CommandErrorKind::Findings, found),
+            (None, Some(found)) => (CommandErrorKind::Failed, found),
+            (None, None) => return Ok(self),
+        };
+        Err(CommandError::message(kind, format!("{}: {}", found.file, found.message)).hint(&found.next))
+    }
+
+    /// Describes what a restored stream would lack.
+    pub fn warnings(&self) -> Vec<String> {
+        let damage = self.of_data.iter().find(|found| found.severity == Severity::Error);
+        let damage = damage.map(|found| format!("the saved file {} is damaged: {}", found.file, found.message));
+        damage.into_iter().chain(absence_warning(&self.config, &self.contents)).collect()
+    }
+
+    /// Returns the figures of a backup that can be restored.
+    pub fn summary(&self) -> BackupSummary {
+        BackupSummary {
+            format: self.format,
+            stream: self.config["name"].as_str().map(str::to_owned),
+            messages: self.contents.found.msgs,
+            first_seq: self.contents.found.first_seq,
+            last_seq: self.contents.found.last_seq,
+            consumers: self.contents.consumers.keys().cloned().collect(),
+            is_complete: true,
+        }
+    }
+
+    /// Prefers the configuration in the head to that in the data, and returns what is wrong with it.
+    fn read_config(&mut self, head: &Path, expected: &Expected) -> Option<Finding> {
+        match read_json::<Value>(head) {
+            Ok(Some(saved)) if saved["config"].is_object() => self.config = saved["config"].clone(),
+            Ok(_) => {}
+            Err(error) => return Some(fault(head, format!("it is not valid: {error}"))),
+        }
+        let name = &self.config["name"];
+        match expected {
+            Expected::Messages => None,
+            _ if !name.is_string() => Some(
+                fault(head, "the stream's configuration is unknown")
+                    .next("name a file with the configuration with 'backup restore --config'"),
+            ),
+            Expected::Stream(wanted) if name != wanted.as_str() => {
+                Some(fault(head, format!("it describes the stream {name} instead of {wanted:?}")))
+            }
+            Expected::Config | Expected::Stream(_) => None,
+        }
+    }
+}
+
+/// Whether a backup can lack the last message of a subject, although the stream had one all the time.
+///
+/// nats-server 2.15 and nats-rs before 0.5.0 read the live stream up to its last sequence at the start. If a key is updated
+/// before they reach it, they send neither the old value nor the new one.
+pub fn may_lack_keys(config: &Value, contents: &Contents) -> bool {
+    let config = StreamConfig::deserialize(config).ok();
+    let replaces = config.is_none_or(|config| config.msgs_per_subject_max().is_some() || config.allow_rollup_hdrs);
+    replaces && contents.absent() > 0 && Sourcing::of_state(&contents.state).is_none()
+}
+
+/// Describes the messages that a backup lists but lacks, unless they have only expired or were consumed meanwhile.
+pub fn absence_warning(config: &Value, contents: &Contents) -> Option<String> {
+    let messages = counted(contents.absent(), "message");
+    if may_lack_keys(config, contents) {
+        return Some(format!(
+            "{messages} left the stream during the backup, so keys or objects that were updated meanwhile can be missing"
+        ));
+    }
+    let is_of_one_moment = Sourcing::of_state(&contents.state).is_some();
+    (is_of_one_moment && contents.absent() > 0)
+        .then(|| format!("the backup lacks {messages}, erased during the backup or damaged on the server"))
+}
+
+pub(super) fn fault(file: &Path, message: impl Into<String>) -> Finding {
+    let place = FindingPlace { account: "", stream: "", consumer: None, file: file.display().to_string() };
+    Finding::new(Severity::Error, FindingKind::Backup, &place, message).next("create a new backup, or use another copy")
+}
+
+fn compare_with_manifest(backup: &Path) -> Vec<Finding> {
+    let manifest = backup.join(MANIFEST_FILE);
+    let if_intended = format!("if the change was intended, remove {}", manifest.display());
+    let files = match StreamManifest::read(backup) {
+        Ok(read) => read.unwrap_or_default().files,
+        Err(error) => return vec![fault(&manifest, format!("it is not valid: {error}")).next(if_intended)],
+    };
+    let mut findings = Vec::new();
+    for listed in files {
+        if !is_file_name(&listed.file) {
+            findings.push(fault(&manifest, format!("{:?} is not a file of the backup", listed.file)));
+            continue;
+        }
+        let path = backup.join(listed.file);
+        match File::open(&path).and_then(|mut file| sha256_of(&mut file)) {
+            Ok(sha256) if sha256 == listed.sha256 => {}
+            Ok(_) => findings.push(fault(&path, "it differs from what was backed up").next(&if_intended)),
+            Err(error) if error.kind() == ErrorKind::NotFound => findings.push(fault(&path, "it is missing")),
+            Err(error) => findings.push(fault(&path, format!("it cannot be read: {error}"))),
+        }
+    }
+    findings
+}
+
+/// A backup that can't be read because of what is in it is a finding; a file that isn't there is none.
+fn unreadable(path: &Path, error: InspectError) -> Result<Finding, CommandError> {
+    let is_content = match &error {
+        InspectError::Backup { source, .. } => {
+            matches!(source.kind(), ErrorKind::InvalidData | ErrorKind::UnexpectedEof)
+        }
+        InspectError::Format { .. } | InspectError::Json { .. } => true,
+        InspectError::NotAStore { .. }
+        | InspectError::NotFound { .. }
+        | InspectError::Ambiguous { .. }
+        | InspectError::Key { .. }
+        | InspectError::Changed { .. }
+        | InspectError::Refused { .. }
+        | InspectError::Disk(_) => false,
+    };
+    if !is_content {
+        return Err(inspect_error(error));
+    }
+    let source = error.source().map_or_else(|| error.to_string(), ToString::to_string);
+    Ok(fault(path, source).effect("servers reject the whole backup"))
+}
