@@ -115,6 +115,26 @@ fn the_package_can_be_installed_used_and_removed() {
 }
 
 #[test]
+fn backups_of_changing_streams_are_complete() {
+    succeed(script("backups/run.py").arg("making"));
+}
+
+#[test]
+fn backups_are_checked_and_replace_only_their_own_files() {
+    succeed(script("backups/run.py").arg("directories"));
+}
+
+#[test]
+fn restores_continue_sources_end_at_a_time_and_rename_buckets() {
+    succeed(script("backups/run.py").arg("restoring"));
+}
+
+#[test]
+fn restores_end_on_slow_and_broken_lines() {
+    succeed(script("backups/run.py").arg("transfers"));
+}
+
+#[test]
 fn the_links_of_the_manual_lead_somewhere() {
     succeed(&mut script("manual/pages.py"));
 }

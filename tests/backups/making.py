@@ -1,0 +1,136 @@
+"""What a backup has, if the stream changes while it is sent."""
+
+import json
+
+from scene import NARROW_WINDOW, Scene
+
+from support.busy.connection import Request
+from support.programs import GO, OURS
+from support.relay import Relay
+from support.size import size
+
+KEYS = [f"$KV.B.k{number}" for number in range(400)]
+# Together, more than a block, and more than nats-server compresses ahead.
+VALUE_BYTES = 30_000
+
+
+def a_backup_is_of_one_moment(server_count: int, config: dict[str, str], options: str, restorer: str) -> None:
+    with Scene(OURS, server_count, options) as scene:
+        scene.bucket("B", **config)
+        scene.fill(KEYS, VALUE_BYTES)
+        scene.consumer("KV_B", "C")
+        scene.take("KV_B", "C", 5)
+        before = scene.connection.messages("KV_B")
+
+        def change() -> None:
+            scene.take("KV_B", "C", 5)
+            scene.api("STREAM.MSG.DELETE.KV_B", {"seq": 399})
+            scene.fill(KEYS[-50:], 1)
+
+        relay = scene.relay()
+        relay.after(change, received=50_000)
+        relay.after(lambda: scene.api("STREAM.PURGE.KV_B"), received=200_000)
+        if server_count > 1:
+            relay.after(lambda: scene.api("STREAM.LEADER.STEPDOWN.KV_B"), received=400_000)
+        created = scene.ok("backup create KV_B b", *NARROW_WINDOW, through=relay)
+        assert "lacks 1 message, erased" in created.stderr, str(created)
+        scene.replace_servers(restorer)
+        scene.ok("backup restore b")
+        del before[399]
+        assert scene.connection.messages("KV_B") == before
+        assert scene.take("KV_B", "C", 1) == [6]
+
+
+def overwriting(scene: Scene) -> Relay:
+    relay = scene.relay()
+    relay.after(lambda: scene.fill(KEYS[:3] + KEYS[-20:], 1), received=50_000)
+    return relay
+
+
+def the_tool_completes_a_bucket_of_nats_server(has_hot_key: bool) -> None:
+    with Scene(GO) as scene:
+        scene.bucket("B")
+        scene.fill(KEYS, VALUE_BYTES)
+        scene.consumer("KV_B", "C")
+        scene.take("KV_B", "C", 5)
+        relay = overwriting(scene)
+        if has_hot_key:
+            # It is replaced before each pass can read it.
+            for nth in 2, 3, 4:
+                relay.after(lambda: scene.fill(KEYS[-1:], 1), received=b"stream_info_response", nth=nth)
+        created = scene.ok("backup create KV_B b", *NARROW_WINDOW, through=relay)
+        assert not created.stderr and not scene.ok("backup validate b").stderr, str(created)
+        assert scene.json("backup info b")["messages"] == len(KEYS)
+        live = scene.connection.messages("KV_B")
+        for restorer in GO, OURS:
+            scene.replace_servers(restorer)
+            scene.ok("backup restore b")
+            assert scene.connection.messages("KV_B") == live
+            assert scene.take("KV_B", "C", 1) == [6]
+
+
+def a_completed_bucket_has_no_purged_value() -> None:
+    with Scene(GO) as scene:
+        scene.bucket("B", history=5)
+        scene.fill(KEYS, VALUE_BYTES)
+        purges = [Request(key, b"", [("KV-Operation", "PURGE"), ("Nats-Rollup", "sub")]) for key in KEYS[::399]]
+        relay = scene.relay()
+        relay.after(lambda: scene.connection.request_all(purges), received=50_000)
+        scene.ok("backup create KV_B b", *NARROW_WINDOW, through=relay)
+        saved = scene.json("backup info b")
+        assert (saved["messages"], saved["first_seq"], saved["last_seq"]) == (400, 2, 402), saved
+
+
+def the_tool_completes_an_object_store_of_nats_server() -> None:
+    with Scene(GO) as scene:
+
+        def put(name: str, length: int = 200_000) -> None:
+            (scene.work / name).write_bytes(scene.random.randbytes(length))
+            scene.ok(f"object put O {name} --force")
+
+        scene.ok("object add O")
+        put("large", len(KEYS) * VALUE_BYTES)
+        put("hot")
+        relay = scene.relay()
+        relay.after(lambda: put("large"), received=50_000)
+        relay.after(lambda: put("hot"), received=150_000)
+        for nth in 2, 3, 4:
+            relay.after(lambda: put("hot"), received=b"stream_info_response", nth=nth)
+        assert not scene.ok("backup create OBJ_O b", *NARROW_WINDOW, through=relay).stderr
+        live = scene.connection.messages("OBJ_O")
+        scene.replace_servers(OURS)
+        scene.ok("backup restore b")
+        assert scene.connection.messages("OBJ_O") == live
+
+
+def a_backup_that_cannot_be_completed_restores_with_warnings(is_piped: bool) -> None:
+    with Scene(GO) as scene:
+        scene.bucket("B")
+        scene.fill(KEYS, VALUE_BYTES)
+        if is_piped:
+            runs = [scene.ok("backup create KV_B -", *NARROW_WINDOW, through=overwriting(scene))]
+        else:
+            config = scene.members[0].config_file
+            denial = 'password: app, permissions { publish { deny: "$JS.API.STREAM.MSG.GET.>" } }'
+            config.write_text(config.read_text().replace("password: app", denial))
+            scene.members[0].restart()
+            runs = [scene.ok("backup create KV_B b -o json", *NARROW_WINDOW, through=overwriting(scene))]
+            assert json.loads(runs[0].stdout)["warnings"]
+            scene.replace_servers(OURS)
+            runs += [scene.ok(f"backup {command} b") for command in ("validate", "restore --dry-run", "restore")]
+            assert scene.state("KV_B")["messages"] == len(KEYS) - 20
+        for run in runs:
+            assert "20 messages left the stream" in run.stderr and "can be missing" in run.stderr, run.stderr
+
+
+ENCRYPTED = 'key: "a key for the test"'
+STORES = [{}, {"compression": "s2"}, {"storage": "memory"}]
+MOMENTS = [(count, config, options, GO) for count in (1, 3) for config in STORES for options in ("", ENCRYPTED)]
+SOME_MOMENTS = [(1, STORES[1], "", GO), (3, STORES[0], "", OURS)]
+CASES = [
+    *((a_backup_is_of_one_moment, *each) for each in SOME_MOMENTS + size([], MOMENTS, MOMENTS)),
+    *((the_tool_completes_a_bucket_of_nats_server, each) for each in (False, True)),
+    (a_completed_bucket_has_no_purged_value,),
+    (the_tool_completes_an_object_store_of_nats_server,),
+    *((a_backup_that_cannot_be_completed_restores_with_warnings, each) for each in (False, True)),
+]
