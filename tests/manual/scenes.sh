@@ -25,6 +25,7 @@ scene() {
       ;;
     runbooks#a-consumer-is-stuck) nats-rs --context app consumer pause ORDERS billing 1h --force ;;
     runbooks#a-stream-was-deleted | runbooks#from-a-backup) nats-rs --context app stream rm ORDERS --force ;;
+    runbooks#a-wrong-purge) nats-rs --context app stream purge ORDERS --force ;;
     runbooks#no-leader)
       nats-rs --context admin wait healthy --servers 3
       stop_server n2
