@@ -79,3 +79,13 @@ fn the_killed_cluster_of_bfa9840d_opens_whole_and_its_work_is_finished() {
 fn the_killed_and_encrypted_cluster_of_bfa9840d_opens_whole_and_its_work_is_finished() {
     open_and_continue("rs-cluster-bfa9840d-killed-sealed", 2);
 }
+
+#[test]
+fn the_stopped_cluster_of_c8804cb2_opens_whole_and_its_work_is_finished() {
+    open_and_continue("rs-cluster-c8804cb2-stopped", 3);
+}
+
+#[test]
+fn the_killed_and_encrypted_cluster_of_c8804cb2_opens_whole_and_its_work_is_finished() {
+    open_and_continue("rs-cluster-c8804cb2-killed-sealed", 3);
+}

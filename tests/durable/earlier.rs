@@ -5,7 +5,7 @@ use support::{Client, Implementation, Server};
 
 use crate::durable::fixture::Fixture;
 use crate::durable::start;
-use crate::durable::truth::{assert_no_damage, assert_whole};
+use crate::durable::truth::{Api, assert_no_damage, assert_whole};
 use crate::durable::unfinished::{continue_streams, finish_queues, undelete};
 
 const ENDINGS: [&str; 3] = ["stopped", "killed", "killed-sealed"];
@@ -46,5 +46,26 @@ fn the_stores_of_bfa9840d_open_whole_and_their_work_is_finished() {
         continue_streams(server.address(), &["log.1", "work.1", "one.1"]);
         undelete(server.address(), fixture.truth());
         assert_no_errors(&server);
+    }
+}
+
+#[test]
+fn the_stores_of_c8804cb2_open_whole_with_the_messages_that_only_their_journal_has() {
+    for ending in ["journal", "journal-sealed"] {
+        println!("{ending}");
+        let fixture = Fixture::unpack(&format!("rs-store-c8804cb2-{ending}"));
+        let server = open(&fixture);
+        finish_queues(server.address(), fixture.truth());
+        continue_streams(server.address(), &["log.1", "work.1", "one.1"]);
+        undelete(server.address(), fixture.truth());
+        assert_no_errors(&server);
+
+        // Without its journal, the fixture lacks messages.
+        let bare = Fixture::unpack(&format!("rs-store-c8804cb2-{ending}"));
+        std::fs::remove_dir_all(bare.folder().join("nats-rs/.journal")).unwrap();
+        let server = start(Implementation::NatsRs, &bare.settings(bare.folder()));
+        let name = bare.truth()["only_in_journal"][0].as_str().unwrap();
+        let info = Api::connect(server.address()).request(&format!("STREAM.INFO.{name}"), &json!({}));
+        assert!(info["state"]["messages"].as_u64() < bare.all_streams()[name]["state"]["messages"].as_u64(), "{info}");
     }
 }

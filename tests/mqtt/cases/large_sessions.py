@@ -7,8 +7,9 @@ from cases.cluster import start_cluster
 from cases.handover import switch
 from cases.sessions import is_empty
 from device import END, same
+from operator_mode import NotApplicable
 from scene import ours, ours_with
-from support.programs import GO, OURS, program
+from support.programs import GO, OURS, ROOT, program
 from support.server import HOST
 from support.size import size
 from support.wait import wait_until
@@ -51,6 +52,16 @@ def one_that_exceeds_max_payload_continues_and_ends_whole(scene, server):
     same(len(admin.consumers()), 27)
     broker.connect("c").disconnect()
     wait_until("only the publisher is left", lambda: not admin.consumers() and admin.stored("$MQTT_sess") == 1)
+
+
+@ours
+def one_that_c8804cb2_has_stored_with_a_log_continues(scene):
+    if scene.operator:
+        raise NotApplicable("its store is that of the global account")
+    broker = scene.prepare(SMALL)
+    subprocess.run(["tar", "-xzf", ROOT / "tests/fixtures/rs-mqtt-c8804cb2/store.tar.gz", "-C", broker.directory], check=True)
+    broker.start()
+    check_subscriptions(broker.connect(), lambda: broker.resume("c"), 30, range(2, 29))
 
 
 @ours_with("connected", "persistent")
