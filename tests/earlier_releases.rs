@@ -6,7 +6,11 @@
 use std::env;
 use std::path::{Path, PathBuf};
 
-const RELEASES: [Release; 2] = [Release { commit: "7e798bbd", level: 1 }, Release { commit: "bfa9840d", level: 2 }];
+const RELEASES: [Release; 3] = [
+    Release { commit: "7e798bbd", level: 1 },
+    Release { commit: "bfa9840d", level: 2 },
+    Release { commit: "c8804cb2", level: 3 },
+];
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Release {

@@ -487,4 +487,22 @@ mod tests {
         }
         assert!(decode(&[Level::SUPPORTED.0 + 1]).is_err_and(|error| error.is_newer()));
     }
+
+    #[test]
+    fn the_bytes_of_a_snapshot_of_level_three_stay() {
+        let mut config = Vec::new();
+        put_counted(&mut config, &json::encode(&StreamConfig { name: "S".to_owned(), ..StreamConfig::default() }));
+        // The flags are 3, and the filters have skipped to message 17.
+        let consumer = [7, 1, b'C', 4, 2, b'{', b'}', 1, 9, 3, 17, 1, 2, 3, 4, 1, 4, 3, 6, 1, 4, 5];
+        let lineage = [20, 2, 4, 21, 5, 9];
+        for first in [&[3][..], &[0x83, 8]] {
+            let bytes = [first, &[21, 1, b'm', 9, 5, 6], &config, &[11, 12, 13, 1], &consumer, &[0], &lineage].concat();
+            let applied =
+                Applied::at_snapshot("S", &bytes, Box::new(MemoryStore::new(StoreConfig::new("S")))).expect("known");
+            assert_eq!(applied.consumers().next().map(|(_, found)| found.skipped_to), Some(17));
+            let last = applied.lineage.last().expect("it has two");
+            assert_eq!((last.group.0, last.point.term, last.point.index), (21, 5, 9));
+            assert_eq!(applied.encode(&Group { number: 21, members: b"m".to_vec() }), bytes);
+        }
+    }
 }

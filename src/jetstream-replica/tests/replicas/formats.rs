@@ -1,4 +1,4 @@
-//! The bytes of levels 1 and 2, which released builds read and write and which never change; and what a replica does with newer ones.
+//! The bytes of levels 1 to 3, which released builds read and write and which never change; and what a replica does with newer ones.
 
 use std::path::Path;
 
@@ -110,6 +110,21 @@ fn the_bytes_of_every_change_of_level_two_stay() {
 }
 
 #[test]
+fn the_bytes_of_every_change_of_level_three_stay() {
+    let changes: [(_, u8, &[u8]); 3] = [
+        (Change::FastBatch { id: b"i", reply: b"r", last: 4, stream_seq: 9 }, 28, &[4, 9, 1, b'i', b'r']),
+        (Change::FastBatchEnd(b"i"), 29, b"i"),
+        (Change::Consumer(7, ConsumerChange::Skipped(9)), 47, &[7, 9]),
+    ];
+    for (change, kind, fields) in changes {
+        let len = u8::try_from(fields.len()).expect("short");
+        let bytes = [&[3, 0, 3, 0, 0, 0, 0, 0, 0, 0, kind, len], fields].concat();
+        assert_eq!(entry(vec![change.clone()]), bytes, "{change:?}");
+        assert_eq!(StreamEntry::decode(&bytes).map(|entry| entry.changes), Ok(vec![change]));
+    }
+}
+
+#[test]
 fn the_bytes_of_every_note_between_replicas_stay() {
     let (group, mut seqs) = (GroupId(4), SequenceSet::new());
     seqs.insert_range(20, 21);
@@ -202,4 +217,13 @@ fn a_leader_proposes_nothing_above_the_level_of_the_cluster() {
     spec.level = Level(0);
     trio.servers[leader].replica.as_mut().expect("it runs").handle_spec(spec);
     trio.publish(1);
+}
+
+#[test]
+fn the_bytes_of_the_first_creation_of_an_undeleted_stream_stay() {
+    let mut config = config();
+    config.set_first_created(Some(TIME));
+    let stored = config.metadata.get("_nats.undeleted.created").map(String::as_str);
+    assert_eq!(stored, Some("1970-01-01T00:00:00.000000003Z"));
+    assert_eq!(config.first_created(), Some(TIME));
 }

@@ -392,6 +392,17 @@ mod tests {
     }
 
     #[test]
+    fn the_bytes_of_a_record_with_a_log_and_of_its_entries_stay() {
+        let stored = br#"{"id":"c","subs":{"a":0},"log":7}"#;
+        let entry = br#"{"subs":{"b":0},"removed":["a"]}"#;
+        let mut record = Record::read(stored).unwrap();
+        assert_eq!(record.log, Some(7));
+        assert_eq!(record.to_json(), stored);
+        record.apply(Record::read(entry).unwrap());
+        assert_eq!(record.excerpt(["a", "b"]).to_json(), entry);
+    }
+
+    #[test]
     fn a_record_is_restored_from_its_parts_and_the_changes_after_them() {
         const BYTES_MAX: usize = 2000;
         let (mut record, mut rng) = (Record { client_id: "c".to_owned(), ..Record::default() }, Rng::seeded(1));
