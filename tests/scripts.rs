@@ -84,6 +84,16 @@ fn long_requests_have_the_results_of_short_ones() {
 }
 
 #[test]
+fn a_busy_cluster_is_restored_after_the_loss_of_all_disks() {
+    succeed(&mut script("backups/drill.py"));
+}
+
+#[test]
+fn the_backups_that_c8804cb2_made_of_busy_streams_restore() {
+    succeed(&mut script("backups/released.py"));
+}
+
+#[test]
 fn clients_log_in_with_oidc_tokens() {
     succeed(&mut script("oidc/run.py"));
 }

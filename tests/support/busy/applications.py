@@ -129,16 +129,16 @@ class Config(Application):
         self.delete(self.random.sample(self.keys, 1))
 
     def put(self, keys: Sequence[str], headers: Sequence[tuple[str, str]] = ()) -> None:
-        self._write(dict(zip(keys, self.new_values(self.bucket, len(keys)), strict=True)), headers)
+        self.write(dict(zip(keys, self.new_values(self.bucket, len(keys)), strict=True)), headers)
 
     def delete(self, keys: Sequence[str]) -> None:
-        self._write(dict.fromkeys(keys), [("KV-Operation", "DEL")])
+        self.write(dict.fromkeys(keys), [("KV-Operation", "DEL")])
 
     def message_counts(self, stream: str, period: Period) -> range:
         count = sum(min(writes, self.history) for writes in self.writes.values())
         return range(count, count + 1)
 
-    def _write(self, values: dict[str, bytes | None], headers: Sequence[tuple[str, str]]) -> None:
+    def write(self, values: dict[str, bytes | None], headers: Sequence[tuple[str, str]] = ()) -> None:
         self.writes.update(values.keys())
         changes = [self.records[self.stream].begin(key, value) for key, value in values.items()]
         requests = [Request(f"$KV.{self.bucket}.{key}", value or b"", headers) for key, value in values.items()]

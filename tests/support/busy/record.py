@@ -58,6 +58,11 @@ class Record:
                     break
         return dict(values)
 
+    def stored_before(self, moment: float) -> list[str]:
+        """Returns the keys whose first write was acknowledged by then, in the order in which they were sent."""
+        changes = self._changes.copy()
+        return [key for key in changes if any(first.confirmed < moment for first in changes[key][1:2])]
+
     def check_keys(self, found: Iterable[str], period: Period) -> None:
         """Rule 2 for a list of names: it has once what existed throughout, and nothing that never existed meanwhile."""
         possible = self.possible(period)

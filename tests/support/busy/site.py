@@ -11,7 +11,7 @@
     with BusySite(OURS, server_count=3) as site:
         relay = site.relay()
         relay.after(site.advance, received=20_000)
-        run = site.check("kv", "keys", "CONFIG", through=relay)
+        run = site.check("kv", "ls", "CONFIG", through=relay)
         site.app.records["KV_CONFIG"].check_keys(run.stdout.split(), run.period)
 
 applications.py describes the streams.
