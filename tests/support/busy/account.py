@@ -122,6 +122,9 @@ class Account:
         if isinstance(owner, Orders) and stream == "ORDERS":
             lost = [name for name in owner.brief if name not in infos]
             assert not lost, f"{self.name}/ORDERS has lost the ephemeral consumers {lost}"
+            floor = infos["billing"]["ack_floor"]["stream_seq"]
+            billed = len(owner.billed.stored_before(time.monotonic()))
+            assert floor <= billed, f"{self.name}/ORDERS/billing is at {floor}, but has processed {billed} orders"
         consumers = {}
         for name, info in infos.items():
             # The ephemeral consumer of a tool may remain until its server notices that it is unused.
