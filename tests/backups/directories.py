@@ -105,7 +105,7 @@ def validate_fails_whenever_a_restore_would() -> None:
                 scene.fails(f"backup restore --all c{number}/app --dry-run", 9)
 
 
-def ls_shows_the_dates_and_sizes_of_nights() -> None:
+def nights_are_listed_with_dates_and_sizes_and_are_validated() -> None:
     with Scene() as scene:
         add_streams(scene)
         scene.ok("backup create --contexts app nights/1")
@@ -120,6 +120,10 @@ def ls_shows_the_dates_and_sizes_of_nights() -> None:
             assert row["bytes"] == (directory / "stream.tar.s2").stat().st_size
             assert row["created"] == json.loads((directory / "nats-rs-manifest.json").read_text())["created"]
         assert rows[0]["created"][:10] in scene.ok("backup ls nights").stdout
+        scene.publish("A", "later")
+        scene.ok("backup create A nights/1/app/A --resume")
+        scene.fails("backup validate nights", 4, "nights/2/B")
+        assert "another run" in scene.ok("backup validate nights/1").stderr
 
 
 def the_copy_of_a_piped_backup_is_private_and_is_removed() -> None:
@@ -137,6 +141,6 @@ CASES = [
     (resume_replaces_only_the_backup_of_its_stream,),
     *((resume_keeps_only_a_backup_that_equals_its_stream, side) for side in (OURS, GO)),
     (validate_fails_whenever_a_restore_would,),
-    (ls_shows_the_dates_and_sizes_of_nights,),
+    (nights_are_listed_with_dates_and_sizes_and_are_validated,),
     (the_copy_of_a_piped_backup_is_private_and_is_removed,),
 ]

@@ -33,6 +33,22 @@ def sources_neither_repeat_nor_skip(side: str, restorer: str, how: str) -> None:
         assert texts == ["log 1", "job 1", "job 2", "log 2", "log 3", "job 3"], texts
 
 
+def a_copy_waits_for_an_origin_whose_restore_has_failed() -> None:
+    with Scene() as scene:
+        scene.stream("LOG")
+        scene.publish("LOG", "1")
+        scene.stream("ALL", sources=[{"name": "LOG"}])
+        scene.await_text("ALL", "1")
+        scene.ok("backup create --all b")
+        scene.delete("ALL", "LOG")
+        scene.stream("OBSTACLE", subjects=["LOG"])
+        scene.fails("backup restore --all b -o json", 1, "its origin LOG was not restored")
+        scene.delete("OBSTACLE")
+        scene.ok("backup restore --all b --resume")
+        scene.publish("LOG", "2")
+        assert scene.await_text("ALL", "2") == ["1", "2"]
+
+
 def a_source_continues_although_its_messages_are_gone(server_count: int, storage: str) -> None:
     with Scene(OURS, server_count) as scene:
         scene.stream("LOG")
@@ -134,6 +150,7 @@ def buckets_and_object_stores_work_under_another_name(side: str) -> None:
 
 AT_ONCE = 2
 CASES = [
+    (a_copy_waits_for_an_origin_whose_restore_has_failed,),
     (sources_neither_repeat_nor_skip, OURS, OURS, "--all"),
     (sources_neither_repeat_nor_skip, OURS, GO, "--contexts app"),
     (sources_neither_repeat_nor_skip, GO, OURS, "--contexts app"),

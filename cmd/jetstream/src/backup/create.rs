@@ -234,7 +234,7 @@ impl HowArgs {
         let progress = invocation.progress(self.progress.is_wanted());
         let mut retries = 0..self.retry;
         let (summary, warnings) = loop {
-            let attempt = download.to_directory(&target, &progress).await;
+            let attempt = download.to_directory(&target, retries.is_empty(), &progress).await;
             progress.clear();
             let error = match attempt {
                 Ok(written) => break written,

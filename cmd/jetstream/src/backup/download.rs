@@ -6,6 +6,7 @@ use std::ops::ControlFlow;
 use std::path::Path;
 
 use client::{JetStream, SnapshotHead, SnapshotOptions};
+use cmd_base::error::CommandErrorKind::{Denied, Timeout, Unavailable};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::interrupt::interruptible;
 use cmd_base::progress::Progress;
@@ -36,6 +37,7 @@ impl Download<'_> {
     pub(super) async fn to_directory(
         self,
         target: &Target,
+        is_last_attempt: bool,
         progress: &Progress,
     ) -> Result<(BackupSummary, Vec<String>), CommandError> {
         let failed = |error: io::Error| not_written(target.path(), &error);
@@ -51,8 +53,10 @@ impl Download<'_> {
         if may_lack_keys(&checked.config, &checked.contents) {
             match complete(self.jetstream, self.stream, &data, checked.contents.clone()).await {
                 Ok(state) => checked = check_with(state).await?,
-                // Another attempt would end the same way, and most keys are better than no backup.
-                Err(error) if matches!(error.kind(), CommandErrorKind::Denied | CommandErrorKind::Unavailable) => {
+                // Most keys are better than no backup. An import or a leafnode can drop requests without denying them.
+                Err(error)
+                    if error.kind() == Denied || (is_last_attempt && matches!(error.kind(), Unavailable | Timeout)) =>
+                {
                     obstacle = Some(format!("the backup cannot be completed: {}", error.summary()));
                 }
                 Err(error) => return Err(error),
@@ -127,8 +131,7 @@ impl Download<'_> {
 
     async fn check(self, directory: &Path) -> Result<Checked, CommandError> {
         let directory = directory.to_owned();
-        let expected = Expected::Stream(self.stream.to_owned());
-        interruptible(move || check(&directory, &expected, &mut |_| {})?.restorable()).await
+        interruptible(move || check(&directory, &Expected::Config, &mut |_| {})?.restorable()).await
     }
 }
 

@@ -60,6 +60,15 @@ impl Restorable {
         // What is not understood here is left to the server.
         let config = StreamConfig { name, ..StreamConfig::deserialize(&json).unwrap_or_default() };
         let sources: Vec<String> = config.sources.iter().map(StreamSource::index_name).collect();
+        if old_name != config.name {
+            let pushing = checked.contents.consumers.iter().filter(|(_, it)| !BucketRename::keeps(it));
+            let durable = pushing.filter(|(_, it)| it["config"]["durable_name"].is_string());
+            let fate = if rename.is_some() { "is left out" } else { "delivers to the same subject as before" };
+            warnings.extend(durable.map(|(consumer, _)| format!("the push consumer {consumer} {fate}")));
+            warnings.extend(
+                (!sources.is_empty()).then(|| "its sources continue, unless you add --set sources=null".to_owned()),
+            );
+        }
         let mut adaptation = Adaptation::new(survey, &checked.contents, &sources, rename);
         // The records of the older form carry checksums that hold the stream's name.
         adaptation.is_needed |= checked.format == BackupFormat::V1 && old_name != config.name;

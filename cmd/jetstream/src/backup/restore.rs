@@ -217,8 +217,9 @@ impl EditArgs {
         let Some(until) = self.until else { return };
         let left_out = backups.into_iter().map(|backup| backup.adaptation.survey.left_out).sum();
         invocation.remark(&format!("Leaving out {} from after {until}.", quantity::counted(left_out, "message")));
-        invocation
-            .remark("Values that were replaced or deleted before the backup are not in it, and do not come back.");
+        invocation.remark(
+            "Values that were replaced before the backup are not in it, nor are jobs that had left their queue.",
+        );
     }
 
     pub(super) fn apply(&self, config: &mut Value) {

@@ -8,12 +8,12 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use cmd_base::error::{CommandError, CommandErrorKind};
-use cmd_store::backup::{HEAD_FILE, MANIFEST_FILE, data_file, entries_of, has_backup, installation, read_json};
+use cmd_store::backup::{
+    HEAD_FILE, MANIFEST_FILE, STAGING, data_file, entries_of, has_backup, installation, read_json,
+};
 use serde_json::Value;
 
 use super::scratch::Scratch;
-
-const STAGING: &str = ".nats-rs.partial";
 
 pub(super) struct Target {
     path: PathBuf,

@@ -5,7 +5,7 @@
 //! every message twice. So its position loses the old identity. And because the two were saved at different moments, the
 //! origin's last sequence is raised to that position, or the source would skip new messages.
 
-use cmd_base::error::CommandError;
+use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 
 use super::order::{self, InAccount, Link};
@@ -71,11 +71,11 @@ impl<'a> Together<'a> {
         for (link, seq) in self.positions.iter().filter(|(link, _)| link.copy == index) {
             let origin = &self.members[link.origin];
             if self.failed.contains(&link.origin) {
-                let name = &origin.backup.config.name;
-                let warning =
-                    format!("its origin {name} was not restored; if it is restored later, the source starts over");
-                self.members[index].backup.warnings.push(warning);
-            } else if !origin.exists || was_restored(origin, *seq).await? {
+                // Its source would start over once the origin follows.
+                let text = format!("its origin {} was not restored; continue with --resume", origin.backup.config.name);
+                return Err(CommandError::message(CommandErrorKind::Failed, text));
+            }
+            if !origin.exists || was_restored(origin, *seq).await? {
                 self.members[index].backup.adaptation.continue_source(&link.source.index_name());
             }
         }

@@ -19,16 +19,17 @@ use store_inspect::digest::sha256_of;
 use store_inspect::finding::{Finding, FindingKind, FindingPlace, Severity};
 
 use super::directory::{HEAD_FILE, MANIFEST_FILE, StreamManifest, data_file, has_backup, is_file_name, read_json};
+use super::installation;
 use crate::store::inspect_error;
 
 /// What a backup must have besides its messages.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub enum Expected {
     /// Nothing, because the configuration comes from elsewhere.
     Messages,
     Config,
-    /// The configuration of this stream.
-    Stream(String),
+    /// What the manifest of an installation lists.
+    Listed(installation::Stream),
 }
 
 /// The result of [`check`].
@@ -42,6 +43,8 @@ pub struct Checked {
     pub(super) of_manifests: Vec<Finding>,
     pub(super) of_data: Vec<Finding>,
     pub(super) of_config: Option<Finding>,
+    /// Whether the manifest of its installation has other figures.
+    is_of_another_run: bool,
 }
 
 /// Reads a whole backup, and shows its items to `observe`.
@@ -56,9 +59,10 @@ pub fn check(path: &Path, expected: &Expected, observe: &mut dyn FnMut(BackupIte
         of_manifests: compare_with_manifest(path),
         of_data: Vec::new(),
         of_config: None,
+        is_of_another_run: false,
     };
     let data = data_file(path);
-    let is_listed = matches!(expected, Expected::Stream(_));
+    let is_listed = matches!(expected, Expected::Listed(_));
     if (is_listed || has_backup(path)) && data.try_exists().is_ok_and(|exists| !exists) {
         if checked.of_manifests.is_empty() {
             checked.of_manifests.push(fault(&data, "it is missing"));
@@ -76,6 +80,11 @@ pub fn check(path: &Path, expected: &Expected, observe: &mut dyn FnMut(BackupIte
             checked.of_data = findings;
         }
         Err(error) => checked.of_data.push(unreadable(path, error)?),
+    }
+    if let Expected::Listed(listed) = expected {
+        let Contents { found, consumers, .. } = &checked.contents;
+        checked.is_of_another_run = (listed.messages, listed.last_seq, listed.consumers)
+            != (found.msgs, found.last_seq, consumers.len() as u64);
     }
     checked.of_config = checked.read_config(&data.with_file_name(HEAD_FILE), expected);
     Ok(checked)
@@ -97,7 +106,10 @@ impl Checked {
     pub fn warnings(&self) -> Vec<String> {
         let damage = self.of_data.iter().find(|found| found.severity == Severity::Error);
         let damage = damage.map(|found| format!("the saved file {} is damaged: {}", found.file, found.message));
-        damage.into_iter().chain(absence_warning(&self.config, &self.contents)).collect()
+        let mixed = self.is_of_another_run.then(|| {
+            "it is from another run than the manifest, so messages that moved between streams can be missing".to_owned()
+        });
+        damage.into_iter().chain(absence_warning(&self.config, &self.contents)).chain(mixed).collect()
     }
 
     /// Returns the figures of a backup that can be restored.
@@ -127,10 +139,10 @@ impl Checked {
                 fault(head, "the stream's configuration is unknown")
                     .next("name a file with the configuration with 'backup restore --config'"),
             ),
-            Expected::Stream(wanted) if name != wanted.as_str() => {
+            Expected::Listed(installation::Stream { name: wanted, .. }) if name != wanted.as_str() => {
                 Some(fault(head, format!("it describes the stream {name} instead of {wanted:?}")))
             }
-            Expected::Config | Expected::Stream(_) => None,
+            Expected::Config | Expected::Listed(_) => None,
         }
     }
 }

@@ -21,6 +21,9 @@ pub const HEAD_FILE: &str = "backup.json";
 /// The file with the hashes of both.
 pub const MANIFEST_FILE: &str = "nats-rs-manifest.json";
 
+/// The directory beside them in which the next backup is written.
+pub const STAGING: &str = ".nats-rs.partial";
+
 const JSON_LEN_MAX: u64 = 64 << 20;
 
 /// The hashes of a backup's files, by which damage on the way to another place shows.
@@ -90,7 +93,7 @@ pub fn data_file(backup: &Path) -> PathBuf {
 
 /// Whether a directory has any file of a backup. One that has lost the others must be reported, and not overlooked.
 pub fn has_backup(directory: &Path) -> bool {
-    [DATA_FILE, DATA_FILE_NEWER, HEAD_FILE, MANIFEST_FILE].iter().any(|name| directory.join(name).exists())
+    [DATA_FILE, DATA_FILE_NEWER, HEAD_FILE, MANIFEST_FILE, STAGING].iter().any(|name| directory.join(name).exists())
 }
 
 /// Returns the sorted entries of a directory, without what interrupted backups have left.

@@ -37,7 +37,7 @@ pub struct Account {
     pub domain: String,
 }
 
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Stream {
     /// See [`Account::directory`].
     pub directory: String,

@@ -27,8 +27,8 @@ use store_inspect::finding::messages_text;
 pub use self::check::{Checked, Expected, absence_warning, check, may_lack_keys};
 pub use self::convert::{ToBackupArgs, to_backup, to_older};
 pub use self::directory::{
-    DATA_FILE, HEAD_FILE, MANIFEST_FILE, StreamManifest, data_file, entries_of, has_backup, is_file_name, read_json,
-    write_json,
+    DATA_FILE, HEAD_FILE, MANIFEST_FILE, STAGING, StreamManifest, data_file, entries_of, has_backup, is_file_name,
+    read_json, write_json,
 };
 pub use self::rename::BucketRename;
 use crate::store::inspect_error;

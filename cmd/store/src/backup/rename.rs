@@ -60,11 +60,10 @@ impl BucketRename {
         }
     }
 
-    /// Whether a consumer is restored. The copy of a watcher would send old values to the application that watches the
+    /// Whether a consumer is restored. The copy of a push consumer would send old values to the application that watches the
     /// original bucket.
     pub fn keeps(consumer: &Value) -> bool {
-        let has = |field: &str| consumer["config"][field].as_str().is_some_and(|text| !text.is_empty());
-        has("durable_name") || !has("deliver_subject")
+        consumer["config"]["deliver_subject"].as_str().is_none_or(str::is_empty)
     }
 
     /// Returns an item as the renamed stream has it; `None` if it is left out.

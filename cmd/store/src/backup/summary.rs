@@ -17,7 +17,7 @@ use super::{installation, read};
 use crate::store::inspect_error;
 
 /// How deep `ls` searches: enough for YEAR/MONTH/DAY/ACCOUNT/STREAM.
-const DEPTH_MAX: u32 = 5;
+pub(super) const DEPTH_MAX: u32 = 5;
 
 /// Arguments of `info`.
 #[derive(Debug, clap::Args)]

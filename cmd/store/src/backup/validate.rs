@@ -3,16 +3,17 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use cmd_base::error::CommandError;
+use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::output::Block;
 use disk::RealDisk;
 use store_inspect::backup::Backup;
 use store_inspect::finding::{Finding, FindingKind, Severity, messages_text};
 
-use super::check::{Expected, absence_warning, check, fault};
+use super::check::{Expected, check, fault};
+use super::directory::entries_of;
 use super::installation::{self, Manifest};
-use super::summary::backups_at;
+use super::summary::{DEPTH_MAX, backups_at};
 use super::warn;
 use crate::store::{FindingsView, fail_on_findings};
 
@@ -28,22 +29,7 @@ pub struct Args {
 pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let mut findings = Vec::new();
     for named in &args.backups {
-        if named.join(installation::FILE).exists() {
-            findings.extend(of_installation(named, invocation)?);
-            continue;
-        }
-        let mut backups = backups_at(named, 1)?;
-        if backups.is_empty() {
-            // That it can't be read is better than no finding.
-            backups.push(named.clone());
-        }
-        for path in &backups {
-            let expected = if path.is_dir() { Expected::Config } else { Expected::Messages };
-            let found = of_stream(path, &expected, invocation);
-            findings.extend(found.map_err(|error| {
-                error.hint(format!("name a backup, a directory of them, or a directory with {}", installation::FILE))
-            })?);
-        }
+        findings.extend(of_path(named, DEPTH_MAX, invocation)?);
     }
     let outcome = fail_on_findings(&findings);
     invocation.output.show_list(&findings, |findings| {
@@ -52,6 +38,33 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
         vec![Block::Text(format!("{text}{verdict}\n"))]
     })?;
     outcome
+}
+
+/// Checks a backup, an installation, or a directory of those.
+fn of_path(path: &Path, depth: u32, invocation: &Invocation) -> Result<Vec<Finding>, CommandError> {
+    let is_installation = |path: &Path| path.join(installation::FILE).exists();
+    if is_installation(path) {
+        return of_installation(path, invocation);
+    }
+    let backups = backups_at(path, 1)?;
+    if backups == [path] {
+        return of_stream(path, if path.is_dir() { &Expected::Config } else { &Expected::Messages }, invocation);
+    }
+    let entries = entries_of(path)?;
+    // If all backups are further below, this may be an installation whose backup has not ended.
+    if backups.is_empty() && !entries.iter().any(|entry| is_installation(entry)) {
+        let text = format!("{} has neither a backup nor {}", path.display(), installation::FILE);
+        return Err(CommandError::message(CommandErrorKind::NotFound, text)
+            .hint("'backup create --contexts' writes this file when it ends"));
+    }
+    let mut findings = Vec::new();
+    for entry in entries {
+        let has_more = || depth > 1 && entry.is_dir() && backups_at(&entry, depth - 1).is_ok_and(|it| !it.is_empty());
+        if backups.binary_search(&entry).is_ok() || is_installation(&entry) || has_more() {
+            findings.extend(of_path(&entry, depth.saturating_sub(1), invocation)?);
+        }
+    }
+    Ok(findings)
 }
 
 fn of_installation(root: &Path, invocation: &Invocation) -> Result<Vec<Finding>, CommandError> {
@@ -65,21 +78,21 @@ fn of_installation(root: &Path, invocation: &Invocation) -> Result<Vec<Finding>,
         findings.push(Finding { severity: Severity::Warning, ..fault(&file, format!("the backup lacks {missing:?}")) });
     }
     for stream in &manifest.streams {
-        findings.extend(of_stream(&stream.path(root), &Expected::Stream(stream.name.clone()), invocation)?);
+        findings.extend(of_stream(&stream.path(root), &Expected::Listed(stream.clone()), invocation)?);
     }
     Ok(findings)
 }
 
 fn of_stream(path: &Path, expected: &Expected, invocation: &Invocation) -> Result<Vec<Finding>, CommandError> {
     let checked = check(path, expected, &mut |_| {})?;
+    let warnings = checked.warnings();
     let mut findings = checked.of_data;
     match findings.as_mut_slice() {
         // Findings about the files of the older form name their losses themselves.
         [found] if found.kind == FindingKind::Backup => *found = with_losses(found.clone(), path),
         [] => {
-            let warning = absence_warning(&checked.config, &checked.contents);
-            warn(invocation, &path.display().to_string(), warning.as_slice());
-            findings.extend(warning.map(|text| Finding { severity: Severity::Note, ..fault(path, text) }));
+            warn(invocation, &path.display().to_string(), &warnings);
+            findings.extend(warnings.into_iter().map(|text| Finding { severity: Severity::Note, ..fault(path, text) }));
         }
         _ => {}
     }

@@ -93,7 +93,7 @@ pub(in crate::backup) async fn compare(args: &CompareArgs, invocation: &mut Invo
 async fn check(root: &Path, stream: &Stream, edits: &EditArgs) -> Result<Restorable, CommandError> {
     let path = stream.path(root);
     let name = &stream.name;
-    let backup = Restorable::check(&path, Expected::Stream(name.clone()), edits).await?;
+    let backup = Restorable::check(&path, Expected::Listed(stream.clone()), edits).await?;
     if backup.config.name == *name {
         return Ok(backup);
     }
