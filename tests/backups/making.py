@@ -69,16 +69,16 @@ def the_tool_completes_a_bucket_of_nats_server(has_hot_key: bool) -> None:
             assert scene.take("KV_B", "C", 1) == [6]
 
 
-def a_completed_bucket_has_no_purged_value() -> None:
+def a_completed_bucket_has_no_purged_or_discarded_value() -> None:
     with Scene(GO) as scene:
-        scene.bucket("B", history=5)
+        scene.bucket("B", history=5, max_msgs=400)
         scene.fill(KEYS, VALUE_BYTES)
         purges = [Request(key, b"", [("KV-Operation", "PURGE"), ("Nats-Rollup", "sub")]) for key in KEYS[::399]]
         relay = scene.relay()
-        relay.after(lambda: scene.connection.request_all(purges), received=50_000)
+        relay.after(lambda: scene.connection.request_all([*purges, Request("$KV.B.new")]), received=50_000)
         scene.ok("backup create KV_B b", *NARROW_WINDOW, through=relay)
         saved = scene.json("backup info b")
-        assert (saved["messages"], saved["first_seq"], saved["last_seq"]) == (400, 2, 402), saved
+        assert (saved["messages"], saved["first_seq"], saved["last_seq"]) == (400, 3, 403), saved
 
 
 def the_tool_completes_an_object_store_of_nats_server() -> None:
@@ -123,14 +123,26 @@ def a_backup_that_cannot_be_completed_restores_with_warnings(is_piped: bool) -> 
             assert "20 messages left the stream" in run.stderr and "can be missing" in run.stderr, run.stderr
 
 
+def two_nights_have_the_same_bytes_for_the_same_messages(side: str) -> None:
+    with Scene(side) as scene:
+        scene.stream("S", max_msgs=300)
+        nights = []
+        for count in 300, 3:
+            scene.fill(["S"] * count, 10_000)
+            scene.ok("backup create S b --resume")
+            nights.append((scene.work / "b/stream.tar.s2").read_bytes())
+        assert nights[0][600_000:-600_000] in nights[1]
+
+
 ENCRYPTED = 'key: "a key for the test"'
 STORES = [{}, {"compression": "s2"}, {"storage": "memory"}]
 MOMENTS = [(count, config, options, GO) for count in (1, 3) for config in STORES for options in ("", ENCRYPTED)]
 SOME_MOMENTS = [(1, STORES[1], "", GO), (3, STORES[0], "", OURS)]
 CASES = [
+    *((two_nights_have_the_same_bytes_for_the_same_messages, side) for side in (OURS, GO)),
     *((a_backup_is_of_one_moment, *each) for each in SOME_MOMENTS + size([], MOMENTS, MOMENTS)),
     *((the_tool_completes_a_bucket_of_nats_server, each) for each in (False, True)),
-    (a_completed_bucket_has_no_purged_value,),
+    (a_completed_bucket_has_no_purged_or_discarded_value,),
     (the_tool_completes_an_object_store_of_nats_server,),
     *((a_backup_that_cannot_be_completed_restores_with_warnings, each) for each in (False, True)),
 ]

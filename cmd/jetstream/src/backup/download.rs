@@ -16,7 +16,7 @@ use cmd_store::backup::{
 use jetstream_api::{StreamConfig, StreamInfo, StreamState, short_hash};
 use serde::Deserialize;
 use serde_json::{Value, json};
-use store_backup::{BackupItem, Contents, Sourcing, read_backup};
+use store_backup::{BackupItem, BackupVersion, BackupWriter, Contents, Sourcing, peek_version, read_backup};
 use store_inspect::backup::BackupSummary;
 
 use super::completion::complete;
@@ -110,29 +110,76 @@ impl Download<'_> {
         Ok((is_same_stream && is_equal).then(|| checked.summary()))
     }
 
-    async fn to_file(self, mut file: File, progress: &Progress) -> Result<SnapshotHead, CommandError> {
+    async fn to_file(self, file: File, progress: &Progress) -> Result<SnapshotHead, CommandError> {
+        let (mut reader, mut writer) = io::pipe()?;
+        let is_stable = self.jetstream.is_nats_rs();
+        let saving = tokio::task::spawn_blocking(move || {
+            let mut out = PacedFile { file, unsynced: 0 };
+            if is_stable {
+                io::copy(&mut io::BufReader::with_capacity(64 << 10, reader), &mut out)?;
+            } else {
+                copy_in_stable_chunks(&mut reader, &mut out).map_err(io::Error::other)?;
+            }
+            out.file.sync_all()
+        });
         let bar = progress.byte_bar(self.stream, 0);
         let total = |head: &SnapshotHead| bar.set_length(head.state["bytes"].as_u64().unwrap_or(0));
-        let mut unsynced = 0;
-        let take = |chunk: &[u8]| {
-            bar.inc(chunk.len() as u64);
-            file.write_all(chunk)?;
-            unsynced += chunk.len();
-            if unsynced >= SYNC_AFTER || chunk.is_empty() {
-                unsynced = 0;
-                file.sync_data()?;
-            }
-            Ok(())
-        };
+        let take = |chunk: &[u8]| writer.write_all(chunk).map(|()| bar.inc(chunk.len() as u64));
         let head = self.jetstream.snapshot(self.stream, self.options, total, take).await;
         bar.finish_and_clear();
-        Ok(head?)
+        drop(writer);
+        match (head, saving.await.map_err(io::Error::other)?) {
+            // The pipe fails if its reader has, which knows the reason.
+            (Ok(_) | Err(client::Error::Output { .. }), Err(source)) => Err(client::Error::Output { source }.into()),
+            (head, _) => Ok(head?),
+        }
     }
 
     async fn check(self, directory: &Path) -> Result<Checked, CommandError> {
         let directory = directory.to_owned();
         interruptible(move || check(&directory, &Expected::Config, &mut |_| {})?.restorable()).await
     }
+}
+
+/// A file that is synced while it is written.
+struct PacedFile {
+    file: File,
+    unsynced: usize,
+}
+
+impl Write for PacedFile {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        if self.unsynced >= SYNC_AFTER {
+            self.unsynced = 0;
+            self.file.sync_data()?;
+        }
+        self.file.write(bytes).inspect(|len| self.unsynced += len)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+/// Compresses a backup again with [`BackupWriter`]. nats-server ends its chunks at fixed lengths, so all of them change when
+/// the first message expires. The older form is copied as it is.
+fn copy_in_stable_chunks(input: &mut dyn io::Read, out: &mut PacedFile) -> store::Result<()> {
+    let (version, mut input) = peek_version(input)?;
+    if version == BackupVersion::Files {
+        return io::copy(&mut input, out).map(drop).map_err(store::Error::Backup);
+    }
+    let now = clock::Clock::real().wall();
+    let no_state = || store::Error::Backup(io::Error::other("its first entry is not the stream's state"));
+    let mut out = Some(out);
+    let mut writer = None;
+    read_backup(input, &mut |item| {
+        match (item, out.take()) {
+            (BackupItem::State(state), Some(out)) => writer = Some(BackupWriter::begin(out, &state, now)?),
+            (item, _) => writer.as_mut().ok_or_else(no_state)?.put_item(item, now)?,
+        }
+        Ok(ControlFlow::Continue(()))
+    })?;
+    writer.ok_or_else(no_state)?.finish().map(drop)
 }
 
 /// Whether a stream has the configuration and the state of a backup's head. The times tell it from a stream that was

@@ -87,14 +87,20 @@ impl Merged {
         })
     }
 
-    /// Replaces the data file, and returns its state. That lists `unread` more messages than it has, so that readers warn.
-    pub(super) fn rewrite(&self, left_out: &SequenceSet, last_seq: u64, unread: u64) -> Result<Value, CommandError> {
-        let mut totals = Totals { msgs: unread, ..Totals::default() };
+    pub(super) fn totals(&self, left_out: &SequenceSet) -> io::Result<Totals> {
+        let mut totals = Totals::default();
         self.for_each(|message| {
             if !left_out.contains(message.seq) {
                 count_message(&mut totals, &message);
             }
         })?;
+        Ok(totals)
+    }
+
+    /// Replaces the data file, and returns its state. That lists `unread` more messages than it has, so that readers warn.
+    pub(super) fn rewrite(&self, left_out: &SequenceSet, last_seq: u64, unread: u64) -> Result<Value, CommandError> {
+        let mut totals = self.totals(left_out)?;
+        totals.msgs += unread;
         let state = corrected_state(&self.contents.state, &totals, last_seq, self.contents.consumers.len());
         let path = self.data.with_extension("merged");
         let now = Clock::real().wall();

@@ -3,13 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use cmd_base::error::CommandError;
-use jetstream_api::StreamConfig;
 use jetstream_api::headers::{ROLLUP, Rollup};
 use jetstream_api::key_value::BucketName;
 use jetstream_api::object_store::chunk_subject;
+use jetstream_api::{DiscardPolicy, StorageType, StreamConfig};
 use serde_json::Value;
 use store::header_value;
+use store_backup::count_message;
 use store_format::SequenceSet;
+use store_inspect::contents::Totals;
 
 use super::merged::Merged;
 
@@ -58,7 +60,25 @@ pub(super) fn superseded(
             superseded.insert(oldest);
         }
     })?;
+    if config.discard == DiscardPolicy::Old && config.msgs_max().or(config.bytes_max()).is_some() {
+        add_pushed_out(merged, config, &mut superseded)?;
+    }
     Ok(superseded)
+}
+
+/// Adds the oldest messages, as far as the others exceed the limits of the stream.
+fn add_pushed_out(merged: &Merged, config: &StreamConfig, superseded: &mut SequenceSet) -> std::io::Result<()> {
+    let all = merged.totals(superseded)?;
+    let excess = |total: u64, max: Option<u64>| total.saturating_sub(max.unwrap_or(u64::MAX));
+    let mut out = Totals::default();
+    merged.for_each(|message| {
+        // In memory, nats-server counts fewer bytes for a message.
+        let bytes_max = config.bytes_max().filter(|_| config.storage == StorageType::File);
+        let is_over = out.msgs < excess(all.msgs, config.msgs_max()) || out.bytes < excess(all.bytes, bytes_max);
+        if is_over && superseded.insert(message.seq) {
+            count_message(&mut out, &message);
+        }
+    })
 }
 
 /// The chunks that the description of an object names. Links and deleted objects have none.
