@@ -4,6 +4,7 @@ import json
 
 from scene import Scene
 
+from support.busy.connection import Request
 from support.programs import GO, OURS
 from support.wait import wait_until
 
@@ -119,8 +120,24 @@ def until_ends_streams_consumers_and_copies_at_one_time(side: str) -> None:
             assert scene.await_text(stream, "3") == ["1", "2", "3"], stream
         following = [scene.take("LOG", name, 1) for name in ("behind", "done", "working", "late", "new")]
         assert following == [[2], [3], [3], [3], [3]], following
+        scene.fails("backup restore --all b/app --resume -o json", 9, "has ended at sequence 3 of 5")
         scene.ok("backup restore b/app/LOG --rename NONE --until 2001-01-01", "--set", 'subjects=["NONE"]')
         assert scene.state("NONE")["last_seq"] == 0
+
+
+def until_keeps_the_dead_letters_of_earlier_jobs() -> None:
+    with Scene() as scene:
+        scene.stream("JOBS", retention="workqueue")
+        scene.ok("consumer add JOBS C --pull --dead-letter term --dead-letter-stream DEAD")
+        scene.publish("JOBS", "early")
+        until = scene.time_of("JOBS", 1)
+        scene.publish("JOBS", "late")
+        scene.connection.request_all([Request(job.reply, b"+TERM") for job in scene.connection.fetch("JOBS", "C", 2)])
+        wait_until("both jobs have left", lambda: not scene.texts("JOBS"))
+        scene.ok("backup create --all b")
+        scene.delete("JOBS", "DEAD")
+        scene.ok("backup restore --all b --until", until)
+        assert scene.texts("DEAD") == ["early"]
 
 
 def buckets_and_object_stores_work_under_another_name(side: str) -> None:
@@ -150,6 +167,7 @@ def buckets_and_object_stores_work_under_another_name(side: str) -> None:
 
 AT_ONCE = 2
 CASES = [
+    (until_keeps_the_dead_letters_of_earlier_jobs,),
     (a_copy_waits_for_an_origin_whose_restore_has_failed,),
     (sources_neither_repeat_nor_skip, OURS, OURS, "--all"),
     (sources_neither_repeat_nor_skip, OURS, GO, "--contexts app"),

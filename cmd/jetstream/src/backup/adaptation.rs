@@ -6,8 +6,9 @@ use std::ops::ControlFlow;
 
 use clock::{Clock, Timestamp};
 use cmd_store::backup::BucketRename;
+use jetstream_api::switches::dead_letter;
 use serde_json::Value;
-use store::StoredMessage;
+use store::{StoredMessage, header_value};
 use store_backup::reader::Backup;
 use store_backup::{
     BackupItem, BackupWriter, Contents, ItemVisitor, SourcePosition, Sourcing, corrected_state, count_message,
@@ -66,7 +67,10 @@ impl Survey {
     }
 
     fn keeps(&self, message: &StoredMessage) -> bool {
-        self.until.is_none_or(|until| message.timestamp <= until)
+        let Some(until) = self.until else { return true };
+        // The job was in its queue at that time, but the backup has it only here.
+        let job_time = || Timestamp::parse(str::from_utf8(header_value(&message.headers, dead_letter::TIME)?).ok()?);
+        message.timestamp <= until || job_time().is_some_and(|time| time <= until)
     }
 }
 
@@ -122,6 +126,12 @@ impl Adaptation {
         let sourced_at = self.survey.sources.get(source).map(|messages| messages.last_time);
         let would_repeat = origin.saved.msgs > 0 && sourced_at.is_some_and(|time| origin.saved.first_time <= time);
         (identity.is_empty() || *identity == origin.sourcing.identity || would_repeat).then_some(*seq)
+    }
+
+    /// Whether the backups record that a source has read another stream than `origin`, or an earlier life of it.
+    pub(super) fn has_read_another(&self, source: &str, origin: &Self) -> bool {
+        let identity = &origin.sourcing.identity;
+        !identity.is_empty() && self.sourcing.sources.get(source).is_some_and(|it| it.identity != *identity)
     }
 
     /// Lets a source continue in its restored origin, which has a new identity.

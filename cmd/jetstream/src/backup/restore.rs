@@ -182,7 +182,10 @@ async fn all(
     edits.explain_until(members.iter().map(|member| &member.backup), invocation);
     let mut together = Together::new(members);
     for index in together.order.clone() {
-        let restored = together.restore(index, how).await;
+        let restored = match together.restore(index, how).await {
+            Ok(None) => together.members[index].check_whole().await.map(|()| None),
+            restored => restored,
+        };
         let backup = &together.members[index].backup;
         rows.push(match &restored {
             Ok(Some(messages)) => Put::restored(backup, *messages, how),

@@ -43,8 +43,11 @@ impl<'a> Together<'a> {
         let (mirrors, sources): (Vec<Link>, Vec<Link>) = links.into_iter().partition(|link| link.is_mirror);
         for link in sources {
             let [copy, origin] = [link.copy, link.origin].map(|index| &members[index].backup.adaptation);
-            let position = copy.position_in(&link.source.index_name(), origin);
-            if let Some(seq) = position.filter(|seq| seq.saturating_sub(origin.last_seq) <= RAISE_MAX) {
+            let source = link.source.index_name();
+            // In another account, an unrelated stream can have the name.
+            let is_doubted = link.source.external.is_some() && copy.has_read_another(&source, origin);
+            let max = origin.last_seq.max(origin.last_saved_seq()) + if is_doubted { 0 } else { RAISE_MAX };
+            if let Some(seq) = copy.position_in(&source, origin).filter(|seq| *seq <= max) {
                 reached[link.origin] = reached[link.origin].max(seq);
                 positions.push((link, seq));
             }
@@ -75,7 +78,8 @@ impl<'a> Together<'a> {
                 let text = format!("its origin {} was not restored; continue with --resume", origin.backup.config.name);
                 return Err(CommandError::message(CommandErrorKind::Failed, text));
             }
-            if !origin.exists || was_restored(origin, *seq).await? {
+            // Otherwise the identity decides: the source continues in the original, and starts over in a new stream.
+            if !origin.exists || origin.restored_up_to().await? >= Some(*seq) {
                 self.members[index].backup.adaptation.continue_source(&link.source.index_name());
             }
         }
@@ -86,10 +90,21 @@ impl<'a> Together<'a> {
     }
 }
 
-/// Whether an existing origin comes from an interrupted run of this command: it has messages that are older than itself.
-///
-/// Otherwise the identity decides. The source continues in the original, and starts over in a stream that is new.
-async fn was_restored(origin: &Member<'_>, position: u64) -> Result<bool, CommandError> {
-    let info = origin.invocation.jetstream().await?.stream(&origin.backup.config.name).await?;
-    Ok(info.state.messages > 0 && info.state.first_ts < info.created && info.state.last_seq >= position)
+impl Member<'_> {
+    /// Fails if the existing stream is only the beginning of its backup. nats-server keeps that after an interrupted restore.
+    pub(super) async fn check_whole(&self) -> Result<(), CommandError> {
+        let end = self.backup.adaptation.survey.kept.last_seq;
+        let Some(seq) = self.restored_up_to().await?.filter(|seq| *seq < end && self.backup.config.mirror.is_none())
+        else {
+            return Ok(());
+        };
+        let text = format!("an earlier restore has ended at sequence {seq} of {end}; delete the stream to repeat it");
+        Err(CommandError::message(CommandErrorKind::Failed, text))
+    }
+
+    /// Returns the last sequence of the existing stream if that comes from a restore: it has messages older than itself.
+    async fn restored_up_to(&self) -> Result<Option<u64>, CommandError> {
+        let info = self.invocation.jetstream().await?.stream(&self.backup.config.name).await?;
+        Ok((info.state.messages > 0 && info.state.first_ts < info.created).then_some(info.state.last_seq))
+    }
 }
