@@ -219,6 +219,28 @@ impl KeyValue {
         }
     }
 
+    /// As [`KeyValue::store`], if the key still has `revision`, or without one if it has no entry. Returns `None` otherwise.
+    pub async fn store_if(&self, entry: &KeyValueEntry, revision: Option<u64>) -> Result<Option<u64>, Error> {
+        let mut headers = operation_headers(entry.operation, None);
+        headers.insert(EXPECTED_LAST_SUBJECT_SEQUENCE, revision.unwrap_or(0).to_string());
+        let mut value = Bytes::new();
+        if entry.operation == Operation::Put {
+            value = entry.value.clone();
+            if let Some(ttl) = entry.ttl.as_ref().and_then(|ttl| ttl.parse::<async_nats::HeaderValue>().ok()) {
+                headers.insert(TTL, ttl);
+            }
+        }
+        match self.write(existing_key(&entry.key)?, Some(headers), value).await {
+            Err(Error::Api { error })
+                if error.is(ErrorCode::StreamWrongLastSequence)
+                    || error.is(ErrorCode::StreamWrongLastSequenceConstant) =>
+            {
+                Ok(None)
+            }
+            written => written.map(Some),
+        }
+    }
+
     /// Follows the entries of some keys, which may hold wildcards; none are all.
     pub async fn watch(
         &self,
