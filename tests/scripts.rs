@@ -104,6 +104,11 @@ fn async_nats_passes_its_own_tests_on_both_servers() {
 }
 
 #[test]
+fn a_bucket_is_reverted_to_an_earlier_time_on_both_servers() {
+    succeed(&mut script("tools/revert.py"));
+}
+
+#[test]
 fn mqtt_works_on_both_servers() {
     succeed(&mut script("mqtt/run.py"));
 }

@@ -24,6 +24,15 @@ scene() {
       nats-rs --context admin wait healthy --servers 3
       ;;
     runbooks#a-consumer-is-stuck) nats-rs --context app consumer pause ORDERS billing 1h --force ;;
+    runbooks#a-bad-deployment)
+      nats-rs --context app kv add SETTINGS --history 10 --replicas 3
+      nats-rs --context app kv put SETTINGS checkout.limit 500
+      nats-rs --context app kv put SETTINGS checkout.currency EUR
+      BEFORE=$(date --utc +%FT%T.%NZ)
+      nats-rs --context app kv put SETTINGS checkout.limit 0
+      nats-rs --context app kv put SETTINGS checkout.beta on
+      nats-rs --context app kv del SETTINGS checkout.currency --force
+      ;;
     runbooks#a-stream-was-deleted | runbooks#from-a-backup) nats-rs --context app stream rm ORDERS --force ;;
     runbooks#no-leader)
       nats-rs --context admin wait healthy --servers 3

@@ -53,7 +53,7 @@ pub enum Command {
     Purge(purge::Args),
     /// Show the history of a key
     History(history::Args),
-    /// Restore an earlier value of a key
+    /// Restore an earlier value of a key, or all keys as of a time
     Revert(revert::Args),
     /// Show a bucket
     #[command(visible_aliases = ["view", "status"])]
