@@ -4,6 +4,7 @@ use std::fs;
 use std::io;
 use std::path::Path;
 
+use cmd_base::local_file;
 use clap::Command;
 use clap_complete::Shell;
 
@@ -80,17 +81,24 @@ fn render(command: &Command, path: &[&str]) -> io::Result<Vec<u8>> {
     Ok(String::from_utf8_lossy(&page).replacen(EXTRA, &(examples::in_roff(path) + EXTRA), 1).into_bytes())
 }
 
-/// Makes a folder hold exactly these files; other files in it are removed.
+/// Writes files into a directory, and removes the manual pages of commands that no longer exist.
 pub(crate) fn write_folder(folder: &Path, files: &[Generated]) -> io::Result<()> {
     fs::create_dir_all(folder)?;
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
         let is_wanted = files.iter().any(|(name, _)| entry.file_name() == name.as_str());
-        if !is_wanted && entry.file_type()?.is_file() {
+        if !is_wanted && entry.file_type()?.is_file() && is_generated_page(&entry.path()) {
             fs::remove_file(entry.path())?;
         }
     }
-    files.iter().try_for_each(|(name, content)| fs::write(folder.join(name), content))
+    files.iter().try_for_each(|(name, content)| local_file::write(folder.join(name), content))
+}
+
+/// Whether a file has the name and the title line that [`render`] gives a page.
+fn is_generated_page(path: &Path) -> bool {
+    let name = path.file_name().and_then(|name| name.to_str()?.strip_suffix(".1")).unwrap_or_default();
+    let is_title = |line: &str| line.starts_with(&format!(".TH {name} 1 ")) && line.contains(&format!("\"{name} "));
+    name.starts_with("nats-rs-") && fs::read_to_string(path).is_ok_and(|page| page.lines().any(is_title))
 }
 
 #[cfg(test)]

@@ -3,11 +3,12 @@
 //! Source: NATS documentation, "NKeys"; signatures and sealed files are those of the official tool.
 
 use std::fs::{self, File};
-use std::io::Write;
+use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use clap::{Subcommand, ValueEnum};
 use clock::Rng;
+use cmd_base::local_file::{Access, LocalFile, regular_target};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, View};
@@ -67,7 +68,7 @@ pub struct GenArgs {
     /// Read the random bytes of the key from this file
     #[arg(long, value_name = "FILE")]
     entropy: Option<PathBuf>,
-    /// Write the key to this file
+    /// Write the key to this file; its old content is kept in FILE.old
     #[arg(long, value_name = "FILE")]
     output_file: Option<PathBuf>,
 }
@@ -207,7 +208,7 @@ fn generate(args: &GenArgs, invocation: &mut Invocation) -> Result<(), CommandEr
     match &args.entropy {
         None => Rng::secret_bytes(&mut random),
         Some(path) => {
-            let filled = File::open(path).and_then(|mut file| std::io::Read::read_exact(&mut file, &mut random));
+            let filled = File::open(path).and_then(|mut file| io::Read::read_exact(&mut file, &mut random));
             filled.map_err(|error| CommandError::unreadable(path, &error))?;
         }
     }
@@ -229,8 +230,34 @@ fn generate(args: &GenArgs, invocation: &mut Invocation) -> Result<(), CommandEr
     let (seed, public_key) = made.map_err(|error| CommandError::new(CommandErrorKind::Failed, error))?;
     let key = NewKey { seed, public_key: args.public.then_some(public_key) };
     match &args.output_file {
-        Some(path) => write(Some(path), (key.lines() + "\n").as_bytes(), invocation),
+        Some(path) => {
+            let failed = |error| CommandError::unwritable(path, &error);
+            let content = key.lines() + "\n";
+            let file = LocalFile::create(path, Access::Private).map_err(failed)?;
+            if let Some(kept) = keep_old_seed(path, content.as_bytes()).map_err(failed)? {
+                invocation.remark(&format!("The old seed of {} is kept in {}", path.display(), kept.display()));
+            }
+            file.finish_with(content).map_err(failed)
+        }
         None => Ok(invocation.output.show(&key)?),
+    }
+}
+
+/// Copies a file to the first free name of `FILE.old`, `FILE.old.2` and so on, because a seed may have no other copy.
+fn keep_old_seed(path: &Path, new: &[u8]) -> io::Result<Option<PathBuf>> {
+    let Some(path) = regular_target(path)?.filter(|path| path.exists()) else { return Ok(None) };
+    let old = fs::read(&path)?;
+    if old.is_empty() || old == new {
+        return Ok(None);
+    }
+    let mut kept = path.with_added_extension("old");
+    let mut number = 1_u64;
+    loop {
+        match LocalFile::create_new(&kept, Access::Secret).and_then(|file| file.finish_with(&old)) {
+            Err(error) if error.kind() == ErrorKind::AlreadyExists => number += 1,
+            written => return written.map(|()| Some(kept)),
+        }
+        kept = path.with_added_extension(format!("old.{number}"));
     }
 }
 
@@ -283,11 +310,6 @@ fn unusable(path: &Path, error: &dyn std::fmt::Display) -> CommandError {
 /// Writes a secret to a file that only its owner may read, or to standard output.
 fn write(path: Option<&Path>, bytes: &[u8], invocation: &mut Invocation) -> Result<(), CommandError> {
     let Some(path) = path else { return Ok(invocation.output.bytes(bytes)?) };
-    let mut options = File::options();
-    options.write(true).create(true).truncate(true);
-    #[cfg(unix)]
-    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-    options.open(path).and_then(|mut file| file.write_all(bytes)).map_err(|error| {
-        CommandError::message(CommandErrorKind::Failed, format!("cannot write {}: {error}", path.display()))
-    })
+    let written = LocalFile::create(path, Access::Private).and_then(|file| file.finish_with(bytes));
+    written.map_err(|error| CommandError::unwritable(path, &error))
 }

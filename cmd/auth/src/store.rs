@@ -9,12 +9,13 @@
 //! ```
 
 use std::fs::{self, DirBuilder, File};
-use std::io::{self, Write};
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::io;
+use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
 use account::{TrustedAccount, TrustedOperators};
 use clock::Rng;
+use cmd_base::local_file::{Access, LocalFile};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::sort;
 use jwt::claims::{Account, Operator, User};
@@ -378,20 +379,18 @@ pub(crate) fn read_seed(path: &Path) -> Result<String> {
     seed.ok_or_else(|| failure(path, "no seed found"))
 }
 
-/// Replaces a file in one step with one that only its owner can read.
+/// Writes a secret durably, also into a new directory.
 pub(crate) fn write_private(path: &Path, content: &str) -> Result {
-    if path.symlink_metadata().is_ok_and(|existing| !existing.is_file()) {
-        return Err(failure(path, "not a regular file"));
-    }
-    let temporary = path.with_file_name(format!(".{}", Rng::from_system().alphanumeric(12)));
+    let directory = path.parent().unwrap_or(path);
     let write = || {
-        create_directory(path.parent().unwrap_or(path))?;
-        let mut file = File::options().write(true).create_new(true).mode(0o600).open(&temporary)?;
-        file.write_all(content.as_bytes())?;
-        file.sync_all()?;
-        rename_durably(&temporary, path)
+        create_directory(directory)?;
+        let file = LocalFile::replace(path, Access::Secret)?;
+        if !file.is_direct() {
+            disk::sync_path(&disk::RealDisk, directory).map_err(|error| error.source)?;
+        }
+        file.finish_with(content)
     };
-    write().inspect_err(|_| drop(fs::remove_file(&temporary))).map_err(|error| failure(path, error))
+    write().map_err(|error| failure(path, error))
 }
 
 /// Moves a name so that a power failure does not undo it. Its directories may be new, and a seed has no other copy.

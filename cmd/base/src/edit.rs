@@ -8,6 +8,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
+use crate::local_file;
 use crate::document;
 use crate::error::{CommandError, CommandErrorKind};
 use crate::invocation::Invocation;
@@ -76,7 +77,7 @@ pub fn save_config<C: Configuration>(config: &C, path: &Path, invocation: &mut I
     if path.as_os_str() == "-" {
         return Ok(invocation.output.bytes(&text)?);
     }
-    std::fs::write(path, text).map_err(|error| {
+    local_file::write(path, text).map_err(|error| {
         CommandError::from(std::io::Error::new(error.kind(), format!("cannot write {}: {error}", path.display())))
     })?;
     invocation.remark(&format!("Wrote the configuration to {}", path.display()));

@@ -5,6 +5,7 @@ use std::io::Write;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
+use crate::local_file::PrivateDirectory;
 use crate::error::{CommandError, CommandErrorKind};
 
 /// Lets the user change a text, which lies in `folder` meanwhile, under a new name with this ending, readable for him alone.
@@ -12,11 +13,8 @@ use crate::error::{CommandError, CommandErrorKind};
 /// # Errors
 /// `Failed` when no editor is set or it ends with an error.
 pub(crate) async fn edit_text(folder: &Path, ending: &str, content: &[u8]) -> Result<Vec<u8>, CommandError> {
-    let name = clock::Rng::from_system().alphanumeric(12);
-    let draft = folder.join(format!("nats-rs-{name}.{ending}"));
-    let edited = edit_file(&draft, content).await;
-    std::fs::remove_file(&draft).ok();
-    edited
+    let directory = PrivateDirectory::create_in(folder)?;
+    edit_file(&directory.path().join(format!("nats-rs.{ending}")), content).await
 }
 
 async fn edit_file(draft: &Path, content: &[u8]) -> Result<Vec<u8>, CommandError> {

@@ -153,6 +153,11 @@ impl CommandError {
         Self::message(kind_of(error), format!("cannot read {}: {error}", path.display()))
     }
 
+    /// A local file or directory cannot be written.
+    pub fn unwritable(path: &Path, error: &io::Error) -> Self {
+        Self::message(CommandErrorKind::Failed, format!("cannot write {}: {error}", path.display()))
+    }
+
     /// The end by a signal.
     pub fn interrupted(signal: Signal) -> Self {
         Self::message(CommandErrorKind::Interrupted(signal), "interrupted")

@@ -7,6 +7,7 @@ use std::time::Duration;
 use client::secret::Environment;
 use client::{Connection, ConnectionSettings, Context, ContextFiles, JetStream, TraceSink};
 
+use crate::local_file::{self, PrivateDirectory};
 use crate::connection_flags::ConnectionFlags;
 use crate::editor::edit_text;
 use crate::error::{CommandError, CommandErrorKind};
@@ -115,13 +116,10 @@ impl Invocation {
     /// # Errors
     /// The page cannot be written to a temporary file.
     pub async fn show_page(&self, name: &str, page: &[u8]) -> Result<bool, CommandError> {
-        let folder = std::env::temp_dir().join(format!("nats-rs-{}", clock::Rng::from_system().alphanumeric(12)));
-        std::fs::create_dir(&folder)?;
-        let path = folder.join(name);
-        let written = std::fs::write(&path, page);
+        let directory = PrivateDirectory::create_in(&std::env::temp_dir())?;
+        let path = directory.path().join(name);
+        local_file::write(&path, page)?;
         let shown = self.signals.muted(tokio::process::Command::new("man").arg(&path).status()).await;
-        std::fs::remove_dir_all(&folder).ok();
-        written?;
         Ok(shown.is_ok_and(|status| status.success()))
     }
 

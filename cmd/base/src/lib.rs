@@ -41,7 +41,7 @@ pub mod wait;
 pub mod words;
 mod yaml_slips;
 
-pub use client::{quantity, shell, sort};
+pub use client::{local_file, quantity, shell, sort};
 
 /// Runs the one of several commands that was chosen: each variant is named with its function.
 ///

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use bytes::{BufMut, Bytes, BytesMut};
 use client::{Connection, Histogram};
+use cmd_base::local_file;
 use cmd_base::argument;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
@@ -217,8 +218,8 @@ fn write_files(path: &Path, histogram: &Histogram, times: &[Duration]) -> Result
         writeln!(raw, "{:.6}", time.as_secs_f64() * 1e3).expect("writing to a string cannot fail");
     }
     let with = |extension: &str| PathBuf::from(format!("{}.{extension}", path.display()));
-    std::fs::write(with("histogram"), table)?;
-    Ok(std::fs::write(with("raw"), raw)?)
+    local_file::write(with("histogram"), table)?;
+    Ok(local_file::write(with("raw"), raw)?)
 }
 
 impl View for Latency {

@@ -3,6 +3,7 @@
 //! A server's own backup would not do: not every server writes one for a stream in memory, and its configuration, the positions
 //! of its consumers and the headers of sourced messages must be changed.
 
+use std::os::unix::fs::DirBuilderExt;
 use std::fs::{self, File};
 use std::io::{self, BufReader, BufWriter, Read};
 use std::ops::ControlFlow;
@@ -130,7 +131,7 @@ impl Backups<'_> {
             entries.push((found.name.clone(), json!({ "config": own, "state": state })));
         }
         fs::remove_dir_all(folder).ok();
-        fs::create_dir_all(folder)?;
+        fs::DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
         // A backup begins with the number of its messages, but some may expire while they are read. So they are spooled first.
         let mut spool = begin(&folder.join(SPOOL), &json!({}))?;
         let last_seq = info.state.last_seq;

@@ -4,11 +4,12 @@
 //! The system releases both when a process is killed.
 
 use std::fs::{self, File, OpenOptions, TryLockError};
-use std::io::{self, Write};
+use std::io;
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use cmd_base::local_file::{Access, LocalFile};
 use cmd_base::error::{CommandError, CommandErrorKind};
 
 use crate::rules::state::{FORMAT, State};
@@ -55,15 +56,7 @@ impl Folder {
     /// Replaces the state. Durable on return; after an error, the file has either state.
     pub(crate) fn save(&self, state: &State) -> Result<(), CommandError> {
         let path = self.0.join(STATE);
-        let new = self.0.join("state.new");
-        let write = || {
-            let mut file = private(&new)?;
-            file.set_len(0)?;
-            file.write_all(&serde_json::to_vec_pretty(state)?)?;
-            file.sync_all()?;
-            fs::rename(&new, &path)?;
-            File::open(&self.0)?.sync_all()
-        };
+        let write = || LocalFile::replace(&path, Access::Secret)?.finish_with(serde_json::to_vec_pretty(state)?);
         write().map_err(|error| failed(format!("cannot write {}: {error}", path.display())))
     }
 

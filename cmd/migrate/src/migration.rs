@@ -140,7 +140,8 @@ impl Migration<'_> {
     }
 
     fn scratch(&self) -> PathBuf {
-        self.folder.0.join("scratch")
+        // It is removed with all its content, and --state may name a directory with the user's own files.
+        self.folder.0.join("nats-rs-scratch")
     }
 
     fn show(&mut self, pause: Option<Duration>) -> Result<(), CommandError> {

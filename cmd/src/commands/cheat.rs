@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use cmd_base::local_file;
 use cmd_base::change_report::ChangeReport;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
@@ -49,7 +50,7 @@ pub(crate) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
         for sheet in &SHEETS {
             let path = folder.join(sheet.topic);
             let text = format!("---\ntags: [{program}]\n---\n\n{}", examples(sheet));
-            std::fs::create_dir_all(folder).and_then(|()| std::fs::write(&path, text)).map_err(|error| {
+            std::fs::create_dir_all(folder).and_then(|()| local_file::write(&path, text)).map_err(|error| {
                 CommandError::message(CommandErrorKind::Failed, format!("cannot write {}: {error}", path.display()))
             })?;
         }

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use cmd_base::local_file;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::output;
@@ -23,7 +24,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     if let Some(folder) = &args.install {
         std::fs::create_dir_all(folder)?;
         for (name, content) in generate::manual_pages()? {
-            std::fs::write(folder.join(name), content)?;
+            local_file::write(folder.join(name), content)?;
         }
         return Ok(());
     }

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use clap::ValueEnum;
 use client::TlsFiles;
+use cmd_base::local_file;
 use cmd_base::argument;
 use cmd_base::error::CommandError;
 use cmd_base::interrupt::Signal;
@@ -233,7 +234,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         }
     };
     match &args.snapshot {
-        Some(path) if path.as_os_str() != "-" => std::fs::write(path, text).map_err(|error| {
+        Some(path) if path.as_os_str() != "-" => local_file::write(path, text).map_err(|error| {
             let error = std::io::Error::new(error.kind(), format!("cannot write {}: {error}", path.display()));
             CommandError::from(error)
         }),

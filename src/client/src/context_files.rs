@@ -10,10 +10,11 @@
 //!
 //! Source: NATS documentation, "NATS CLI: configuration contexts".
 
-use std::fs::{self, File, OpenOptions};
-use std::io::{self, Write};
+use std::fs;
+use std::io;
 use std::path::{Path, PathBuf};
 
+use crate::local_file::{Access, LocalFile};
 use crate::context::Context;
 use crate::error::Error;
 use crate::secret::{self, Lookup};
@@ -261,26 +262,7 @@ fn create_private_folders(folder: &Path) -> io::Result<()> {
 
 /// Replaces a file so that a crash leaves either the old or the new content; the new file is readable by its owner alone.
 fn write_atomically(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    let folder = path.parent().ok_or(io::ErrorKind::InvalidInput)?;
-    let name = path.file_name().and_then(|name| name.to_str()).ok_or(io::ErrorKind::InvalidInput)?;
-    let temporary = folder.join(format!("{name}.tmp-{}", std::process::id()));
-    let written = write_new(&temporary, bytes).and_then(|()| fs::rename(&temporary, path));
-    if written.is_err() {
-        fs::remove_file(&temporary).ok();
-    }
-    written?;
-    File::open(folder)?.sync_all()
-}
-
-fn write_new(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    fs::remove_file(path).ok();
-    let mut options = OpenOptions::new();
-    options.write(true).create_new(true);
-    #[cfg(unix)]
-    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-    let mut file = options.open(path)?;
-    file.write_all(bytes)?;
-    file.sync_all()
+    LocalFile::replace(path, Access::Secret)?.finish_with(bytes)
 }
 
 #[cfg(test)]

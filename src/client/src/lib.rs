@@ -31,6 +31,7 @@ mod jetstream;
 mod key_value;
 mod leadership;
 mod leftovers;
+pub mod local_file;
 mod login;
 pub mod message_trace;
 #[cfg(test)]

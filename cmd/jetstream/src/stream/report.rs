@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use client::Listed;
 use client::survey::PeerState;
+use cmd_base::local_file;
 use cmd_base::account_flag::{AccountsFlag, Row};
 use cmd_base::argument;
 use cmd_base::condition::ExpressionFlag;
@@ -70,7 +71,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         if path.as_os_str() == "-" {
             return Ok(invocation.output.text(&graph)?);
         }
-        std::fs::write(path, graph).map_err(|error| {
+        local_file::write(path, graph).map_err(|error| {
             CommandError::from(std::io::Error::new(error.kind(), format!("cannot write {}: {error}", path.display())))
         })?;
     }

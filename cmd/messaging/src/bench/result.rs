@@ -2,6 +2,7 @@
 
 use client::{BenchLatency, BenchResult, BenchRow, BenchSample};
 use clock::Rng;
+use cmd_base::local_file;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns, View};
@@ -22,7 +23,7 @@ pub(super) fn finish(
         return Err(CommandError::message(CommandErrorKind::Failed, "no client finished"));
     };
     if let Some(path) = &args.csv {
-        std::fs::write(path, result.to_csv()).map_err(|error| {
+        local_file::write(path, result.to_csv()).map_err(|error| {
             let context = anyhow::Error::from(error).context(format!("cannot write {}", path.display()));
             CommandError::new(CommandErrorKind::Failed, context)
         })?;

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use async_nats::Message;
+use cmd_base::local_file;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::message::{DumpedMessage, MessageRecord, body_lines, header_lines};
@@ -197,7 +198,7 @@ fn dump(message: &Message) -> Result<Vec<u8>, CommandError> {
 }
 
 fn write_dump(path: &Path, message: &Message) -> Result<(), CommandError> {
-    let written = std::fs::write(path, dump(message)?);
+    let written = local_file::write(path, dump(message)?);
     written.map_err(|error| {
         let context = anyhow::Error::from(error).context(format!("cannot write {}", path.display()));
         CommandError::new(CommandErrorKind::Failed, context)

@@ -4,6 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use client::{Archive, ArchiveTags};
+use cmd_base::local_file;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity;
@@ -88,7 +89,7 @@ fn analyze(path: &Path, args: &Args, assets: AssetChecks, invocation: &Invocatio
     let analysis = Analysis::make(&deployment, metadata, assets, &args.skip, args.max_examples);
     if let Some(target) = &args.save {
         let text = serde_json::to_vec_pretty(&analysis).map_err(std::io::Error::other)?;
-        fs::write(target, text).map_err(|error| {
+        local_file::write(target, text).map_err(|error| {
             CommandError::message(CommandErrorKind::Failed, format!("cannot write {}: {error}", target.display()))
         })?;
     }

@@ -2,9 +2,9 @@
 
 use std::fmt::Write as _;
 use std::fs;
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
+use cmd_base::local_file::{Access, LocalFile};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns, Fields, View};
@@ -159,11 +159,7 @@ fn configuration(args: &Args, store_dir: Option<&Path>, users: &[User]) -> Resul
 
 fn write_new(folder: &Path, file: &Path, text: &str) -> Result<(), CommandError> {
     fs::create_dir_all(folder)?;
-    let mut options = fs::File::options();
-    options.write(true).create_new(true);
-    #[cfg(unix)]
-    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-    let mut open = options.open(file).map_err(|error| {
+    let open = LocalFile::create_new(file, Access::Secret).map_err(|error| {
         let kind = if error.kind() == std::io::ErrorKind::AlreadyExists {
             CommandErrorKind::Refused
         } else {
@@ -172,6 +168,5 @@ fn write_new(folder: &Path, file: &Path, text: &str) -> Result<(), CommandError>
         CommandError::message(kind, format!("cannot write {}: {error}", file.display()))
             .hint("existing configurations are never overwritten; choose another directory")
     })?;
-    open.write_all(text.as_bytes())?;
-    Ok(open.sync_all()?)
+    open.finish_with(text).map_err(|error| CommandError::unwritable(file, &error))
 }

@@ -1,10 +1,9 @@
 //! `nats-rs config fmt`.
 
-use std::fs::{self, File};
-use std::io::{self, Read, Write};
-use std::os::unix::fs::{MetadataExt, OpenOptionsExt, chown};
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
+use cmd_base::local_file::{Access, LocalFile};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::interrupt::interruptible;
 use cmd_base::invocation::Invocation;
@@ -50,7 +49,8 @@ pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         let canonical = content == formatted.as_bytes();
         let written = args.write && !canonical && !is_stdin;
         if written {
-            replace(path, &formatted)?;
+            let replaced = LocalFile::replace(path, Access::Usual).and_then(|file| file.finish_with(&formatted));
+            replaced.map_err(|error| CommandError::unwritable(path, &error))?;
         } else if !args.check && (!args.write || is_stdin) {
             invocation.output.text(&formatted)?;
         }
@@ -77,37 +77,6 @@ fn read_stdin() -> Result<Vec<u8>, CommandError> {
 
 fn read(path: &Path) -> Result<Vec<u8>, CommandError> {
     read_file(path).map_err(|error| CommandError::unreadable(path, &error))
-}
-
-/// Replaces a file by a new one beside it, so that it is never half written; its owner and permissions stay. Of a link, what it
-/// leads to is replaced.
-fn replace(path: &Path, text: &str) -> Result<(), CommandError> {
-    let place = fs::canonicalize(path).map_err(|error| file_error("cannot write", path, error))?;
-    let mut beside = place.as_os_str().to_owned();
-    // A name that is nobody's.
-    beside.push(format!(".{}.fmt", std::process::id()));
-    let beside = PathBuf::from(beside);
-    let replaced = fs::metadata(&place).and_then(|data| {
-        // There may be secrets in it.
-        let mut file = File::options().write(true).create_new(true).mode(0o600).open(&beside)?;
-        file.write_all(text.as_bytes())?;
-        let made = file.metadata()?;
-        if (made.uid(), made.gid()) != (data.uid(), data.gid()) {
-            chown(&beside, Some(data.uid()), Some(data.gid()))?;
-        }
-        fs::set_permissions(&beside, data.permissions())?;
-        file.sync_all()?;
-        fs::rename(&beside, &place)
-    });
-    replaced.map_err(|error| {
-        fs::remove_file(&beside).ok();
-        file_error("cannot write", path, error)
-    })
-}
-
-fn file_error(action: &str, path: &Path, error: io::Error) -> CommandError {
-    let context = anyhow::Error::from(error).context(format!("{action} {}", path.display()));
-    CommandError::new(CommandErrorKind::Failed, context)
 }
 
 fn syntax_error(path: &Path, error: &conf::Error) -> CommandError {

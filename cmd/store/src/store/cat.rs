@@ -1,11 +1,11 @@
 //! `nats-rs store cat|export`: messages, also of damaged stores.
 
-use std::fs::File;
 use std::io::{BufWriter, Write};
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
 use clock::Timestamp;
+use cmd_base::local_file::{Access, LocalFile};
 use cmd_base::argument::{self, WordList};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
@@ -222,8 +222,8 @@ impl cmd_base::output::View for Exported {
     }
 }
 
-fn create(path: &Path) -> Result<File, CommandError> {
-    File::create_new(path).map_err(|error| {
+fn create(path: &Path) -> Result<LocalFile, CommandError> {
+    LocalFile::create_new(path, Access::Usual).map_err(|error| {
         let message = format!("cannot create {}: {error}", path.display());
         CommandError::message(CommandErrorKind::Failed, message)
     })
@@ -237,8 +237,8 @@ pub(super) fn export(args: &ExportArgs, invocation: &mut Invocation) -> Result<(
     let contents = StreamContents::load(&reader).map_err(inspect_error)?;
     let progress = invocation.progress(true);
     let bar = progress.bar("messages", contents.totals.msgs);
-    let file = if args.to_file.as_os_str() == "-" { None } else { Some(create(&args.to_file)?) };
-    let target: Box<dyn Write> = match &file {
+    let mut file = if args.to_file.as_os_str() == "-" { None } else { Some(create(&args.to_file)?) };
+    let target: Box<dyn Write> = match &mut file {
         None => Box::new(std::io::stdout()),
         Some(file) => Box::new(file),
     };
@@ -262,7 +262,8 @@ pub(super) fn export(args: &ExportArgs, invocation: &mut Invocation) -> Result<(
     outcome?;
     out.flush()?;
     progress.clear();
-    let Some(file) = &file else { return Ok(()) };
-    file.sync_all()?;
+    drop(out);
+    let Some(file) = file else { return Ok(()) };
+    file.finish().map_err(|error| CommandError::unwritable(&args.to_file, &error))?;
     Ok(invocation.output.show(&Exported { file: args.to_file.display().to_string(), messages, last_seq })?)
 }

@@ -1,8 +1,8 @@
 //! What all changing commands share: the plan is shown, confirmed, carried out, and can be taken back.
 
-use std::fs;
 use std::path::PathBuf;
 
+use cmd_base::local_file;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, View};
@@ -220,7 +220,7 @@ pub(super) fn write_plan(plan: &Plan, path: &PathBuf) -> Result<(), CommandError
     let mut text =
         serde_json::to_vec_pretty(plan).map_err(|error| CommandError::new(CommandErrorKind::Failed, error))?;
     text.push(b'\n');
-    fs::write(path, text).map_err(|error| {
+    local_file::write(path, text).map_err(|error| {
         CommandError::message(CommandErrorKind::Failed, format!("cannot write {}: {error}", path.display()))
     })
 }

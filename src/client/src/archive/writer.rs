@@ -1,7 +1,7 @@
 //! Writing an archive.
 
 use std::collections::BTreeMap;
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
@@ -11,26 +11,21 @@ use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, DateTime, ZipWriter};
 
 use super::{MANIFEST, Tags};
+use crate::local_file::{Access, LocalFile, PrivateDirectory};
 use crate::error::Error;
+
+const SPOOL: &str = "archive.zip";
 
 /// An archive that is being written. It gets its name when it is complete, so that no program reads half of one.
 pub struct ArchiveWriter {
-    zip: ZipWriter<File>,
+    zip: ZipWriter<LocalFile>,
     options: SimpleFileOptions,
     manifest: BTreeMap<String, Tags>,
     /// Numbered files of each directory.
     pages: BTreeMap<String, u32>,
     target: PathBuf,
-    unfinished: Unfinished,
-}
-
-/// A file that is removed unless it has moved to its place.
-struct Unfinished(PathBuf);
-
-impl Drop for Unfinished {
-    fn drop(&mut self) {
-        fs::remove_file(&self.0).ok();
-    }
+    /// A target that cannot seek, as ZIP files need. It gets a copy of a temporary file.
+    pipe: Option<(LocalFile, PrivateDirectory)>,
 }
 
 impl ArchiveWriter {
@@ -39,12 +34,14 @@ impl ArchiveWriter {
     /// # Errors
     /// [`Error::File`].
     pub fn create(target: &Path, now: Timestamp) -> Result<Self, Error> {
-        let unfinished = target.with_added_extension(format!("{}.part", std::process::id()));
-        let mut options = File::options();
-        options.write(true).create_new(true);
-        #[cfg(unix)]
-        std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-        let file = options.open(&unfinished).map_err(|source| Error::file("cannot create", target, source))?;
+        let failed = |source| Error::file("cannot create", target, source);
+        let mut file = LocalFile::replace(target, Access::Secret).map_err(failed)?;
+        let mut pipe = None;
+        if file.is_direct() {
+            let directory = PrivateDirectory::create_in(&std::env::temp_dir()).map_err(failed)?;
+            let spool = LocalFile::create(&directory.path().join(SPOOL), Access::Secret).map_err(failed)?;
+            pipe = Some((std::mem::replace(&mut file, spool), directory));
+        }
         Ok(Self {
             zip: ZipWriter::new(file),
             options: SimpleFileOptions::default()
@@ -54,7 +51,7 @@ impl ArchiveWriter {
             manifest: BTreeMap::new(),
             pages: BTreeMap::new(),
             target: target.to_owned(),
-            unfinished: Unfinished(unfinished),
+            pipe,
         })
     }
 
@@ -89,10 +86,11 @@ impl ArchiveWriter {
     pub fn finish(mut self) -> Result<(), Error> {
         let manifest = serde_json::to_vec_pretty(&self.manifest).map_err(|error| self.failed(error.into()))?;
         self.write(MANIFEST, &manifest)?;
-        let Self { zip, target, unfinished, .. } = self;
+        let Self { zip, target, pipe, .. } = self;
         let moved = zip.finish().map_err(io::Error::from).and_then(|file| {
-            file.sync_all()?;
-            fs::rename(&unfinished.0, &target)
+            file.finish()?;
+            let Some((mut pipe, directory)) = pipe else { return Ok(()) };
+            io::copy(&mut File::open(directory.path().join(SPOOL))?, &mut pipe).map(drop)
         });
         moved.map_err(|source| Error::file("cannot write", target, source))
     }

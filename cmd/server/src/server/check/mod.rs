@@ -18,12 +18,11 @@ mod request;
 mod server;
 mod stream;
 
-use std::fs;
-use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use clap::{Subcommand, ValueEnum};
 use client::Check;
+use cmd_base::local_file::{Access, LocalFile};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns, Fields, OutputFormat};
@@ -209,27 +208,10 @@ fn number(value: f64) -> String {
     text.trim_end_matches('0').trim_end_matches('.').to_owned()
 }
 
-/// Replaces a file as a whole, so that a collector never reads half a result; only its owner may read it.
+/// Replaces a file as a whole, so that a collector never reads half a result. Only its owner may read a new one.
 fn write_file(path: &Path, text: &str) -> Result<(), CommandError> {
-    let name = path.file_name().ok_or_else(|| CommandError::usage("--outfile needs a file name"))?;
-    let mut temporary_name = std::ffi::OsString::from(".");
-    temporary_name.push(name);
-    temporary_name.push(format!(".{}", std::process::id()));
-    let temporary = path.with_file_name(temporary_name);
-    let written = write_private(&temporary, text).and_then(|()| fs::rename(&temporary, path));
-    written.map_err(|error| {
-        // The failure itself matters more than a leftover.
-        fs::remove_file(&temporary).ok();
+    path.file_name().ok_or_else(|| CommandError::usage("--outfile needs a file name"))?;
+    LocalFile::replace(path, Access::Private).and_then(|file| file.finish_with(text)).map_err(|error| {
         CommandError::from(std::io::Error::new(error.kind(), format!("cannot write {}: {error}", path.display())))
     })
-}
-
-fn write_private(path: &Path, text: &str) -> std::io::Result<()> {
-    let mut options = fs::File::options();
-    options.write(true).create_new(true);
-    #[cfg(unix)]
-    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-    let mut file = options.open(path)?;
-    file.write_all(text.as_bytes())?;
-    file.sync_all()
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use clap::ValueEnum;
 use client::ServerAnswer;
+use cmd_base::local_file;
 use cmd_base::argument;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
@@ -106,7 +107,7 @@ fn write(args: &Args, answer: ServerAnswer<Profilez>) -> Written {
         let name: String = server.name.chars().map(|c| if c.is_ascii_alphanumeric() { c } else { '_' }).collect();
         let time = server.time.to_string().replace(':', "");
         let path = args.dir.join(format!("{}-{time}-{name}", args.profile.name()));
-        std::fs::write(&path, &profile).map_err(|error| format!("cannot write {}: {error}", path.display()))?;
+        local_file::write(&path, &profile).map_err(|error| format!("cannot write {}: {error}", path.display()))?;
         Ok((path, u64::try_from(profile.len()).unwrap_or(u64::MAX)))
     });
     let (file, bytes, error) = match outcome {

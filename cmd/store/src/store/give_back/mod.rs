@@ -12,6 +12,7 @@ mod staging;
 
 use std::path::{Path, PathBuf};
 
+use cmd_base::local_file;
 use cmd_base::document::{read_text, wrong_file};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
@@ -95,7 +96,7 @@ pub(super) async fn run(
     if let Some(file) = &args.report {
         let text =
             serde_json::to_string(&staging.report).map_err(|it| CommandError::new(CommandErrorKind::Failed, it))?;
-        std::fs::write(file, text + "\n").map_err(|error| {
+        local_file::write(file, text + "\n").map_err(|error| {
             CommandError::message(CommandErrorKind::Failed, format!("cannot write {}: {error}", file.display()))
         })?;
         return Ok(invocation.output.show(&Written { file, streams: staging.report.replicas.len() })?);
