@@ -8,9 +8,9 @@ use std::path::{Path, PathBuf};
 
 use clap::{Subcommand, ValueEnum};
 use clock::Rng;
-use cmd_base::local_file::{Access, LocalFile, regular_target};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::local_file::{Access, LocalFile, regular_target};
 use cmd_base::output::{Block, View};
 use data_encoding::{BASE64, BASE64URL_NOPAD};
 use nkeys::{KeyPair, KeyPairType, XKey};

@@ -3,6 +3,8 @@
 //! Without a login in the flags or the context, they use a temporary user of the system account.
 
 use std::collections::BTreeSet;
+use std::path::Path;
+use std::{fs, io};
 
 use account::TrustedAccount;
 use client::{Connection, Context, Patience, gather};
@@ -113,6 +115,7 @@ fn accepted_by(responses: &[String]) -> std::result::Result<Vec<String>, String>
 
 /// The accounts of this operator that the servers have and the store does not. Those of other operators stay.
 async fn accounts_to_prune(connection: &Connection, store: &Store, own: &[Entity]) -> Result<Vec<TrustedAccount>> {
+    check_all_read(&store.accounts_directory(), own)?;
     let mut keys = BTreeSet::new();
     for response in request_all(connection, "$SYS.REQ.CLAIMS.LIST", "", Patience::UNTIL_QUIET).await? {
         let response: Value = serde_json::from_str(&response).unwrap_or_default();
@@ -127,6 +130,22 @@ async fn accounts_to_prune(connection: &Connection, store: &Store, own: &[Entity
         accounts.extend(look_up(connection, store, key).await?);
     }
     Ok(accounts)
+}
+
+/// Fails if a directory may hold an account that was not read: it is closed, a broken link, or its JWT has another name.
+fn check_all_read(directory: &Path, own: &[Entity]) -> Result {
+    for entry in fs::read_dir(directory).map_err(|error| CommandError::unreadable(directory, &error))? {
+        let path = entry?.path();
+        if path.is_file() || own.iter().any(|account| account.path.parent() == Some(&path)) {
+            continue;
+        }
+        let is_other =
+            |file: io::Result<fs::DirEntry>| file.is_ok_and(|file| file.path().extension() != Some("jwt".as_ref()));
+        if !fs::read_dir(&path).is_ok_and(|mut files| files.all(is_other)) {
+            return Err(refused(format!("cannot read an account in {}, so --prune could delete it", path.display())));
+        }
+    }
+    Ok(())
 }
 
 /// Stores the newest JWTs that the operator has issued, unless the store has one that is at least as new.

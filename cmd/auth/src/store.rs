@@ -15,8 +15,8 @@ use std::path::{Path, PathBuf};
 
 use account::{TrustedAccount, TrustedOperators};
 use clock::Rng;
-use cmd_base::local_file::{Access, LocalFile};
 use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::local_file::{Access, LocalFile};
 use cmd_base::sort;
 use jwt::claims::{Account, Operator, User};
 use jwt::{Claims, CurveKeyPair, KeyKind, KeyPair, TokenError, is_valid_public_key};
