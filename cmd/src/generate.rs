@@ -4,9 +4,9 @@ use std::fs;
 use std::io;
 use std::path::Path;
 
-use cmd_base::local_file;
 use clap::Command;
 use clap_complete::Shell;
+use cmd_base::local_file;
 
 use crate::{cli, completion, examples};
 

@@ -8,11 +8,12 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::local_file;
 use crate::document;
 use crate::error::{CommandError, CommandErrorKind};
 use crate::invocation::Invocation;
+use crate::local_file;
 use crate::output::{Block, Columns, View};
+use crate::personality::Personality;
 use crate::settings;
 use crate::sort;
 
@@ -65,9 +66,9 @@ impl Configuration for ConsumerConfig {
 /// Reads a configuration from a file in JSON or YAML: the configuration itself, or what `info` prints.
 ///
 /// # Errors
-/// The file cannot be read, is empty, or names a setting that does not exist.
-pub fn read_config<C: Configuration>(path: &Path) -> Result<C, CommandError> {
-    decode_config(&document::read_text(path)?, &path.display().to_string())
+/// The file cannot be read, is empty, or names a setting that does not exist. For the official tool, that is a warning.
+pub fn read_config<C: Configuration>(path: &Path, personality: Personality) -> Result<C, CommandError> {
+    decode_config(&document::read_text(path)?, &path.display().to_string(), personality)
 }
 
 /// Writes a configuration into a file that [`read_config`] takes, - for standard output.
@@ -84,12 +85,17 @@ pub fn save_config<C: Configuration>(config: &C, path: &Path, invocation: &mut I
     Ok(())
 }
 
-fn decode_config<C: Configuration>(text: &str, source: &str) -> Result<C, CommandError> {
+fn decode_config<C: Configuration>(text: &str, source: &str, personality: Personality) -> Result<C, CommandError> {
     let decoded = document::parse(text).map(settings::configuration_of).and_then(|value| {
         if value.as_object().is_some_and(serde_json::Map::is_empty) {
             return Err("it has no settings".to_owned());
         }
-        settings::decode(value, C::SHAPE)
+        match personality {
+            Personality::Own => settings::decode(value, C::SHAPE),
+            Personality::Official => settings::decode_leniently(value, C::SHAPE, &mut |problem| {
+                document::warn(&format!("{source}: {problem}; it is ignored"));
+            }),
+        }
     });
     decoded
         .map_err(|problem| CommandError::usage(format!("{source} is not a configuration of {}: {problem}", C::OWNER)))
@@ -117,7 +123,7 @@ impl EditFlags {
             let text = serde_json::to_vec_pretty(&edit.wanted).map_err(unwritable)?;
             let edited = invocation.edit_text(&std::env::temp_dir(), "json", &text).await?;
             let text = human_input::text(&edited).map_err(|error| CommandError::usage(error.to_string()))?;
-            edit.wanted = decode_config(text, "the edited text")?;
+            edit.wanted = decode_config(text, "the edited text", Personality::Own)?;
         }
         let changes = changes(&edit.old, &edit.wanted)?;
         if self.dry_run {
@@ -233,7 +239,8 @@ mod tests {
 
     #[test]
     fn a_mistake_in_a_configuration_is_named() {
-        let error = decode_config::<StreamConfig>("{\"max_mgs\": 1}", "the edited text").expect_err("a wrong name");
+        let error = decode_config::<StreamConfig>("{\"max_mgs\": 1}", "the edited text", Personality::Own)
+            .expect_err("a wrong name");
         assert!(error.to_text().contains("the edited text is not a configuration of a stream"), "{}", error.to_text());
     }
 }

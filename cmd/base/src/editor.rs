@@ -5,8 +5,8 @@ use std::io::Write;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
-use crate::local_file::PrivateDirectory;
 use crate::error::{CommandError, CommandErrorKind};
+use crate::local_file::PrivateDirectory;
 
 /// Lets the user change a text, which lies in `folder` meanwhile, under a new name with this ending, readable for him alone.
 ///

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 use std::io;
 use std::path::Path;
 
-use client::{LoginKind, NoticeKind};
+use client::{ConnectFailure, LoginKind, NoticeKind};
 use jetstream_api::{ApiError, ErrorCode};
 use serde::Serialize;
 
@@ -100,6 +100,8 @@ pub struct CommandError {
     number: Option<u16>,
     /// Whether the official tool fails, too.
     is_official: bool,
+    /// Whether the server may have carried out the request that failed.
+    is_open: bool,
     lookup: Option<Box<Lookup>>,
 }
 
@@ -123,7 +125,15 @@ struct ErrorBody {
 impl CommandError {
     /// Makes an error of a kind from a sentence or another error.
     pub fn new(kind: CommandErrorKind, source: impl Into<anyhow::Error>) -> Self {
-        Self { kind, source: source.into(), hints: Vec::new(), number: None, is_official: true, lookup: None }
+        Self {
+            kind,
+            source: source.into(),
+            hints: Vec::new(),
+            number: None,
+            is_official: true,
+            is_open: false,
+            lookup: None,
+        }
     }
 
     /// Makes an error of a kind from a sentence.
@@ -201,7 +211,8 @@ impl CommandError {
         let number = last.number.filter(|_| is_common);
         let is_official = last.is_official || !is_common;
         let lookup = last.lookup.filter(|_| is_common);
-        Err(Self { kind, source: last.source.context(nothing.to_owned()), hints, number, is_official, lookup })
+        let is_open = last.is_open || failures.iter().any(|failure| failure.is_open);
+        Err(Self { kind, source: last.source.context(nothing.to_owned()), hints, number, is_official, is_open, lookup })
     }
 
     /// Adds a sentence that tells what to do next.
@@ -268,6 +279,11 @@ impl CommandError {
             *hint = flags.added_to(hint);
         }
         self
+    }
+
+    /// Whether the server may have carried out the request that failed.
+    pub fn leaves_outcome_open(&self) -> bool {
+        self.is_open
     }
 
     /// The class of the failure.
@@ -394,7 +410,7 @@ impl From<client::Error> for CommandError {
         let number = if let client::Error::Api { error } = &error { Some(error.err_code) } else { None };
         let command = command_for(&error);
         let lookup = lookup_for(&error).map(Box::new);
-        let made = Self { number, lookup, ..Self::new(kind, error) };
+        let made = Self { number, lookup, is_open: error.leaves_outcome_open(), ..Self::new(kind, error) };
         match (command, hint) {
             (Some(command), _) => made.hint(command),
             (None, Some(hint)) => made.hint(hint),
@@ -467,7 +483,7 @@ fn login_hint(login: LoginKind) -> &'static str {
 }
 
 fn classify(error: &client::Error) -> (CommandErrorKind, Option<&'static str>) {
-    use client::{ConnectFailure, Error};
+    use client::Error;
     match error {
         Error::ContextUnknown { .. } | Error::ContextNoPrevious => {
             (CommandErrorKind::NotFound, Some("list the contexts with 'nats-rs context ls'"))
@@ -481,37 +497,8 @@ fn classify(error: &client::Error) -> (CommandErrorKind, Option<&'static str>) {
         Error::ConfigHomeUnknown | Error::Secret { .. } | Error::Answer { .. } | Error::ApiAnswer { .. } => {
             (CommandErrorKind::Failed, None)
         }
-        Error::Connect { failure: ConnectFailure::Denied(login), .. } => {
-            (CommandErrorKind::Denied, Some(login_hint(*login)))
-        }
-        Error::Connect { failure: ConnectFailure::Tls, .. } => (
-            CommandErrorKind::Failed,
-            Some("name the trusted authority with --tlsca, and the client certificate with --tlscert and --tlskey"),
-        ),
-        Error::Connect { failure: ConnectFailure::TlsIdentity, .. } => (
-            CommandErrorKind::Denied,
-            Some("the server requires a client certificate: give it with --tlscert and --tlskey"),
-        ),
-        Error::Connect { failure: ConnectFailure::TlsAbsent, .. } => (
-            CommandErrorKind::Failed,
-            Some(
-                "the server does not expect TLS at this point: remove tls:// and --tlsfirst, or add --tlsfirst if the server starts with TLS",
-            ),
-        ),
-        Error::Connect { failure: ConnectFailure::TlsAuthority, .. } => (
-            CommandErrorKind::Failed,
-            Some(
-                "the server's certificate is an authority's certificate (CA:TRUE), which clients reject: install one without CA:TRUE on the server",
-            ),
-        ),
-        Error::Connect { failure: ConnectFailure::LoginTooLong, .. } => (
-            CommandErrorKind::Unreachable,
-            Some("the login is too long: set max_control_line: 16KB or more in the server's configuration, and reload"),
-        ),
-        Error::Connect { failure: ConnectFailure::Address, .. } => (CommandErrorKind::Unreachable, None),
-        Error::Connect { failure: ConnectFailure::Unreachable, .. } | Error::ConnectTimeout { .. } => {
-            (CommandErrorKind::Unreachable, Some("check that the server is running, or choose another with --server"))
-        }
+        Error::Connect { failure, .. } => classify_connect(failure),
+        Error::ConnectTimeout { .. } => classify_connect(&ConnectFailure::Unreachable),
         Error::Api { error } => (api_kind(error), api_hint(error)),
         Error::JetStreamUnavailable { .. } => (
             CommandErrorKind::Unavailable,
@@ -547,6 +534,16 @@ fn classify(error: &client::Error) -> (CommandErrorKind, Option<&'static str>) {
             (CommandErrorKind::Refused, Some("another client changed it; 'nats-rs kv get' shows the revision"))
         }
         Error::ObjectUnknown { .. } => (CommandErrorKind::NotFound, None),
+        Error::ObjectUnconfirmed { source, .. } | Error::ObjectChunksLeft { source, .. } => {
+            (classify(source).0, Some("'object verify' checks the store, and finds chunks that belong to no object"))
+        }
+        Error::ObjectChanged { .. } | Error::StreamReplaced { .. } => {
+            (CommandErrorKind::Failed, Some("run the command again"))
+        }
+        Error::StreamTooBusy { .. } => (CommandErrorKind::Failed, Some("run the command closer to the server")),
+        Error::EndlessList | Error::ReadStalled { .. } | Error::ObjectUnexpected { .. } => {
+            (CommandErrorKind::Failed, None)
+        }
         Error::ObjectDamaged { .. } => (CommandErrorKind::Findings, None),
         Error::SnapshotFailed { .. } => (CommandErrorKind::Failed, None),
         Error::RestoreBroken { .. } => (
@@ -558,6 +555,40 @@ fn classify(error: &client::Error) -> (CommandErrorKind, Option<&'static str>) {
         }
         Error::Send { .. } | Error::Refused { .. } | Error::ConnectionLost | Error::BatchGap { .. } => {
             (CommandErrorKind::Failed, None)
+        }
+    }
+}
+
+fn classify_connect(failure: &ConnectFailure) -> (CommandErrorKind, Option<&'static str>) {
+    match failure {
+        ConnectFailure::Denied(login) => (CommandErrorKind::Denied, Some(login_hint(*login))),
+        ConnectFailure::Tls => (
+            CommandErrorKind::Failed,
+            Some("name the trusted authority with --tlsca, and the client certificate with --tlscert and --tlskey"),
+        ),
+        ConnectFailure::TlsIdentity => (
+            CommandErrorKind::Denied,
+            Some("the server requires a client certificate: give it with --tlscert and --tlskey"),
+        ),
+        ConnectFailure::TlsAbsent => (
+            CommandErrorKind::Failed,
+            Some(
+                "the server does not expect TLS at this point: remove tls:// and --tlsfirst, or add --tlsfirst if the server starts with TLS",
+            ),
+        ),
+        ConnectFailure::TlsAuthority => (
+            CommandErrorKind::Failed,
+            Some(
+                "the server's certificate is an authority's certificate (CA:TRUE), which clients reject: install one without CA:TRUE on the server",
+            ),
+        ),
+        ConnectFailure::LoginTooLong => (
+            CommandErrorKind::Unreachable,
+            Some("the login is too long: set max_control_line: 16KB or more in the server's configuration, and reload"),
+        ),
+        ConnectFailure::Address => (CommandErrorKind::Unreachable, None),
+        ConnectFailure::Unreachable => {
+            (CommandErrorKind::Unreachable, Some("check that the server is running, or choose another with --server"))
         }
     }
 }

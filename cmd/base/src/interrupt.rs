@@ -120,6 +120,15 @@ impl Signals {
         self.next().await
     }
 
+    /// Waits for a signal that has not come yet.
+    pub(crate) async fn another(&self) {
+        let mut count = self.count.clone();
+        count.mark_unchanged();
+        if count.changed().await.is_err() {
+            pending::<()>().await;
+        }
+    }
+
     /// Runs a program that uses the terminal, such as an editor: Ctrl-C is for it alone until `run` is done.
     pub(crate) async fn muted<T>(&self, run: impl Future<Output = T>) -> T {
         self.is_muted.store(true, Ordering::Relaxed);

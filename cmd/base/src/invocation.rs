@@ -1,18 +1,18 @@
 //! One run of one command: its output, its connection settings, its right to ask.
 
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use client::secret::Environment;
 use client::{Connection, ConnectionSettings, Context, ContextFiles, JetStream, TraceSink};
 
-use crate::local_file::{self, PrivateDirectory};
 use crate::connection_flags::ConnectionFlags;
 use crate::editor::edit_text;
 use crate::error::{CommandError, CommandErrorKind};
 use crate::global::GlobalArgs;
 use crate::interrupt::{Signal, Signals};
+use crate::local_file::{self, PrivateDirectory};
 use crate::output::{self, Block, ColorChoice, Output};
 use crate::personality::Personality;
 use crate::progress::Progress;
@@ -33,7 +33,9 @@ pub struct Invocation {
 }
 
 /// How long servers are told at the end what they need not keep any longer.
-const FAREWELL_MAX: Duration = Duration::from_secs(1);
+const FAREWELL_MAX: Duration = Duration::from_secs(15);
+/// How much of that time passes without an explanation.
+const FAREWELL_SILENT_MAX: Duration = Duration::from_secs(2);
 
 impl Invocation {
     /// Prepares a run.
@@ -58,8 +60,16 @@ impl Invocation {
     /// Waits until servers know what was given up, such as the consumers of readers.
     pub async fn bid_farewell(&self) {
         self.farewells.close();
-        // They find out by themselves if it takes too long.
-        tokio::time::timeout(FAREWELL_MAX, self.farewells.wait()).await.ok();
+        if tokio::time::timeout(FAREWELL_SILENT_MAX, self.farewells.wait()).await.is_ok() {
+            return;
+        }
+        self.remark("Waiting for the server to remove unfinished data; Ctrl-C ends the wait");
+        tokio::select! {
+            () = self.farewells.wait() => return,
+            () = self.signals.another() => {}
+            () = tokio::time::sleep(FAREWELL_MAX) => {}
+        }
+        self.remark("warning: an unfinished stream or the chunks of an object may remain");
     }
 
     /// What --server or its variable says.
@@ -255,7 +265,10 @@ impl Invocation {
     pub async fn jetstream(&self) -> Result<JetStream, CommandError> {
         let context = self.context()?;
         let addressing = context.jetstream.clone();
-        Ok(JetStream::new(self.connect_or_keep(self.settings_for(context)).await?, &addressing))
+        Ok(JetStream::new(
+            self.connect_or_keep(self.settings_for(context)).await?.with_remarks(self.remarks()),
+            &addressing,
+        ))
     }
 
     /// Connects to the servers of another saved context, for their JetStream; without a name to those in use.
@@ -265,7 +278,19 @@ impl Invocation {
         context.expand(&Environment);
         let addressing = context.jetstream.clone();
         let settings = ConnectionSettings { context, ..self.connection_settings()? };
-        Ok(JetStream::new(self.connect_with(settings).await?, &addressing))
+        Ok(JetStream::new(self.connect_with(settings).await?.with_remarks(self.remarks()), &addressing))
+    }
+
+    /// Prints the remarks of a connection, but not the same one twice in a row.
+    fn remarks(&self) -> TraceSink {
+        let is_quiet = self.global.output.quiet;
+        let last = Mutex::new(String::new());
+        Arc::new(move |text| {
+            let last = std::mem::replace(&mut *last.lock().unwrap_or_else(PoisonError::into_inner), text.to_owned());
+            if !is_quiet && last != text {
+                output::tell(&format!("{}\n", output::escaped_line(text)));
+            }
+        })
     }
 
     /// Asks for a yes, which `--yes` gives.

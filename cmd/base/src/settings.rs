@@ -239,6 +239,40 @@ pub fn decode<T: DeserializeOwned + Default>(mut document: Value, shape: &'stati
     decode_api_form(&document, shape)
 }
 
+/// As [`decode`], but ignores settings that do not exist or do not belong there, as the official tool does. `warn` receives them.
+pub fn decode_leniently<T: DeserializeOwned + Default>(
+    mut document: Value,
+    shape: &'static str,
+    warn: &mut impl FnMut(String),
+) -> Result<T, String> {
+    remove_unknown(&mut document, warn);
+    to_api_form(&mut document)?;
+    let decoded = json::decode(document.to_string().as_bytes(), shape, Strictness::Lenient)
+        .map_err(|problem| problem.to_string())?;
+    for (name, value) in document.as_object().into_iter().flatten() {
+        if let Err(problem) = decode_api_form::<T>(&json!({ name: value }), shape) {
+            warn(problem);
+        }
+    }
+    Ok(decoded)
+}
+
+fn remove_unknown(value: &mut Value, warn: &mut impl FnMut(String)) {
+    match value {
+        Value::Array(items) => items.iter_mut().for_each(|item| remove_unknown(item, warn)),
+        Value::Object(fields) => fields.retain(|name, value| {
+            let known = setting(name);
+            match known {
+                Some((_, Form::Block)) => remove_unknown(value, warn),
+                Some(_) => {}
+                None => warn(unknown(name)),
+            }
+            known.is_some()
+        }),
+        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {}
+    }
+}
+
 /// As [`decode`], for a document that has the form of the API already.
 pub fn decode_api_form<T: DeserializeOwned + Default>(document: &Value, shape: &'static str) -> Result<T, String> {
     json::decode(document.to_string().as_bytes(), shape, Strictness::Strict).map_err(|problem| problem.to_string())

@@ -6,10 +6,10 @@ use std::time::{Duration, Instant};
 
 use bytes::{BufMut, Bytes, BytesMut};
 use client::{Connection, Histogram};
-use cmd_base::local_file;
 use cmd_base::argument;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::local_file;
 use cmd_base::output::{Block, Columns, Fields, View};
 use futures_util::StreamExt;
 use serde::Serialize;

@@ -3,10 +3,10 @@
 //! A server's own backup would not do: not every server writes one for a stream in memory, and its configuration, the positions
 //! of its consumers and the headers of sourced messages must be changed.
 
-use std::os::unix::fs::DirBuilderExt;
 use std::fs::{self, File};
 use std::io::{self, BufReader, BufWriter, Read};
 use std::ops::ControlFlow;
+use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
 use std::rc::Rc;
 use std::time::Duration;

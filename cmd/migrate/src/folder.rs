@@ -9,8 +9,8 @@ use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use cmd_base::local_file::{Access, LocalFile};
 use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::local_file::{Access, LocalFile};
 
 use crate::rules::state::{FORMAT, State};
 use crate::task::failed;

@@ -2,10 +2,10 @@
 
 use std::path::PathBuf;
 
-use cmd_base::local_file;
 use cmd_base::change_report::ChangeReport;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::local_file;
 use cmd_base::output::{Block, Columns, View};
 use human_input::nearest;
 use serde::Serialize;

@@ -2,9 +2,9 @@
 
 use std::path::PathBuf;
 
-use cmd_base::local_file;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::local_file;
 use cmd_base::output;
 
 use crate::generate;

@@ -9,11 +9,11 @@ use std::time::Duration;
 
 use clap::ValueEnum;
 use client::TlsFiles;
-use cmd_base::local_file;
 use cmd_base::argument;
 use cmd_base::error::CommandError;
 use cmd_base::interrupt::Signal;
 use cmd_base::invocation::Invocation;
+use cmd_base::local_file;
 use cmd_base::output::{self, OutputFormat};
 use tui::snapshot::{self, Snapshot};
 use tui::{AccountSource, ColorChoice, ConnectionState, HttpSource, Logins, Options, Source, StartView, SystemSource};
@@ -207,7 +207,9 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
             && matches!(args.look.view, View::Overview | View::Streams | View::Consumers)
             && system.is_refused().await
         {
-            source = Source::Account(AccountSource::new(invocation.jetstream().await?).await?);
+            // A plain connection prints no remarks into the screen.
+            let jetstream = client::JetStream::new(invocation.connect().await?, &invocation.context()?.jetstream);
+            source = Source::Account(AccountSource::new(jetstream).await?);
             if options.view == StartView::Overview {
                 options.view = StartView::Streams;
             }

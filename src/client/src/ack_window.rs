@@ -1,6 +1,6 @@
 //! Publishing many messages, with a bounded number of unanswered ones.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 
 use async_nats::{HeaderMap, Message, StatusCode, Subscriber};
 use bytes::Bytes;
@@ -10,15 +10,27 @@ use jetstream_api::{PubAck, PubAckResponse};
 use crate::error::Error;
 use crate::jetstream::JetStream;
 
+/// Limits the memory that large messages take on a slow line.
+const UNANSWERED_BYTES_MAX: usize = 16 << 20;
+
 /// Messages on their way into streams.
 pub struct AckWindow {
     jetstream: JetStream,
     inbox: String,
     acks: Subscriber,
-    /// The subjects of unanswered messages by their numbers.
-    unanswered: BTreeMap<u64, String>,
+    unanswered: BTreeMap<u64, Sent>,
     unanswered_max: usize,
+    unanswered_bytes: usize,
+    /// Responses that the caller has not taken yet; at most `unanswered_max`.
+    answered: VecDeque<NumberedAck>,
     number: u64,
+}
+
+struct Sent {
+    subject: String,
+    len: usize,
+    /// The connection that it was sent on.
+    connects: u64,
 }
 
 /// The answer to one of the messages.
@@ -44,6 +56,8 @@ impl JetStream {
             acks,
             unanswered: BTreeMap::new(),
             unanswered_max: unanswered_max.max(1),
+            unanswered_bytes: 0,
+            answered: VecDeque::new(),
             number: 0,
         })
     }
@@ -61,17 +75,35 @@ impl AckWindow {
         payload: Bytes,
     ) -> Result<Option<NumberedAck>, Error> {
         self.jetstream.require_headers(headers.as_ref()).await?;
-        let ack = if self.unanswered.len() >= self.unanswered_max { Some(self.next_ack().await?) } else { None };
+        while self.is_full() {
+            let ack = self.next_ack().await?;
+            self.answered.push_back(ack);
+        }
+        let connection = self.jetstream.connection();
         let reply = format!("{}.{}", self.inbox, self.number);
-        self.jetstream.connection().publish(subject, Some(&reply), headers, payload).await?;
-        self.unanswered.insert(self.number, subject.to_owned());
+        let sent = Sent { subject: subject.to_owned(), len: payload.len(), connects: connection.connects() };
+        connection.publish(subject, Some(&reply), headers, payload).await?;
+        self.unanswered_bytes += sent.len;
+        self.unanswered.insert(self.number, sent);
         self.number = self.number.saturating_add(1);
-        Ok(ack)
+        Ok(self.answered.pop_front())
+    }
+
+    /// The window begins at the oldest unanswered message. So few messages are stored after one that was lost.
+    fn is_full(&self) -> bool {
+        self.unanswered.first_key_value().is_some_and(|(oldest, sent)| {
+            self.number - oldest >= self.unanswered_max as u64
+                || self.unanswered_bytes >= UNANSWERED_BYTES_MAX
+                || sent.connects != self.jetstream.connection().connects()
+        })
     }
 
     /// Waits for an answer, if one is missing.
     pub async fn take(&mut self) -> Result<Option<NumberedAck>, Error> {
-        if self.unanswered.is_empty() { Ok(None) } else { self.next_ack().await.map(Some) }
+        match self.answered.pop_front() {
+            None if !self.unanswered.is_empty() => self.next_ack().await.map(Some),
+            answered => Ok(answered),
+        }
     }
 
     /// Waits until every message is stored.
@@ -88,15 +120,23 @@ impl AckWindow {
     async fn next_ack(&mut self) -> Result<NumberedAck, Error> {
         let timeout = self.jetstream.connection().timeout();
         loop {
-            let answer = match tokio::time::timeout(timeout, self.acks.next()).await {
-                Ok(Some(answer)) => answer,
-                Ok(None) => return Err(Error::ConnectionLost),
-                Err(_) => return Err(Error::RequestTimeout { subject: format!("{}.*", self.inbox), timeout }),
+            let oldest = self.unanswered.values().next();
+            let sent_bytes = oldest.map_or(0, |sent| sent.len);
+            let answer = match self.jetstream.connection().patiently(timeout, sent_bytes, self.acks.next()).await {
+                Some(Some(answer)) => answer,
+                Some(None) => return Err(Error::ConnectionLost),
+                None => {
+                    let subject = oldest.map(|sent| sent.subject.clone()).unwrap_or_default();
+                    return Err(Error::RequestTimeout { subject, timeout });
+                }
             };
             self.jetstream.connection().show_answer(&answer);
             let number = answer.subject.rsplit('.').next().and_then(|number| number.parse().ok());
             // Whoever else listens on the subject may answer, too; the first answer counts.
-            if let Some((number, subject)) = number.and_then(|number| self.unanswered.remove_entry(&number)) {
+            if let Some((number, Sent { subject, len, .. })) =
+                number.and_then(|number| self.unanswered.remove_entry(&number))
+            {
+                self.unanswered_bytes -= len;
                 let ack = ack_of(&subject, &answer).and_then(|ack| self.jetstream.check_domain(&subject, ack));
                 return Ok(NumberedAck { number, ack });
             }

@@ -93,6 +93,7 @@ pub struct Connection {
     notices: Arc<Notices>,
     timeout: Duration,
     trace: Option<TraceSink>,
+    remarks: Option<TraceSink>,
     farewells: TaskTracker,
 }
 
@@ -121,7 +122,19 @@ impl Connection {
         let notices = Arc::new(Notices::default());
         let (client, dialer) = connect(&settings, lookup, &notices).await?;
         let ConnectionSettings { timeout, trace, farewells, .. } = settings;
-        Ok(Self { client, dialer, notices, timeout, trace, farewells })
+        Ok(Self { client, dialer, notices, timeout, trace, remarks: None, farewells })
+    }
+
+    /// Names the receiver of sentences that explain a long wait, or what a failure has left behind.
+    #[must_use]
+    pub fn with_remarks(self, remarks: TraceSink) -> Self {
+        Self { remarks: Some(remarks), ..self }
+    }
+
+    pub(crate) fn remark(&self, text: &str) {
+        if let Some(remarks) = &self.remarks {
+            remarks(text);
+        }
     }
 
     /// The client library's handle.
@@ -145,6 +158,14 @@ impl Connection {
         if let Ok(runtime) = tokio::runtime::Handle::try_current() {
             self.farewells.spawn_on(telling, &runtime);
         }
+    }
+
+    /// Runs requests that belong together to their end, even if a signal drops the caller.
+    pub(crate) async fn uninterrupted<T: Send + 'static>(
+        &self,
+        requests: impl Future<Output = Result<T, Error>> + Send + 'static,
+    ) -> Result<T, Error> {
+        self.farewells.spawn(requests).await.unwrap_or(Err(Error::ConnectionLost))
     }
 
     /// Takes the oldest complaint that nobody has seen.
@@ -211,12 +232,33 @@ impl Connection {
     /// # Errors
     /// [`Error::NoResponders`], [`Error::RequestTimeout`], [`Error::PermissionDenied`] or [`Error::Send`].
     pub async fn request(&self, subject: &str, headers: Option<HeaderMap>, payload: Bytes) -> Result<Message, Error> {
-        self.request_for(subject, headers, payload, self.timeout).await
+        self.request_for(subject, headers, payload, Some(self.timeout)).await
     }
 
     /// Sends a request whose answer may take longer than usual.
     pub async fn request_within(&self, subject: &str, payload: Bytes, timeout: Duration) -> Result<Message, Error> {
-        self.request_for(subject, None, payload, timeout).await
+        self.request_for(subject, None, payload, Some(timeout)).await
+    }
+
+    /// Sends a request whose timeout does not count the time that a slow line needs for it and its response.
+    pub(crate) async fn transfer(
+        &self,
+        subject: &str,
+        headers: Option<HeaderMap>,
+        payload: Bytes,
+    ) -> Result<Message, Error> {
+        let timeout = self.timeout;
+        let sent_bytes = payload.len();
+        let answer =
+            self.patiently(timeout, sent_bytes, Box::pin(self.request_for(subject, headers, payload, None))).await;
+        answer.unwrap_or_else(|| Err(Error::RequestTimeout { subject: subject.to_owned(), timeout }))
+    }
+
+    /// Waits until the server has read what was sent before, and what it had sent by then has arrived.
+    ///
+    /// Unlike [`Connection::sync`], it works while messages arrive: the server rejects a request to an unused inbox in order.
+    pub(crate) async fn round_trip(&self) {
+        self.request_for(&self.client.new_inbox(), None, Bytes::new(), None).await.ok();
     }
 
     async fn request_for(
@@ -224,17 +266,17 @@ impl Connection {
         subject: &str,
         headers: Option<HeaderMap>,
         payload: Bytes,
-        timeout: Duration,
+        timeout: Option<Duration>,
     ) -> Result<Message, Error> {
         self.show(">>>", subject, &payload);
-        let mut request = async_nats::Request::new().payload(payload).timeout(Some(timeout));
+        let mut request = async_nats::Request::new().payload(payload).timeout(timeout);
         if let Some(headers) = headers {
             request = request.headers(headers);
         }
         let answering = self.client.send_request(subject.to_owned(), request);
         let answer = match self.unless_denied(subject, answering).await? {
             Ok(answer) => answer,
-            Err(error) => return Err(self.request_error(subject, timeout, &error)),
+            Err(error) => return Err(self.request_error(subject, timeout.unwrap_or(self.timeout), &error)),
         };
         self.show_answer(&answer);
         Ok(answer)

@@ -47,15 +47,12 @@ impl JetStream {
     /// As of [`JetStream::stream`]; so do all the others here.
     pub async fn consumer_names(&self, stream: &str) -> Result<Vec<String>, Error> {
         let path = format!("CONSUMER.NAMES.{}", stream_name(stream)?);
-        let mut names = Vec::new();
-        let mut paging = Paging::default();
+        let mut paging = Paging::new();
         loop {
             let page: ConsumerNames = self.ask(&path, &PagedRequest { offset: paging.offset() }).await?;
             let ConsumerNames { total, offset, limit, consumers } = page;
-            let received = consumers.len();
-            names.extend(consumers);
-            if !paging.advance(Page { total, offset, limit }, received) {
-                return Ok(names);
+            if !paging.add(Page { total, offset, limit }, consumers.into_iter().map(|name| (name, ())))? {
+                return Ok(paging.into_entries().into_keys().collect());
             }
         }
     }
@@ -64,14 +61,15 @@ impl JetStream {
     pub async fn consumers(&self, stream: &str) -> Result<Listed<ConsumerInfo>, Error> {
         let path = format!("CONSUMER.LIST.{}", stream_name(stream)?);
         let mut listed = Listed::default();
-        let mut paging = Paging::default();
+        let mut paging = Paging::new();
         loop {
             let page: ConsumerList = self.ask(&path, &PagedRequest { offset: paging.offset() }).await?;
             let ConsumerList { total, offset, limit, consumers, missing, offline } = page;
-            let received = consumers.len();
-            listed.add(consumers, missing, offline);
-            if !paging.advance(Page { total, offset, limit }, received) {
-                return Ok(listed);
+            listed.missing.extend(missing);
+            listed.offline.extend(offline);
+            let named = consumers.into_iter().map(|info| (info.name.clone(), info));
+            if !paging.add(Page { total, offset, limit }, named)? {
+                return Ok(listed.with_items(paging.into_entries()));
             }
         }
     }
@@ -234,14 +232,14 @@ impl Pull {
     /// The next message; none when all have come that were asked for, or the server has ended the request.
     pub async fn next(&mut self) -> Result<Option<Message>, Error> {
         while self.missing > 0 && self.end.is_none() {
-            let answer = match (tokio::time::timeout(self.patience, self.answers.next()).await, self.ends_at) {
-                (Ok(Some(answer)), _) => answer,
-                (Ok(None), _) => return Err(Error::ConnectionLost),
-                (Err(_), Some(ends_at)) => {
+            let answer = match (self.connection.patiently(self.patience, 0, self.answers.next()).await, self.ends_at) {
+                (Some(Some(answer)), _) => answer,
+                (Some(None), _) => return Err(Error::ConnectionLost),
+                (None, Some(ends_at)) => {
                     self.send_again(ends_at).await?;
                     continue;
                 }
-                (Err(_), None) => {
+                (None, None) => {
                     return Err(Error::RequestTimeout { subject: self.subject.clone(), timeout: self.patience });
                 }
             };

@@ -14,9 +14,9 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::local_file::{Access, LocalFile};
 use crate::context::Context;
 use crate::error::Error;
+use crate::local_file::{Access, LocalFile};
 use crate::secret::{self, Lookup};
 
 /// The saved contexts of one user.

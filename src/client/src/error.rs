@@ -4,10 +4,8 @@ use std::io;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use jetstream_api::ApiError;
 use jetstream_api::json::JsonProblem;
-
-use crate::object_store::ObjectFault;
+use jetstream_api::{ApiError, ErrorCode};
 
 /// Why an operation failed.
 #[derive(Debug, thiserror::Error)]
@@ -116,6 +114,18 @@ pub enum Error {
     /// The connection ended while it was needed.
     #[error("the connection to the server was lost")]
     ConnectionLost,
+    /// The pages of a list did not end.
+    #[error("the server's list has too many pages, or changes too fast to be read")]
+    EndlessList,
+    /// A stream no longer continues the messages that were read from it.
+    #[error("the stream {stream} was created again or restored while it was read")]
+    StreamReplaced { stream: String },
+    /// A reader cannot catch up with the messages that replace unread ones.
+    #[error("messages of the stream {stream} are replaced faster than they can be read")]
+    StreamTooBusy { stream: String },
+    /// Several consumers in a row delivered nothing.
+    #[error("the server does not deliver the messages of the stream {stream} after sequence {seq}")]
+    ReadStalled { stream: String, seq: u64 },
     /// Messages of a fast batch did not arrive.
     #[error("messages {from} to {} of the batch were lost", to.saturating_sub(1))]
     BatchGap {
@@ -236,6 +246,18 @@ pub enum Error {
         /// What differs.
         fault: ObjectFault,
     },
+    /// Another client wrote an object during an operation on it.
+    #[error("another client has replaced or deleted the object {object:?} meanwhile")]
+    ObjectChanged { object: String },
+    /// The bytes for an object do not have the digest that the caller expects.
+    #[error("the content of {object:?} differs from what was exported")]
+    ObjectUnexpected { object: String },
+    /// The description of an object was sent, and not confirmed.
+    #[error("it is unknown whether the object {object:?} was changed; it has either its old or its new state")]
+    ObjectUnconfirmed { object: String, source: Box<Error> },
+    /// An object was replaced or deleted, and the purge of its old chunks failed.
+    #[error("the object {object:?} was changed, but its old chunks may remain")]
+    ObjectChunksLeft { object: String, source: Box<Error> },
     /// The description of an object could not be understood.
     #[error("invalid description of an object at {subject}")]
     Object {
@@ -267,6 +289,27 @@ pub enum Error {
         /// What is wrong with it.
         source: serde_json::Error,
     },
+}
+
+/// What a check of an object found.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ObjectFault {
+    /// Another number of bytes.
+    Size { expected: u64, found: u64 },
+    /// Another number of chunks.
+    Chunks { expected: u32, found: u32 },
+    /// Other bytes.
+    Digest,
+}
+
+impl std::fmt::Display for ObjectFault {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::Size { expected, found } => write!(out, "{found} bytes instead of {expected}"),
+            Self::Chunks { expected, found } => write!(out, "{found} chunks instead of {expected}"),
+            Self::Digest => out.write_str("different digest"),
+        }
+    }
 }
 
 /// The kind of credentials that a server received.
@@ -308,7 +351,7 @@ pub enum ConnectFailure {
 impl Error {
     /// Whether a stream isn't there, or not any more.
     pub fn is_unknown_stream(&self) -> bool {
-        matches!(self, Self::Api { error } if error.error_code() == Some(jetstream_api::ErrorCode::StreamNotFound))
+        matches!(self, Self::Api { error } if error.error_code() == Some(ErrorCode::StreamNotFound))
     }
 
     /// Whether JetStream has no leader for what was requested. nats-server does not always respond then.
@@ -316,6 +359,23 @@ impl Error {
         // Temporarily unavailable; the stream is offline; the consumer is offline.
         matches!(self, Self::Api { error } if [10008, 10118, 10119].contains(&error.err_code))
             || matches!(self, Self::RequestTimeout { .. })
+    }
+
+    /// Whether the server may have carried out the request that failed with this error, or may still do so.
+    pub fn leaves_outcome_open(&self) -> bool {
+        matches!(self, Self::Api { error } if error.leaves_outcome_open())
+            || matches!(self, Self::RequestTimeout { .. } | Self::ConnectionLost | Self::ApiAnswer { .. })
+    }
+
+    /// Whether an election or a new connection can end this error.
+    pub fn is_transient(&self) -> bool {
+        self.is_leaderless() || matches!(self, Self::JetStreamUnavailable { .. } | Self::NoResponders { .. })
+    }
+
+    /// Whether a conditional write found another last message.
+    pub(crate) fn is_conflict(&self) -> bool {
+        matches!(self, Self::Api { error }
+            if error.is(ErrorCode::StreamWrongLastSequence) || error.is(ErrorCode::StreamWrongLastSequenceConstant))
     }
 
     pub(crate) fn file(action: &'static str, path: impl Into<PathBuf>, source: io::Error) -> Self {

@@ -37,7 +37,7 @@ pub struct JetStream {
 /// A list with what is missing from it.
 #[derive(Clone, Debug, Serialize)]
 pub struct Listed<T> {
-    /// What was found, in the order of the server.
+    /// What was found, sorted by name.
     pub items: Vec<T>,
     /// Names that were said to exist, but whose servers did not answer.
     pub missing: Vec<String>,
@@ -52,14 +52,14 @@ impl<T> Default for Listed<T> {
 }
 
 impl<T> Listed<T> {
-    /// Adds a page.
-    pub(crate) fn add(&mut self, items: Vec<T>, missing: Vec<String>, offline: BTreeMap<String, String>) {
-        self.items.extend(items);
-        self.offline.extend(offline);
+    /// Completes a list with the entries of all its pages.
+    pub(crate) fn with_items(mut self, items: BTreeMap<String, T>) -> Self {
         // Each page of a cluster's list may name them all.
-        self.missing.extend(missing);
         self.missing.sort();
         self.missing.dedup();
+        self.missing.retain(|name| !items.contains_key(name));
+        self.items = items.into_values().collect();
+        self
     }
 }
 
@@ -182,7 +182,7 @@ impl JetStream {
             headers.insert(jetstream_api::history::HISTORY_HEADER, "1");
             headers
         });
-        match self.connection.request(&self.subject(path), headers, Bytes::from(body)).await {
+        match self.connection.transfer(&self.subject(path), headers, Bytes::from(body)).await {
             Ok(answer) => Ok(answer.payload),
             Err(Error::NoResponders { .. }) => Err(self.unavailable()),
             Err(error) => Err(error),

@@ -6,7 +6,7 @@
 
 use std::time::{Duration, Instant};
 
-use async_nats::HeaderMap;
+use async_nats::{HeaderMap, HeaderValue};
 use bytes::Bytes;
 use clock::Timestamp;
 use jetstream_api::headers::{EXPECTED_LAST_SUBJECT_SEQUENCE, MARKER_REASON, ROLLUP, TTL};
@@ -16,7 +16,7 @@ use jetstream_api::{ErrorCode, StreamInfo};
 
 use crate::error::Error;
 use crate::jetstream::JetStream;
-use crate::reading::{ReadMessage, ReadOptions, ReadStart, StreamReader};
+use crate::reading::{ReadMessage, ReadMethod, ReadOptions, ReadStart, Scan, same_stream};
 
 /// A bucket.
 pub struct KeyValue {
@@ -61,7 +61,7 @@ pub enum KeyValueScope {
 
 /// Entries of a bucket as they come.
 pub struct KeyValueWatch {
-    reader: StreamReader,
+    reader: Scan,
     prefix: String,
 }
 
@@ -136,11 +136,14 @@ impl KeyValue {
     /// # Errors
     /// [`Error::KeyExists`], [`Error::Key`], and as of [`JetStream::publish`].
     pub async fn create(&self, key: &str, value: Bytes, ttl: Option<Duration>) -> Result<u64, Error> {
-        let key = new_key(key)?;
+        self.write_new(new_key(key)?, operation_headers(Operation::Put, ttl), value).await
+    }
+
+    async fn write_new(&self, key: &str, headers: HeaderMap, value: Bytes) -> Result<u64, Error> {
         let end = Instant::now() + self.jetstream.connection().timeout();
         let mut last = 0;
         loop {
-            match self.write_behind(key, last, value.clone(), ttl).await {
+            match self.write_behind(key, last, headers.clone(), value.clone()).await {
                 Err(Error::WrongRevision { .. }) if Instant::now() < end => {}
                 written => return written,
             }
@@ -159,7 +162,7 @@ impl KeyValue {
     /// # Errors
     /// [`Error::WrongRevision`], [`Error::Key`], and as of [`JetStream::publish`].
     pub async fn update(&self, key: &str, value: Bytes, revision: u64) -> Result<u64, Error> {
-        self.write_behind(existing_key(key)?, revision, value, None).await
+        self.write_behind(existing_key(key)?, revision, HeaderMap::new(), value).await
     }
 
     /// Says that a key has no value any more; its history stays.
@@ -205,38 +208,20 @@ impl KeyValue {
     /// # Errors
     /// [`Error::Key`], and as of [`JetStream::publish`].
     pub async fn store(&self, entry: &KeyValueEntry) -> Result<u64, Error> {
-        match entry.operation {
-            Operation::Put => {
-                let headers = entry.ttl.as_ref().map(|ttl| {
-                    let mut headers = HeaderMap::new();
-                    headers.insert(TTL, ttl.as_str());
-                    headers
-                });
-                self.write(existing_key(&entry.key)?, headers, entry.value.clone()).await
-            }
-            Operation::Delete => self.delete(&entry.key).await,
-            Operation::Purge => self.purge(&entry.key, None).await,
-        }
+        let headers = Some(entry_headers(entry)?).filter(|headers| !headers.is_empty());
+        self.write(existing_key(&entry.key)?, headers, entry_value(entry)).await
     }
 
-    /// As [`KeyValue::store`], if the key still has `revision`, or without one if it has no entry. Returns `None` otherwise.
+    /// As [`KeyValue::store`], if the key still has `revision`, or without one if it has no value. Returns `None` otherwise.
     pub async fn store_if(&self, entry: &KeyValueEntry, revision: Option<u64>) -> Result<Option<u64>, Error> {
-        let mut headers = operation_headers(entry.operation, None);
-        headers.insert(EXPECTED_LAST_SUBJECT_SEQUENCE, revision.unwrap_or(0).to_string());
-        let mut value = Bytes::new();
-        if entry.operation == Operation::Put {
-            value = entry.value.clone();
-            if let Some(ttl) = entry.ttl.as_ref().and_then(|ttl| ttl.parse::<async_nats::HeaderValue>().ok()) {
-                headers.insert(TTL, ttl);
-            }
-        }
-        match self.write(existing_key(&entry.key)?, Some(headers), value).await {
-            Err(Error::Api { error })
-                if error.is(ErrorCode::StreamWrongLastSequence)
-                    || error.is(ErrorCode::StreamWrongLastSequenceConstant) =>
-            {
-                Ok(None)
-            }
+        let key = existing_key(&entry.key)?;
+        let headers = entry_headers(entry)?;
+        let written = match revision {
+            Some(revision) => self.write_behind(key, revision, headers, entry_value(entry)).await,
+            None => self.write_new(key, headers, entry_value(entry)).await,
+        };
+        match written {
+            Err(Error::WrongRevision { .. } | Error::KeyExists { .. }) => Ok(None),
             written => written.map(Some),
         }
     }
@@ -259,11 +244,12 @@ impl KeyValue {
             subjects.push(format!("{}>", self.prefix));
         }
         let options = ReadOptions { filters: subjects, start, is_headers_only };
-        let reader = self.jetstream.read(&self.info.config.name, options).await?;
+        let info = same_stream(&self.jetstream, &self.info).await?;
+        let reader = Scan::open(&self.jetstream, info, ReadMethod::Consumer, options).await?;
         Ok(KeyValueWatch { reader, prefix: self.prefix.clone() })
     }
 
-    /// The entries that are there now, in the order in which they were stored.
+    /// The entries that are there now, in the order in which they were stored. [`KeyValueScope::Last`] has each key once.
     pub async fn entries(
         &self,
         filters: &[String],
@@ -279,17 +265,12 @@ impl KeyValue {
         Ok(entries)
     }
 
-    async fn write_behind(&self, key: &str, revision: u64, value: Bytes, ttl: Option<Duration>) -> Result<u64, Error> {
-        let mut headers = HeaderMap::new();
+    async fn write_behind(&self, key: &str, revision: u64, mut headers: HeaderMap, value: Bytes) -> Result<u64, Error> {
         headers.insert(EXPECTED_LAST_SUBJECT_SEQUENCE, revision.to_string());
-        if let Some(ttl) = ttl {
-            headers.insert(TTL, clock::format_duration(ttl));
-        }
-        match self.write(key, Some(headers), value).await {
-            Err(Error::Api { error })
-                if error.is(ErrorCode::StreamWrongLastSequence)
-                    || error.is(ErrorCode::StreamWrongLastSequenceConstant) =>
-            {
+        let written = self.write(key, Some(headers), value).await;
+        let is_conflict = written.as_ref().is_err_and(Error::is_conflict);
+        match written {
+            Err(Error::Api { error }) if is_conflict => {
                 Err(Error::WrongRevision { key: key.to_owned(), expected: revision, error })
             }
             written => written,
@@ -311,16 +292,16 @@ impl KeyValueWatch {
     /// Waits for the next entry.
     pub async fn next(&mut self) -> Result<KeyValueEntry, Error> {
         loop {
-            let message = self.reader.next().await?;
+            let message = self.reader.follow().await?;
             if let Some(entry) = entry_of(&self.prefix, message) {
                 return Ok(entry);
             }
         }
     }
 
-    /// The next entry of those that were there when it began; `None` behind the last of them.
+    /// Returns the next entry, or `None` at the end of a [`Scan`].
     pub async fn next_present(&mut self) -> Result<Option<KeyValueEntry>, Error> {
-        while let Some(message) = self.reader.next_present().await? {
+        while let Some(message) = self.reader.next().await? {
             if let Some(entry) = entry_of(&self.prefix, message) {
                 return Ok(Some(entry));
             }
@@ -366,6 +347,19 @@ fn operation_headers(operation: Operation, ttl: Option<Duration>) -> HeaderMap {
         headers.insert(TTL, clock::format_duration(ttl));
     }
     headers
+}
+
+fn entry_headers(entry: &KeyValueEntry) -> Result<HeaderMap, Error> {
+    let mut headers = operation_headers(entry.operation, None);
+    if let Some(ttl) = entry.ttl.as_ref().filter(|_| entry.operation == Operation::Put) {
+        let ttl: HeaderValue = ttl.parse().map_err(|_| Error::setting("ttl", "it contains a line break"))?;
+        headers.insert(TTL, ttl);
+    }
+    Ok(headers)
+}
+
+fn entry_value(entry: &KeyValueEntry) -> Bytes {
+    if entry.operation == Operation::Put { entry.value.clone() } else { Bytes::new() }
 }
 
 fn entry_of(prefix: &str, message: ReadMessage) -> Option<KeyValueEntry> {

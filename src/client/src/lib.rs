@@ -49,6 +49,7 @@ mod second_stream;
 pub mod secret;
 mod service;
 pub mod shell;
+mod slow_line;
 pub mod sort;
 mod stream;
 pub mod survey;
@@ -71,7 +72,7 @@ pub use context::{Context, ContextJetStream, ContextLogin, ContextTls, ContextWi
 pub use context_files::{ContextFiles, validate_context_name};
 pub use deliveries::Deliveries;
 pub use dry_run::DryRun;
-pub use error::{ConnectFailure, Error, LoginKind};
+pub use error::{ConnectFailure, Error, LoginKind, ObjectFault};
 pub use expression::{Expression, ExpressionError};
 pub use fast_publisher::FastPublisher;
 pub use features::{MESSAGE_BACKUP, MIRROR_PROMOTION};
@@ -79,10 +80,11 @@ pub use gather::{Patience, gather};
 pub use histogram::Histogram;
 pub use jetstream::{JetStream, Listed};
 pub use key_value::{KeyValue, KeyValueEntry, KeyValueScope, KeyValueWatch, bucket_name};
-pub use object_store::{NewObject, ObjectFault, ObjectStore, ObjectWatch};
+pub use object_store::{NewObject, ObjectStore, ObjectWatch, StrayChunks, has_content};
 pub use raw::{RawDialer, RawStream};
 pub use reading::{
-    Headers, ReadMessage, ReadMethod, ReadOptions, ReadStart, StreamReader, sorted_headers, stored_headers,
+    Headers, ReadMessage, ReadMethod, ReadOptions, ReadStart, Scan, StreamReader, has_had, removed_count,
+    replaces_by_subject, same_stream, sorted_headers, stored_headers, stored_subjects,
 };
 pub use report::{
     AccountRow, ConnectionRow, GatewayRow, HealthRow, JetStreamRow, LeafRow, RouteRow, RowServer, ServerRow,

@@ -78,7 +78,8 @@ impl LocalFile {
         let open = |path: &Path| File::options().read(true).write(true).create_new(true).mode(PRIVATE_MODE).open(path);
         let mut path = temporary_name(directory_of(&target));
         let mut opened = open(&path);
-        let is_closed = |error: &io::Error| matches!(error.kind(), ErrorKind::PermissionDenied | ErrorKind::ReadOnlyFilesystem);
+        let is_closed =
+            |error: &io::Error| matches!(error.kind(), ErrorKind::PermissionDenied | ErrorKind::ReadOnlyFilesystem);
         if opened.as_ref().is_err_and(is_closed) && File::options().write(true).open(&target).is_ok() {
             path = temporary_name(&std::env::temp_dir());
             opened = open(&path);

@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use jetstream_api::response::Page;
 use monitor_api::server_subject::ServerRequest;
 use monitor_api::{
     AccountDetail, Accstatz, ConnectionInfo, Connz, ConnzOptions, Gatewayz, HealthFindingKind, Healthz,
@@ -14,6 +15,7 @@ use serde::Serialize;
 
 use crate::connection::Connection;
 use crate::error::Error;
+use crate::paging::Paging;
 use crate::survey::MetaPeer;
 use crate::system::{ServerAnswer, ServerSelection, ServerSource};
 
@@ -224,30 +226,21 @@ pub async fn connection_rows(
 ) -> Result<Vec<ConnectionRow>, Error> {
     // An archive would be read again for each page.
     let limit = if matches!(source, ServerSource::Archive(_)) { 0 } else { CONNECTIONS_PAGE };
-    let mut options = ConnzOptions { limit, offset: 0, ..options.clone() };
+    let options = ConnzOptions { limit, offset: 0, ..options.clone() };
     let first: Vec<ServerAnswer<Connz>> = source.ask(ServerRequest::Connz, &options, servers, None).await?;
     let mut rows = Vec::new();
     for answer in first {
-        let at = RowServer::from(&answer.server);
-        let id = answer.server.id.clone();
-        let (total, mut taken) = take_page(&at, answer, &mut rows)?;
-        while taken > 0 && taken < total.min(CONNECTIONS_MAX) {
-            options.offset = i64::try_from(taken).unwrap_or(i64::MAX);
-            let one = ServerSelection::One(id.clone());
-            let pages = source.ask(ServerRequest::Connz, &options, &one, Some(1)).await?;
-            let Some(page) = pages.into_iter().next() else { break };
-            let (_, count) = take_page(&at, page, &mut rows)?;
-            // Connections may close meanwhile; an empty page is the end whatever the total was.
-            if count == 0 {
-                break;
-            }
-            taken = taken.saturating_add(count);
-        }
+        let one = ServerSelection::One(answer.server.id.clone());
+        let next = async |offset| {
+            let options = ConnzOptions { offset, ..options.clone() };
+            source.ask(ServerRequest::Connz, &options, &one, Some(1)).await
+        };
+        rows.extend(all_pages(answer, next).await?);
     }
     Ok(rows)
 }
 
-/// The connections of the own account on all servers; at most one page of each.
+/// The connections of the own account on all servers.
 ///
 /// # Errors
 /// As of [`crate::ask_about_accounts`], and [`Error::Refused`].
@@ -255,32 +248,42 @@ pub async fn account_connection_rows(
     connection: &Connection,
     options: &ConnzOptions,
 ) -> Result<Vec<ConnectionRow>, Error> {
-    let options = ConnzOptions { limit: CONNECTIONS_PAGE, offset: 0, ..options.clone() };
-    let answers: Vec<ServerAnswer<Connz>> =
-        crate::system::ask_about_accounts(connection, "$SYS.REQ.ACCOUNT.PING.CONNZ", &options).await?;
+    let page = async |offset| {
+        let options = ConnzOptions { limit: CONNECTIONS_PAGE, offset, ..options.clone() };
+        crate::system::ask_about_accounts(connection, "$SYS.REQ.ACCOUNT.PING.CONNZ", &options).await
+    };
     let mut rows = Vec::new();
-    for answer in answers {
-        let at = RowServer::from(&answer.server);
-        take_page(&at, answer, &mut rows)?;
+    for answer in page(0).await? {
+        rows.extend(all_pages(answer, &page).await?);
     }
     Ok(rows)
 }
 
-/// Adds a page to the rows; gives the total of the server and the length of the page.
-fn take_page(
-    at: &RowServer,
-    answer: ServerAnswer<Connz>,
-    rows: &mut Vec<ConnectionRow>,
-) -> Result<(usize, usize), Error> {
-    let server = Arc::new(answer.server);
-    let connz = answer
-        .report
-        .map_err(|error| Error::Refused { server: server.name.clone(), description: error.description })?;
-    let list = connz.connections.unwrap_or_default();
-    let count = list.len();
+/// Collects the connections of the server that has sent a first page. `next` requests the page at an offset.
+async fn all_pages(
+    mut answer: ServerAnswer<Connz>,
+    next: impl AsyncFn(i64) -> Result<Vec<ServerAnswer<Connz>>, Error>,
+) -> Result<Vec<ConnectionRow>, Error> {
+    let at = RowServer::from(&answer.server);
+    let server = Arc::new(answer.server.clone());
+    let mut paging = Paging::new();
+    loop {
+        let connz = answer
+            .report
+            .map_err(|error| Error::Refused { server: server.name.clone(), description: error.description })?;
+        let total = usize::try_from(connz.total).unwrap_or(usize::MAX).min(CONNECTIONS_MAX) as u64;
+        let connections = connz.connections.unwrap_or_default().into_iter();
+        if !paging.add(Page { total, offset: 0, limit: 0 }, connections.map(|it| (it.identity.cid, it)))? {
+            break;
+        }
+        let found = next(paging.offset()).await?.into_iter().find(|answer| answer.server.id == server.id);
+        answer = found.ok_or_else(|| Error::Unreported {
+            server: server.name.clone(),
+            reason: "it has sent only a part of its connections".to_owned(),
+        })?;
+    }
     let row = |connection| ConnectionRow { at: at.clone(), connection, server: Arc::clone(&server) };
-    rows.extend(list.into_iter().map(row));
-    Ok((usize::try_from(connz.total).unwrap_or(usize::MAX), count))
+    Ok(paging.into_entries().into_values().map(row).collect())
 }
 
 /// One row for each finding, and one for each server without any.

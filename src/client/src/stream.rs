@@ -24,15 +24,12 @@ impl JetStream {
     /// # Errors
     /// [`Error::Api`] and what [`crate::Connection::request`] fails with; so do all the others here.
     pub async fn stream_names(&self, subject: &str) -> Result<Vec<String>, Error> {
-        let mut names = Vec::new();
-        let mut paging = Paging::default();
+        let mut paging = Paging::new();
         loop {
             let request = StreamNamesRequest { offset: paging.offset(), subject: subject.to_owned() };
             let StreamNames { total, offset, limit, streams } = self.ask("STREAM.NAMES", &request).await?;
-            let received = streams.len();
-            names.extend(streams);
-            if !paging.advance(Page { total, offset, limit }, received) {
-                return Ok(names);
+            if !paging.add(Page { total, offset, limit }, streams.into_iter().map(|name| (name, ())))? {
+                return Ok(paging.into_entries().into_keys().collect());
             }
         }
     }
@@ -40,15 +37,16 @@ impl JetStream {
     /// All streams, or those that store some of the subjects that `subject` matches.
     pub async fn streams(&self, subject: &str) -> Result<Listed<StreamInfo>, Error> {
         let mut listed = Listed::default();
-        let mut paging = Paging::default();
+        let mut paging = Paging::new();
         loop {
             let request = StreamListRequest { offset: paging.offset(), subject: subject.to_owned() };
             let page: StreamList = self.ask("STREAM.LIST", &request).await?;
             let StreamList { total, offset, limit, streams, missing, offline } = page;
-            let received = streams.len();
-            listed.add(streams, missing, offline);
-            if !paging.advance(Page { total, offset, limit }, received) {
-                return Ok(listed);
+            listed.missing.extend(missing);
+            listed.offline.extend(offline);
+            let named = streams.into_iter().map(|info| (info.config.name.clone(), info));
+            if !paging.add(Page { total, offset, limit }, named)? {
+                return Ok(listed.with_items(paging.into_entries()));
             }
         }
     }
@@ -69,17 +67,15 @@ impl JetStream {
     /// A stream with the subjects that a filter matches and their counts, all pages of them.
     pub async fn stream_with_subjects(&self, name: &str, filter: &str) -> Result<StreamInfo, Error> {
         let mut request = StreamInfoRequest { subjects_filter: filter.to_owned(), ..StreamInfoRequest::default() };
-        let (mut info, mut page) = self.stream_info_page(name, &request).await?;
-        let mut paging = Paging::default();
-        let mut received = info.state.subjects.len();
-        while paging.advance(page, received) {
+        let mut paging = Paging::new();
+        loop {
             request.offset = paging.offset();
-            let next;
-            (next, page) = self.stream_info_page(name, &request).await?;
-            received = next.state.subjects.len();
-            info.state.subjects.extend(next.state.subjects);
+            let (mut info, page) = self.stream_info_page(name, &request).await?;
+            if !paging.add(page, std::mem::take(&mut info.state.subjects))? {
+                info.state.subjects = paging.into_entries();
+                return Ok(info);
+            }
         }
-        Ok(info)
     }
 
     async fn stream_info(&self, name: &str, request: &StreamInfoRequest) -> Result<StreamInfo, Error> {
@@ -283,7 +279,7 @@ impl JetStream {
         let mut unreceived = 0;
         let mut unanswered = 0;
         loop {
-            let result = self.connection().request(subject, headers.clone(), payload.clone()).await;
+            let result = self.connection().transfer(subject, headers.clone(), payload.clone()).await;
             let is_open = has_id
                 && match &result {
                     Ok(response) => PubAckResponse::decode(&response.payload)

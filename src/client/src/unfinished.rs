@@ -1,6 +1,6 @@
 //! [`UnfinishedStream`]: a new stream on its way to what it should become.
 
-use jetstream_api::StreamConfig;
+use jetstream_api::{StreamConfig, StreamInfo};
 
 use crate::error::Error;
 use crate::jetstream::JetStream;
@@ -33,6 +33,15 @@ impl UnfinishedStream {
         !self.name.is_empty()
     }
 
+    /// Creates the stream. If another client has taken its name meanwhile, that client's stream is never deleted.
+    pub async fn create(&mut self, config: &StreamConfig) -> Result<StreamInfo, Error> {
+        let created = self.jetstream.create_stream(config).await;
+        if matches!(&created, Err(Error::Api { error }) if !error.leaves_outcome_open()) {
+            self.name.clear();
+        }
+        Ok(created?.0)
+    }
+
     /// Lets a stream that existed before get this configuration back, in place of one that is only for the meantime.
     pub fn return_to(&mut self, config: &StreamConfig) {
         self.config = Some(config.clone());
@@ -50,9 +59,22 @@ impl Drop for UnfinishedStream {
         let jetstream = self.jetstream.clone();
         let name = std::mem::take(&mut self.name);
         if !name.is_empty() {
-            self.jetstream.connection().bid_farewell(async move { _ = jetstream.delete_stream(&name).await });
+            self.jetstream.connection().bid_farewell(async move {
+                if let Err(error) = jetstream.delete_stream(&name).await
+                    && !error.is_unknown_stream()
+                {
+                    jetstream
+                        .connection()
+                        .remark(&format!("warning: the unfinished stream {name} may remain: {error}"));
+                }
+            });
         } else if let Some(config) = self.config.take() {
-            self.jetstream.connection().bid_farewell(async move { _ = jetstream.update_stream(&config).await });
+            self.jetstream.connection().bid_farewell(async move {
+                if let Err(error) = jetstream.update_stream(&config).await {
+                    let text = format!("warning: the stream {} may keep temporary settings: {error}", config.name);
+                    jetstream.connection().remark(&text);
+                }
+            });
         }
     }
 }

@@ -1,12 +1,14 @@
 //! `nats-rs export-config`.
 
+use client::{Error, JetStream, Listed};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, View};
 use cmd_base::sort;
+use jetstream_api::{ConsumerInfo, ErrorCode};
 use serde_json::{Map, Value, json};
 
-use super::plan::kind_of;
+use super::plan::{is_declarable, kind_of};
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -69,14 +71,13 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
         let mut fields = described_fields(&info.config)?;
         if !args.no_consumers {
             let mut consumers = Vec::new();
-            let present = match jetstream.consumers(&name).await {
+            let present = match all_consumers(&jetstream, &name).await {
                 // It was deleted meanwhile.
                 Err(error) if error.is_unknown_stream() => continue,
-                present => present?.items,
+                present => present?,
             };
             for consumer in present {
-                // Others vanish when their client goes.
-                if let Some(config) = consumer.config.filter(|config| !config.durable_name.is_empty()) {
+                if let Some(config) = consumer.config.filter(is_declarable) {
                     consumers.push(Value::Object(described_fields(&config)?));
                 }
             }
@@ -87,6 +88,18 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
         described.push(Value::Object(fields));
     }
     Ok(invocation.output.show(&Described(json!({"streams": described})))?)
+}
+
+/// Returns all consumers of a stream, or fails if one does not respond. A cluster also lists those as missing that end meanwhile.
+async fn all_consumers(jetstream: &JetStream, stream: &str) -> Result<Vec<ConsumerInfo>, Error> {
+    let Listed { mut items, missing, offline } = jetstream.consumers(stream).await?;
+    for name in missing.iter().filter(|name| !offline.contains_key(*name)).chain(offline.keys()) {
+        match jetstream.consumer(stream, name).await {
+            Err(Error::Api { error }) if error.is(ErrorCode::ConsumerNotFound) => {}
+            info => items.push(info?),
+        }
+    }
+    Ok(items)
 }
 
 /// The settings without what the server notes itself.

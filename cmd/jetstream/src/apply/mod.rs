@@ -97,7 +97,8 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
         let (is_done, error) = match done {
             Ok(is_done) => (is_done, None),
             Err(error) => {
-                let text = error.to_string();
+                let open = if error.leaves_outcome_open() { "; it is unknown whether the change was made" } else { "" };
+                let text = format!("{error}{open}");
                 failures.push(CommandError::from(error));
                 (false, Some(text))
             }

@@ -12,7 +12,7 @@ use jetstream_api::{
     check_stream,
 };
 use serde::Serialize;
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 use super::document::{Document, WantedStream, consumer_name};
 use crate::consumer::dead_letter_stream::{has_dead_letters, warnings};
@@ -149,11 +149,14 @@ pub(super) async fn plan(
         let old = there.items.iter().find(|info| info.config.name == name).map(|info| &info.config);
         steps.push(stream_step(wanted, &name, old, jetstream).await?);
         if let Some(consumers) = &wanted.consumers {
-            steps.extend(consumer_steps(jetstream, &name, consumers, old, is_pruning).await?);
+            steps.extend(consumer_steps(jetstream, &name, consumers, old, is_pruning && !is_of_server(&name)).await?);
         }
     }
     if is_pruning {
-        let extra = there.items.into_iter().filter(|info| !names.contains(&info.config.name));
+        let extra = there
+            .items
+            .into_iter()
+            .filter(|info| !names.contains(&info.config.name) && !is_of_server(&info.config.name));
         steps.extend(extra.map(|info| Step {
             kind: kind_of(&info.config.name),
             name: info.config.name.clone(),
@@ -178,6 +181,16 @@ pub(super) async fn check_supported(steps: &[Step], jetstream: &JetStream) -> Re
         })?;
     }
     Ok(())
+}
+
+/// Whether a file decides about a consumer. Ephemeral ones belong to their clients, and those of mirrors and sources to the server.
+pub(super) fn is_declarable(config: &ConsumerConfig) -> bool {
+    !config.durable_name.is_empty() && !config.direct && !config.sourcing
+}
+
+/// Whether the server keeps the sessions and messages of MQTT clients in a stream.
+fn is_of_server(stream: &str) -> bool {
+    stream.starts_with("$MQTT_")
 }
 
 /// What a stream holds, by its name.
@@ -287,6 +300,12 @@ async fn consumer_steps(
         }
         let mut settings = settings.clone();
         settings.entry("durable_name").or_insert_with(|| Value::String(name.clone()));
+        // The two are forms of one setting, so a filter in one form replaces that in the other.
+        for (form, other) in [("filter_subject", "filter_subjects"), ("filter_subjects", "filter_subject")] {
+            if settings.get(form).is_some_and(|filter| !filter.is_null() && *filter != "" && *filter != json!([])) {
+                settings.entry(other).or_insert(Value::Null);
+            }
+        }
         let default = ConsumerConfig { ack_policy: jetstream_api::AckPolicy::Explicit, ..ConsumerConfig::default() };
         let mut config: ConsumerConfig = over(old.as_ref().unwrap_or(&default), &settings, "ConsumerConfig")?;
         if let Some(old) = &old {
@@ -305,7 +324,8 @@ async fn consumer_steps(
         let target = Target::Consumer { stream: stream.to_owned(), config: Box::new(config) };
         steps.push(Step { kind: "consumer", name: format!("{stream} > {name}"), action, changes, target });
     }
-    for info in there.into_iter().filter(|info| is_pruning && !names.contains(&info.name)) {
+    let declarable = there.into_iter().filter(|info| info.config.as_ref().is_some_and(is_declarable));
+    for info in declarable.filter(|info| is_pruning && !names.contains(&info.name)) {
         let config = ConsumerConfig { name: info.name.clone(), ..ConsumerConfig::default() };
         let target = Target::Consumer { stream: stream.to_owned(), config: Box::new(config) };
         let name = format!("{stream} > {}", info.name);

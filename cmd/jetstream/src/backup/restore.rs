@@ -9,6 +9,7 @@ use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::interrupt::interruptible;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns};
+use cmd_base::personality::Personality;
 use cmd_base::{argument, quantity, sort};
 use cmd_store::backup::installation::refuse_without_contexts;
 use cmd_store::backup::{DATA_FILE, Expected, entries_of, has_backup};
@@ -86,6 +87,8 @@ struct PlaceArgs {
 /// What is changed on the way.
 #[derive(Clone, Debug, Default, clap::Args)]
 pub(super) struct EditArgs {
+    #[arg(skip)]
+    personality: Personality,
     #[command(flatten)]
     place: PlaceArgs,
     /// JSON file with the stream configuration to use
@@ -130,7 +133,8 @@ pub async fn restore(args: &RestoreArgs, invocation: &mut Invocation) -> Result<
     }
     let spooled = if args.backup.as_os_str() == "-" { Some(spool().await?) } else { None };
     let path = spooled.as_ref().map_or(args.backup.as_path(), Scratch::path);
-    let backup = Restorable::check(path, Expected::Config, &args.edits).await?;
+    let edits = EditArgs { personality: invocation.personality(), ..args.edits.clone() };
+    let backup = Restorable::check(path, Expected::Config, &edits).await?;
     args.edits.explain_until([&backup], invocation);
     let put = Put::restored(&backup, backup.restore(&args.how, invocation).await?, &args.how);
     Ok(invocation.output.show_list(&[put], |rows| blocks(rows, args.how.dry_run))?)
@@ -211,7 +215,7 @@ impl EditArgs {
     /// Reads the file of `--config`.
     pub(super) fn given_config(&self) -> Result<Option<Value>, CommandError> {
         let Some(path) = &self.config else { return Ok(None) };
-        let config = cmd_base::edit::read_config::<jetstream_api::StreamConfig>(path)?;
+        let config = cmd_base::edit::read_config::<jetstream_api::StreamConfig>(path, self.personality)?;
         Ok(Some(serde_json::to_value(config).map_err(std::io::Error::other)?))
     }
 

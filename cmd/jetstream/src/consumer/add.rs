@@ -46,7 +46,7 @@ pub struct Args {
 /// Creates a consumer; messages have to be acknowledged one by one unless asked otherwise.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let mut config = match &args.config {
-        Some(path) => read_config(path)?,
+        Some(path) => read_config(path, invocation.personality())?,
         // Receivers of a push consumer acknowledge nothing unless asked to, where the official tool creates it.
         None if args.flags.is_push() && invocation.personality().is_official() => ConsumerConfig::default(),
         None => ConsumerConfig { ack_policy: AckPolicy::Explicit, ..ConsumerConfig::default() },

@@ -44,9 +44,11 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let mut old = info.config.clone().unwrap_or_default();
     old.metadata.remove(ACTIVE_KEY);
     let mut wanted = match &args.config {
-        Some(path) => {
-            ConsumerConfig { name: old.name.clone(), durable_name: old.durable_name.clone(), ..read_config(path)? }
-        }
+        Some(path) => ConsumerConfig {
+            name: old.name.clone(),
+            durable_name: old.durable_name.clone(),
+            ..read_config(path, invocation.personality())?
+        },
         None => old.clone(),
     };
     args.flags.apply(&mut wanted)?;

@@ -1,5 +1,6 @@
 //! `nats-rs consumer lag`.
 
+use crate::stream::report::responding;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -54,15 +55,17 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let jetstream = invocation.jetstream().await?;
     let streams = match &args.stream {
         Some(name) => vec![jetstream.stream(name).await?.config],
-        None => jetstream.streams("").await?.items.into_iter().map(|info| info.config).collect(),
+        None => {
+            responding(jetstream.streams("").await?, "stream", invocation).into_iter().map(|info| info.config).collect()
+        }
     };
-    let first = look(&jetstream, &streams).await?;
+    let first = look(&jetstream, &streams, invocation).await?;
     let mut seconds = 0.0;
     let mut second = BTreeMap::new();
     if !args.interval.is_zero() && !first.is_empty() {
         let start = tokio::time::Instant::now();
         tokio::time::sleep(args.interval).await;
-        second = look(&jetstream, &streams).await?;
+        second = look(&jetstream, &streams, invocation).await?;
         seconds = start.elapsed().as_secs_f64();
     }
     let now = clock::Clock::real().wall();
@@ -88,13 +91,13 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
 
 type Look = BTreeMap<(String, String), ConsumerInfo>;
 
-async fn look(jetstream: &JetStream, streams: &[StreamConfig]) -> Result<Look, CommandError> {
+async fn look(jetstream: &JetStream, streams: &[StreamConfig], invocation: &Invocation) -> Result<Look, CommandError> {
     let mut found = BTreeMap::new();
     for config in streams {
         let consumers = match jetstream.consumers(&config.name).await {
             // It was deleted meanwhile.
             Err(error) if error.is_unknown_stream() => continue,
-            consumers => consumers?.items,
+            consumers => responding(consumers?, "consumer", invocation),
         };
         for info in consumers {
             found.insert((config.name.clone(), info.name.clone()), info);

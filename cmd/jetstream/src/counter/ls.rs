@@ -1,6 +1,6 @@
 //! `nats-rs counter ls`.
 
-use client::{JetStream, ReadOptions, ReadStart};
+use client::{JetStream, ReadMethod, ReadOptions, ReadStart, Scan};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns};
@@ -8,6 +8,7 @@ use cmd_base::sort;
 
 use super::value::{Counter, stream_of};
 use crate::official;
+use crate::stream::report::responding;
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -26,7 +27,7 @@ pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let names: Vec<String> = match &args.stream {
         Some(name) => vec![stream_of(&jetstream, &args.subject, Some(name)).await?.name],
         None => {
-            let streams = jetstream.streams("").await?.items;
+            let streams = responding(jetstream.streams("").await?, "stream", invocation);
             streams.into_iter().filter(|info| info.config.allow_msg_counter).map(|info| info.config.name).collect()
         }
     };
@@ -59,9 +60,9 @@ pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
 async fn counters_of(jetstream: &JetStream, stream: &str, filter: &str) -> Result<Vec<Counter>, CommandError> {
     let start = ReadStart::LastPerSubject;
     let options = ReadOptions { filters: vec![filter.to_owned()], start, is_headers_only: false };
-    let mut reader = jetstream.read(stream, options).await?;
+    let mut reader = Scan::open(jetstream, jetstream.stream(stream).await?, ReadMethod::Consumer, options).await?;
     let mut counters = Vec::new();
-    while let Some(message) = reader.next_present().await? {
+    while let Some(message) = reader.next().await? {
         counters.push(Counter::of(stream, &message)?);
     }
     reader.close().await;

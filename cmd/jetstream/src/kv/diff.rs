@@ -1,15 +1,15 @@
 //! `nats-rs kv diff`.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 
-use client::{KeyValue, KeyValueEntry};
+use client::KeyValue;
 use cmd_base::edit::DIFFERENT;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns};
 use serde::Serialize;
 
-use super::import::values;
+use super::key_state::{KeyState, values};
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -26,7 +26,7 @@ pub struct Args {
 /// What differs at a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub(super) enum Difference {
+enum Difference {
     /// Only the first bucket has it.
     Missing,
     /// Only the second bucket has it.
@@ -37,9 +37,9 @@ pub(super) enum Difference {
 
 /// A key that differs.
 #[derive(Debug, Serialize)]
-pub(super) struct Row {
-    pub(super) key: String,
-    pub(super) difference: Difference,
+struct Row {
+    key: String,
+    difference: Difference,
     #[serde(skip_serializing_if = "Option::is_none")]
     first_revision: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -57,7 +57,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
 }
 
 /// The keys that differ, by name.
-pub(super) fn compare(first: &HashMap<String, KeyValueEntry>, second: &HashMap<String, KeyValueEntry>) -> Vec<Row> {
+fn compare(first: &BTreeMap<String, KeyState>, second: &BTreeMap<String, KeyState>) -> Vec<Row> {
     let keys: BTreeSet<&String> = first.keys().chain(second.keys()).collect();
     let mut rows = Vec::new();
     for key in keys {
@@ -66,10 +66,10 @@ pub(super) fn compare(first: &HashMap<String, KeyValueEntry>, second: &HashMap<S
         let difference = match (a, b) {
             (Some(_), None) => Difference::Missing,
             (None, _) => Difference::Extra,
-            (Some(a), Some(b)) if a.value != b.value => Difference::Changed,
+            (Some(a), Some(b)) if a.digest != b.digest => Difference::Changed,
             (Some(_), Some(_)) => continue,
         };
-        let revision = |entry: Option<&KeyValueEntry>| entry.map(|entry| entry.revision);
+        let revision = |entry: Option<&KeyState>| entry.map(|entry| entry.revision);
         rows.push(Row { key: key.clone(), difference, first_revision: revision(a), second_revision: revision(b) });
     }
     rows

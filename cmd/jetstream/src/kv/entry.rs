@@ -79,7 +79,7 @@ impl EntryRecord {
     }
 
     /// The entry that a record holds.
-    fn to_entry(&self) -> Result<KeyValueEntry, String> {
+    pub(super) fn to_entry(&self) -> Result<KeyValueEntry, String> {
         let wrong = |what: &str| format!("the entry of the key {:?} {what}", self.key);
         if self.key.is_empty() {
             return Err("the key is missing".to_owned());

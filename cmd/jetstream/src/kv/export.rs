@@ -1,12 +1,12 @@
 //! `nats-rs kv export`.
 
-use std::fs::File;
 use std::io::{BufWriter, Write};
 use std::path::PathBuf;
 
 use client::{KeyValue, KeyValueScope};
-use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
+use cmd_base::local_file::{Access, LocalFile};
 use jetstream_api::key_value::Operation;
 
 use super::entry::EntryRecord;
@@ -34,7 +34,9 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let filters: Vec<String> = args.key.iter().cloned().collect();
     let mut watch = bucket.watch(&filters, scope, false).await?;
     let mut file = match &args.file {
-        Some(path) => Some(BufWriter::new(File::create(path).map_err(|error| not_written(path, &error))?)),
+        Some(path) => Some(BufWriter::new(
+            LocalFile::create(path, Access::Usual).map_err(|error| CommandError::unwritable(path, &error))?,
+        )),
         None => None,
     };
     let mut count = 0_u64;
@@ -44,8 +46,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         }
         let mut line = serde_json::to_vec(&EntryRecord::of(&args.bucket, &entry)).map_err(std::io::Error::other)?;
         line.push(b'\n');
-        match &mut file {
-            Some(file) => file.write_all(&line)?,
+        match file.as_mut().zip(args.file.as_ref()) {
+            Some((file, path)) => file.write_all(&line).map_err(|error| CommandError::unwritable(path, &error))?,
             None => invocation.output.bytes(&line)?,
         }
         count += 1;
@@ -54,15 +56,10 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     if let Some(key) = args.key.as_ref().filter(|_| count == 0) {
         invocation.remark(&format!("No key matches {key}; name the output file with --file"));
     }
-    if let (Some(mut file), Some(path)) = (file, &args.file) {
-        let written = file.flush().and_then(|()| file.get_ref().sync_all());
-        written.map_err(|error| not_written(path, &error))?;
+    if let (Some(file), Some(path)) = (file, &args.file) {
+        let written = file.into_inner().map_err(std::io::Error::from).and_then(LocalFile::finish);
+        written.map_err(|error| CommandError::unwritable(path, &error))?;
         invocation.remark(&format!("Wrote {} to {}", cmd_base::quantity::counted(count, "value"), path.display()));
     }
     Ok(())
-}
-
-/// A file could not be written.
-pub fn not_written(path: &std::path::Path, error: &std::io::Error) -> CommandError {
-    CommandError::message(CommandErrorKind::Failed, format!("cannot write {}: {error}", path.display()))
 }

@@ -3,17 +3,15 @@
 use std::collections::HashMap;
 use std::path::PathBuf;
 
-use client::{KeyValue, KeyValueEntry, KeyValueScope};
+use client::{KeyValue, KeyValueEntry};
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use jetstream_api::key_value::Operation;
-use tokio::io::AsyncReadExt;
 
 use super::entry::EntryRecord;
-
-/// The most that is read at once.
-const IMPORT_LEN_MAX: u64 = 4 * 1024 * 1024 * 1024;
+use super::key_state::{KeyState, key_states};
+use crate::input_lines::Lines;
+use crate::spool::Spool;
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -29,77 +27,97 @@ pub struct Args {
     guard: Guard,
 }
 
+/// What the input has for one key.
+struct ImportedKey {
+    entries: u64,
+    last: KeyState,
+    has_any_value: bool,
+    /// The revision that this command has written last.
+    written: Option<u64>,
+}
+
 /// Stores what differs from what is there; entries of one key are stored in their order.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let entries = read_entries(args).await?;
+    let (entries, mut keys) = read_entries(args).await?;
+    let total: u64 = keys.values().map(|key| key.entries).sum();
     let jetstream = invocation.jetstream().await?;
     let bucket = KeyValue::open(&jetstream, &args.bucket).await?;
-    let present = values(&bucket).await?;
-    let newest: HashMap<&str, &KeyValueEntry> = entries.iter().map(|entry| (entry.key.as_str(), entry)).collect();
-    let is_wanted = |entry: &&KeyValueEntry| match (present.get(&entry.key), newest.get(entry.key.as_str())) {
-        (Some(_), _) if args.keep_existing => false,
-        (Some(now), Some(newest)) => newest.operation != Operation::Put || now.value != newest.value,
-        (None, Some(newest)) => newest.operation == Operation::Put || entry.operation == Operation::Put,
-        (_, None) => true,
-    };
-    let wanted: Vec<&KeyValueEntry> = entries.iter().filter(is_wanted).collect();
-    let unchanged = entries.len() - wanted.len();
-    let over = wanted.iter().filter(|entry| present.contains_key(&entry.key)).count();
-    let what = format!("{} in the bucket {}", counted_entries(wanted.len()), args.bucket);
-    let question = format!("Store {what}, and overwrite {over} existing values?");
-    let is_done = (over == 0 && !args.guard.is_dry()) || args.guard.allows(invocation, &question).await?;
-    if is_done {
-        for (stored, entry) in wanted.iter().enumerate() {
-            bucket.store(entry).await.map_err(|error| {
-                let error = CommandError::from(error);
-                CommandError::message(error.kind(), format!("the key {}: {}", entry.key, error.summary())).hint(
-                    format!(
-                        "the import has stored {} before this error; another import skips what is stored",
-                        counted_entries(stored)
-                    ),
-                )
-            })?;
+    let present = key_states(&bucket).await?;
+    keys.retain(|name, key| match present.get(name) {
+        Some(now) if now.has_value() && args.keep_existing => false,
+        Some(now) => now.digest != key.last.digest,
+        None => key.has_any_value,
+    });
+    let mut stored = keys.values().map(|key| key.entries).sum();
+    let over = keys.keys().filter(|name| present.get(*name).is_some_and(KeyState::has_value)).count();
+    let what = |count| format!("{} in the bucket {}", counted_entries(count), args.bucket);
+    let question = format!("Store {}, and overwrite {over} existing values?", what(stored));
+    if (over == 0 && !args.guard.is_dry()) || args.guard.allows(invocation, &question).await? {
+        stored = 0;
+        for record in entries.into_records()? {
+            let entry = record?.to_entry().map_err(std::io::Error::other)?;
+            let Some(key) = keys.get_mut(&entry.key) else { continue };
+            let written = if args.keep_existing {
+                bucket.store_if(&entry, key.written).await
+            } else {
+                bucket.store(&entry).await.map(Some)
+            };
+            key.written = written.map_err(|error| not_stored(error, &entry, stored))?;
+            if key.written.is_some() {
+                stored += 1;
+            } else {
+                // Another client has written the key meanwhile.
+                keys.remove(&entry.key);
+            }
         }
     }
-    let change_report =
-        ChangeReport::new("import", args.guard.is_dry(), format!("stored {what}; {unchanged} already matched"))
-            .with("bucket", args.bucket.clone())
-            .with("stored", wanted.len() as u64)
-            .with("unchanged", unchanged as u64);
+    let unchanged = total - stored;
+    let change_report = ChangeReport::new(
+        "import",
+        args.guard.is_dry(),
+        format!("stored {}; {unchanged} already matched", what(stored)),
+    )
+    .with("bucket", args.bucket.clone())
+    .with("stored", stored)
+    .with("unchanged", unchanged);
     Ok(invocation.output.show(&change_report)?)
 }
 
-fn counted_entries(count: usize) -> String {
+fn not_stored(error: client::Error, entry: &KeyValueEntry, stored: u64) -> CommandError {
+    let open = if error.leaves_outcome_open() { ", and it is unknown whether this one is stored" } else { "" };
+    let error = CommandError::from(error);
+    CommandError::message(error.kind(), format!("the key {}: {}", entry.key, error.summary())).hint(format!(
+        "the import has stored {} before this error{open}; another import skips what is stored",
+        counted_entries(stored)
+    ))
+}
+
+fn counted_entries(count: u64) -> String {
     if count == 1 { "1 entry".to_owned() } else { format!("{count} entries") }
 }
 
-/// The present values of a bucket by key.
-pub(super) async fn values(bucket: &KeyValue) -> Result<HashMap<String, KeyValueEntry>, CommandError> {
-    let entries = bucket.entries(&[], KeyValueScope::Last, false).await?;
-    let present = entries.into_iter().filter(|entry| entry.operation == Operation::Put);
-    Ok(present.map(|entry| (entry.key.clone(), entry)).collect())
-}
-
-async fn read_entries(args: &Args) -> Result<Vec<KeyValueEntry>, CommandError> {
-    let mut text = Vec::new();
-    match args.file.as_ref().filter(|path| path.as_os_str() != "-") {
-        Some(path) => {
-            text = std::fs::read(path).map_err(|error| CommandError::unreadable(path, &error))?;
-        }
-        None => {
-            tokio::io::stdin().take(IMPORT_LEN_MAX).read_to_end(&mut text).await?;
-        }
-    }
-    let mut entries = Vec::new();
-    for (index, line) in text.split(|byte| *byte == b'\n').enumerate() {
+/// Reads and checks the whole input, so that a mistake in it changes nothing.
+async fn read_entries(args: &Args) -> Result<(Spool<EntryRecord>, HashMap<String, ImportedKey>), CommandError> {
+    let mut lines = Lines::open(args.file.as_deref())?;
+    let mut entries = Spool::new();
+    let mut keys = HashMap::new();
+    let mut number = 0_u64;
+    while let Some(line) = lines.next().await? {
+        number += 1;
         if line.iter().all(u8::is_ascii_whitespace) {
             continue;
         }
-        let entry = EntryRecord::read(line).map_err(|problem| {
-            let text = format!("line {} is not an exported entry: {problem}", index + 1);
+        let entry = EntryRecord::read(line.strip_suffix(b"\n").unwrap_or(&line)).map_err(|problem| {
+            let text = format!("line {number} is not an exported entry: {problem}");
             CommandError::message(CommandErrorKind::Failed, text).hint("create such a file with 'nats-rs kv export'")
         })?;
-        entries.push(entry);
+        entries.push(&EntryRecord::of("", &entry))?;
+        let last = KeyState::of(&entry);
+        let key =
+            keys.entry(entry.key).or_insert(ImportedKey { entries: 0, last, has_any_value: false, written: None });
+        key.entries += 1;
+        key.last = last;
+        key.has_any_value |= last.has_value();
     }
-    Ok(entries)
+    Ok((entries, keys))
 }

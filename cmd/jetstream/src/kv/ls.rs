@@ -9,6 +9,7 @@ use jetstream_api::key_value::{BucketName, Operation};
 use super::entry::{EntryRecord, KeyRecord};
 use super::info::BucketStatus;
 use crate::bucket_list::BucketList;
+use crate::stream::report::responding;
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -41,7 +42,7 @@ async fn buckets(args: &Args, invocation: &mut Invocation) -> Result<(), Command
     let mut streams = jetstream.streams("$KV.>").await?.items;
     // Copies of buckets store no subjects of their own.
     if jetstream.stream_names("").await?.len() > streams.len() {
-        streams = jetstream.streams("").await?.items;
+        streams = responding(jetstream.streams("").await?, "stream", invocation);
     }
     let list = BucketList {
         title: "Key-Value Buckets",

@@ -13,6 +13,7 @@ mod get;
 mod history;
 mod import;
 mod info;
+mod key_state;
 mod ls;
 mod purge;
 mod put;
@@ -27,8 +28,6 @@ use clap::Subcommand;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::run_chosen;
-
-pub use self::export::not_written;
 
 /// Key-value subcommands.
 #[derive(Debug, Subcommand)]

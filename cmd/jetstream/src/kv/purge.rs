@@ -45,8 +45,11 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         keys => format!("{} of the bucket {}", counted(keys.len() as u64, "key"), args.bucket),
     };
     if args.guard.allows(invocation, &format!("Purge {what}?")).await? {
-        for key in &keys {
-            bucket.purge(key, args.ttl).await?;
+        for (done, key) in keys.iter().enumerate() {
+            bucket.purge(key, args.ttl).await.map_err(|error| match CommandError::from(error) {
+                error if done == 0 => error,
+                error => error.hint(format!("the command has purged {} before {key}", counted(done as u64, "key"))),
+            })?;
         }
     }
     let change_report = ChangeReport::new("purge", args.guard.is_dry(), format!("purged {what}"))

@@ -1,12 +1,16 @@
 //! `nats-rs kv sync`.
 
-use client::KeyValue;
+use client::{KeyValue, KeyValueEntry, KeyValueScope};
 use cmd_base::change_report::{ChangeReport, Guard};
-use cmd_base::error::CommandError;
+use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::quantity::{counted, listed};
+use cmd_base::shell;
+use jetstream_api::key_value::Operation;
 
-use super::diff::{Difference, compare};
-use super::import::values;
+use super::entry::{EntryRecord, operation_word};
+use super::key_state::{KeyState, values};
+use crate::spool::Spool;
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -25,34 +29,25 @@ pub struct Args {
     guard: Guard,
 }
 
+struct Plan {
+    /// Each entry with the revision of the value that it replaces.
+    writes: Spool<(EntryRecord, Option<u64>)>,
+    added: u64,
+    changed: u64,
+    deleted: u64,
+}
+
 /// Stores what is missing or differs, each value only if nobody else stores one meanwhile.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let from = KeyValue::open(&invocation.jetstream().await?, &args.from).await?;
     let to = invocation.jetstream_of(args.to_context.as_deref()).await?;
     let to = KeyValue::open(&to, &args.to).await?;
-    let wanted = values(&from).await?;
-    let present = values(&to).await?;
-    let rows = compare(&wanted, &present);
-    let count = |difference: Difference| rows.iter().filter(|row| row.difference == difference).count() as u64;
-    let added = count(Difference::Missing);
-    let changed = count(Difference::Changed);
-    let deleted = if args.prune { count(Difference::Extra) } else { 0 };
+    let Plan { writes, added, changed, deleted } = plan(&from, &to, args.prune).await?;
     let what = format!("add {added}, change {changed} and delete {deleted} keys of the bucket {}", args.to);
     let done = format!("added {added}, changed {changed} and deleted {deleted} keys of the bucket {}", args.to);
     let is_harmless = changed == 0 && deleted == 0 && !args.guard.is_dry();
     if is_harmless || args.guard.allows(invocation, &format!("Confirm: {what}?")).await? {
-        for row in &rows {
-            let value = wanted.get(&row.key).map(|entry| entry.value.clone()).unwrap_or_default();
-            match row.difference {
-                Difference::Missing => to.create(&row.key, value, None).await.map(drop)?,
-                Difference::Changed => {
-                    let revision = present.get(&row.key).map_or(0, |entry| entry.revision);
-                    to.update(&row.key, value, revision).await.map(drop)?;
-                }
-                Difference::Extra if args.prune => to.delete(&row.key).await.map(drop)?,
-                Difference::Extra => {}
-            }
-        }
+        write(&to, writes).await?;
     }
     let change_report = ChangeReport::new("sync", args.guard.is_dry(), done)
         .with("bucket", args.to.clone())
@@ -60,4 +55,91 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         .with("changed", changed)
         .with("deleted", deleted);
     Ok(invocation.output.show(&change_report)?)
+}
+
+async fn plan(from: &KeyValue, to: &KeyValue, is_pruning: bool) -> Result<Plan, CommandError> {
+    // The destination is read first, so that a key that is written to both buckets meanwhile is not taken for an extra one.
+    let mut present = values(to).await?;
+    let mut plan = Plan { writes: Spool::new(), added: 0, changed: 0, deleted: 0 };
+    let mut entries = from.watch(&[], KeyValueScope::Last, false).await?;
+    while let Some(mut entry) = entries.next_present().await? {
+        if entry.operation != Operation::Put {
+            continue;
+        }
+        entry.ttl = copied_ttl(&entry, from, to)?;
+        let wanted = KeyState::of(&entry);
+        let old = present.remove(&entry.key);
+        let has_other_ttl = |old: KeyState| to.info().config.allow_msg_ttl && old.has_ttl != wanted.has_ttl;
+        match old {
+            None => plan.added += 1,
+            Some(old) if old.digest != wanted.digest || has_other_ttl(old) => plan.changed += 1,
+            Some(_) => continue,
+        }
+        plan.writes.push(&(EntryRecord::of("", &entry), old.map(|old| old.revision)))?;
+    }
+    entries.close().await;
+    if is_pruning {
+        for (key, old) in present {
+            let operation = operation_word(Operation::Delete).to_owned();
+            plan.writes.push(&(EntryRecord { key, operation, ..EntryRecord::default() }, Some(old.revision)))?;
+            plan.deleted += 1;
+        }
+    }
+    Ok(plan)
+}
+
+/// Returns the TTL of an entry's copy, or fails if an expiring key would become permanent.
+fn copied_ttl(entry: &KeyValueEntry, from: &KeyValue, to: &KeyValue) -> Result<Option<String>, CommandError> {
+    let ttl = entry.ttl.clone().filter(|_| from.info().config.allow_msg_ttl);
+    let config = &to.info().config;
+    if config.allow_msg_ttl {
+        return Ok(ttl);
+    }
+    if ttl.is_none_or(|ttl| ttl.eq_ignore_ascii_case("never")) || !config.max_age.is_zero() {
+        return Ok(None);
+    }
+    let text = format!(
+        "the key {} has a TTL, and would never expire in the bucket {}; nothing was changed",
+        entry.key,
+        to.name()
+    );
+    let edit = shell::Command::new(["kv", "edit"]).name(to.name()).option("--marker-ttl", "1m");
+    Err(CommandError::message(CommandErrorKind::Refused, text).hint_command("allow TTLs in the destination", edit))
+}
+
+async fn write(to: &KeyValue, writes: Spool<(EntryRecord, Option<u64>)>) -> Result<(), CommandError> {
+    let mut written = 0;
+    let mut kept = Vec::new();
+    for write in writes.into_records()? {
+        let (record, revision) = write?;
+        match to.store_if(&record.to_entry().map_err(std::io::Error::other)?, revision).await {
+            Ok(Some(_)) => written += 1,
+            // The key was to be deleted, and has expired or was deleted meanwhile.
+            Ok(None)
+                if record.operation == operation_word(Operation::Delete) && !has_value(to, &record.key).await? => {}
+            Ok(None) => kept.push(record.key),
+            Err(error) => {
+                let done = format!(
+                    "the sync has written {} before {}; another sync continues",
+                    counted(written, "key"),
+                    record.key
+                );
+                return Err(CommandError::from(error).hint(done));
+            }
+        }
+    }
+    if kept.is_empty() {
+        return Ok(());
+    }
+    let text = format!(
+        "these keys of the bucket {} have changed meanwhile, and were left as they are: {}",
+        to.name(),
+        listed(&kept)
+    );
+    Err(CommandError::message(CommandErrorKind::Refused, text)
+        .hint(format!("the sync has written {}", counted(written, "other key"))))
+}
+
+async fn has_value(bucket: &KeyValue, key: &str) -> Result<bool, client::Error> {
+    Ok(bucket.entry(key, None).await?.is_some_and(|entry| entry.operation == Operation::Put))
 }

@@ -10,6 +10,7 @@ use client::ObjectStore;
 use cmd_base::change_report::ChangeReport;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::local_file::{Access, LocalFile, PrivateDirectory};
 use cmd_base::quantity;
 
 use super::get::get_file;
@@ -37,8 +38,12 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     }
     let jetstream = invocation.jetstream().await?;
     let store = ObjectStore::open(&jetstream, &args.bucket).await?;
-    let failed = |error: std::io::Error| crate::kv::not_written(&args.directory, &error);
-    std::fs::create_dir_all(args.directory.join(DATA)).map_err(failed)?;
+    let failed = |error: std::io::Error| CommandError::unwritable(&args.directory, &error);
+    std::fs::create_dir_all(&args.directory).map_err(failed)?;
+    // A failure leaves the directory empty, so that the command can be repeated.
+    let draft = PrivateDirectory::create_in(&args.directory).map_err(failed)?;
+    let data = draft.path().join(DATA);
+    std::fs::create_dir(&data).map_err(failed)?;
     let mut list = Vec::new();
     let mut count = 0_u64;
     let mut bytes = 0_u64;
@@ -47,17 +52,23 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
             invocation.remark(&format!("skipped {}, which is a link", cmd_base::output::escaped_line(&info.name)));
             continue;
         }
+        let got = match get_file(&store, &info.name, &data.join((count + 1).to_string()), true, invocation).await? {
+            Err(client::Error::ObjectUnknown { .. }) => {
+                invocation.remark(&format!("skipped {}, which was deleted meanwhile", info.name));
+                continue;
+            }
+            got => got?,
+        };
         count += 1;
-        bytes += info.size;
-        let path = args.directory.join(DATA).join(count.to_string());
-        let got = get_file(&store, &info.name, &path, true, invocation).await?;
+        bytes += got.size;
         serde_json::to_writer(&mut list, &got).map_err(std::io::Error::other)?;
         list.push(b'\n');
     }
     let write = || {
-        let mut file = std::fs::File::create(args.directory.join(LIST))?;
+        let mut file = LocalFile::create_new(&args.directory.join(LIST), Access::Usual)?;
         file.write_all(&list)?;
-        file.sync_all()
+        std::fs::rename(&data, args.directory.join(DATA))?;
+        file.finish()
     };
     write().map_err(failed)?;
     let what = format!(

@@ -1,15 +1,18 @@
 //! `nats-rs object get`.
 
-use std::fs::File;
 use std::path::{Path, PathBuf};
 
 use client::ObjectStore;
-use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
+use cmd_base::local_file::{Access, LocalFile};
 use jetstream_api::object_store::ObjectInfo;
 
 use super::info::ObjectView;
 use super::put::{Blocking, ProgressFlags};
+
+/// How many versions of an object are tried, if each is replaced while it is read.
+pub(super) const VERSIONS_MAX: usize = 5;
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -46,42 +49,39 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
             CommandError::usage("the object's name is not a valid file name").hint("name the output file with -O")
         );
     }
-    if path.exists() && !args.force {
+    if path.is_file() && !args.force {
         invocation.confirm(&format!("Overwrite the file {}?", path.display())).await?;
     }
-    let info = get_file(&store, &args.object, &path, args.progress.is_wanted(), invocation).await?;
+    let info = get_file(&store, &args.object, &path, args.progress.is_wanted(), invocation).await??;
     invocation.remark(&format!("Wrote {} to {}", cmd_base::quantity::bytes(info.size), path.display()));
     Ok(invocation.output.show(&ObjectView(info))?)
 }
 
 /// Writes an object beside its place, and moves it there when it is complete and right.
+///
+/// The outer error is that of the file, and the inner one that of the store.
 pub(super) async fn get_file(
     store: &ObjectStore,
     object: &str,
     path: &Path,
     is_wanted: bool,
     invocation: &Invocation,
-) -> Result<ObjectInfo, CommandError> {
-    let failed = |error: std::io::Error| {
-        CommandError::message(CommandErrorKind::Failed, format!("cannot write {}: {error}", path.display()))
-    };
-    let mut partial = path.as_os_str().to_owned();
-    partial.push(".partial");
-    let partial = PathBuf::from(partial);
-    let mut file = Blocking(File::create(&partial).map_err(failed)?);
-    let len = store.object(object).await?.map_or(0, |info| info.size);
-    let progress = invocation.progress(is_wanted);
-    let bar = progress.byte_bar("get", len);
-    let got = store.get(object, &mut file, |bytes| bar.inc(bytes)).await;
-    progress.clear();
-    let info = match got {
-        Ok(info) => info,
-        Err(error) => {
-            // What was written is not the object, or not all of it.
-            std::fs::remove_file(&partial).ok();
-            return Err(error.into());
+) -> Result<Result<ObjectInfo, client::Error>, CommandError> {
+    let failed = |error| CommandError::unwritable(path, &error);
+    let mut versions = 1;
+    loop {
+        let mut file = LocalFile::replace(path, Access::Usual).map_err(failed)?;
+        let len = store.object(object).await?.map_or(0, |info| info.size);
+        let progress = invocation.progress(is_wanted);
+        let bar = progress.byte_bar("get", len);
+        let got = store.get(object, &mut Blocking(&mut file), |bytes| bar.inc(bytes)).await;
+        progress.clear();
+        match got {
+            Ok(info) => return file.finish().map(|()| Ok(info)).map_err(failed),
+            Err(client::Error::Output { source }) => return Err(failed(source)),
+            Err(client::Error::ObjectChanged { .. }) if !file.is_direct() && versions < VERSIONS_MAX => versions += 1,
+            Err(error) => return Ok(Err(error)),
         }
-    };
-    file.0.sync_all().and_then(|()| std::fs::rename(&partial, path)).map_err(failed)?;
-    Ok(info)
+        invocation.remark(&format!("{object} has changed during the download; starting again"));
+    }
 }

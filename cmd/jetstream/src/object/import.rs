@@ -1,5 +1,6 @@
 //! `nats-rs object import`.
 
+use std::collections::HashMap;
 use std::path::PathBuf;
 
 use client::NewObject;
@@ -11,7 +12,7 @@ use cmd_base::quantity::counted;
 use jetstream_api::object_store::ObjectInfo;
 
 use super::export::{DATA, LIST};
-use super::put::{open_to_put, put_file};
+use super::put::{open_to_put, put_error, put_file};
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -33,7 +34,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let list = read_text(&path)?;
     let jetstream = invocation.jetstream().await?;
     let store = open_to_put(&jetstream, &args.bucket, invocation).await?;
-    let present = store.list().await?;
+    let present: HashMap<_, _> = store.list().await?.into_iter().map(|info| (info.name.clone(), info)).collect();
     let mut wanted = Vec::new();
     let mut over = 0_u64;
     let mut unchanged = 0_u64;
@@ -42,7 +43,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
             let text = format!("line {} of {} does not describe an object: {error}", index + 1, path.display());
             CommandError::message(CommandErrorKind::Failed, text)
         })?;
-        match present.iter().find(|object| object.name == info.name) {
+        match present.get(&info.name) {
             Some(object) if object.digest == info.digest || args.keep_existing => unchanged += 1,
             found => {
                 over += u64::from(found.is_some());
@@ -50,11 +51,16 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
             }
         }
     }
-    let what = format!("{} in the store {}", counted(wanted.len() as u64, "object"), args.bucket);
+    let mut stored = wanted.len() as u64;
+    let what = |count| format!("{} in the store {}", counted(count, "object"), args.bucket);
     let is_harmless = over == 0 && !args.guard.is_dry();
     if is_harmless
-        || args.guard.allows(invocation, &format!("Store {what}, and overwrite {over} existing objects?")).await?
+        || args
+            .guard
+            .allows(invocation, &format!("Store {}, and overwrite {over} existing objects?", what(stored)))
+            .await?
     {
+        stored = 0;
         for (path, info) in &wanted {
             let object = NewObject {
                 name: info.name.clone(),
@@ -62,18 +68,30 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
                 headers: info.headers.clone(),
                 metadata: info.metadata.clone(),
                 chunk_len: info.options.as_ref().map_or(0, |options| options.max_chunk_size),
+                digest: info.digest.clone(),
+                keeps_existing: args.keep_existing,
             };
-            let stored = put_file(&store, &object, path, true, invocation).await?;
-            if stored.digest != info.digest {
-                let text = format!("the content of {:?} differs from what was exported", info.name);
-                return Err(CommandError::message(CommandErrorKind::Failed, text));
+            match put_file(&store, &object, path, true, invocation).await {
+                Ok(_) => stored += 1,
+                Err(client::Error::ObjectChanged { .. }) => unchanged += 1,
+                Err(error) => {
+                    let done = format!(
+                        "the import has stored {} before {}; another import skips them",
+                        counted(stored, "object"),
+                        info.name
+                    );
+                    return Err(put_error(error).hint(done));
+                }
             }
         }
     }
-    let change_report =
-        ChangeReport::new("import", args.guard.is_dry(), format!("stored {what}; {unchanged} already matched"))
-            .with("bucket", args.bucket.clone())
-            .with("stored", wanted.len() as u64)
-            .with("unchanged", unchanged);
+    let change_report = ChangeReport::new(
+        "import",
+        args.guard.is_dry(),
+        format!("stored {}; {unchanged} already matched", what(stored)),
+    )
+    .with("bucket", args.bucket.clone())
+    .with("stored", stored)
+    .with("unchanged", unchanged);
     Ok(invocation.output.show(&change_report)?)
 }

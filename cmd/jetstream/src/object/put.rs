@@ -79,9 +79,10 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         invocation.remark(&format!("Using chunks of {chunk_len} bytes, the most that max_payload and the store allow"));
     }
     let info = match &args.file {
-        Some(path) => put_file(&store, &object, path, args.progress.is_wanted(), invocation).await?,
-        None => put_from(&store, &object, &mut tokio::io::stdin(), 0, false, invocation).await?,
+        Some(path) => put_file(&store, &object, path, args.progress.is_wanted(), invocation).await,
+        None => put_from(&store, &object, &mut tokio::io::stdin(), 0, false, invocation).await,
     };
+    let info = info.map_err(put_error)?;
     Ok(invocation.output.show(&ObjectView(info))?)
 }
 
@@ -108,8 +109,8 @@ pub(super) async fn put_file(
     path: &Path,
     is_wanted: bool,
     invocation: &Invocation,
-) -> Result<ObjectInfo, CommandError> {
-    let unreadable = |error: std::io::Error| CommandError::unreadable(path, &error);
+) -> Result<ObjectInfo, client::Error> {
+    let unreadable = |source| client::Error::File { action: "cannot read", path: path.to_owned(), source };
     let file = std::fs::File::open(path).map_err(unreadable)?;
     let len = file.metadata().map_err(unreadable)?.len();
     // Reads of a plain file come back at once; the library's own files need a thread of their own for each.
@@ -123,18 +124,25 @@ async fn put_from(
     len: u64,
     is_wanted: bool,
     invocation: &Invocation,
-) -> Result<ObjectInfo, CommandError> {
+) -> Result<ObjectInfo, client::Error> {
     let progress = invocation.progress(is_wanted);
     let bar = progress.byte_bar("put", len);
     let info = store.put(object, from, |bytes| bar.inc(bytes)).await;
     progress.clear();
-    info.map_err(|error| match CommandError::from(error) {
+    info
+}
+
+pub(super) fn put_error(error: client::Error) -> CommandError {
+    if let client::Error::File { path, source, .. } = &error {
+        return CommandError::unreadable(path, source);
+    }
+    if !matches!(error, client::Error::RequestTimeout { .. }) {
+        return error.into();
+    }
+    CommandError::new(CommandErrorKind::Timeout, error)
+        .hint("the object is unchanged; --timeout allows more time")
         // The server closes the connection, so no acknowledgement arrives. See `open_to_put`.
-        error if error.kind() == CommandErrorKind::Timeout => {
-            error.hint("over WebSocket, a max_payload of the account or user needs 'object put --chunk-size'")
-        }
-        error => error,
-    })
+        .hint("over WebSocket, a max_payload of the account or user needs 'object put --chunk-size'")
 }
 
 /// A file that is read and written where it is asked to, like standard input in a pipe.

@@ -1,16 +1,17 @@
 //! `nats-rs object sync`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
 use std::path::{Path, PathBuf};
 
-use client::NewObject;
+use client::{NewObject, has_content};
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use jetstream_api::object_store::{ObjectInfo, parse_digest};
-use store_inspect::digest::sha256_text;
+use cmd_base::quantity::counted;
+use jetstream_api::object_store::ObjectInfo;
 
-use super::put::{open_to_put, put_file};
+use super::put::{open_to_put, put_error, put_file};
 
 /// How deep folders may lie in each other.
 const DEPTH_MAX: usize = 64;
@@ -29,59 +30,96 @@ pub struct Args {
     guard: Guard,
 }
 
+/// What a directory has, by the names of objects.
+#[derive(Debug, Default)]
+struct Files {
+    regular: BTreeMap<String, PathBuf>,
+    /// Links, pipes and devices.
+    skipped: BTreeSet<String>,
+}
+
+impl Files {
+    /// Whether a name is known not to exist. A link can stand for a file, or for a directory with any files.
+    fn lacks(&self, name: &str) -> bool {
+        let mut paths = Path::new(name).ancestors().filter_map(Path::to_str);
+        !self.regular.contains_key(name) && !paths.any(|path| self.skipped.contains(path))
+    }
+}
+
 /// What is to be done.
 #[derive(Debug, Default)]
 struct Plan {
     added: Vec<String>,
     changed: Vec<String>,
-    deleted: Vec<String>,
+    deleted: Vec<ObjectInfo>,
     unchanged: u64,
 }
 
 /// Stores files that are missing or differ by size or digest.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let mut files = BTreeMap::new();
+    let mut files = Files::default();
     collect(&args.directory, "", 0, &mut files)?;
+    for name in &files.skipped {
+        invocation.remark(&format!("skipped {name}, which is a link or a special file"));
+    }
     let jetstream = invocation.jetstream().await?;
     let store = open_to_put(&jetstream, &args.bucket, invocation).await?;
-    let plan = plan(&files, &store.list().await?, args.prune)?;
+    let mut plan = plan(&files, &store.list().await?, args.prune)?;
     let added = plan.added.len();
     let changed = plan.changed.len();
     let deleted = plan.deleted.len();
     let what = format!("add {added}, replace {changed} and delete {deleted} objects of the store {}", args.bucket);
-    let done = format!("added {added}, replaced {changed} and deleted {deleted} objects of the store {}", args.bucket);
     let is_harmless = changed == 0 && deleted == 0 && !args.guard.is_dry();
     if is_harmless || args.guard.allows(invocation, &format!("Confirm: {what}?")).await? {
-        for name in plan.added.iter().chain(&plan.changed) {
-            let Some(path) = files.get(name) else { continue };
+        let before = |done: usize, name: &str| {
+            format!("the sync has changed {} before {name}; another sync continues", counted(done as u64, "object"))
+        };
+        for (done, name) in plan.added.iter().chain(&plan.changed).enumerate() {
+            let Some(path) = files.regular.get(name) else { continue };
             let object = NewObject { name: name.clone(), ..NewObject::default() };
-            put_file(&store, &object, path, true, invocation).await?;
+            put_file(&store, &object, path, true, invocation)
+                .await
+                .map_err(|error| put_error(error).hint(before(done, name)))?;
         }
-        for name in &plan.deleted {
-            store.delete(name).await?;
+        for info in std::mem::take(&mut plan.deleted) {
+            match store.delete_version(&info).await {
+                Ok(()) => plan.deleted.push(info),
+                Err(client::Error::ObjectChanged { object }) => {
+                    invocation.remark(&format!("kept {object}, which was replaced meanwhile"))
+                }
+                Err(error) => {
+                    return Err(
+                        CommandError::from(error).hint(before(added + changed + plan.deleted.len(), &info.name))
+                    );
+                }
+            }
         }
     }
+    let deleted: Vec<String> = plan.deleted.into_iter().map(|info| info.name).collect();
+    let done =
+        format!("added {added}, replaced {changed} and deleted {} objects of the store {}", deleted.len(), args.bucket);
     let change_report = ChangeReport::new("sync", args.guard.is_dry(), done)
         .with("bucket", args.bucket.clone())
         .with("added", plan.added)
         .with("changed", plan.changed)
-        .with("deleted", plan.deleted)
+        .with("deleted", deleted)
+        .with("skipped", Vec::from_iter(files.skipped))
         .with("unchanged", plan.unchanged);
     Ok(invocation.output.show(&change_report)?)
 }
 
-fn plan(files: &BTreeMap<String, PathBuf>, objects: &[ObjectInfo], is_pruning: bool) -> Result<Plan, CommandError> {
+fn plan(files: &Files, objects: &[ObjectInfo], is_pruning: bool) -> Result<Plan, CommandError> {
     let mut plan = Plan::default();
-    for (name, path) in files {
-        match objects.iter().find(|info| info.name == *name) {
+    let by_name: BTreeMap<_, _> = objects.iter().map(|info| (&info.name, info)).collect();
+    for (name, path) in &files.regular {
+        match by_name.get(name) {
             None => plan.added.push(name.clone()),
             Some(info) if is_same(info, path)? => plan.unchanged += 1,
             Some(_) => plan.changed.push(name.clone()),
         }
     }
     if is_pruning {
-        let extra = objects.iter().filter(|info| !files.contains_key(&info.name));
-        plan.deleted = extra.map(|info| info.name.clone()).collect();
+        plan.deleted = objects.iter().filter(|info| files.lacks(&info.name)).cloned().collect();
     }
     Ok(plan)
 }
@@ -90,18 +128,11 @@ fn is_same(info: &ObjectInfo, path: &Path) -> Result<bool, CommandError> {
     if std::fs::metadata(path).map_err(|error| CommandError::unreadable(path, &error))?.len() != info.size {
         return Ok(false);
     }
-    let Some(digest) = parse_digest(&info.digest) else { return Ok(false) };
-    let bytes = std::fs::read(path).map_err(|error| CommandError::unreadable(path, &error))?;
-    Ok(sha256_text(&bytes) == data_encoding::HEXLOWER.encode(&digest))
+    File::open(path).and_then(|file| has_content(file, info)).map_err(|error| CommandError::unreadable(path, &error))
 }
 
 /// The files below a directory by their names as objects.
-fn collect(
-    folder: &Path,
-    prefix: &str,
-    depth: usize,
-    files: &mut BTreeMap<String, PathBuf>,
-) -> Result<(), CommandError> {
+fn collect(folder: &Path, prefix: &str, depth: usize, files: &mut Files) -> Result<(), CommandError> {
     if depth > DEPTH_MAX {
         return Err(CommandError::message(
             CommandErrorKind::Failed,
@@ -119,7 +150,9 @@ fn collect(
         if kind.is_dir() {
             collect(&entry.path(), &format!("{prefix}{name}/"), depth + 1, files)?;
         } else if kind.is_file() {
-            files.insert(format!("{prefix}{name}"), entry.path());
+            files.regular.insert(format!("{prefix}{name}"), entry.path());
+        } else {
+            files.skipped.insert(format!("{prefix}{name}"));
         }
     }
     Ok(())

@@ -34,7 +34,7 @@ pub struct Args {
 /// Creates a stream.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let mut config = match &args.file.config {
-        Some(path) => read_config(path)?,
+        Some(path) => read_config(path, invocation.personality())?,
         None => StreamConfig { num_replicas: 1, max_consumers: -1, allow_direct: true, ..unlimited() },
     };
     if let Some(name) = &args.name {

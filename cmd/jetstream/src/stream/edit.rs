@@ -29,7 +29,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let jetstream = invocation.jetstream().await?;
     let info = jetstream.stream(&args.name).await?;
     let mut wanted = match &args.file.config {
-        Some(path) => StreamConfig { name: args.name.clone(), ..read_config(path)? },
+        Some(path) => StreamConfig { name: args.name.clone(), ..read_config(path, invocation.personality())? },
         None => info.config.clone(),
     };
     args.flags.apply(&mut wanted)?;

@@ -1,18 +1,18 @@
 //! `nats-rs stream export`.
 
-use std::fs::{File, OpenOptions};
-use std::io::{BufWriter, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 
+use client::{JetStream, has_had};
+use clock::Timestamp;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::progress::Progress;
 use cmd_base::quantity::counted;
 use cmd_base::stored_message::StoredRecord;
+use jetstream_api::StreamInfo;
 
+use super::export_file::{EarlierExport, ExportFile};
 use super::reading::{Reading, SelectFlags};
-
-/// The most that is read of a file's end to find its last line: more than any message can be.
-const TAIL_LEN_MAX: u64 = 128 * 1024 * 1024;
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -34,87 +34,81 @@ pub struct Args {
 
 /// Writes one JSON object a line, whatever --output says.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let mut select = args.select.clone();
-    let mut file = match &args.file {
-        None => None,
-        Some(path) => {
-            let (file, last) = open(path, args.resume)?;
-            if let Some(last) = last {
-                select.from = Some(last.saturating_add(1));
-                select.since = None;
-            }
-            Some(BufWriter::new(file))
-        }
-    };
     let jetstream = invocation.jetstream().await?;
-    let mut reading = Reading::open(&jetstream, &args.name, &select, None).await?;
-    let progress = invocation.progress(args.file.is_some());
+    let info = jetstream.stream(&args.name).await?;
+    let Some(path) = &args.file else {
+        let reading = Reading::of(&jetstream, info, &args.select, None).await?;
+        let progress = invocation.progress(false);
+        return export(reading, args.count, &progress, |line| Ok(invocation.output.bytes(line)?)).await.map(drop);
+    };
+    let failed = |error| CommandError::unwritable(path, &error);
+    let earlier = (args.resume && path.is_file()).then(|| EarlierExport::open(path)).transpose().map_err(failed)?;
+    let mut select = args.select.clone();
+    if let Some(last) = earlier.as_ref().and_then(|earlier| earlier.last.as_ref()) {
+        check_continues(&jetstream, &info, last, path, invocation).await?;
+        select.from = Some(last.seq.saturating_add(1));
+        select.since = None;
+    }
+    let reading = Reading::of(&jetstream, info, &select, None).await?;
+    let mut file = earlier.map_or_else(|| ExportFile::create(path), EarlierExport::resume).map_err(failed)?;
+    let is_resumable = matches!(file, ExportFile::InPlace(_));
+    let written =
+        export(reading, args.count, &invocation.progress(true), |line| file.write(line).map_err(failed)).await;
+    match written.and_then(|count| file.finish().map(|()| count).map_err(failed)) {
+        Ok(count) => invocation.remark(&format!("Wrote {} to {}", counted(count, "message"), path.display())),
+        Err(error) if is_resumable => {
+            return Err(error.hint(format!("{} is incomplete; --resume continues it", path.display())));
+        }
+        Err(error) => return Err(error),
+    }
+    Ok(())
+}
+
+/// Returns the number of lines.
+async fn export(
+    mut reading: Reading,
+    count_max: Option<u64>,
+    progress: &Progress,
+    mut write: impl FnMut(&[u8]) -> Result<(), CommandError>,
+) -> Result<u64, CommandError> {
     let bar = progress.bar("export", reading.last_seq());
     let mut count = 0;
-    while args.count.is_none_or(|most| count < most) {
+    while count_max.is_none_or(|most| count < most) {
         let Some(record) = reading.next().await? else { break };
         let mut line = serde_json::to_vec(&record).map_err(std::io::Error::other)?;
         line.push(b'\n');
-        match &mut file {
-            Some(file) => file.write_all(&line)?,
-            None => invocation.output.bytes(&line)?,
-        }
+        write(&line)?;
         count += 1;
         bar.set_position(record.seq);
     }
     reading.close().await;
     progress.clear();
-    if let (Some(mut file), Some(path)) = (file, &args.file) {
-        let written = file.flush().and_then(|()| file.get_ref().sync_all());
-        written.map_err(|error| crate::kv::not_written(path, &error))?;
-        invocation.remark(&format!("Wrote {} to {}", counted(count, "message"), path.display()));
+    Ok(count)
+}
+
+/// Fails if the sequences in a file are those of another stream, and warns of messages that no export will have.
+async fn check_continues(
+    jetstream: &JetStream,
+    info: &StreamInfo,
+    last: &StoredRecord,
+    path: &Path,
+    invocation: &Invocation,
+) -> Result<(), CommandError> {
+    if let Some(time) = Timestamp::parse(&last.time)
+        && !has_had(jetstream, info, last.seq, time).await?
+    {
+        let text = format!(
+            "the last message of {} is not from the stream {}, which may have been created again",
+            path.display(),
+            info.config.name
+        );
+        return Err(
+            CommandError::message(CommandErrorKind::Refused, text).hint("the file is unchanged; export to a new one")
+        );
+    }
+    let removed = info.state.first_seq.saturating_sub(1);
+    if removed > last.seq {
+        invocation.remark(&format!("The stream no longer has the sequences {} to {removed}", last.seq + 1));
     }
     Ok(())
-}
-
-/// The file, ready to be written at its end, and the sequence of the last message in it.
-fn open(path: &Path, is_resumed: bool) -> Result<(File, Option<u64>), CommandError> {
-    let failed = |error: std::io::Error| crate::kv::not_written(path, &error);
-    if !is_resumed || !path.exists() {
-        return Ok((File::create(path).map_err(failed)?, None));
-    }
-    let mut file = OpenOptions::new().read(true).write(true).open(path).map_err(failed)?;
-    let len = file.metadata().map_err(failed)?.len();
-    let start = len.saturating_sub(TAIL_LEN_MAX);
-    file.seek(SeekFrom::Start(start)).map_err(failed)?;
-    let mut tail = Vec::new();
-    (&mut file).take(TAIL_LEN_MAX).read_to_end(&mut tail).map_err(failed)?;
-    // A line without an end was cut; it is written again.
-    let whole = tail.iter().rposition(|byte| *byte == b'\n').map_or(0, |at| at + 1);
-    let kept = tail.get(..whole).unwrap_or_default();
-    let last = kept.split(|byte| *byte == b'\n').rfind(|line| !line.is_empty());
-    let last = match last {
-        None => None,
-        Some(line) => {
-            let record: StoredRecord = serde_json::from_slice(line).map_err(|error| {
-                let text = format!("the last line of {} is not an exported message: {error}", path.display());
-                CommandError::message(CommandErrorKind::Failed, text)
-            })?;
-            Some(record.seq)
-        }
-    };
-    file.set_len(start + whole as u64).and_then(|()| file.seek(SeekFrom::End(0)).map(drop)).map_err(failed)?;
-    Ok((file, last))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_cut_line_is_written_again() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let path = folder.path().join("x");
-        let line = r#"{"stream":"S","seq":7,"time":"1970-01-01T00:00:00Z","subject":"s","size":0}"#;
-        std::fs::write(&path, format!("{line}\n{{\"stre")).expect("written");
-        let (file, last) = open(&path, true).expect("opened");
-        assert_eq!((last, file.metadata().expect("there").len()), (Some(7), line.len() as u64 + 1));
-        std::fs::write(&path, "nonsense\n").expect("written");
-        assert!(open(&path, true).is_err());
-    }
 }

@@ -1,15 +1,14 @@
 //! `nats-rs stream import`.
 
-use std::collections::{BTreeMap, VecDeque};
-use std::io::{BufRead, BufReader, Read};
+use std::collections::BTreeMap;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use async_nats::HeaderMap;
 use bytes::Bytes;
 use client::{AckWindow, JetStream, NumberedAck, SecondStream};
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
-use cmd_base::interrupt::interruptible;
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity::counted;
 use cmd_base::record_line::stored_record;
@@ -18,13 +17,11 @@ use data_encoding::BASE64;
 use jetstream_api::headers::{BATCH_PREFIX, EXPECTED_PREFIX, MSG_ID, STREAM_SOURCE};
 use subject::overlap::filters_overlap;
 
+use crate::input_lines::Lines;
+
 /// Messages that are on their way at once.
 const WINDOW: usize = 256;
-/// The longest line: more than any message can be, also in base64.
-const LINE_LEN_MAX: u64 = 192 * 1024 * 1024;
-
-/// How much is read at once.
-const BUFFER_LEN: usize = 64 * 1024;
+const INTERRUPTED_WAIT_MAX: Duration = Duration::from_secs(2);
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -59,15 +56,19 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let is_done = (held == 0 && !args.guard.is_dry()) || args.guard.allows(invocation, &question).await?;
     let mut sending =
         Sending { window: jetstream.ack_window(WINDOW).await?, sent: BTreeMap::new(), tally: Tally::default() };
-    let ended = sending.send(args, &jetstream, &info.config.subjects, is_done).await;
+    let ended = tokio::select! {
+        ended = sending.send(args, &jetstream, &info.config.subjects, is_done) => ended,
+        signal = invocation.interrupted() => {
+            // The process ends soon, so what is still unconfirmed then is reported as unknown.
+            tokio::time::timeout(INTERRUPTED_WAIT_MAX, sending.settle()).await.ok();
+            sending.hints().iter().for_each(|hint| invocation.remark(hint));
+            return Err(CommandError::interrupted(signal));
+        }
+    };
     // Whatever has ended it, what is on its way is stored or refused, and told.
     let settled = sending.settle().await;
-    let tally = sending.tally;
-    if let Err(error) = ended.and(settled) {
-        return Err(if tally.last == 0 { error } else { error.hint(tally.told()) });
-    }
-    let stored = tally.stored;
-    let duplicates = tally.duplicates;
+    ended.and(settled).map_err(|error| sending.hints().into_iter().fold(error, CommandError::hint))?;
+    let Tally { stored, duplicates, .. } = sending.tally;
     let what = format!("stored {} in the stream {}", counted(stored, "message"), args.name);
     let change_report = ChangeReport::new("import", args.guard.is_dry(), what)
         .with("stream", args.name.clone())
@@ -82,27 +83,46 @@ struct Tally {
     /// Of a dry run: what would be.
     stored: u64,
     duplicates: u64,
-    /// The last line that was sent; 0 if none was.
-    last: u64,
-}
-
-impl Tally {
-    fn told(&self) -> String {
-        let stored = counted(self.stored, "message");
-        let verb = if self.stored == 1 { "was" } else { "were" };
-        format!("{stored} {verb} stored: all up to line {}, except rejected ones; resume after that line", self.last)
-    }
+    /// The last line that the stream has confirmed; 0 if there is none.
+    last_stored: u64,
+    rejected: Vec<u64>,
 }
 
 /// Messages on their way.
 struct Sending {
     window: AckWindow,
-    /// The lines of unanswered messages by their numbers.
+    /// The lines by the numbers of their messages, until the stream has stored or rejected them.
     sent: BTreeMap<u64, u64>,
     tally: Tally,
 }
 
 impl Sending {
+    /// Says what has become of the lines. Resuming after the line that it names loses no message.
+    fn hints(&self) -> Vec<String> {
+        let Tally { stored, last_stored, rejected, .. } = &self.tally;
+        let first_open = self.sent.values().next();
+        if *last_stored == 0 && first_open.is_none() {
+            return Vec::new();
+        }
+        let done = first_open.map_or(*last_stored, |line| (line - 1).min(*last_stored));
+        let rejected: Vec<String> = rejected.iter().filter(|line| **line < done).map(u64::to_string).collect();
+        let except = if rejected.is_empty() {
+            String::new()
+        } else {
+            format!(", except rejected ones ({})", rejected.join(", "))
+        };
+        let verb = if *stored == 1 { "was" } else { "were" };
+        let stored = counted(*stored, "message");
+        let mut hints = vec![format!("{stored} {verb} stored: all up to line {done}{except}; resume after that line")];
+        if let Some((first, last)) = first_open.zip(self.sent.values().next_back()) {
+            hints.push(format!(
+                "it is unknown which of the lines {first} to {} are stored; with --dedup in both runs, none is stored twice",
+                last.max(last_stored)
+            ));
+        }
+        hints
+    }
+
     async fn send(
         &mut self,
         args: &Args,
@@ -110,7 +130,7 @@ impl Sending {
         subjects: &[String],
         is_done: bool,
     ) -> Result<(), CommandError> {
-        let mut lines = Lines::open(args)?;
+        let mut lines = Lines::open(args.file.as_deref())?;
         let mut line_number = 0;
         let mut count = 0;
         let mut second = SecondStream::default();
@@ -135,10 +155,10 @@ impl Sending {
             check_only_stream(&mut second, jetstream, &subject).await.map_err(|error| {
                 error.hint("copy it with 'nats-rs stream clone --to-context' or a backup, or choose another subject with --subject")
             })?;
+            let ack = self.window.publish(&subject, Some(headers), body).await?;
             self.sent.insert(count, line_number);
             count += 1;
-            self.tally.last = line_number;
-            if let Some(ack) = self.window.publish(&subject, Some(headers), body).await? {
+            if let Some(ack) = ack {
                 self.note(ack)?;
             }
         }
@@ -160,10 +180,18 @@ impl Sending {
             Ok(ack) if ack.duplicate => self.tally.duplicates += 1,
             Ok(_) => self.tally.stored += 1,
             Err(error) => {
+                // A message that met an election or an overloaded stream is as good as any, and must be sent again.
+                let is_overload = matches!(&error, client::Error::Api { error } if error.code == 429);
+                if error.leaves_outcome_open() || error.is_transient() || is_overload {
+                    self.sent.insert(ack.number, line);
+                } else {
+                    self.tally.rejected.push(line);
+                }
                 let error = CommandError::from(error);
                 return Err(CommandError::message(error.kind(), format!("line {line}: {}", error.summary())));
             }
         }
+        self.tally.last_stored = self.tally.last_stored.max(line);
         Ok(())
     }
 }
@@ -181,50 +209,6 @@ pub(super) async fn check_only_stream(
     Ok(())
 }
 
-/// The lines of the input.
-struct Lines {
-    /// Elsewhere only while it is read.
-    reader: Option<BufReader<Box<dyn Read + Send>>>,
-    /// Lines that came with others.
-    read: VecDeque<Vec<u8>>,
-}
-
-impl Lines {
-    fn open(args: &Args) -> Result<Self, CommandError> {
-        let input: Box<dyn Read + Send> = match args.file.as_ref().filter(|path| path.as_os_str() != "-") {
-            None => Box::new(std::io::stdin()),
-            Some(path) => Box::new(std::fs::File::open(path).map_err(|error| CommandError::unreadable(path, &error))?),
-        };
-        Ok(Self { reader: Some(BufReader::with_capacity(BUFFER_LEN, input)), read: VecDeque::new() })
-    }
-
-    async fn next(&mut self) -> Result<Option<Vec<u8>>, CommandError> {
-        if self.read.is_empty()
-            && let Some(mut reader) = self.reader.take()
-        {
-            let read = move || read_lines(&mut reader).map(|lines| (reader, lines));
-            let (reader, lines) = interruptible(read).await?;
-            self.reader = Some(reader);
-            self.read = lines;
-        }
-        Ok(self.read.pop_front())
-    }
-}
-
-/// Waits for a line, and takes those that are there with it; none at the end.
-fn read_lines(reader: &mut BufReader<Box<dyn Read + Send>>) -> Result<VecDeque<Vec<u8>>, CommandError> {
-    let mut lines = VecDeque::new();
-    loop {
-        let mut line = Vec::new();
-        if reader.by_ref().take(LINE_LEN_MAX).read_until(b'\n', &mut line)? > 0 {
-            lines.push_back(line);
-        }
-        if !reader.buffer().contains(&b'\n') {
-            return Ok(lines);
-        }
-    }
-}
-
 type Message = (u64, String, HeaderMap, Bytes);
 
 /// The message of a line; `None` for an empty one.
@@ -237,17 +221,22 @@ fn message(line: &[u8], number: u64, args: &Args) -> Result<Option<Message>, Com
             .hint("create such a file with 'nats-rs stream export'")
     };
     let record = stored_record(line).map_err(wrong)?;
-    let body = match (&record.encoded.data, &record.encoded.data_base64) {
-        (Some(text), _) => text.clone().into_bytes(),
-        (None, Some(encoded)) => BASE64.decode(encoded.as_bytes()).map_err(|error| wrong(error.to_string()))?,
-        (None, None) => Vec::new(),
-    };
+    let body = body_of(&record).map_err(wrong)?;
     let mut headers = headers_again(&record).map_err(wrong)?;
     if args.dedup {
         headers.insert(MSG_ID, format!("{}:{}", record.stream, record.seq));
     }
     let subject = args.subject.clone().unwrap_or(record.subject);
-    Ok(Some((record.seq, subject, headers, Bytes::from(body))))
+    Ok(Some((record.seq, subject, headers, body)))
+}
+
+/// Decodes the body of a record that was read from a line.
+pub(super) fn body_of(record: &StoredRecord) -> Result<Bytes, String> {
+    match (&record.encoded.data, &record.encoded.data_base64) {
+        (Some(text), _) => Ok(text.clone().into()),
+        (None, Some(encoded)) => BASE64.decode(encoded.as_bytes()).map(Bytes::from).map_err(|error| error.to_string()),
+        (None, None) => Ok(Bytes::new()),
+    }
 }
 
 /// The headers of a stored message without those that were about storing it.

@@ -11,6 +11,7 @@ mod dead_letters;
 mod destination;
 mod edit;
 mod export;
+mod export_file;
 mod find;
 mod gaps;
 mod get;

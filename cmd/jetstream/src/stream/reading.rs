@@ -1,10 +1,11 @@
-//! Reading the messages of a stream that were there when the reading began.
+//! Reading the messages of a stream that flags select, up to the end of a [`Scan`].
 
-use client::{JetStream, ReadMethod, ReadOptions, ReadStart, StreamReader};
+use client::{JetStream, ReadMethod, ReadOptions, ReadStart, Scan};
 use clock::Timestamp;
 use cmd_base::argument;
 use cmd_base::error::CommandError;
 use cmd_base::stored_message::StoredRecord;
+use jetstream_api::StreamInfo;
 
 /// Which messages.
 #[derive(Clone, Debug, Default, clap::Args)]
@@ -29,8 +30,7 @@ pub(crate) struct SelectFlags {
 /// The selected messages in their order.
 pub(crate) struct Reading {
     stream: String,
-    reader: StreamReader,
-    last_seq: u64,
+    scan: Scan,
     last_time: Option<Timestamp>,
 }
 
@@ -42,32 +42,41 @@ impl Reading {
         select: &SelectFlags,
         method: Option<ReadMethod>,
     ) -> Result<Self, CommandError> {
-        let info = jetstream.stream(stream).await?;
+        Self::of(jetstream, jetstream.stream(stream).await?, select, method).await
+    }
+
+    /// As [`Reading::open`], for a stream that was just looked up.
+    pub(crate) async fn of(
+        jetstream: &JetStream,
+        info: StreamInfo,
+        select: &SelectFlags,
+        method: Option<ReadMethod>,
+    ) -> Result<Self, CommandError> {
         let start = ReadStart::at(select.since, select.from);
         let options = ReadOptions { filters: argument::all_words(&select.subject), start, is_headers_only: false };
         let method = method.unwrap_or(ReadMethod::for_stream(&info.config));
-        Ok(Self {
-            stream: stream.to_owned(),
-            reader: jetstream.read_by(method, stream, options).await?,
-            last_seq: select.to.map_or(info.state.last_seq, |to| to.min(info.state.last_seq)),
-            last_time: select.until,
-        })
+        let stream = info.config.name.clone();
+        let mut scan = Scan::open(jetstream, info, method, options).await?;
+        if let Some(to) = select.to {
+            scan.end_at(to);
+        }
+        Ok(Self { stream, scan, last_time: select.until })
     }
 
     /// The sequence behind which it ends.
     pub(crate) fn last_seq(&self) -> u64 {
-        self.last_seq
+        self.scan.last_seq()
     }
 
     /// Returns the next message. The reading is over at the first `None`.
     pub(crate) async fn next(&mut self) -> Result<Option<StoredRecord>, CommandError> {
-        let Some(message) = self.reader.next_present().await? else { return Ok(None) };
-        let is_within = message.seq <= self.last_seq && self.last_time.is_none_or(|last| message.time <= last);
+        let Some(message) = self.scan.next().await? else { return Ok(None) };
+        let is_within = self.last_time.is_none_or(|last| message.time <= last);
         Ok(is_within.then(|| StoredRecord::of(&self.stream, message)))
     }
 
     /// Ends; the server forgets it at once.
     pub(crate) async fn close(self) {
-        self.reader.close().await;
+        self.scan.close().await;
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use client::switches::dead_letter_filter;
-use client::{JetStream, ReadOptions};
+use client::{JetStream, ReadMethod, ReadOptions, Scan};
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
@@ -16,8 +16,9 @@ use jetstream_api::{ConsumerInfo, ErrorCode};
 use serde::Deserialize;
 
 use super::dead_letters::DeadLetters;
-use super::import::headers_again;
+use super::import::{body_of, headers_again};
 use crate::consumer::dead_letter_stream::has_dead_letters;
+use crate::spool::Spool;
 
 /// What the advisories begin with that tell of messages that were given up.
 const ADVISORIES: [&str; 2] =
@@ -69,24 +70,31 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     }
     let wanted =
         if args.seq.is_empty() { given_up(args, &jetstream).await? } else { args.seq.iter().copied().collect() };
-    let mut messages = Vec::new();
+    let get = async |seq| jetstream.message(&config.name, &MsgGetRequest { seq, ..MsgGetRequest::default() }).await;
+    // A new message can push an old one out of the stream, so all are read before the first is published.
+    let mut messages = Spool::new();
+    let mut seqs = Vec::new();
     let mut gone = Vec::new();
     for seq in wanted {
-        match jetstream.message(&config.name, &MsgGetRequest { seq, ..MsgGetRequest::default() }).await? {
-            Some(message) => messages.push(StoredRecord::of(&args.name, message)),
+        match get(seq).await? {
+            Some(message) => {
+                messages.push(&StoredRecord::of(&args.name, message))?;
+                seqs.push(seq);
+            }
             None => gone.push(seq),
         }
     }
     for seq in &gone {
         invocation.remark(&format!("message {seq} does not exist"));
     }
-    let what = format!("{} of the stream {}", counted(messages.len() as u64, "message"), args.name);
-    let seqs: Vec<u64> = messages.iter().map(|record| record.seq).collect();
+    let what = format!("{} of the stream {}", counted(seqs.len() as u64, "message"), args.name);
     let mut duplicates = Vec::new();
     if args.guard.allows(invocation, &format!("Republish {what}?")).await? {
-        for record in messages {
+        for record in messages.into_records()? {
+            let record = record?;
             let seq = record.seq;
-            if publish_again(record, args.to.as_deref(), &jetstream).await? {
+            let published = publish_again(record, args.to.as_deref(), &jetstream).await;
+            if published.map_err(|error| error.hint(format!("the messages before {seq} were republished")))? {
                 duplicates.push(seq);
             }
         }
@@ -158,7 +166,8 @@ async fn publish_again(record: StoredRecord, to: Option<&str>, jetstream: &JetSt
     headers.insert(MSG_ID, format!("redrive:{}:{}:{}", record.stream, record.seq, record.time));
     let subject = to.unwrap_or(&record.subject);
     jetstream.check_sole_receiver(subject).await?;
-    let ack = jetstream.publish(subject, Some(headers), record.body).await?;
+    let body = body_of(&record).map_err(|text| CommandError::message(CommandErrorKind::Failed, text))?;
+    let ack = jetstream.publish(subject, Some(headers), body).await?;
     Ok(ack.duplicate)
 }
 
@@ -190,9 +199,11 @@ async fn given_up(args: &Args, jetstream: &JetStream) -> Result<BTreeSet<u64>, C
         )
         .hint("name messages directly with --seq"));
     };
-    let mut reader = jetstream.read(&keeper, ReadOptions { filters, ..ReadOptions::default() }).await?;
+    let keeper = jetstream.stream(&keeper).await?;
+    let method = ReadMethod::for_stream(&keeper.config);
+    let mut reader = Scan::open(jetstream, keeper, method, ReadOptions { filters, ..ReadOptions::default() }).await?;
     let mut found = BTreeSet::new();
-    while let Some(message) = reader.next_present().await? {
+    while let Some(message) = reader.next().await? {
         let advisory: GivenUp = serde_json::from_slice(&message.data).unwrap_or_default();
         if advisory.stream == args.name && advisory.stream_seq > 0 {
             found.insert(advisory.stream_seq);

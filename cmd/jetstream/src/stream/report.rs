@@ -5,12 +5,12 @@ use std::path::PathBuf;
 
 use client::Listed;
 use client::survey::PeerState;
-use cmd_base::local_file;
 use cmd_base::account_flag::{AccountsFlag, Row};
 use cmd_base::argument;
 use cmd_base::condition::ExpressionFlag;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
+use cmd_base::local_file;
 use cmd_base::output::{Block, Columns};
 use jetstream_api::{ClusterInfo, StreamInfo};
 
@@ -153,6 +153,12 @@ pub(crate) fn remark_unlisted<T>(listed: &Listed<T>, noun: &str, invocation: &In
     for (name, reason) in &listed.offline {
         invocation.remark(&format!("The {noun} {name} is offline: {reason}"));
     }
+}
+
+/// Returns the entries of a list, and prints which ones it lacks.
+pub(crate) fn responding<T>(listed: Listed<T>, noun: &str, invocation: &Invocation) -> Vec<T> {
+    remark_unlisted(&listed, noun, invocation);
+    listed.items
 }
 
 /// The API level that an asset needs.

@@ -2,9 +2,9 @@
 
 use client::{BenchLatency, BenchResult, BenchRow, BenchSample};
 use clock::Rng;
-use cmd_base::local_file;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::local_file;
 use cmd_base::output::{Block, Columns, View};
 use serde::Serialize;
 

@@ -4,9 +4,9 @@ use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use async_nats::Message;
-use cmd_base::local_file;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::local_file;
 use cmd_base::message::{DumpedMessage, MessageRecord, body_lines, header_lines};
 use cmd_base::output::{OutputFormat, Style};
 use cmd_base::translate;

@@ -4,9 +4,9 @@ use std::fmt::Write as _;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use cmd_base::local_file::{Access, LocalFile};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::local_file::{Access, LocalFile};
 use cmd_base::output::{Block, Columns, Fields, View};
 use cmd_base::shell;
 use serde::Serialize;

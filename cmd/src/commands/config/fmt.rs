@@ -3,10 +3,10 @@
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
-use cmd_base::local_file::{Access, LocalFile};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::interrupt::interruptible;
 use cmd_base::invocation::Invocation;
+use cmd_base::local_file::{Access, LocalFile};
 use cmd_base::output::Block;
 use serde::Serialize;
 

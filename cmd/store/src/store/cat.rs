@@ -5,10 +5,10 @@ use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
 use clock::Timestamp;
-use cmd_base::local_file::{Access, LocalFile};
 use cmd_base::argument::{self, WordList};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::local_file::{Access, LocalFile};
 use cmd_base::message::BodyRecord;
 use cmd_base::quantity;
 use serde::Serialize;

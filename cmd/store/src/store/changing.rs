@@ -2,9 +2,9 @@
 
 use std::path::PathBuf;
 
-use cmd_base::local_file;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::local_file;
 use cmd_base::output::{Block, View};
 use cmd_base::quantity;
 use cmd_base::shell;

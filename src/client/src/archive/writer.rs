@@ -11,8 +11,8 @@ use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, DateTime, ZipWriter};
 
 use super::{MANIFEST, Tags};
-use crate::local_file::{Access, LocalFile, PrivateDirectory};
 use crate::error::Error;
+use crate::local_file::{Access, LocalFile, PrivateDirectory};
 
 const SPOOL: &str = "archive.zip";
 

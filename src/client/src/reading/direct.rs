@@ -28,7 +28,7 @@ impl JetStream {
             last if is_last && !last.is_empty() => (format!("DIRECT.GET.{name}.{last}"), Vec::new()),
             _ => (format!("DIRECT.GET.{name}"), json::encode(request)),
         };
-        let answer = match self.connection().request(&self.subject(&path), None, Bytes::from(body)).await {
+        let answer = match self.connection().transfer(&self.subject(&path), None, Bytes::from(body)).await {
             Ok(answer) => answer,
             // The stream is gone, or its servers were started before the option was set.
             Err(Error::NoResponders { .. }) => {
@@ -63,10 +63,10 @@ impl JetStream {
         let mut messages = Vec::new();
         loop {
             let timeout = connection.timeout();
-            let answer = match tokio::time::timeout(timeout, answers.next()).await {
-                Ok(Some(answer)) => answer,
-                Ok(None) => return Err(Error::ConnectionLost),
-                Err(_) => return Err(Error::RequestTimeout { subject, timeout }),
+            let answer = match connection.patiently(timeout, 0, answers.next()).await {
+                Some(Some(answer)) => answer,
+                Some(None) => return Err(Error::ConnectionLost),
+                None => return Err(Error::RequestTimeout { subject, timeout }),
             };
             connection.show_answer(&answer);
             match answer.status.map(|status| status.as_u16()) {

@@ -3,26 +3,26 @@
 //! It reads by a [`ReadMethod`], and each gives the same [`ReadMessage`]. Headers are text there, sorted by name. What needs
 //! their bytes as they are stored uses [`JetStream::message`], a snapshot, or a [`crate::RawDialer`].
 
+mod continuity;
 mod direct;
 mod gets;
 mod ordered;
+mod scan;
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use async_nats::HeaderMap;
 use bytes::Bytes;
 use clock::Timestamp;
-use jetstream_api::{ConsumerConfig, DeliverPolicy, RetentionPolicy, StoredMessage, StreamConfig};
+use jetstream_api::{ConsumerConfig, DeliverPolicy, RetentionPolicy, StoredMessage, StreamConfig, StreamInfo};
 use protocol::HeaderBlock;
 
+pub use self::continuity::{has_had, same_stream};
 use self::gets::GetReader;
 use self::ordered::OrderedReader;
+pub use self::scan::{Scan, removed_count, replaces_by_subject, stored_subjects};
 use crate::error::Error;
 use crate::jetstream::JetStream;
-
-/// How often a stream that is read by gets is asked for new messages.
-const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// How messages are requested.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -160,23 +160,39 @@ enum Source {
 }
 
 impl JetStream {
-    /// Begins to read a stream through a consumer. Work queues refuse that.
+    /// Begins to read a stream by the fastest method that leaves its messages in it.
     pub async fn read(&self, stream: &str, options: ReadOptions) -> Result<StreamReader, Error> {
-        self.read_by(ReadMethod::Consumer, stream, options).await
+        let info = self.stream(stream).await?;
+        StreamReader::open(self, &info, ReadMethod::for_stream(&info.config), options).await
     }
 
     /// Begins to read a stream. Without a consumer, [`ReadStart::LastPerSubject`] needs a stream that allows direct gets.
     pub async fn read_by(&self, method: ReadMethod, stream: &str, options: ReadOptions) -> Result<StreamReader, Error> {
-        Ok(StreamReader(match method {
-            ReadMethod::Consumer => Source::Consumer(Box::new(OrderedReader::open(self, stream, options).await?)),
+        match method {
+            ReadMethod::Consumer => StreamReader::open(self, &self.stream(stream).await?, method, options).await,
             ReadMethod::Gets | ReadMethod::DirectGets => {
-                Source::Gets(Box::new(GetReader::open(self, method, stream, options).await?))
+                Ok(StreamReader(Source::Gets(Box::new(GetReader::open(self, method, stream, options).await?))))
             }
-        }))
+        }
     }
 }
 
 impl StreamReader {
+    /// As [`JetStream::read_by`], for a stream that the caller has looked up.
+    pub(crate) async fn open(
+        jetstream: &JetStream,
+        stream: &StreamInfo,
+        method: ReadMethod,
+        options: ReadOptions,
+    ) -> Result<Self, Error> {
+        Ok(Self(match method {
+            ReadMethod::Consumer => Source::Consumer(Box::new(OrderedReader::open(jetstream, stream, options).await?)),
+            ReadMethod::Gets | ReadMethod::DirectGets => {
+                Source::Gets(Box::new(GetReader::open(jetstream, method, &stream.config.name, options).await?))
+            }
+        }))
+    }
+
     /// How many messages there were to read when it began. Only a consumer counts them.
     pub fn waiting_at_start(&self) -> Option<u64> {
         match &self.0 {
@@ -188,22 +204,34 @@ impl StreamReader {
     /// Waits for the next message, as long as that takes.
     pub async fn next(&mut self) -> Result<ReadMessage, Error> {
         match &mut self.0 {
-            Source::Consumer(reader) => reader.next().await,
-            Source::Gets(reader) => loop {
-                if let Some(message) = reader.next().await? {
+            Source::Consumer(reader) => loop {
+                if let Some(message) = reader.step().await? {
                     return Ok(message);
                 }
-                tokio::time::sleep(POLL_INTERVAL).await;
             },
+            Source::Gets(reader) => reader.follow().await,
         }
     }
 
-    /// Returns the next message, or `None` once the reader has caught up with the stream.
+    /// Returns the next message, or `None` once the reader has caught up. Beside fast writers, only a [`Scan`] is sure to end.
     pub async fn next_present(&mut self) -> Result<Option<ReadMessage>, Error> {
         match &mut self.0 {
-            Source::Consumer(reader) if reader.pending == 0 => Ok(None),
-            Source::Consumer(reader) => reader.next().await.map(Some),
+            Source::Consumer(reader) => {
+                while reader.pending > 0 {
+                    if let Some(message) = reader.step().await? {
+                        return Ok(Some(message));
+                    }
+                }
+                Ok(None)
+            }
             Source::Gets(reader) => reader.next().await,
+        }
+    }
+
+    /// Lets [`StreamReader::next_present`] look again after it has caught up. That takes a heartbeat if nothing has arrived.
+    pub(crate) fn expect_more(&mut self) {
+        if let Source::Consumer(reader) = &mut self.0 {
+            reader.pending = reader.pending.max(1);
         }
     }
 

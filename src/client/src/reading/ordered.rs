@@ -14,24 +14,29 @@ use futures_util::StreamExt;
 use jetstream_api::api_subjects::AckSubject;
 use jetstream_api::headers::{CONSUMER_STALLED, LAST_CONSUMER};
 use jetstream_api::request::ConsumerAction;
-use jetstream_api::{AckPolicy, ConsumerConfig, ErrorCode, Nanos};
+use jetstream_api::{AckPolicy, ConsumerConfig, ConsumerInfo, ErrorCode, Nanos, StreamInfo};
 
+use super::continuity::{across_outage, same_stream};
 use super::{ReadMessage, ReadOptions, ReadStart, sorted_headers};
 use crate::error::Error;
 use crate::jetstream::JetStream;
 
 /// How often the server says that it is there.
-const HEARTBEAT: Duration = Duration::from_secs(5);
+const HEARTBEAT: Duration = Duration::from_secs(1);
 /// Without a sign of life for this long the consumer is made anew.
-const SILENCE_MAX: Duration = Duration::from_secs(12);
+const SILENCE_MAX: Duration = Duration::from_secs(4);
 /// How long the server keeps the consumer when nobody listens.
 const INACTIVE_MAX: Duration = Duration::from_secs(60);
 /// How often in a row the consumer is made anew without a message in between.
 const RESTARTS_MAX: u32 = 5;
+/// How long the deletion of the consumer is awaited. The server would also delete it after [`INACTIVE_MAX`].
+const DELETION_MAX: Duration = Duration::from_secs(1);
 
 pub(super) struct OrderedReader {
     jetstream: JetStream,
-    stream: String,
+    /// The stream before the reading began.
+    stream: StreamInfo,
+    /// What the next consumer reads.
     options: ReadOptions,
     consumer: String,
     inbox: Subscriber,
@@ -40,54 +45,55 @@ pub(super) struct OrderedReader {
     pub(super) pending: u64,
     consumer_seq: u64,
     stream_seq: u64,
+    /// New consumers since the last message. Each gets more time, since the server may be searching a large stream.
     restarts: u32,
+    /// Heartbeats of this consumer since its last message.
+    idle_heartbeats: u32,
 }
 
 impl OrderedReader {
-    pub(super) async fn open(jetstream: &JetStream, stream: &str, options: ReadOptions) -> Result<Self, Error> {
-        let (consumer, inbox, waiting_at_start) = start(jetstream, stream, &options, None).await?;
+    pub(super) async fn open(
+        jetstream: &JetStream,
+        stream: &StreamInfo,
+        mut options: ReadOptions,
+    ) -> Result<Self, Error> {
+        let (consumer, inbox) = start(jetstream, &stream.config.name, &options).await?;
+        if options.start == ReadStart::New {
+            // A later consumer must also deliver what has arrived during the interruption.
+            options.start = ReadStart::Sequence(stream.state.last_seq.saturating_add(1));
+        }
         Ok(Self {
             jetstream: jetstream.clone(),
-            stream: stream.to_owned(),
+            stream: stream.clone(),
             options,
-            consumer,
             inbox,
-            waiting_at_start,
-            pending: waiting_at_start,
+            waiting_at_start: waiting(&consumer),
+            pending: waiting(&consumer),
+            consumer: consumer.name,
             consumer_seq: 0,
             stream_seq: 0,
             restarts: 0,
+            idle_heartbeats: 0,
         })
     }
 
-    /// Waits for the next message, as long as that takes.
+    /// Handles the next thing that the server sends, or its silence. Returns it if it is the next message.
     ///
     /// # Errors
-    /// As of [`JetStream::read`] when the consumer has to be made anew and that fails.
-    pub(super) async fn next(&mut self) -> Result<ReadMessage, Error> {
-        loop {
-            let received = tokio::time::timeout(SILENCE_MAX, self.inbox.next()).await;
-            let Ok(Some(message)) = received else {
-                self.restart().await?;
-                continue;
-            };
-            match message.status {
-                None => {
-                    if let Some(read) = self.accept(message).await? {
-                        return Ok(read);
-                    }
-                }
-                Some(StatusCode::IDLE_HEARTBEAT) => self.heed(&message).await?,
-                Some(_) => self.restart().await?,
-            }
+    /// [`Error::StreamReplaced`], [`Error::ReadStalled`], and as of [`JetStream::read`] if no new consumer can be created.
+    pub(super) async fn step(&mut self) -> Result<Option<ReadMessage>, Error> {
+        let silence = SILENCE_MAX * (self.restarts + 1);
+        match self.jetstream.connection().patiently(silence, 0, self.inbox.next()).await.flatten() {
+            Some(message) if message.status.is_none() => return self.accept(message).await,
+            Some(message) if message.status == Some(StatusCode::IDLE_HEARTBEAT) => self.heed(&message).await?,
+            Some(_) | None => Box::pin(self.restart()).await?,
         }
+        Ok(None)
     }
 
     /// Ends the reading; the server forgets the consumer at once.
     pub(super) async fn close(mut self) {
-        let consumer = std::mem::take(&mut self.consumer);
-        // It would be forgotten a little later all the same.
-        self.jetstream.delete_consumer(&self.stream, &consumer).await.ok();
+        self.deletion(self.jetstream.connection().timeout()).await;
     }
 
     async fn accept(&mut self, message: Message) -> Result<Option<ReadMessage>, Error> {
@@ -97,13 +103,20 @@ impl OrderedReader {
             return Ok(None);
         }
         if place.consumer_seq != self.consumer_seq.saturating_add(1) {
-            self.restart().await?;
+            Box::pin(self.restart()).await?;
             return Ok(None);
         }
         self.consumer_seq = place.consumer_seq;
-        self.stream_seq = place.stream_seq;
         self.pending = place.pending;
+        self.idle_heartbeats = 0;
+        if place.stream_seq <= self.stream_seq {
+            return Ok(None);
+        }
+        self.stream_seq = place.stream_seq;
         self.restarts = 0;
+        if !self.has_old_revisions_ahead() {
+            self.options.start = ReadStart::Sequence(self.stream_seq.saturating_add(1));
+        }
         Ok(Some(ReadMessage {
             subject: message.subject.to_string(),
             seq: place.stream_seq,
@@ -114,57 +127,98 @@ impl OrderedReader {
         }))
     }
 
-    /// Answers flow control, and notices by heartbeats that the last messages were missed.
+    /// Whether a consumer that starts at the next sequence would deliver outdated messages, such as the values of deleted keys.
+    /// The next consumer then starts with the last message of each subject again, and those that were returned are skipped.
+    fn has_old_revisions_ahead(&self) -> bool {
+        self.options.start == ReadStart::LastPerSubject
+            && self.stream.config.max_msgs_per_subject != 1
+            && self.stream_seq < self.stream.state.last_seq
+    }
+
+    /// Responds to flow control, and notices by heartbeats that messages were missed or will never come.
     async fn heed(&mut self, message: &Message) -> Result<(), Error> {
         let header =
             |name: &str| message.headers.as_ref().and_then(|headers| headers.get(name)).map(ToString::to_string);
         let stalled = message.reply.as_ref().map(ToString::to_string).or_else(|| header(CONSUMER_STALLED));
-        if let Some(subject) = stalled {
-            self.jetstream.connection().publish(&subject, None, None, Bytes::new()).await?;
+        if let Some(subject) = &stalled {
+            self.jetstream.connection().publish(subject, None, None, Bytes::new()).await?;
         }
-        match header(LAST_CONSUMER).and_then(|last| last.parse::<u64>().ok()) {
-            Some(last) if last != self.consumer_seq => self.restart().await,
-            Some(_) | None => Ok(()),
+        let Some(last) = header(LAST_CONSUMER).and_then(|last| last.parse::<u64>().ok()) else { return Ok(()) };
+        self.idle_heartbeats = if stalled.is_some() { 0 } else { self.idle_heartbeats.saturating_add(1) };
+        // If an idle consumer seems to have pending messages, they were removed. A new consumer counts them again.
+        if last != self.consumer_seq
+            || (self.pending > 0 && self.idle_heartbeats >= 2_u32.saturating_pow(self.restarts))
+        {
+            return Box::pin(self.restart()).await;
         }
+        if self.pending == 0 {
+            self.restarts = 0;
+            let read = self.stream_seq.max(self.stream.state.last_seq);
+            if self.options.start == ReadStart::LastPerSubject && stalled.is_none() {
+                self.options.start = ReadStart::Sequence(read.saturating_add(1));
+            }
+        }
+        Ok(())
     }
 
     async fn restart(&mut self) -> Result<(), Error> {
-        self.restarts = self.restarts.saturating_add(1);
+        let stream = self.stream.config.name.clone();
+        self.restarts += 1;
         if self.restarts > RESTARTS_MAX {
-            return Err(Error::ConnectionLost);
+            return Err(Error::ReadStalled { stream, seq: self.stream_seq });
         }
-        let behind = (self.stream_seq > 0).then(|| self.stream_seq.saturating_add(1));
-        self.jetstream.delete_consumer(&self.stream, &self.consumer).await.ok();
-        let (consumer, inbox, _) = start(&self.jetstream, &self.stream, &self.options, behind).await?;
-        self.consumer = consumer;
+        self.inbox.unsubscribe().await.ok();
+        // This waits for the server, so that an outage does not queue up requests that each create a consumer.
+        same_stream(&self.jetstream, &self.stream).await?;
+        self.deletion(DELETION_MAX).await;
+        let jetstream = &self.jetstream;
+        let (consumer, inbox) = across_outage(jetstream, &stream, || start(jetstream, &stream, &self.options)).await?;
+        self.pending = waiting(&consumer);
+        self.consumer = consumer.name;
         self.inbox = inbox;
         self.consumer_seq = 0;
+        self.idle_heartbeats = 0;
+        if self.pending == 0 {
+            self.restarts = 0;
+        }
+        // nats-server restores a stream with its old time of creation.
+        if same_stream(jetstream, &self.stream).await?.state.last_seq < self.stream_seq {
+            return Err(Error::StreamReplaced { stream });
+        }
         Ok(())
+    }
+
+    fn deletion(&mut self, limit: Duration) -> impl Future<Output = ()> + use<> {
+        let consumer = std::mem::take(&mut self.consumer);
+        let stream = self.stream.config.name.clone();
+        let jetstream = self.jetstream.clone();
+        async move {
+            tokio::time::timeout(limit, jetstream.delete_consumer(&stream, &consumer)).await.ok();
+        }
     }
 }
 
 impl Drop for OrderedReader {
     /// Whoever gives up early, because of an error or a signal, leaves no consumer behind.
     fn drop(&mut self) {
-        if self.consumer.is_empty() {
-            return;
+        if !self.consumer.is_empty() {
+            let deletion = self.deletion(DELETION_MAX);
+            self.jetstream.connection().bid_farewell(deletion);
         }
-        let stream = std::mem::take(&mut self.stream);
-        let consumer = std::mem::take(&mut self.consumer);
-        let jetstream = self.jetstream.clone();
-        self.jetstream.connection().bid_farewell(async move {
-            jetstream.delete_consumer(&stream, &consumer).await.ok();
-        });
     }
 }
 
-/// Makes the consumer: its name, where it delivers, how much it has.
+/// Counts the messages of a new consumer, which may have delivered some before it responds.
+fn waiting(consumer: &ConsumerInfo) -> u64 {
+    consumer.num_pending.saturating_add(consumer.delivered.consumer_seq)
+}
+
+/// Creates a consumer, and subscribes to its messages.
 async fn start(
     jetstream: &JetStream,
     stream: &str,
     options: &ReadOptions,
-    behind: Option<u64>,
-) -> Result<(String, Subscriber, u64), Error> {
+) -> Result<(ConsumerInfo, Subscriber), Error> {
     let deliver_subject = jetstream.connection().client().new_inbox();
     let inbox = jetstream.connection().subscribe(&deliver_subject, None).await?;
     let mut config = ConsumerConfig {
@@ -181,13 +235,12 @@ async fn start(
         headers_only: options.is_headers_only,
         ..ConsumerConfig::default()
     };
-    behind.map_or(options.start, ReadStart::Sequence).apply(&options.filters, &mut config);
+    options.start.apply(&options.filters, &mut config);
     let mut created = jetstream.create_consumer(stream, &config, ConsumerAction::CreateOrUpdate).await;
     if matches!(&created, Err(Error::Api { error }) if error.is(ErrorCode::ConsumerInactiveThresholdExcess)) {
         // The stream's own limit is the longest it allows.
         config.inactive_threshold = Nanos::ZERO;
         created = jetstream.create_consumer(stream, &config, ConsumerAction::CreateOrUpdate).await;
     }
-    let info = created?;
-    Ok((info.name, inbox, info.num_pending))
+    Ok((created?, inbox))
 }

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use clap::ValueEnum;
-use client::{BenchSample, Connection, Histogram, JetStream, ReadOptions};
+use client::{BenchSample, Connection, Histogram, JetStream, ReadMethod, ReadOptions};
 use cmd_base::argument;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
@@ -105,7 +105,7 @@ async fn read_all(jetstream: JetStream, args: ReadArgs, bar: ProgressBar) -> Res
     let count = args.load.msgs;
     let start = Instant::now();
     let options = ReadOptions { filters: argument::all_words(&args.filter), ..ReadOptions::default() };
-    let mut reader = jetstream.read(&args.stream, options).await?;
+    let mut reader = jetstream.read_by(ReadMethod::Consumer, &args.stream, options).await?;
     let mut messages = 0;
     let mut bytes = 0;
     while messages < count {

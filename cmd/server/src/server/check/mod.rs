@@ -22,9 +22,9 @@ use std::path::{Path, PathBuf};
 
 use clap::{Subcommand, ValueEnum};
 use client::Check;
-use cmd_base::local_file::{Access, LocalFile};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
+use cmd_base::local_file::{Access, LocalFile};
 use cmd_base::output::{Block, Columns, Fields, OutputFormat};
 
 use crate::audit::AssetChecks;

@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use clap::ValueEnum;
 use client::ServerAnswer;
-use cmd_base::local_file;
 use cmd_base::argument;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::local_file;
 use cmd_base::output::{Block, Columns};
 use cmd_base::system_account::{no_answer, system_error};
 use data_encoding::BASE64;

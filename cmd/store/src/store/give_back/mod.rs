@@ -12,10 +12,10 @@ mod staging;
 
 use std::path::{Path, PathBuf};
 
-use cmd_base::local_file;
 use cmd_base::document::{read_text, wrong_file};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::local_file;
 use cmd_base::output::{Block, View};
 use cmd_base::{quantity, shell};
 use serde::Serialize;

@@ -4,37 +4,33 @@
 //!
 //! Source: ADR-20, JetStream based object stores.
 
-use std::collections::BTreeMap;
+mod writing;
 
-use async_nats::HeaderMap;
-use bytes::Bytes;
-use clock::Rng;
-use jetstream_api::headers::ROLLUP;
+use std::collections::BTreeMap;
+use std::io::{self, BufRead, BufReader, Read};
+
+use clock::Timestamp;
 use jetstream_api::json::{self, Strictness};
 use jetstream_api::key_value::BucketName;
 use jetstream_api::object_store::{
-    CHUNK_LEN_DEFAULT, ObjectInfo, ObjectOptions, chunk_subject, digest_text, meta_subject, parse_digest, stream_name,
+    CHUNK_LEN_DEFAULT, ObjectInfo, chunk_subject, meta_subject, parse_digest, stream_name,
 };
-use jetstream_api::request::{MsgGetRequest, PurgeRequest};
+use jetstream_api::request::MsgGetRequest;
 use jetstream_api::{ErrorCode, StreamInfo};
 use sha2::{Digest, Sha256};
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use tokio::io::{AsyncWrite, AsyncWriteExt};
 
-use crate::ack_window::AckWindow;
-use crate::error::Error;
+use crate::error::{Error, ObjectFault};
 use crate::jetstream::JetStream;
 use crate::key_value::bucket_name;
-use crate::reading::{ReadMessage, ReadOptions, ReadStart, StreamReader};
+use crate::reading::{ReadMessage, ReadMethod, ReadOptions, ReadStart, Scan, StreamReader, same_stream};
 use crate::sort;
 
-/// Chunks that are on their way at once.
-const CHUNKS_IN_FLIGHT: usize = 16;
 /// How many links are followed from one to the next.
 const LINKS_MAX: usize = 8;
-/// Characters of an id of chunks, as in the official clients.
-const ID_LEN: usize = 22;
 
 /// An object store.
+#[derive(Clone)]
 pub struct ObjectStore {
     jetstream: JetStream,
     name: BucketName,
@@ -53,22 +49,24 @@ pub struct NewObject {
     pub metadata: BTreeMap<String, String>,
     /// The greatest length of its chunks; 0 is the usual one.
     pub chunk_len: u32,
+    /// The digest that its bytes must have; empty if any will do.
+    pub digest: String,
+    /// Whether to fail with [`Error::ObjectChanged`] instead of replacing an object.
+    pub keeps_existing: bool,
+}
+
+/// Chunks that belong to no object: those of an upload that is running or has failed.
+#[derive(Clone, Debug)]
+pub struct StrayChunks {
+    pub subject: String,
+    pub count: u64,
+    /// When the last one was stored.
+    pub time: Timestamp,
 }
 
 /// Descriptions of objects as they come.
 pub struct ObjectWatch {
-    reader: StreamReader,
-}
-
-/// What a check of an object found.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ObjectFault {
-    /// Another number of bytes.
-    Size { expected: u64, found: u64 },
-    /// Another number of chunks.
-    Chunks { expected: u32, found: u32 },
-    /// Other bytes.
-    Digest,
+    reader: Scan,
 }
 
 impl ObjectStore {
@@ -115,112 +113,24 @@ impl ObjectStore {
     /// # Errors
     /// [`Error::Object`] if it cannot be read, and as of [`JetStream::stream`].
     pub async fn object(&self, object: &str) -> Result<Option<ObjectInfo>, Error> {
-        let last_by_subj = meta_subject(&self.name, object);
-        let request = MsgGetRequest { last_by_subj, ..MsgGetRequest::default() };
-        match self.jetstream.read_one(&self.info.config, &request).await? {
-            Some(message) => object_info(&message).map(Some),
-            None => Ok(None),
-        }
+        Ok(self.description(object).await?.map(|(_, info)| info))
     }
 
-    /// Stores an object in place of the one of its name, whose chunks go when the new one is complete. `progress` hears of
-    /// every chunk's bytes.
-    ///
-    /// # Errors
-    /// [`Error::OtherDomain`]; [`Error::Input`] when the bytes cannot be read, and as of [`JetStream::publish`]; then what was stored is taken away again.
-    pub async fn put(
-        &self,
-        object: &NewObject,
-        from: &mut (impl AsyncRead + Unpin),
-        mut progress: impl FnMut(u64),
-    ) -> Result<ObjectInfo, Error> {
-        self.check_sole_receiver().await?;
-        let before = self.object(&object.name).await?;
-        let nuid = Rng::from_system().alphanumeric(ID_LEN);
-        let chunk_len = self.chunk_len(object);
-        let mut info = ObjectInfo {
-            name: object.name.clone(),
-            description: object.description.clone(),
-            headers: object.headers.clone(),
-            metadata: object.metadata.clone(),
-            options: Some(ObjectOptions { link: None, max_chunk_size: chunk_len }),
-            bucket: self.name.as_str().to_owned(),
-            nuid: nuid.clone(),
-            ..ObjectInfo::default()
-        };
-        let mut window = self.jetstream.ack_window(CHUNKS_IN_FLIGHT).await?;
-        let stored = match self.put_chunks(&mut info, from, &mut window, &mut progress).await {
-            Ok(()) => self.put_info(&info).await,
-            Err(error) => Err(error),
-        };
-        if let Err(error) = stored {
-            // In a cluster, the purge could overtake chunks that are still on their way.
-            while !matches!(error, Error::RequestTimeout { .. }) && matches!(window.take().await, Ok(Some(_))) {}
-            // What is left of a failed attempt is garbage that nobody refers to.
-            self.purge_chunks(&nuid).await.ok();
-            return Err(error);
-        }
-        if let Some(before) = before.filter(|before| !before.deleted && !before.nuid.is_empty()) {
-            self.purge_chunks(&before.nuid).await?;
-        }
-        info.mtime = Some(clock::Clock::real().wall());
-        Ok(info)
+    /// Returns the description of an object with its sequence.
+    async fn description(&self, object: &str) -> Result<Option<(u64, ObjectInfo)>, Error> {
+        let message = self.last_message(meta_subject(&self.name, object)).await?;
+        message.map(|message| Ok((message.seq, object_info(&message)?))).transpose()
     }
 
-    /// Servers map no subjects of object stores into domains: a local store of the same name would receive everything, too.
-    async fn check_sole_receiver(&self) -> Result<(), Error> {
-        self.jetstream.check_sole_receiver(&format!("$O.{}.>", self.name.as_str())).await
-    }
-
-    async fn put_chunks(
-        &self,
-        info: &mut ObjectInfo,
-        from: &mut (impl AsyncRead + Unpin),
-        window: &mut AckWindow,
-        progress: &mut impl FnMut(u64),
-    ) -> Result<(), Error> {
-        let chunk_len = u64::from(info.options.as_ref().map_or(CHUNK_LEN_DEFAULT, |options| options.max_chunk_size));
-        let subject = chunk_subject(&self.name, &info.nuid);
-        let mut digest = Sha256::new();
-        loop {
-            let mut chunk = Vec::new();
-            let read = (&mut *from).take(chunk_len).read_to_end(&mut chunk).await;
-            let len = read.map_err(|source| Error::Input { source })?;
-            if len == 0 {
-                break;
-            }
-            digest.update(&chunk);
-            info.size = info.size.saturating_add(len as u64);
-            info.chunks = info.chunks.saturating_add(1);
-            if let Some(earlier) = window.publish(&subject, None, Bytes::from(chunk)).await? {
-                earlier.ack?;
-            }
-            progress(len as u64);
-        }
-        window.finish().await?;
-        info.digest = digest_text(&digest.finalize());
-        Ok(())
-    }
-
-    async fn put_info(&self, info: &ObjectInfo) -> Result<(), Error> {
-        let mut headers = HeaderMap::new();
-        headers.insert(ROLLUP, "sub");
-        let unstamped = ObjectInfo { mtime: None, ..info.clone() };
-        let subject = meta_subject(&self.name, &info.name);
-        self.jetstream.publish(&subject, Some(headers), Bytes::from(json::encode(&unstamped))).await?;
-        Ok(())
-    }
-
-    async fn purge_chunks(&self, nuid: &str) -> Result<u64, Error> {
-        let request = PurgeRequest { filter: chunk_subject(&self.name, nuid), ..PurgeRequest::default() };
-        self.jetstream.purge_stream(&self.info.config.name, &request).await
+    async fn last_message(&self, last_by_subj: String) -> Result<Option<ReadMessage>, Error> {
+        self.jetstream.read_one(&self.info.config, &MsgGetRequest { last_by_subj, ..MsgGetRequest::default() }).await
     }
 
     /// Writes the bytes of an object, following links; answers with its description.
     ///
     /// # Errors
     /// [`Error::ObjectUnknown`], [`Error::ObjectDamaged`] once the bytes are written and are not those described,
-    /// [`Error::Output`], and as of [`JetStream::read`].
+    /// [`Error::ObjectChanged`] if its chunks were purged meanwhile, [`Error::Output`], and as of [`JetStream::read`].
     pub async fn get(
         &self,
         object: &str,
@@ -278,8 +188,16 @@ impl ObjectStore {
         let mut digest = Sha256::new();
         let filters = vec![chunk_subject(&self.name, &info.nuid)];
         let options = ReadOptions { filters, start: ReadStart::First, is_headers_only: false };
-        let mut reader = self.jetstream.read(&self.info.config.name, options).await?;
-        while let Some(chunk) = reader.next_present().await? {
+        let mut reader = StreamReader::open(&self.jetstream, &self.info, ReadMethod::Consumer, options).await?;
+        loop {
+            let mut next = reader.next_present().await?;
+            if next.is_none() && chunks < info.chunks {
+                self.check_current(info).await?;
+                // The consumer may be on a replica that lags.
+                reader.expect_more();
+                next = reader.next_present().await?;
+            }
+            let Some(chunk) = next else { break };
             size = size.saturating_add(chunk.data.len() as u64);
             chunks = chunks.saturating_add(1);
             digest.update(&chunk.data);
@@ -289,6 +207,7 @@ impl ObjectStore {
         to.flush().await.map_err(|source| Error::Output { source })?;
         reader.close().await;
         if size != info.size {
+            self.check_current(info).await?;
             return Ok(Some(ObjectFault::Size { expected: info.size, found: size }));
         }
         if chunks != info.chunks {
@@ -298,35 +217,43 @@ impl ObjectStore {
         Ok((!is_same).then_some(ObjectFault::Digest))
     }
 
-    /// Deletes an object; its description stays, and says so.
-    ///
-    /// # Errors
-    /// [`Error::OtherDomain`], [`Error::ObjectUnknown`], and as of [`JetStream::publish`].
-    pub async fn delete(&self, object: &str) -> Result<(), Error> {
-        self.check_sole_receiver().await?;
-        let found = self.object(object).await?.filter(|info| !info.deleted);
-        let mut info = found.ok_or_else(|| self.unknown(object))?;
-        info.deleted = true;
-        info.size = 0;
-        info.chunks = 0;
-        info.digest.clear();
-        self.put_info(&info).await?;
-        self.purge_chunks(&info.nuid).await?;
-        Ok(())
+    async fn check_current(&self, info: &ObjectInfo) -> Result<(), Error> {
+        match self.object(&info.name).await? {
+            Some(now) if !now.deleted && now.nuid == info.nuid => Ok(()),
+            Some(_) | None => Err(Error::ObjectChanged { object: info.name.clone() }),
+        }
+    }
+
+    /// Finds the chunks that no description names.
+    pub async fn stray_chunks(&self) -> Result<Vec<StrayChunks>, Error> {
+        // The chunks are listed first, so that an upload that ends meanwhile is not among them.
+        let filter = chunk_subject(&self.name, ">");
+        let mut counts = self.jetstream.stream_with_subjects(&self.info.config.name, &filter).await?.state.subjects;
+        for info in self.list().await? {
+            counts.remove(&chunk_subject(&self.name, &info.nuid));
+        }
+        let mut strays = Vec::new();
+        for (subject, count) in counts {
+            if let Some(last) = self.last_message(subject).await? {
+                strays.push(StrayChunks { subject: last.subject, count, time: last.time });
+            }
+        }
+        Ok(strays)
     }
 
     /// Follows the descriptions of all objects: those that are there, and what changes.
     pub async fn watch(&self) -> Result<ObjectWatch, Error> {
         let filters = vec![format!("$O.{}.M.>", self.name.as_str())];
         let options = ReadOptions { filters, start: ReadStart::LastPerSubject, is_headers_only: false };
-        Ok(ObjectWatch { reader: self.jetstream.read(&self.info.config.name, options).await? })
+        let info = same_stream(&self.jetstream, &self.info).await?;
+        Ok(ObjectWatch { reader: Scan::open(&self.jetstream, info, ReadMethod::Consumer, options).await? })
     }
 
     /// The objects that are there, by name.
     pub async fn list(&self) -> Result<Vec<ObjectInfo>, Error> {
         let mut watch = self.watch().await?;
         let mut objects = Vec::new();
-        while let Some(message) = watch.reader.next_present().await? {
+        while let Some(message) = watch.reader.next().await? {
             objects.push(object_info(&message)?);
         }
         watch.close().await;
@@ -340,9 +267,9 @@ impl ObjectWatch {
     /// Waits for the next description.
     ///
     /// # Errors
-    /// [`Error::Object`], and as of [`StreamReader::next`].
+    /// [`Error::Object`], and as of [`crate::StreamReader::next`].
     pub async fn next(&mut self) -> Result<ObjectInfo, Error> {
-        object_info(&self.reader.next().await?)
+        object_info(&self.reader.follow().await?)
     }
 
     /// Ends it; the server forgets it at once.
@@ -351,19 +278,22 @@ impl ObjectWatch {
     }
 }
 
+/// Whether an input has the digest of an object.
+pub fn has_content(input: impl Read, info: &ObjectInfo) -> io::Result<bool> {
+    let Some(expected) = parse_digest(&info.digest) else { return Ok(false) };
+    let mut input = BufReader::with_capacity(CHUNK_LEN_DEFAULT as usize, input);
+    let mut digest = Sha256::new();
+    while let bytes @ [_, ..] = input.fill_buf()? {
+        digest.update(bytes);
+        let len = bytes.len();
+        input.consume(len);
+    }
+    Ok(expected == digest.finalize().as_slice())
+}
+
 fn object_info(message: &ReadMessage) -> Result<ObjectInfo, Error> {
     let mut info: ObjectInfo = json::decode(&message.data, "ObjectInfo", Strictness::Lenient)
         .map_err(|source| Error::Object { subject: message.subject.clone(), source })?;
     info.mtime = Some(message.time);
     Ok(info)
-}
-
-impl std::fmt::Display for ObjectFault {
-    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            Self::Size { expected, found } => write!(out, "{found} bytes instead of {expected}"),
-            Self::Chunks { expected, found } => write!(out, "{found} chunks instead of {expected}"),
-            Self::Digest => out.write_str("different digest"),
-        }
-    }
 }

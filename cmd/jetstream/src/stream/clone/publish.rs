@@ -1,0 +1,147 @@
+//! Copies a stream by reading its messages and publishing them to the copy.
+
+use std::collections::HashSet;
+use std::time::{Duration, Instant};
+
+use client::{JetStream, NumberedAck, SecondStream, UnfinishedStream, same_stream};
+use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::quantity::counted;
+use jetstream_api::headers::MSG_ID;
+use jetstream_api::{StreamConfig, StreamInfo, SubjectTransformConfig};
+use subject::overlap::matches_filter;
+
+use super::{Cloning, refused, settings};
+use crate::stream::import::{check_only_stream, headers_again};
+use crate::stream::reading::{Reading, SelectFlags};
+
+/// Messages that are on their way at once.
+const WINDOW: usize = 256;
+const PERMISSION_HINT: &str = "allow the user of the copy to publish on _INBOX.>";
+
+pub(super) async fn copy(cloning: &Cloning<'_>, mut unfinished: UnfinishedStream) -> Result<StreamInfo, CommandError> {
+    let Cloning { args, to, wanted, .. } = cloning;
+    let prefix = private_prefix(to).await?;
+    let loading = loading_config(wanted, prefix.as_deref());
+    let created = if unfinished.is_new() {
+        unfinished.create(&loading).await?
+    } else {
+        if to.create_stream(wanted).await?.0.state.messages > 0 {
+            return Err(refused(format!("the stream {} already exists and has messages", args.destination)));
+        }
+        unfinished.return_to(wanted);
+        to.update_stream(&loading).await?
+    };
+    let copying = async {
+        load(cloning, &created.config, prefix.as_deref()).await?;
+        cloning.check_count(&same_stream(to, &created).await?).await?;
+        Ok(to.update_stream(wanted).await?)
+    };
+    let info = copying.await.map_err(|error| cloning.abandoned(error, unfinished.is_new()))?;
+    unfinished.finish();
+    Ok(info)
+}
+
+/// Returns a prefix below which no other stream or client listens; `None` if the user may not publish there.
+async fn private_prefix(to: &JetStream) -> Result<Option<String>, CommandError> {
+    let connection = to.connection();
+    let prefix = connection.client().new_inbox();
+    let subject = format!("{prefix}.permission");
+    connection.publish(&subject, None, None, bytes::Bytes::new()).await?;
+    connection.sync().await?;
+    Ok(connection.denied(&subject).is_ok().then_some(prefix))
+}
+
+/// Returns the configuration under which a stream stores the messages of `PREFIX.SUBJECT` as `SUBJECT`.
+///
+/// The two contexts may be linked by a leafnode, a gateway or an import. A message on its original subject would then also reach
+/// the stream that it was read from, and every subscriber.
+fn loading_config(wanted: &StreamConfig, prefix: Option<&str>) -> StreamConfig {
+    let mut config = StreamConfig { no_ack: false, ..settings::loading(wanted) };
+    if let Some(prefix) = prefix {
+        // Servers accept a schedule only if the stream stores its target.
+        if !config.allow_msg_schedules {
+            config.subjects.clear();
+        }
+        config.subjects.push(format!("{prefix}.>"));
+        config.subject_transform = Some(SubjectTransformConfig { src: format!("{prefix}.>"), dest: ">".to_owned() });
+    }
+    config
+}
+
+/// Publishes every message under `prefix`, or without one on its own subject.
+async fn load(cloning: &Cloning<'_>, copy: &StreamConfig, prefix: Option<&str>) -> Result<(), CommandError> {
+    let Cloning { from, to, source, invocation, .. } = cloning;
+    let mut reading = Reading::of(from, same_stream(from, source).await?, &SelectFlags::default(), None).await?;
+    let progress = invocation.progress(true);
+    let bar = progress.bar("clone", reading.last_seq());
+    let mut window = to.ack_window(WINDOW).await?;
+    let mut second = SecondStream::default();
+    let mut ids = RecentIds::new(copy.duplicate_window.positive().unwrap_or_default());
+    let mut repeated = 0;
+    while let Some(mut record) = reading.next().await? {
+        if record.headers.get(MSG_ID).and_then(|values| values.first()).is_some_and(|id| !ids.insert(id)) {
+            record.headers.remove(MSG_ID);
+            repeated += 1;
+        }
+        let headers = headers_again(&record).map_err(|text| CommandError::message(CommandErrorKind::Failed, text))?;
+        bar.set_position(record.seq);
+        if prefix.is_none() {
+            if !copy.subjects.iter().any(|filter| matches_filter(&record.subject, filter)) {
+                return Err(
+                    refused(format!("the copy does not store the subject {:?}", record.subject)).hint(PERMISSION_HINT)
+                );
+            }
+            check_only_stream(&mut second, to, &record.subject).await.map_err(|error| error.hint(PERMISSION_HINT))?;
+        }
+        let subject = prefix.map_or_else(|| record.subject.clone(), |prefix| format!("{prefix}.{}", record.subject));
+        if let Some(ack) = window.publish(&subject, Some(headers), record.body).await? {
+            check_stored(ack)?;
+        }
+    }
+    while let Some(ack) = window.take().await? {
+        check_stored(ack)?;
+    }
+    reading.close().await;
+    progress.clear();
+    if repeated > 0 {
+        invocation.remark(&format!(
+            "Copied {} without {MSG_ID}, because an earlier message has the same ID",
+            counted(repeated, "message")
+        ));
+    }
+    Ok(())
+}
+
+fn check_stored(ack: NumberedAck) -> Result<(), CommandError> {
+    if ack.ack?.duplicate {
+        return Err(CommandError::message(CommandErrorKind::Failed, "the copy has dropped a message as a duplicate"));
+    }
+    Ok(())
+}
+
+/// The message IDs that the copy may still remember.
+///
+/// The original can have an ID twice, days apart. The copy receives both within its duplicate window, and would drop the second.
+struct RecentIds {
+    span: Duration,
+    since: Instant,
+    current: HashSet<String>,
+    previous: HashSet<String>,
+}
+
+impl RecentIds {
+    fn new(duplicate_window: Duration) -> Self {
+        // Messages wait on the line, and servers forget IDs a little late.
+        let span = duplicate_window.saturating_add(Duration::from_secs(30));
+        Self { span, since: Instant::now(), current: HashSet::new(), previous: HashSet::new() }
+    }
+
+    /// Returns whether an ID is new.
+    fn insert(&mut self, id: &str) -> bool {
+        if self.since.elapsed() > self.span {
+            self.previous = std::mem::take(&mut self.current);
+            self.since = Instant::now();
+        }
+        !self.previous.contains(id) && self.current.insert(id.to_owned())
+    }
+}

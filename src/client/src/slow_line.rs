@@ -1,0 +1,61 @@
+//! Tells a slow line from a server that does not respond.
+//!
+//! A large message can take longer than the timeout, and a small response can wait behind large ones. Arriving bytes show
+//! that. Leaving bytes show nothing, because buffers take them at once, so they get the time of the slowest supported line.
+
+use std::pin::pin;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use async_nats::connection::State;
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::connection::Connection;
+
+/// 64 kbit/s.
+const SENT_BYTES_PER_SECOND_MIN: usize = 8 * 1024;
+/// Fewer bytes within a timeout are only heartbeats and pings.
+const RECEIVED_BYTES_MIN: u64 = 2048;
+
+impl Connection {
+    /// Waits for the response to a message of `sent_bytes`. Returns `None` after `limit`, unless the line is still busy.
+    pub(crate) async fn patiently<T>(
+        &self,
+        limit: Duration,
+        sent_bytes: usize,
+        response: impl Future<Output = T>,
+    ) -> Option<T> {
+        let statistics = self.client().statistics();
+        let mut received = statistics.in_bytes.load(Ordering::Relaxed);
+        let connects = self.connects();
+        let mut response = pin!(response);
+        if let Ok(response) = timeout(limit, &mut response).await {
+            return Some(response);
+        }
+        let sent_by = Instant::now() + Duration::from_secs((sent_bytes / SENT_BYTES_PER_SECOND_MIN) as u64);
+        // Without it, the messages of another subscription could prolong the wait for a lost response forever.
+        let mut round_trip = Box::pin(self.round_trip());
+        let mut has_waited = false;
+        loop {
+            let before = std::mem::replace(&mut received, statistics.in_bytes.load(Ordering::Relaxed));
+            let is_busy = received.saturating_sub(before) >= RECEIVED_BYTES_MIN || Instant::now() < sent_by;
+            if !is_busy || self.connects() != connects || self.client().connection_state() != State::Connected {
+                return None;
+            }
+            if has_waited {
+                self.remark("Waiting for a slow connection or server");
+            }
+            tokio::select! {
+                biased;
+                response = &mut response => return Some(response),
+                () = &mut round_trip => return timeout(limit, response).await.ok(),
+                () = sleep(limit) => has_waited = true,
+            }
+        }
+    }
+
+    /// Counts the connections so far. What was under way on an earlier one may be lost.
+    pub(crate) fn connects(&self) -> u64 {
+        self.client().statistics().connects.load(Ordering::Relaxed)
+    }
+}
