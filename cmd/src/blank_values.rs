@@ -8,31 +8,7 @@ use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command};
 
 use crate::cli;
-
-/// Commands that delete, replace or disconnect, and have neither `--force` nor `--dry-run`.
-const WITHOUT_GUARD: &[&str] = &[
-    "auth account edit",
-    "auth account exports edit",
-    "auth account imports edit",
-    "auth account keys edit",
-    "auth account mappings rm",
-    "auth account pull",
-    "auth account rename",
-    "auth account revocations add",
-    "auth account revocations rm",
-    "auth account sign",
-    "auth callout edit",
-    "auth operator edit",
-    "auth operator restore",
-    "auth user revoke",
-    "migrate cutover",
-    "migrate finish",
-    "migrate rollback",
-    "server request kick",
-    "signal",
-    "store repair apply",
-    "store repair undo",
-];
+use crate::effects::{self, Effects};
 
 /// Flags that select nothing, by the start of their commands.
 const MAY_BE_BLANK: &[(&str, &str)] = &[
@@ -63,18 +39,8 @@ const SELECTORS_OF_EDITS: &[&str] = &["operator", "source"];
 /// The flags that all commands share are left to [`Invocation::context`](cmd_base::invocation::Invocation::context), which knows
 /// what would apply instead.
 pub(crate) fn check(root: &Command, matches: &ArgMatches) -> Result<bool, clap::Error> {
-    let mut command = root;
-    let mut matches = matches;
-    let mut words = Vec::new();
-    while let Some((name, inner)) = matches.subcommand()
-        && let Some(subcommand) = command.find_subcommand(name)
-    {
-        words.push(name);
-        command = subcommand;
-        matches = inner;
-    }
-    let path = words.join(" ");
-    if !is_destructive(&path, command) {
+    let (path, command, matches) = effects::called(root, matches);
+    if !Effects::of(&path).is_destructive() {
         return Ok(false);
     }
     let is_blank = |argument: &&Arg| {
@@ -90,12 +56,6 @@ pub(crate) fn check(root: &Command, matches: &ArgMatches) -> Result<bool, clap::
         "the value of '{blank}' is empty, so nothing was changed\n\n  tip: if it comes from a variable, check that the variable is set\n"
     );
     Err(clap::Error::raw(ErrorKind::ValueValidation, text))
-}
-
-fn is_destructive(path: &str, command: &Command) -> bool {
-    // A hidden `--force` is only accepted for scripts of the official tool.
-    let is_guard = |flag: &Arg| matches!(flag.get_long(), Some("force" | "dry-run")) && !flag.is_hide_set();
-    WITHOUT_GUARD.contains(&path) || command.get_arguments().any(is_guard)
 }
 
 /// Scripts run these at each start, with optional flags such as `--js-domain "$DOMAIN"`.
@@ -124,16 +84,7 @@ mod tests {
     use std::ffi::OsString;
 
     use super::*;
-
-    /// The first or last words of the commands that only read or add. A new command is destructive unless it is listed.
-    const HARMLESS: &str = "
-        bench, cheat, completions, doctor, errors, events, export-config, health, latency, man, pub, raft, reply, req, rtt, schema,
-        serve, service, sub, top, trace, traffic, wait, audit, config, counter, diff, context, server check, server report,
-        server request, server watch, auth nkey, account,
-        add, info, ls, get, find, report, graph, lag, next, pending, why, cat, check, clone, copy, export, gaps, search, state,
-        subjects, view, watch, history, verify, show, dump, hash, du, tree, snapshot, recovery-estimate, to-backup, plan, status,
-        start, assignments, peers, generate, mappings, ok-to-stop, passwd, ping, validate, compare, convert, create, query, backup,
-        diagram, expirations, select, activate, import, kv put, kv update";
+    use crate::effects::tests::commands;
 
     /// Numbers for which 0 means what it says, names nothing that exists, or is documented.
     const ZERO_IS_MEANT: &[&str] = &[
@@ -159,42 +110,10 @@ mod tests {
         "stream rmm seq",
     ];
 
-    fn commands() -> Vec<(String, Command)> {
-        fn walk(path: &str, command: &Command, found: &mut Vec<(String, Command)>) {
-            for subcommand in command.get_subcommands() {
-                let path = format!("{path} {}", subcommand.get_name());
-                if subcommand.has_subcommands() {
-                    walk(&path, subcommand, found);
-                } else {
-                    found.push((path.trim().to_owned(), subcommand.clone()));
-                }
-            }
-        }
-        let mut found = Vec::new();
-        walk("", &cli::definition(), &mut found);
-        found
-    }
-
-    #[test]
-    fn each_command_is_destructive_or_known_to_be_harmless() {
-        let all = commands();
-        let is_harmless = |path: &str| {
-            let is_named = |words: &str| {
-                format!("{path} ").starts_with(&format!("{words} ")) || path.ends_with(&format!(" {words}"))
-            };
-            HARMLESS.split(',').map(str::trim).any(is_named)
-        };
-        let unknown = all.iter().filter(|(path, command)| !is_destructive(path, command) && !is_harmless(path));
-        assert_eq!(unknown.map(|(path, _)| path).collect::<Vec<_>>(), Vec::<&String>::new());
-        for listed in WITHOUT_GUARD {
-            assert!(all.iter().any(|(path, _)| path == listed), "{listed} does not exist");
-        }
-    }
-
     #[test]
     fn no_selector_of_a_destructive_command_can_be_blank() {
         let (mut root, mut rejected) = (cli::definition().ignore_errors(true), 0);
-        for (path, command) in commands().iter().filter(|(path, command)| is_destructive(path, command)) {
+        for (path, command) in commands().iter().filter(|(path, _)| Effects::of(path).is_destructive()) {
             let positionals: Vec<&Arg> = command.get_positionals().collect();
             let takes_value = |argument: &&Arg| argument.get_action().takes_values() && is_selector(path, argument);
             for argument in command.get_arguments().filter(takes_value) {
@@ -222,7 +141,7 @@ mod tests {
         let numbers =
             [TypeId::of::<u64>(), TypeId::of::<i64>(), TypeId::of::<u32>(), TypeId::of::<u8>(), TypeId::of::<usize>()];
         let mut found = Vec::new();
-        for (path, command) in commands().iter().filter(|(path, command)| is_destructive(path, command)) {
+        for (path, command) in commands().iter().filter(|(path, _)| Effects::of(path).is_destructive()) {
             for argument in command.get_arguments().filter(|argument| argument.get_action().takes_values()) {
                 let is_number = numbers.iter().any(|number| argument.get_value_parser().type_id() == *number);
                 if is_number && is_selector(path, argument) && accepts(argument, "0") {

@@ -8,6 +8,7 @@ use clap::{Arg, Args, Command, CommandFactory, FromArgMatches, Parser};
 use cmd_base::global::{GlobalArgs, hidden_options};
 use cmd_base::personality::Personality;
 
+use crate::effects::{self, Effects};
 use crate::{commands, examples, help, mistakes, numbers};
 
 /// The version of nats-server whose behaviour this program follows.
@@ -46,19 +47,9 @@ pub(crate) struct Cli {
     pub(crate) global: GlobalArgs,
     #[command(subcommand)]
     pub(crate) command: commands::Command,
+    #[arg(skip)]
+    pub(crate) effects: Effects,
 }
-
-/// Commands that connect to nothing.
-const OFFLINE: [&str; 7] = ["errors", "config", "store", "auth", "cheat", "completions", "man"];
-/// The commands of `backup` and `raft` that do.
-const ONLINE: [(&str, &str); 6] = [
-    ("backup", "create"),
-    ("backup", "restore"),
-    ("backup", "compare"),
-    ("raft", "ls"),
-    ("raft", "info"),
-    ("raft", "peers"),
-];
 
 /// Where the options are described that all commands share.
 const SHARED_OPTIONS: &str = "Options of all commands, such as --server and --output: nats-rs --help";
@@ -81,25 +72,17 @@ pub(crate) fn for_help() -> Command {
 }
 
 fn with_references(definition: Command) -> Command {
-    let refer = |command: Command, text| refer_to(text, command.args(hidden_options()));
-    let referring = definition.mut_subcommands(|command| match command.get_name() {
-        name if OFFLINE.contains(&name) => refer(command, SHARED_OPTIONS_OFFLINE),
-        "backup" | "raft" => {
-            let noun = command.get_name().to_owned();
-            refer(command, SHARED_OPTIONS).mut_subcommands(|verb| {
-                let is_online = ONLINE.contains(&(noun.as_str(), verb.get_name()));
-                refer_to(if is_online { SHARED_OPTIONS } else { SHARED_OPTIONS_OFFLINE }, verb)
-            })
-        }
-        _ => refer(command, SHARED_OPTIONS),
-    });
-    help::hide_duplicates(referring)
+    help::hide_duplicates(definition.mut_subcommands(|command| refer("", command.args(hidden_options()))))
 }
 
-/// Ends the help of a command, and of those below it, with a text.
-fn refer_to(text: &'static str, command: Command) -> Command {
-    let command = command.mut_args(without_empty_list);
-    command.after_help(text).mut_subcommands(|command| refer_to(text, command))
+/// Ends the help of a command, and of those below it, with a reference to the shared options.
+fn refer(parent: &str, command: Command) -> Command {
+    let path = format!("{parent} {}", command.get_name());
+    let path = path.trim_start();
+    // A context saves the flags of a connection.
+    let takes_server = effects::connects(path) || parent == "context";
+    let text = if takes_server { SHARED_OPTIONS } else { SHARED_OPTIONS_OFFLINE };
+    command.mut_args(without_empty_list).after_help(text).mut_subcommands(|command| refer(path, command))
 }
 
 /// Some arguments have values that are hidden, because their help explains them: an empty list would say nothing.
@@ -128,6 +111,7 @@ pub(crate) fn parse_with(definition: Command, arguments: &[OsString]) -> Result<
         numbers::matches(&mut for_help(), arguments).err().unwrap_or(error)
     })?;
     let mut cli = Cli::from_arg_matches(&matches).map_err(|error| error.format(&mut command))?;
+    cli.effects = Effects::of(&effects::called(&command, &matches).0);
     cli.global.is_destructive = crate::blank_values::check(&command, &matches)?;
     cli.global.record_typed(&matches);
     cli.global.personality = personality(arguments);

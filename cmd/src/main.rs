@@ -11,6 +11,7 @@ mod commands;
 mod completion;
 mod dialog;
 mod early_flags;
+mod effects;
 mod examples;
 mod explanation;
 mod generate;
@@ -152,6 +153,11 @@ fn run_command(cli: Cli, arguments: &[OsString]) -> Result<ExitCode, CommandErro
     let needs_threads = cli.command.needs_threads();
     runtime::run(cli.global, needs_threads, async |invocation| match commands::run(cli.command, invocation).await {
         Ok(()) => Ok(()),
+        Err(error) if cli.effects.changes_server() && error.leaves_outcome_open() => {
+            let error = error
+                .hint("the outcome is unknown: the server may have carried out the last request, or may still do so");
+            Err(explanation::explained(error, arguments, invocation).await)
+        }
         Err(error) => Err(explanation::explained(error, arguments, invocation).await),
     })?;
     Ok(ExitCode::SUCCESS)
