@@ -94,6 +94,11 @@ fn the_backups_that_c8804cb2_made_of_busy_streams_restore() {
 }
 
 #[test]
+fn no_command_harms_data_in_use() {
+    succeed(&mut script("tools/in_use/run.py"));
+}
+
+#[test]
 fn clients_log_in_with_oidc_tokens() {
     succeed(&mut script("oidc/run.py"));
 }
@@ -180,6 +185,11 @@ mod repeated {
         if has_programs(&["valgrind", "strace"]) {
             succeed(&mut script("counts/run.py"));
         }
+    }
+
+    #[test]
+    fn no_command_harms_data_in_use_on_nats_server() {
+        succeed(script("tools/in_use/run.py").arg("nats-server"));
     }
 
     #[test]
