@@ -10,6 +10,7 @@ use cmd_base::argument;
 use cmd_base::condition::ExpressionFlag;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
+use cmd_base::local_file;
 use cmd_base::output::{Block, Columns};
 use jetstream_api::{ClusterInfo, StreamInfo};
 
@@ -70,7 +71,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         if path.as_os_str() == "-" {
             return Ok(invocation.output.text(&graph)?);
         }
-        std::fs::write(path, graph).map_err(|error| {
+        local_file::write(path, graph).map_err(|error| {
             CommandError::from(std::io::Error::new(error.kind(), format!("cannot write {}: {error}", path.display())))
         })?;
     }
@@ -152,6 +153,12 @@ pub(crate) fn remark_unlisted<T>(listed: &Listed<T>, noun: &str, invocation: &In
     for (name, reason) in &listed.offline {
         invocation.remark(&format!("The {noun} {name} is offline: {reason}"));
     }
+}
+
+/// Returns the entries of a list, and prints which ones it lacks.
+pub(crate) fn responding<T>(listed: Listed<T>, noun: &str, invocation: &Invocation) -> Vec<T> {
+    remark_unlisted(&listed, noun, invocation);
+    listed.items
 }
 
 /// The API level that an asset needs.
