@@ -123,10 +123,11 @@ def old_keys_that_look_new_are_not_deleted(site: BusySite) -> None:
     bucket.write("a=2")
     same(outcomes(bucket.revert(9)), {"a": "removed"})
 
-    bucket = Bucket(site, "AGED", max_age=10**9, allow_msg_ttl=True).deploy("a=1", "")
+    bucket = Bucket(site, "AGED", max_age=10**9).deploy("a=1", "")
     wait_until("the value has expired", lambda: not bucket.values())
     assert "expired" in bucket.revert(9)["warnings"][0]
-    bucket.write("a=2", ttl="never")
+    bucket.edit(max_age=0, allow_msg_ttl=True)
+    bucket.write("a=2")
     same(outcomes(bucket.revert(9)), {"a": "expired"})
 
     bucket = Bucket(site, "YOUNG").deploy("a=1", "")
