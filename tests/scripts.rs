@@ -193,6 +193,11 @@ mod repeated {
     }
 
     #[test]
+    fn a_project_outside_the_checkout_embeds_the_server() {
+        succeed(&mut script("embed/run.py"));
+    }
+
+    #[test]
     fn mqtt_in_a_cluster() {
         succeed(script("mqtt/run.py").arg("--cluster").env("TEST_SIZE", "sample"));
     }

@@ -22,6 +22,8 @@ mod names;
 mod nats_top;
 mod numbers;
 mod runtime;
+mod server_log;
+mod server_signals;
 mod spelling;
 
 use std::ffi::OsString;

@@ -61,6 +61,7 @@ const LAYERS: &[(&str, u8)] = &[
     ("cmd-migrate", 6),
     ("cmd-server", 6),
     ("nats-rs", 7),
+    ("nats-rs-embed", 7),
     ("tests", 8),
 ];
 
@@ -310,6 +311,7 @@ fn folder_of(package: &str) -> PathBuf {
     match package.strip_prefix("cmd-") {
         Some(name) => root().join("cmd").join(name),
         None if package == "nats-rs" => root().join("cmd"),
+        None if package == "nats-rs-embed" => root().join("src/embed"),
         None if package == "tui" => root().join("tui"),
         None => root().join("src").join(package),
     }

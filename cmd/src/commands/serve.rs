@@ -4,12 +4,15 @@
 
 use std::ffi::OsString;
 use std::io::Write;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::ExitCode;
 
 use cmd_base::error::CommandError;
-use options::{ConfigInputs, FlagOverrides, Invocation, Loaded, ServeArguments, Warning};
-use server::{Server, Start, StartError};
+use options::{Invocation, Loaded, LoggingOptions, ServeArguments, Warning};
+use server::{ConfigSource, Server, Start};
+
+use crate::server_log;
+use crate::server_signals::{self, EarlySignals};
 
 /// The name under which messages on standard error are printed; scripts look for it.
 const PROGRAM: &str = "nats-server";
@@ -161,20 +164,44 @@ fn serve(arguments: ServeArguments) -> ExitCode {
     let file = arguments.config_file.as_ref().map(PathBuf::from);
     let reload: Option<server::Reload> =
         file.is_some().then(|| -> server::Reload { Box::new(move || load(&arguments)) });
-    let logging = &loaded.options.logging;
+    run_as_process(Start { loaded, file, reload, git_commit: env!("NATS_RS_GIT_COMMIT"), configure_log })
+}
+
+/// Runs a server with what belongs to the whole process: signals, the limit of open files, the log and the panic hook.
+fn run_as_process(start: Start) -> ExitCode {
+    let early = EarlySignals::catch();
+    let logging = &start.loaded.options.logging;
     let logs_here = logging.file.is_none() && !logging.syslog && logging.remote_syslog.is_none();
-    match Server::start(Start { loaded, file, reload, git_commit: env!("NATS_RS_GIT_COMMIT") }) {
-        Ok(server) => {
-            server::report_faults_in_log();
-            match server.wait() {
-                Ok(()) => ExitCode::SUCCESS,
-                Err(fault) => fail(&fault.to_string()),
-            }
-        }
-        // The log has the reason, and this is where it goes.
-        Err(error) if logs_here && !matches!(error, StartError::Log(_)) => ExitCode::FAILURE,
-        Err(error) => fail(&error.to_string()),
+    if let Err(error) = configure_log(logging) {
+        return fail(&error);
     }
+    // Connections and streams need a file each.
+    if let Err(error) = platform::raise_open_file_limit() {
+        tracing::debug!("Cannot raise the limit of open files: {error}");
+    }
+    let before_ready = move |commands| {
+        server_signals::listen(commands, early);
+        threads::fault::report_faults_in_log();
+        platform::release_code_pages();
+    };
+    let mut server = match Server::start(start, before_ready) {
+        Ok(server) => server,
+        Err(error) => {
+            tracing::error!(target: server::FATAL, "{error}");
+            server_log::flush();
+            return if logs_here { ExitCode::FAILURE } else { fail(&error.to_string()) };
+        }
+    };
+    let ended = server.wait();
+    server_log::flush();
+    match ended {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(fault) => fail(&fault.to_string()),
+    }
+}
+
+fn configure_log(options: &LoggingOptions) -> Result<(), String> {
+    server_log::configure(options).map_err(|error| error.to_string())
 }
 
 /// Converts the store if it is that of a clustered nats-server. The server logs the plan with the other warnings.
@@ -211,30 +238,10 @@ fn check(arguments: &ServeArguments) -> ExitCode {
 
 /// Reads the file, puts the flags over it, and refuses what can't be served.
 fn load(arguments: &ServeArguments) -> Result<Loaded, String> {
-    let read_file = |path: &Path| std::fs::read(path);
-    let environment = |name: &str| std::env::var(name).ok();
-    let inputs = ConfigInputs { read_file: &read_file, environment: &environment };
-    let loaded = match &arguments.config_file {
-        Some(file) => options::load_file(Path::new(file), inputs),
-        None => options::load_text("flags", b"", inputs),
-    };
-    let mut loaded = loaded.map_err(|errors| errors.to_string())?;
-    if arguments.config_file.is_none() {
-        // There is nothing to look at in a file that is not there.
-        loaded.warnings.clear();
-    }
-    apply(&arguments.overrides, &mut loaded)?;
-    options::validate(&loaded.options, &loaded.origins).map_err(|errors| errors.to_string())?;
-    loaded.warnings.extend(options::surprises(&loaded.options, &loaded.origins));
-    let unbuilt = options::unbuilt(&loaded.options, &loaded.origins);
-    if unbuilt.is_empty() {
-        return Ok(loaded);
-    }
-    Err(unbuilt.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n"))
-}
-
-fn apply(overrides: &FlagOverrides, loaded: &mut Loaded) -> Result<(), String> {
-    overrides.apply(&mut loaded.options).map_err(|conflict| conflict.to_string())
+    let source = arguments.config_file.as_ref().map_or(ConfigSource::Defaults, |file| ConfigSource::File(file.into()));
+    server::load_config(&source, |loaded| {
+        arguments.overrides.apply(&mut loaded.options).map_err(|conflict| conflict.to_string())
+    })
 }
 
 fn print(text: &str) {

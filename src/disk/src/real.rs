@@ -4,6 +4,7 @@ use std::fs::{self, OpenOptions, TryLockError};
 use std::io::{self, IoSlice};
 use std::os::unix::fs::{DirBuilderExt, FileExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, LazyLock, OnceLock};
 
 use clock::Timestamp;
@@ -53,7 +54,8 @@ impl Disk for RealDisk {
         }
         let file = wait_for(|| with_room(|| options.open(path)))
             .map_err(|source| Error::new(Operation::Open, path, source))?;
-        Ok(Arc::new(RealFile { file, path: path.to_owned(), _counted: OPEN_FILES.count_one() }))
+        let is_locked = AtomicBool::new(false);
+        Ok(Arc::new(RealFile { file, path: path.to_owned(), is_locked, _counted: OPEN_FILES.count_one() }))
     }
 
     fn open_files(&self) -> Arc<OpenFiles> {
@@ -133,7 +135,19 @@ impl Disk for RealDisk {
 struct RealFile {
     file: fs::File,
     path: PathBuf,
+    is_locked: AtomicBool,
     _counted: Counted,
+}
+
+impl Drop for RealFile {
+    /// Closing ends a lock only with the last copy of the descriptor. A child process that another thread is starting has such a
+    /// copy until it executes its program, and a server that restarts in that moment would find its store locked.
+    fn drop(&mut self) {
+        if *self.is_locked.get_mut() {
+            // After a failure, the lock still ends with the descriptor.
+            let _ = self.file.unlock();
+        }
+    }
 }
 
 impl RealFile {
@@ -187,7 +201,9 @@ impl File for RealFile {
                 TryLockError::WouldBlock => io::Error::from(io::ErrorKind::WouldBlock),
             };
             self.error(Operation::Lock)(source)
-        })
+        })?;
+        self.is_locked.store(true, Ordering::Relaxed);
+        Ok(())
     }
 
     fn advise(&self, advice: Advice) {
@@ -196,5 +212,23 @@ impl File for RealFile {
 
     fn path(&self) -> &Path {
         &self.path
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_lock_ends_although_its_descriptor_has_a_copy() {
+        let (file, path) = tempfile::NamedTempFile::new().unwrap().into_parts();
+        let _of_a_child = file.try_clone().unwrap();
+        let file =
+            RealFile { file, path: path.to_path_buf(), is_locked: false.into(), _counted: OPEN_FILES.count_one() };
+        file.try_lock().unwrap();
+        let second = RealDisk.open(&path, OpenMode::Read).unwrap();
+        assert!(second.try_lock().is_err());
+        drop(file);
+        second.try_lock().unwrap();
     }
 }

@@ -4,18 +4,17 @@
 //! good. So a file whose content is checked is read page by page, with [`FILLER`] in place of the pages that fail. Its reader then
 //! finds damage where the fault is, and treats it like any other.
 
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::Ordering;
 
 use crate::access::File;
 use crate::error::Result;
+use crate::thread_group::ThreadGroup;
 
 /// Stands for a byte that cannot be read. Zeros would pass for space that was never written.
 pub const FILLER: u8 = 0xff;
 
 /// The operating system reads this much at once, or nothing.
 pub(crate) const PAGE_LEN: usize = 4096;
-
-static UNREADABLE_READS: AtomicU64 = AtomicU64::new(0);
 
 /// The result of [`read_past_damage`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -54,15 +53,15 @@ pub fn read_past_damage(file: &dyn File, buffer: &mut [u8], offset: u64) -> Resu
         salvaged.len += len;
     }
     if let Some(at) = first_unreadable {
-        UNREADABLE_READS.fetch_add(1, Ordering::Relaxed);
+        ThreadGroup::current().unreadable_reads.fetch_add(1, Ordering::Relaxed);
         tracing::warn!("Disk damage: {error}; {} bytes are unreadable, the first at {at}", salvaged.unreadable_len);
     }
     Ok(salvaged)
 }
 
-/// How many reads of this process have met pages that the device cannot return.
+/// How many reads of the caller's [`ThreadGroup`] have met pages that the device cannot return.
 pub fn unreadable_reads() -> u64 {
-    UNREADABLE_READS.load(Ordering::Relaxed)
+    ThreadGroup::current().unreadable_reads.load(Ordering::Relaxed)
 }
 
 #[cfg(test)]

@@ -6,30 +6,19 @@
 use std::cell::Cell;
 use std::marker::PhantomData;
 use std::ops::Deref;
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, LazyLock, Mutex, PoisonError, Weak};
+use std::sync::LazyLock;
 use std::time::{Duration, Instant};
+
+use crate::thread_group::{NOT_WAITING, ThreadGroup, set_waits_since};
 
 /// The disk hangs while one operation takes longer.
 const OPERATION_MAX: Duration = Duration::from_secs(2);
 
-const NOT_WAITING: u64 = u64::MAX;
-
+/// Threads record the start of an operation in milliseconds after this.
 static ORIGIN: LazyLock<Instant> = LazyLock::new(Instant::now);
-
-/// The `WAITS_SINCE` of each thread that has used the disk.
-static THREADS: Mutex<Vec<Weak<AtomicU64>>> = Mutex::new(Vec::new());
 
 thread_local! {
     static IS_DISKLESS: Cell<bool> = const { Cell::new(false) };
-    /// When the current operation began, in milliseconds after `ORIGIN`.
-    static WAITS_SINCE: Arc<AtomicU64> = {
-        let since = Arc::new(AtomicU64::new(NOT_WAITING));
-        let mut threads = THREADS.lock().unwrap_or_else(PoisonError::into_inner);
-        threads.retain(|thread| thread.strong_count() > 0);
-        threads.push(Arc::downgrade(&since));
-        since
-    };
 }
 
 /// While it exists, its thread must wait neither for a file nor for a lock whose holder may do so.
@@ -70,22 +59,20 @@ pub fn assert_may_wait() {
 #[track_caller]
 pub fn wait_for<T>(operation: impl FnOnce() -> T) -> T {
     assert_may_wait();
-    let set = |millis| _ = WAITS_SINCE.try_with(|since| since.store(millis, Ordering::Relaxed));
-    set(ORIGIN.elapsed().as_millis() as u64);
+    set_waits_since(ORIGIN.elapsed().as_millis() as u64);
     let outcome = operation();
-    set(NOT_WAITING);
+    set_waits_since(NOT_WAITING);
     outcome
 }
 
-/// Whether a thread of this process has been in one operation for more than two seconds.
+/// Whether a thread of the caller's [`ThreadGroup`] has been in one operation for more than two seconds.
 pub fn hangs() -> bool {
     hanging_for().is_some()
 }
 
 /// Returns for how long the disk [`hangs`], counted from the start of that operation.
 pub fn hanging_for() -> Option<Duration> {
-    let threads = THREADS.lock().unwrap_or_else(PoisonError::into_inner);
-    let since = threads.iter().filter_map(Weak::upgrade).map(|since| since.load(Ordering::Relaxed)).min()?;
+    let since = ThreadGroup::current().waits_since()?;
     ORIGIN.elapsed().checked_sub(Duration::from_millis(since)).filter(|waited| *waited > OPERATION_MAX)
 }
 
@@ -111,8 +98,9 @@ impl<T: Send + 'static> Deref for ClosedAside<T> {
 impl<T: Send + 'static> Drop for ClosedAside<T> {
     fn drop(&mut self) {
         if let Some(value) = self.0.take_if(|_| !may_wait()) {
+            let close = ThreadGroup::current().enlist(move || drop(value));
             // Without a thread, it is closed here after all.
-            let _ = std::thread::Builder::new().name("close".to_owned()).spawn(move || drop(value));
+            let _ = std::thread::Builder::new().name("close".to_owned()).spawn(close);
         }
     }
 }

@@ -5,6 +5,8 @@
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::thread;
 
+use crate::thread_group::ThreadGroup;
+
 /// How many outcomes of a worker may wait for the one who takes them, beside the one it works on.
 const WAITING_MAX: usize = 1;
 
@@ -33,7 +35,7 @@ pub fn work_in_order<I: Sync, O: Send, E>(
             let (sender, receiver) = sync_channel(WAITING_MAX);
             let work = &work;
             let run = move || fill(items.iter().skip(lane).step_by(lanes), work, &sender);
-            if thread::Builder::new().spawn_scoped(scope, run).is_err() {
+            if thread::Builder::new().spawn_scoped(scope, ThreadGroup::current().enlist(run)).is_err() {
                 // No more threads to be had: those that run end as soon as nobody takes what they made.
                 outcomes.clear();
                 return items.iter().try_for_each(|item| take(work(item)));

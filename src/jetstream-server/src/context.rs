@@ -68,6 +68,7 @@ pub(crate) struct JetStreamContext {
     pub(crate) set_aside: parking_lot::Mutex<()>,
     /// Whether streams were recovered at the start.
     is_recovered: AtomicBool,
+    is_recovery_cancelled: AtomicBool,
     membership: Option<Arc<dyn Membership>>,
 }
 
@@ -101,6 +102,7 @@ impl JetStreamContext {
             erasures: Erasures::default(),
             set_aside: Default::default(),
             is_recovered: AtomicBool::new(false),
+            is_recovery_cancelled: AtomicBool::new(false),
             membership,
         }
     }
@@ -145,6 +147,15 @@ impl JetStreamContext {
     /// Whether streams were recovered at the start; until then requests are answered with an error.
     pub(crate) fn is_recovered(&self) -> bool {
         self.is_recovered.load(Ordering::Acquire)
+    }
+
+    /// Lets the recovery end after the streams that it has begun to open.
+    pub(crate) fn cancel_recovery(&self) {
+        self.is_recovery_cancelled.store(true, Ordering::Release);
+    }
+
+    pub(crate) fn is_recovery_cancelled(&self) -> bool {
+        self.is_recovery_cancelled.load(Ordering::Acquire)
     }
 
     /// Returns where and how streams are stored.

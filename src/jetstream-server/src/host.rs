@@ -228,7 +228,7 @@ impl JetStream {
             threads: Mutex::default(),
             _hold: hold,
         };
-        jetstream.start_threads().map_err(JetStreamError::Thread)?;
+        jetstream.start_threads().inspect_err(|_| jetstream.stop()).map_err(JetStreamError::Thread)?;
         Ok(jetstream)
     }
 
@@ -254,6 +254,9 @@ impl JetStream {
         let janitor = self.janitor.start(&self.context, self.cluster().cloned(), &self.accounts);
         self.threads.lock().push(janitor.map_err(JetStreamError::Thread)?);
         self.configure(options);
+        if self.context.is_recovery_cancelled() {
+            return Ok(());
+        }
         if let Some(cluster) = self.cluster() {
             cluster.start(options, &self.context, &self.accounts).map_err(JetStreamError::Thread)?;
         } else if self.context.directory.is_clustered() {
@@ -347,6 +350,12 @@ impl JetStream {
         }
         if self.cluster().is_none() {
             crate::recover::recover(&self.context, &new);
+        }
+        if self.context.is_recovery_cancelled() {
+            // The accounts may lack streams, so they take no requests: a client could create a stream over the files of one that
+            // was not opened. They are listed so that the stop finds their open streams.
+            self.accounts.write().extend(new.into_iter().map(|account| (account.name().to_owned(), account)));
+            return;
         }
         for account in &new {
             account.find_missing_consumers();
@@ -453,7 +462,8 @@ impl JetStream {
             // What has ended a thread was told when it happened.
             let _ = thread.join();
         }
-        context.workers.clear();
+        context.transfer_pool.close();
+        context.workers.close();
         context.flusher.close();
         if let Err(error) = context.journal.close() {
             tracing::error!("Cannot sync the latest streams and consumers; the next start completes them: {error}");

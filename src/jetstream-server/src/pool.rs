@@ -66,6 +66,8 @@ struct State {
     /// Whether a thread was woken and has not taken anything yet. It wakes the next one if more waits.
     is_waking: bool,
     has_stopped: bool,
+    /// Whether the threads have ended.
+    is_closed: bool,
 }
 
 impl Pool {
@@ -93,6 +95,9 @@ impl Pool {
     pub(super) fn run(&self, owner: Arc<StreamOwner>) {
         if !owner.is_queued.swap(true, Ordering::AcqRel) {
             let mut state = self.state.lock();
+            if state.is_closed {
+                return;
+            }
             state.runs.push(account_of(&owner), owner);
             self.unlock(state);
         }
@@ -102,6 +107,9 @@ impl Pool {
     pub(super) fn push(&self, owner: Arc<StreamOwner>, job: Job, batch: &Batch) -> bool {
         let is_own = self.plan.first_batch.wrapping_sub(batch.thread()) < self.plan.threads();
         let mut state = self.state.lock();
+        if state.is_closed {
+            return false;
+        }
         let are_threads_busy = usize::from(state.jobs_under_way) + state.jobs.len() >= usize::from(self.plan.jobs);
         match job {
             Job::Sync(SyncTarget::Messages, request)
@@ -125,9 +133,10 @@ impl Pool {
         }
     }
 
-    /// Drops what came after the threads had ended, so that its streams are freed.
-    pub(super) fn clear(&self) {
-        let late = std::mem::take(&mut *self.state.lock());
+    /// Drops what comes after the threads have ended. A stream that waited here would keep the pool and the Raft log open.
+    pub(super) fn close(&self) {
+        let closed = State { has_stopped: true, is_closed: true, ..State::default() };
+        let late = std::mem::replace(&mut *self.state.lock(), closed);
         drop(late);
     }
 

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use clock::{Rng, Timestamp};
+use disk::ThreadGroup;
 use jetstream_api::StreamConfig;
 use server_core::Batch;
 use store::FoundAsset;
@@ -24,7 +25,7 @@ const THREADS_PER_CORE: usize = 4;
 /// What is said of a stream whose metadata is there alone.
 pub(super) const IS_MISSING: &str = "is lost: its directory is missing, unless another server has deleted the stream";
 
-/// Opens all streams of `accounts`; returns when they can be used.
+/// Opens all streams of `accounts`; returns when they can be used. A cancelled recovery leaves the rest closed.
 pub(super) fn recover(context: &Arc<JetStreamContext>, accounts: &[Arc<JsAccount>]) {
     let mut found = Vec::new();
     for account in accounts {
@@ -42,6 +43,9 @@ pub(super) fn recover(context: &Arc<JetStreamContext>, accounts: &[Arc<JsAccount
         account.set_missing(missing);
     }
     side_by_side(context, RECOVERY_BATCH, &found, |(account, stream), batch| {
+        if context.is_recovery_cancelled() {
+            return;
+        }
         if let Err(fault) = fault::catch(|| recover_stream(context, account, stream, batch)) {
             fault.report(format_args!("the stream '{} > {}' stays offline", account.name(), stream.name));
             let reason = "it can't be opened: internal fault".to_owned();
@@ -65,14 +69,18 @@ pub(super) fn side_by_side<T: Sync>(
             let next = &next;
             let work = &work;
             let number = first_batch - u16::try_from(index).unwrap_or(0);
-            scope.spawn(move || {
+            let run = move || {
                 let mut batch = Batch::new(number, Rng::from_system());
                 while let Some(one) = all.get(next.fetch_add(1, Ordering::Relaxed)) {
                     batch.begin(context.clock.now());
                     work(one, &mut batch);
                     batch.flush();
                 }
-            });
+            };
+            // Streams must also stop when the system has no thread left.
+            if std::thread::Builder::new().spawn_scoped(scope, ThreadGroup::current().enlist(run)).is_err() {
+                return run();
+            }
         }
     });
 }

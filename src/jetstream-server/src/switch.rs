@@ -7,7 +7,9 @@ use std::time::Duration;
 use arc_swap::ArcSwapOption;
 use clock::Clock;
 use options::Options;
+use parking_lot::Mutex;
 use server_core::Published;
+use threads::fault;
 
 use super::cluster::AccountLoader;
 use super::{JetStream, JetStreamError};
@@ -15,6 +17,8 @@ use super::{JetStream, JetStreamError};
 /// JetStream while it is on.
 pub struct JetStreamSwitch {
     running: ArcSwapOption<JetStream>,
+    /// Whether the thread `recovery` runs. The lock decides whether that thread or the caller of `stop` stops JetStream.
+    is_recovering: Mutex<bool>,
     was_removed: AtomicBool,
     /// Cleared by the first removal: a reload is no restart, and must not bring a removed server back.
     may_join_again: AtomicBool,
@@ -35,6 +39,7 @@ impl JetStreamSwitch {
     pub fn new(load_account: impl Fn(&str) + Send + Sync + 'static) -> Self {
         Self {
             running: ArcSwapOption::empty(),
+            is_recovering: Mutex::new(false),
             was_removed: false.into(),
             may_join_again: true.into(),
             is_start_due: false.into(),
@@ -84,12 +89,27 @@ impl JetStreamSwitch {
         let switch = Arc::clone(self);
         let options = Arc::clone(options);
         let recover = move || {
-            let recovered = jetstream.recover(&options).inspect_err(|_| switch.stop());
+            let recovered = fault::catch(|| jetstream.recover(&options)).unwrap_or_else(|fault| {
+                fault.report("the recovery of the streams has ended");
+                Err(JetStreamError::Fault)
+            });
+            *switch.is_recovering.lock() = false;
+            if jetstream.context().is_recovery_cancelled() {
+                jetstream.stop();
+            } else if recovered.is_err() {
+                switch.stop();
+            }
+            drop(jetstream);
             // The receiver is gone if the server stops meanwhile.
             let _ = sender.send(recovered);
             ended();
         };
-        threads::tasks::start_plain_thread("recovery".to_owned(), || {}, recover).map_err(JetStreamError::Thread)?;
+        *self.is_recovering.lock() = true;
+        if let Err(error) = threads::tasks::start_plain_thread("recovery".to_owned(), || {}, recover) {
+            *self.is_recovering.lock() = false;
+            self.stop();
+            return Err(JetStreamError::Thread(error));
+        }
         Ok(Some(Recovery(outcome)))
     }
 
@@ -152,8 +172,16 @@ impl JetStreamSwitch {
     }
 
     /// Ends JetStream, if it is on; everything is durable on return.
+    ///
+    /// During the recovery it returns at once, because opening a stream can take minutes. The recovery then begins no further
+    /// stream, and its thread ends JetStream.
     pub fn stop(&self) {
-        if let Some(jetstream) = self.running.swap(None) {
+        let is_recovering = self.is_recovering.lock();
+        let Some(jetstream) = self.running.swap(None) else { return };
+        if *is_recovering {
+            jetstream.context().cancel_recovery();
+        } else {
+            drop(is_recovering);
             jetstream.stop();
         }
     }

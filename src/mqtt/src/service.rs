@@ -133,9 +133,13 @@ impl Mqtt {
 }
 
 impl Drop for Mqtt {
-    /// The accounts refer to the server that holds them.
+    /// The accounts refer to the server that holds them, and the sessions without a connection to their account.
     fn drop(&mut self) {
-        self.server.accounts.lock().clear();
+        let accounts = std::mem::take(&mut *self.server.accounts.lock());
+        for account in accounts.values() {
+            let offline = std::mem::take(&mut *account.offline.lock());
+            drop(offline);
+        }
     }
 }
 

@@ -3,10 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use account::AccountName;
+use clock::Now;
 use protocol::{ClosedReason, ServerError};
-use server_core::{AccountCounters, AccountDirectory, AccountState, ConnectionCommand, ConnectionKind};
+use server_core::{AccountCounters, AccountDirectory, AccountState, Batch, ConnectionCommand, ConnectionKind};
 
 use crate::shared::Shared;
 
@@ -42,6 +44,29 @@ impl Accounts {
         }
         self.directory.sweep();
     }
+}
+
+/// Longer than any reply is awaited.
+const CENTURY: Duration = Duration::from_hours(100 * 365 * 24);
+
+/// Ends the subscriptions and the open requests that are left after the stop. Accounts refer to each other through them, and would
+/// otherwise stay in memory, with all that their receivers hold.
+pub(crate) fn release(shared: &Shared, batch: &mut Batch) {
+    let accounts = shared.peering.accounts.list();
+    for account in &accounts {
+        server_core::remove_services(account);
+        for subscription in account.interest.collect(|_| true) {
+            if subscription.close() {
+                account.interest.remove(&subscription);
+            }
+        }
+    }
+    let now = shared.clock.now();
+    batch.begin(Now { mono: now.mono + CENTURY, ..now });
+    for account in &accounts {
+        server_core::sweep_replies(batch, &shared.published.counters, &shared.published.view(), account);
+    }
+    batch.flush();
 }
 
 /// Whether an account has too many clients or leafnodes, counting those on other servers.

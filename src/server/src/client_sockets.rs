@@ -68,6 +68,20 @@ impl ClientPorts {
         self.address(port).map(|address| process_files::urls_of(port.names(options).1, address)).unwrap_or_default()
     }
 
+    /// The URL of the standard port for a client on this machine. It keeps a host name, which a certificate may need.
+    pub(crate) fn local_url(&self, options: &Options) -> String {
+        let (_, scheme) = ClientPort::Standard.names(options);
+        let address = self.standard();
+        let host = &options.server.host;
+        if address.ip().is_unspecified() {
+            format!("{scheme}://127.0.0.1:{}", address.port())
+        } else if host.contains(':') {
+            format!("{scheme}://{address}")
+        } else {
+            format!("{scheme}://{host}:{}", address.port())
+        }
+    }
+
     /// What INFO says: the advertised address, or the one listened on.
     pub(crate) fn advertised(&self, options: &Options) -> ClientAddress {
         let text = options.server.client_advertise.as_deref();

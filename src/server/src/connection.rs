@@ -117,6 +117,13 @@ pub(crate) struct Driver {
     has_hung_up: bool,
 }
 
+impl Drop for Driver {
+    /// A stop drops the tasks of connections that have not ended in time, while others may still refer to their links.
+    fn drop(&mut self) {
+        self.link.close();
+    }
+}
+
 impl Driver {
     fn new(context: &Rc<ThreadContext>, socket: TcpStream, remote: SocketAddr, setup: ConnectionSetup) -> Self {
         let shared = &context.shared;

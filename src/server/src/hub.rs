@@ -1,7 +1,6 @@
 //! The owner of options, accounts and listeners: starting, commands, stopping.
 
-use std::net::SocketAddr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Weak};
 use std::thread::JoinHandle;
 use std::time::Duration;
@@ -9,19 +8,19 @@ use std::time::Duration;
 use account::ConnectionType;
 use clock::{Clock, Rng};
 use jetstream_server::{JetStreamSwitch, Recovery};
-use options::{Loaded, Options};
+use options::{Loaded, LoggingOptions, Options};
 use protocol::ClosedReason;
 use server_core::{Batch, ConnectionCommand, Published, install_services, sweep_replies};
 use server_links::{PeerSettings, PeerSetup, Peering, PortKind};
-use threads::fault::Fault;
+use threads::fault::{self, Fault};
 use tokio::sync::{Notify, mpsc, oneshot, watch};
 
 use crate::accounts::Accounts;
 use crate::client_port::ClientPort;
 use crate::client_sockets::ClientPorts;
 use crate::events::{Events, Requests};
-use crate::hub_command::HubCommand;
-use crate::identity::Identity;
+use crate::hub_command::{HubCommand, JetStreamState};
+use crate::identity::{EMULATED_VERSION, IMPLEMENTATION, IMPLEMENTATION_VERSION, Identity};
 use crate::monitor_http::MonitorHttp;
 use crate::network::{NetworkThread, ThreadContext};
 use crate::newcomers::Newcomers;
@@ -31,16 +30,17 @@ use crate::process_files::{self, Ports};
 use crate::publish_view::{ViewError, build_view};
 use crate::readiness::Readiness;
 use crate::registry::Registry;
-use crate::report::Reports;
+use crate::report::{RECOVERING, Reports};
 use crate::resolver::{self, AccountStore, Resolver};
 use crate::session::ConnectionSetup;
 use crate::shared::{AccountRequest, Logins, Shared};
+use crate::start::{Reload, Start};
 use crate::start_error::StartError;
 use crate::system::SystemTask;
 use crate::tls::{PreparedTls, PublishedTls};
 
-/// Commands that may wait for the hub; whoever sends more is told that it is busy.
-const COMMANDS_MAX: usize = 64;
+/// The target of the events in the log that end the server.
+pub const FATAL: &str = "fatal";
 
 /// How long connections have for what is still to be written when the server stops.
 const STOP_GRACE: Duration = Duration::from_secs(2);
@@ -54,110 +54,17 @@ const SWEEP_BATCH: u16 = u16::MAX - 2;
 /// How often the hub looks whether they are gone.
 const STOP_POLL: Duration = Duration::from_millis(5);
 
-/// Reads the configuration again, flags included.
-pub type Reload = Box<dyn Fn() -> Result<Loaded, String> + Send>;
-
-/// What a server is started with.
-pub struct Start {
-    /// The options, flags merged in.
-    pub loaded: Loaded,
-    /// The configuration file, if there is one.
-    pub file: Option<PathBuf>,
-    /// Reads the configuration again; `None` without a file.
-    pub reload: Option<Reload>,
-    /// The commit of the program; empty if it is not known.
-    pub git_commit: &'static str,
-}
-
-impl std::fmt::Debug for Start {
-    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        out.debug_struct("Start").field("file", &self.file).finish_non_exhaustive()
-    }
-}
-
 /// A server had to stop because of a fault of its own.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("the server stopped because of an internal fault; see its log")]
 pub struct ServerFault;
-
-/// A running server.
-#[derive(Debug)]
-pub struct Server {
-    hub: JoinHandle<Result<Result<(), ServerFault>, Fault>>,
-    commands: mpsc::Sender<HubCommand>,
-    address: SocketAddr,
-    monitor_address: Option<SocketAddr>,
-}
-
-impl Server {
-    /// Starts a server: opens its ports, then accepts.
-    ///
-    /// # Errors
-    /// Ports that can't be opened, accounts that don't fit together.
-    pub fn start(start: Start) -> Result<Self, StartError> {
-        Self::begin(start).inspect_err(|error| {
-            tracing::error!(target: crate::log::FATAL, "{error}");
-            crate::log::flush();
-        })
-    }
-
-    fn begin(start: Start) -> Result<Self, StartError> {
-        let early = crate::signal::EarlySignals::catch();
-        // Connections and streams need a file each.
-        if let Err(error) = platform::raise_open_file_limit() {
-            tracing::debug!("Cannot raise the limit of open files: {error}");
-        }
-        let (commands, inbox) = mpsc::channel(COMMANDS_MAX);
-        let mut hub = Hub::new(start, commands.clone())?;
-        let address = hub.client_ports.standard();
-        let monitor_address = hub.monitor.as_ref().map(MonitorHttp::address);
-        // Whoever watches the server sees it recover; clients are let in when everything is there.
-        hub.start_monitor()?;
-        hub.start_jetstream()?;
-        hub.start_resolver()?;
-        let listeners = hub.client_ports.open_standard(&hub.options, thread_count())?;
-        let mut others = hub.client_ports.open_others(&hub.options)?;
-        let for_peers = hub.peer_ports.open()?.into_iter();
-        others.extend(for_peers.map(|(kind, listener)| (ConnectionSetup::Peer(PeerSetup::Accepted(kind)), listener)));
-        hub.readiness.send_replace(Readiness::Accepting);
-        let doors = hub.start_network_threads(listeners, others)?;
-        hub.start_system()?;
-        let hub = threads::tasks::start_thread("hub".to_owned(), || {}, move || hub.run(inbox, early, doors));
-        let hub = hub.map_err(StartError::Thread)?;
-        Ok(Self { hub, commands, address, monitor_address })
-    }
-
-    /// Where clients connect.
-    pub fn client_address(&self) -> SocketAddr {
-        self.address
-    }
-
-    /// Where monitoring listens, if it is on.
-    pub fn monitor_address(&self) -> Option<SocketAddr> {
-        self.monitor_address
-    }
-
-    /// The door to the hub.
-    pub fn commands(&self) -> mpsc::Sender<HubCommand> {
-        self.commands.clone()
-    }
-
-    /// Waits until the server has stopped.
-    ///
-    /// # Errors
-    /// [`ServerFault`] when it had to stop because one of its threads has failed; the log names the thread and the place.
-    pub fn wait(self) -> Result<(), ServerFault> {
-        let ended = self.hub.join();
-        crate::log::flush();
-        ended.ok().and_then(Result::ok).unwrap_or(Err(ServerFault))
-    }
-}
 
 /// What the hub owns.
 pub(crate) struct Hub {
     pub(crate) options: Arc<Options>,
     /// Reads the configuration again; `None` without a file.
     pub(crate) reload: Option<Reload>,
+    pub(crate) configure_log: fn(&LoggingOptions) -> Result<(), String>,
     pub(crate) identity: Identity,
     pub(crate) accounts: Accounts,
     pub(crate) operator: OperatorAccounts,
@@ -188,14 +95,13 @@ pub(crate) struct Hub {
 
 impl Hub {
     /// A hub that does nothing yet. Its ports are taken, but still closed.
-    fn new(start: Start, commands: mpsc::Sender<HubCommand>) -> Result<Self, StartError> {
+    pub(crate) fn new(start: Start, commands: mpsc::Sender<HubCommand>) -> Result<Self, StartError> {
         // A configuration may be large: where its settings are in the file is of no use any more.
-        let Start { loaded: Loaded { options, digest, redacted, warnings, .. }, file, reload, git_commit } = start;
-        crate::log::configure(&options.logging)?;
+        let Loaded { options, digest, redacted, warnings, .. } = start.loaded;
         let clock = Clock::real();
         let options = Arc::new(options);
-        let identity = Identity::new(options.server.name.as_deref(), clock.wall(), git_commit);
-        crate::log::banner(&identity, file.as_deref(), &digest);
+        let identity = Identity::new(options.server.name.as_deref(), clock.wall(), start.git_commit);
+        log_banner(&identity, start.file.as_deref(), &digest);
         for warning in warnings {
             tracing::warn!("{warning}");
         }
@@ -270,7 +176,8 @@ impl Hub {
             operator: OperatorAccounts::new(loaded, &options, now),
             resolver: store.zip(resolver_inbox),
             options,
-            reload,
+            reload: start.reload,
+            configure_log: start.configure_log,
             identity,
             accounts,
             client_ports,
@@ -289,6 +196,22 @@ impl Hub {
             jetstream,
             recovery: None,
         })
+    }
+
+    /// Starts all threads but its own, and opens the ports. Returns the network threads.
+    pub(crate) fn start(&mut self) -> Result<Arc<[NetworkThread]>, StartError> {
+        // Whoever watches the server sees it recover; clients are let in when everything is there.
+        self.start_monitor()?;
+        self.start_jetstream()?;
+        self.start_resolver()?;
+        let listeners = self.client_ports.open_standard(&self.options, thread_count())?;
+        let mut others = self.client_ports.open_others(&self.options)?;
+        let for_peers = self.peer_ports.open()?.into_iter();
+        others.extend(for_peers.map(|(kind, listener)| (ConnectionSetup::Peer(PeerSetup::Accepted(kind)), listener)));
+        self.readiness.send_replace(Readiness::Accepting);
+        let doors = self.start_network_threads(listeners, others)?;
+        self.start_system()?;
+        Ok(doors)
     }
 
     /// Starts JetStream and waits for its streams, but not for longer than `recovery_wait`.
@@ -329,7 +252,7 @@ impl Hub {
                 true
             }
             Err(error) => {
-                tracing::error!(target: crate::log::FATAL, "{}", StartError::JetStream(error));
+                tracing::error!(target: FATAL, "{}", StartError::JetStream(error));
                 false
             }
         }
@@ -420,21 +343,23 @@ impl Hub {
         self.start_part("system".to_owned(), serve)
     }
 
-    async fn run(
-        mut self,
-        mut inbox: mpsc::Receiver<HubCommand>,
-        early: crate::signal::EarlySignals,
-        doors: Arc<[NetworkThread]>,
-    ) -> Result<(), ServerFault> {
-        crate::signal::listen(self.commands.clone(), early);
+    /// Writes the process files, and logs that the server is ready.
+    pub(crate) fn announce(&mut self) {
         tracing::info!("Listening for client connections on {}", self.client_ports.standard());
         if self.shared.proxy_protocol {
             tracing::info!("PROXY protocol enabled for client connections");
         }
         self.shared.tls.announce();
         self.write_process_files();
-        platform::release_code_pages();
         tracing::info!("Server is ready");
+    }
+
+    /// Handles commands until the server has stopped.
+    pub(crate) async fn run(
+        mut self,
+        mut inbox: mpsc::Receiver<HubCommand>,
+        doors: Arc<[NetworkThread]>,
+    ) -> Result<(), ServerFault> {
         threads::tasks::spawn_local(
             "topology",
             peers::follow_topology(Arc::clone(&self.shared), doors, Arc::clone(&self.topology_changed)),
@@ -466,7 +391,7 @@ impl Hub {
                 }
                 Some(HubCommand::Reload(answer)) => self.handle_reload(answer),
                 Some(HubCommand::Accounts(accounts, done)) => self.handle_accounts(accounts, done).await,
-                Some(HubCommand::ReopenLog) => crate::log::reopen(),
+                Some(HubCommand::ProbeJetStream(answer)) => self.probe_jetstream(answer),
                 Some(HubCommand::Recovered) => {
                     if !self.record_recovery() {
                         self.stop().await?;
@@ -476,6 +401,18 @@ impl Hub {
             }
         }
         self.stop().await
+    }
+}
+
+/// Logs which server starts.
+fn log_banner(identity: &Identity, file: Option<&Path>, digest: &str) {
+    tracing::info!("Starting nats-server");
+    tracing::info!("  Version:  {EMULATED_VERSION} ({IMPLEMENTATION} {IMPLEMENTATION_VERSION})");
+    tracing::info!("  Git:      [{}]", if identity.git_commit.is_empty() { "not set" } else { identity.git_commit });
+    tracing::info!("  Name:     {}", identity.name);
+    tracing::info!("  ID:       {}", identity.id);
+    if let Some(file) = file {
+        tracing::info!("Using configuration file: {} ({})", file.display(), digest);
     }
 }
 
@@ -542,6 +479,28 @@ impl Hub {
         }
     }
 
+    fn probe_jetstream(&self, answer: std::sync::mpsc::SyncSender<JetStreamState>) {
+        // The caller may have ceased to wait.
+        let respond = move |state| drop(answer.try_send(state));
+        if !self.options.jetstream.is_enabled {
+            return respond(JetStreamState::Disabled);
+        }
+        if self.recovery.is_some() {
+            return respond(JetStreamState::NotReady(RECOVERING.to_owned()));
+        }
+        if self.jetstream.get().is_none() {
+            return respond(JetStreamState::NotReady("JetStream does not run; see the log".to_owned()));
+        }
+        let reports = Arc::clone(&self.reports);
+        threads::tasks::spawn_local("probe", async move {
+            respond(match reports.make_aside(monitor_api::Endpoint::Readyz, Reports::readyz).await {
+                Some(probe) if probe.error.is_empty() => JetStreamState::Ready,
+                Some(probe) => JetStreamState::NotReady(probe.error),
+                None => JetStreamState::NotReady("the health check has failed to run".to_owned()),
+            });
+        });
+    }
+
     async fn handle_accounts(&mut self, accounts: Arc<account::TrustedAccounts>, done: oneshot::Sender<()>) {
         match self.publish_accounts(accounts).await {
             Ok(()) => done.send(()).unwrap_or_default(),
@@ -580,7 +539,7 @@ impl Hub {
                     Some(HubCommand::Reload(answer)) => {
                         let _ = answer.send(Err("the server is in lame duck mode".to_owned()));
                     }
-                    Some(HubCommand::ReopenLog) => crate::log::reopen(),
+                    Some(HubCommand::ProbeJetStream(answer)) => self.probe_jetstream(answer),
                     Some(HubCommand::Accounts(accounts, done)) => self.handle_accounts(accounts, done).await,
                 },
             }
@@ -607,15 +566,13 @@ impl Hub {
         self.remove_ports_file();
         self.readiness.send_replace(Readiness::Leaving);
         self.shared.events.shutdown(&self.shared.published, &self.shared.clock);
-        // The recovery may have ended since the last command. If it has not, its streams have stored nothing and need no stop.
+        // The recovery may have ended since the last command.
         self.record_recovery();
         // Sessions refer to it too. If one of them were the last, a network thread would close the files of the Raft log.
         let _outlives_the_sessions = self.jetstream.get();
         end_mqtt_sessions(&self.shared).await;
         // Before the other connections close, so that clients with waiting pull requests are notified.
-        if self.recovery.is_none() {
-            self.jetstream.stop();
-        }
+        self.jetstream.stop();
         for connection in self.shared.registry.open() {
             connection.send(ConnectionCommand::Close(ClosedReason::ServerShutdown));
         }
@@ -623,10 +580,31 @@ impl Hub {
         // Last, so that the last messages of clients reach the other servers.
         self.shared.peering.stop();
         wait_for_grace(|| self.shared.peering.connections().is_empty()).await;
-        self.running.send_replace(false);
-        let failed = self.threads.into_iter().filter_map(|thread| thread.join().ok()?.err()).count();
+        let ended = self.end_threads();
         tracing::info!("Server Exiting..");
+        ended
+    }
+
+    fn end_threads(&mut self) -> Result<(), ServerFault> {
+        self.running.send_replace(false);
+        let failed = self.threads.drain(..).filter_map(|thread| thread.join().ok()?.err()).count();
         if failed == 0 { Ok(()) } else { Err(ServerFault) }
+    }
+}
+
+impl Drop for Hub {
+    /// Ends what still runs after a failed start or a panic of the hub, and frees the accounts.
+    fn drop(&mut self) {
+        let released = fault::catch(|| {
+            self.remove_ports_file();
+            self.jetstream.stop();
+            // The fault of a thread was logged when it happened.
+            let _ = self.end_threads();
+            crate::accounts::release(&self.shared, &mut Batch::new(SWEEP_BATCH, Rng::from_system()));
+        });
+        if let Err(fault) = released {
+            fault.report("the server may have left threads and files open");
+        }
     }
 }
 

@@ -16,10 +16,21 @@ pub enum HubCommand {
     LameDuck,
     /// Read the configuration again; the answer says what was wrong with it.
     Reload(oneshot::Sender<Result<(), String>>),
-    /// Open the log file again.
-    ReopenLog,
+    /// Respond with the state of JetStream. The channel must have room for that.
+    ProbeJetStream(std::sync::mpsc::SyncSender<JetStreamState>),
     /// Replace the accounts of operator mode, and respond when they are in effect.
     Accounts(Arc<account::TrustedAccounts>, oneshot::Sender<()>),
     /// The recovery that clients did not wait for has ended, successfully or not.
     Recovered,
+}
+
+/// The response to [`HubCommand::ProbeJetStream`].
+#[derive(Debug)]
+pub enum JetStreamState {
+    /// The configuration does not enable it.
+    Disabled,
+    /// With the reason.
+    NotReady(String),
+    /// It runs, and `/readyz` succeeds.
+    Ready,
 }

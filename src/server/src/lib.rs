@@ -1,4 +1,7 @@
-//! The shell: sockets, threads, files and signals round the cores.
+//! The shell: sockets, threads and files round the cores.
+//!
+//! **Invariant:** nothing here changes the process. Signals, limits, the panic hook and the subscriber of `tracing` belong to the
+//! caller: `nats-rs serve`, or a program that embeds the server.
 //!
 //! First reading: [`Server::start`], then `connection.rs`, the loop of one connection.
 
@@ -9,6 +12,7 @@ mod client_port;
 mod client_sockets;
 mod connection;
 mod events;
+mod handle;
 mod held_input;
 mod hub;
 mod hub_command;
@@ -16,7 +20,6 @@ mod identity;
 mod issuers;
 mod jwt_limits;
 mod listen;
-mod log;
 mod login;
 mod monitor_http;
 mod network;
@@ -36,8 +39,8 @@ mod report;
 mod resolver;
 mod session;
 mod shared;
-mod signal;
 mod socket_link;
+mod start;
 mod start_error;
 mod symptoms;
 mod system;
@@ -47,14 +50,15 @@ mod tls;
 mod websocket;
 mod withheld;
 
-pub use hub::{Reload, Server, ServerFault, Start};
-pub use hub_command::HubCommand;
+pub use handle::Server;
+pub use hub::{FATAL, ServerFault};
+pub use hub_command::{HubCommand, JetStreamState};
 pub use identity::{EMULATED_VERSION, IMPLEMENTATION, IMPLEMENTATION_VERSION};
 pub use jetstream_server::JetStreamError;
-pub use log::LogError;
+pub use listen::address_of;
 pub use monitor_http::MonitorError;
 pub use publish_view::ViewError;
 pub use resolver::ResolverError;
+pub use start::{ConfigSource, Reload, Start, load_config};
 pub use start_error::StartError;
-pub use threads::fault::report_faults_in_log;
 pub use tls::{TlsError, check_tls};

@@ -10,7 +10,7 @@ const BACKLOG: i32 = 1024;
 ///
 /// # Errors
 /// It has none. What looks like an IP address and is none fails at once: no name server knows it, and asking one may take long.
-pub(crate) fn address_of(host: &str, port: u16) -> io::Result<SocketAddr> {
+pub fn address_of(host: &str, port: u16) -> io::Result<SocketAddr> {
     preferred(addresses_of(host, port)?).ok_or_else(|| io::ErrorKind::NotFound.into())
 }
 

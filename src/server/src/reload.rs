@@ -76,7 +76,7 @@ impl Hub {
         let peers = server_links::PeerSettings::new(&options, &view, addresses).map_err(|error| error.to_string())?;
         let tls = PreparedTls::read(&options, &self.shared.clock).map_err(|error| error.to_string())?;
         if plan.has(|change| matches!(change, ChangeKind::LogLevel | ChangeKind::LogTarget)) {
-            crate::log::configure(&options.logging).map_err(|error| error.to_string())?;
+            (self.configure_log)(&options.logging)?;
         }
         // From here on nothing can fail.
         self.accounts = accounts;

@@ -96,6 +96,9 @@ impl SocketLink {
             // Closing says all there is to say; a shutdown before it would be a system call more.
             socket.forget();
         }
+        // A waker keeps the descriptors of its runtime open.
+        let waker = self.owner.waker.lock().take();
+        drop(waker);
     }
 
     /// Looks at the socket, if it is still open.

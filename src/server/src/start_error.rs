@@ -2,7 +2,6 @@
 
 use jetstream_server::JetStreamError;
 
-use crate::log::LogError;
 use crate::monitor_http::MonitorError;
 use crate::publish_view::ViewError;
 use crate::resolver::ResolverError;
@@ -35,9 +34,6 @@ pub enum StartError {
     /// TLS can't be set up.
     #[error("{0}")]
     Tls(#[from] TlsError),
-    /// The log can't be opened.
-    #[error("{0}")]
-    Log(#[from] LogError),
     /// Monitoring can't be started.
     #[error("Can't start monitoring: {0}")]
     Monitor(#[from] MonitorError),
@@ -50,4 +46,7 @@ pub enum StartError {
     /// A thread can't be started.
     #[error("can't start a thread")]
     Thread(#[source] std::io::Error),
+    /// The hub has panicked before it was ready.
+    #[error("an internal fault interrupted the start; see the log")]
+    Fault,
 }

@@ -6,10 +6,10 @@ use std::net::TcpStream;
 use std::pin::pin;
 use std::time::Duration;
 
-use options::ConfigInputs;
+use disk::ThreadGroup;
 
-use crate::{HubCommand, Server, Start};
-use threads::fault::{contain, reported};
+use crate::{ConfigSource, Server, Start, load_config};
+use threads::fault::contain;
 
 /// What a test's client says to break the task of its connection.
 const TRIGGER: &[u8] = b"PUB break.this.connection 0\r\n";
@@ -69,16 +69,19 @@ fn get(server: &Server, path: &str) -> String {
     std::io::read_to_string(&mut stream).expect("answered")
 }
 
+fn start() -> Server {
+    let source = ConfigSource::Text("listen: \"127.0.0.1:-1\"\nhttp: \"127.0.0.1:-1\"".to_owned());
+    let loaded = load_config(&source, |_| Ok(())).expect("valid");
+    let start = Start { loaded, file: None, reload: None, git_commit: "", configure_log: |_| Ok(()) };
+    ThreadGroup::new(tracing::Span::none()).run(|| Server::start(start, |_| {})).expect("started")
+}
+
 #[test]
-fn a_fault_in_a_connection_costs_that_connection_and_is_counted() {
-    let nothing = ConfigInputs { read_file: &|_| Err(std::io::ErrorKind::NotFound.into()), environment: &|_| None };
-    let config = b"listen: \"127.0.0.1:-1\"\nhttp: \"127.0.0.1:-1\"\nlog_file: \"/dev/null\"";
-    let loaded = options::load_text("test.conf", config, nothing).expect("valid");
-    let server = Server::start(Start { loaded, file: None, reload: None, git_commit: "" }).expect("started");
+fn a_fault_in_a_connection_costs_that_connection_and_counts_for_its_server() {
+    let (mut server, neighbour) = (start(), start());
     let mut others: Vec<Client> = (0..4).map(|_| Client::connect(&server)).collect();
     others[0].send("SUB a 1\r\n");
     others.iter_mut().for_each(Client::ping);
-    let before = reported();
     for _ in 0..3 {
         let mut broken = Client::connect(&server);
         broken.send("SUB a 1\r\nSUB gone 2\r\n");
@@ -86,7 +89,6 @@ fn a_fault_in_a_connection_costs_that_connection_and_is_counted() {
         broken.0.get_mut().write_all(TRIGGER).expect("sent");
         assert_eq!(broken.line(), "", "the connection is closed");
     }
-    assert!(reported() >= before + 3);
     // The others go on, and nothing of the broken ones is left.
     others[1].send("PUB a 2\r\nhi\r\n");
     others.iter_mut().skip(1).for_each(Client::ping);
@@ -95,11 +97,12 @@ fn a_fault_in_a_connection_costs_that_connection_and_is_counted() {
     assert!(varz.contains("\"connections\": 4,") && varz.contains("\"subscriptions\": "), "{varz}");
     let closed = get(&server, "/connz?state=closed");
     assert_eq!(closed.matches("\"reason\": \"Internal Client\"").count(), 3, "{closed}");
-    let metrics = get(&server, "/metrics");
-    let count = metrics.lines().find(|line| line.starts_with("natsrs_faults{")).expect("the metric is there");
-    assert!(!count.ends_with(" 0"), "{count}");
+    for (server, expected) in [(&server, " 3"), (&neighbour, " 0")] {
+        let metrics = get(server, "/metrics");
+        let count = metrics.lines().find(|line| line.starts_with("natsrs_faults{")).expect("the metric is there");
+        assert!(count.ends_with(expected), "{count}");
+    }
     let subscriptions = get(&server, "/subsz?subs=1");
     assert!(!subscriptions.contains("\"gone\""), "{subscriptions}");
-    server.commands().blocking_send(HubCommand::Stop).expect("it runs");
-    server.wait().expect("no part of the server has failed");
+    server.shutdown().expect("no part of the server has failed");
 }

@@ -6,8 +6,10 @@ use std::cell::{Cell, RefCell};
 use std::future::{Future, poll_fn};
 use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind};
 use std::pin::Pin;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::Ordering;
 use std::task::Poll;
+
+use disk::ThreadGroup;
 
 thread_local! {
     /// Whether what runs on this thread is contained.
@@ -15,9 +17,6 @@ thread_local! {
     /// Where the last contained panic of this thread happened.
     static PLACE: RefCell<Option<String>> = const { RefCell::new(None) };
 }
-
-/// Faults of this process that were stopped and told.
-static REPORTED: AtomicU64 = AtomicU64::new(0);
 
 /// A panic that was stopped.
 #[derive(Debug)]
@@ -33,14 +32,14 @@ impl Fault {
 
     /// Counts the fault and tells the log what it has ended.
     pub fn report(&self, ended: impl std::fmt::Display) {
-        REPORTED.fetch_add(1, Ordering::Relaxed);
+        ThreadGroup::current().faults.fetch_add(1, Ordering::Relaxed);
         tracing::error!("Internal fault at {}: {ended}", self.place);
     }
 }
 
-/// Faults since the start.
+/// Faults of the caller's [`ThreadGroup`] since its start.
 pub fn reported() -> u64 {
-    REPORTED.load(Ordering::Relaxed)
+    ThreadGroup::current().faults.load(Ordering::Relaxed)
 }
 
 /// Makes panics inside of `catch` and `contain` silent, so that their owners tell of them; others are told as before.

@@ -9,6 +9,7 @@ mod client;
 mod cluster_metadata;
 mod config;
 mod connect;
+#[cfg(not(feature = "server-only"))]
 mod documents;
 mod frames;
 mod headers;
@@ -59,10 +60,14 @@ pub const TARGETS: &[Target] = &[
     Target { name: "oidc_token", run: oidc::run_token, words: oidc::WORDS },
     Target { name: "oidc_keys", run: oidc::run_keys, words: oidc::WORDS },
     Target { name: "oidc_discovery", run: oidc::run_discovery, words: oidc::WORDS },
+    #[cfg(not(feature = "server-only"))]
     Target { name: "value", run: documents::run_value, words: documents::VALUE_WORDS },
+    #[cfg(not(feature = "server-only"))]
     Target { name: "document", run: documents::run_document, words: documents::DOCUMENT_WORDS },
     Target { name: "request", run: operations::run_request, words: operations::WORDS },
+    #[cfg(not(feature = "server-only"))]
     Target { name: "advisory", run: operations::run_advisory, words: operations::WORDS },
+    #[cfg(not(feature = "server-only"))]
     Target { name: "manifest", run: operations::run_manifest, words: operations::WORDS },
     Target { name: "backup", run: backups::run, words: &[] },
     Target { name: "block", run: blocks::run_block, words: &[] },

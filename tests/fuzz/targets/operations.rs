@@ -1,5 +1,6 @@
 //! What operators' tools exchange with servers: requests, advisories, and the manifest of a backup.
 
+#[cfg(not(feature = "server-only"))]
 use std::path::{Component, Path};
 
 use jetstream_api::api_subjects::ApiRequest;
@@ -46,6 +47,7 @@ fn decode<T: Request>(body: &[u8]) {
 }
 
 /// An advisory cannot control the terminal.
+#[cfg(not(feature = "server-only"))]
 pub fn run_advisory(bytes: &[u8]) {
     let (subject, payload) = message(bytes);
     let text = tui::advisory_text(&subject, payload);
@@ -53,6 +55,7 @@ pub fn run_advisory(bytes: &[u8]) {
 }
 
 /// A manifest names no path outside its backup.
+#[cfg(not(feature = "server-only"))]
 pub fn run_manifest(bytes: &[u8]) {
     for path in cmd_jetstream::backup::manifest_paths(bytes, Path::new("backup")).unwrap_or_default() {
         assert!(path.starts_with("backup") && path.components().count() == 3, "{}", path.display());

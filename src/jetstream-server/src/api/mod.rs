@@ -91,6 +91,7 @@ fn run(api: &Arc<Api>, mut batch: Batch) {
             false => creations.has_room().then(|| api.requests().next_creation(is_creation)).flatten(),
         };
         if next.is_none() && creations.is_empty() {
+            api.surveys().clear();
             return;
         }
         batch.begin(api.clock().now());

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
-use disk::{Disk, File, OpenMode, read_past_damage};
+use disk::{Disk, File, OpenMode, ThreadGroup, read_past_damage};
 use parking_lot::Mutex;
 use raft_engine::env::{FileSystem, Handle, Permission, WriteExt};
 
@@ -56,6 +56,8 @@ pub(super) struct Shared {
     /// The length of the file that takes new writes.
     pub(super) active_bytes: AtomicU64,
     failure: OnceLock<String>,
+    /// The engine recovers on threads of its own. What their reads meet counts for the server that has opened the log.
+    threads: Arc<ThreadGroup>,
 }
 
 impl Shared {
@@ -73,6 +75,7 @@ impl Shared {
             is_recovering: AtomicBool::new(true),
             active_bytes: AtomicU64::new(u64::MAX),
             failure: OnceLock::new(),
+            threads: ThreadGroup::current(),
         }
     }
 
@@ -322,7 +325,8 @@ impl Handle for LogFile {
 impl Read for Cursor {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         admit_read(self.file.name, self.offset)?;
-        let count = read_past_damage(&*self.file.file, buffer, self.offset).map_err(io::Error::other)?.len;
+        let read = || read_past_damage(&*self.file.file, buffer, self.offset);
+        let count = self.file.shared.threads.run(read).map_err(io::Error::other)?.len;
         self.offset += count as u64;
         Ok(count)
     }

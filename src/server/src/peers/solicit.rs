@@ -97,7 +97,8 @@ async fn addresses(dial: &Dial, url: &ServerUrl) -> Result<Vec<SocketAddr>, Stri
     if let Some(address) = dial.address.or(host.parse::<IpAddr>().ok().map(|ip| SocketAddr::new(ip, port))) {
         return Ok(vec![address]);
     }
-    let found = threads::tasks::run_alone("resolver", move || crate::listen::addresses_of(&host, port)).await.flatten();
+    let found =
+        threads::tasks::run_detached("resolver", move || crate::listen::addresses_of(&host, port)).await.flatten();
     let found = found.map_err(|error| format!("lookup for host {:?}: {error}; check the name in the URL", url.host))?;
     let mut found: Vec<_> = found.filter(|address| !dial.own_addresses.contains(address)).collect();
     let first = usize::from(Rng::from_system().next_u64() as u16).checked_rem(found.len()).unwrap_or(0);

@@ -43,7 +43,7 @@ use crate::shared::Shared;
 use crate::tls::PublishedTls;
 
 /// Why a server is unhealthy that accepts clients before its streams are recovered.
-const RECOVERING: &str = "JetStream is still recovering its streams";
+pub(crate) const RECOVERING: &str = "JetStream is still recovering its streams";
 /// Why a server with JetStream in its configuration is not ready without it.
 const REMOVED: &str = "this server was removed from the JetStream cluster";
 

@@ -110,6 +110,14 @@ struct Survey {
 #[derive(Default)]
 pub(in crate::api) struct Surveys(Mutex<BTreeMap<u64, Survey>>);
 
+impl Surveys {
+    /// Drops the open surveys at the stop. They refer to the API that holds them, which would keep the Raft log open.
+    pub(in crate::api) fn clear(&self) {
+        let open = std::mem::take(&mut *self.0.lock());
+        drop(open);
+    }
+}
+
 impl std::fmt::Debug for Surveys {
     fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         out.debug_struct("Surveys").finish_non_exhaustive()

@@ -10,9 +10,9 @@ use std::time::{Duration, Instant};
 
 use jiff::ZonedDateTime;
 use rustix::net::RecvFlags;
+use server::address_of;
 
 use super::line::Severity;
-use crate::listen::address_of;
 
 /// Where local system logs listen.
 const LOCAL: [&str; 3] = ["/dev/log", "/var/run/syslog", "/var/run/log"];

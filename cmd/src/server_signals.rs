@@ -4,12 +4,11 @@ use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use server::HubCommand;
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM, SIGUSR1, SIGUSR2};
 use signal_hook::{SigId, flag, low_level};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::{mpsc, oneshot};
-
-use crate::hub_command::HubCommand;
 
 /// The signals that mean something.
 struct Signals {
@@ -70,13 +69,15 @@ impl EarlySignals {
         Ok(())
     }
 
-    /// What is to be done now that the server runs.
+    /// Reopens the log if that was requested, and returns the commands for the other signals.
     fn commands(&self) -> Vec<HubCommand> {
         let came = |signal: &AtomicBool| signal.load(Ordering::Relaxed);
-        let reopen = came(&self.reopen).then(|| trapped("user defined signal 1", HubCommand::ReopenLog));
+        if came(&self.reopen) {
+            reopen_log();
+        }
         let reload = came(&self.hang_up).then(|| trapped("hangup", reload()));
         let leave = came(&self.lame_duck).then(|| trapped("user defined signal 2", HubCommand::LameDuck));
-        [reopen, reload, leave].into_iter().flatten().collect()
+        [reload, leave].into_iter().flatten().collect()
     }
 }
 
@@ -114,7 +115,10 @@ async fn pass_on(mut signals: Signals, first: Vec<HubCommand>, commands: mpsc::S
             _ = signals.interrupt.recv() => trapped("interrupt", HubCommand::Stop),
             _ = signals.terminate.recv() => trapped("terminated", HubCommand::StopUnlessLeaving),
             _ = signals.hang_up.recv() => trapped("hangup", reload()),
-            _ = signals.reopen.recv() => trapped("user defined signal 1", HubCommand::ReopenLog),
+            _ = signals.reopen.recv() => {
+                reopen_log();
+                continue;
+            }
             _ = signals.lame_duck.recv() => trapped("user defined signal 2", HubCommand::LameDuck),
         };
         if commands.send(command).await.is_err() {
@@ -126,6 +130,11 @@ async fn pass_on(mut signals: Signals, first: Vec<HubCommand>, commands: mpsc::S
 fn trapped(name: &str, command: HubCommand) -> HubCommand {
     tracing::info!("Trapped \"{name}\" signal");
     command
+}
+
+fn reopen_log() {
+    tracing::info!("Trapped \"user defined signal 1\" signal");
+    crate::server_log::reopen();
 }
 
 /// The outcome of a reload goes to the log.

@@ -1,7 +1,6 @@
-//! The log: lines as the Go server writes them, to standard error, a file or syslog.
+//! The log of `serve`: lines as the Go server writes them, to standard error, a file or syslog.
 //!
-//! Everything that a server logs goes through `tracing`; this folder decides what is written, how and where. The process
-//! has one log: a second server in the same process writes to that of the first.
+//! Everything that a server logs goes through `tracing`; this folder decides what is written, how and where.
 
 mod file;
 mod line;
@@ -9,13 +8,13 @@ mod output;
 mod syslog;
 mod writer;
 
-use std::path::Path;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use options::LoggingOptions;
 use parking_lot::Mutex;
+use server::FATAL;
 use tracing::field::{Field, Visit};
 use tracing::{Event, Level, Metadata, Subscriber};
 use tracing_subscriber::layer::{Context, Layer, SubscriberExt};
@@ -25,11 +24,6 @@ use line::{LineStyle, Severity};
 use output::Output;
 use writer::{Entry, Writer};
 
-use crate::identity::{EMULATED_VERSION, IMPLEMENTATION, IMPLEMENTATION_VERSION, Identity};
-
-/// The target of events that end the server.
-pub(crate) const FATAL: &str = "fatal";
-
 /// How long the end of the process, or a change of the output, waits for the last lines.
 const FLUSH_WAIT_MAX: Duration = Duration::from_secs(5);
 
@@ -38,7 +32,7 @@ static LOG: OnceLock<Arc<Log>> = OnceLock::new();
 
 /// Why a log can't be opened.
 #[derive(Debug, thiserror::Error)]
-pub enum LogError {
+pub(crate) enum LogError {
     #[error("error opening file: {path}: {source}")]
     File { path: String, source: std::io::Error },
     /// The syslog, local or remote.
@@ -92,7 +86,7 @@ pub(crate) fn configure(options: &LoggingOptions) -> Result<(), LogError> {
             writer: Arc::default(),
         });
         let subscriber = tracing_subscriber::registry().with(LogLayer(Arc::clone(&log)));
-        // A program that embeds the server may have its own subscriber; then it sees the lines.
+        // Nothing else in this program sets one.
         let _ = tracing::subscriber::set_global_default(subscriber);
         log
     });
@@ -137,18 +131,6 @@ pub(crate) fn reopen() {
 pub(crate) fn flush() {
     if let Some(log) = LOG.get() {
         log.writer.flush(FLUSH_WAIT_MAX);
-    }
-}
-
-/// Says who is starting.
-pub(crate) fn banner(identity: &Identity, file: Option<&Path>, digest: &str) {
-    tracing::info!("Starting nats-server");
-    tracing::info!("  Version:  {EMULATED_VERSION} ({IMPLEMENTATION} {IMPLEMENTATION_VERSION})");
-    tracing::info!("  Git:      [{}]", if identity.git_commit.is_empty() { "not set" } else { identity.git_commit });
-    tracing::info!("  Name:     {}", identity.name);
-    tracing::info!("  ID:       {}", identity.id);
-    if let Some(file) = file {
-        tracing::info!("Using configuration file: {} ({})", file.display(), digest);
     }
 }
 

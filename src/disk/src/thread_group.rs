@@ -1,0 +1,165 @@
+//! [`ThreadGroup`]: the threads of one server, in a process that may have several.
+//!
+//! It is in this crate because no lower one starts threads.
+
+use std::cell::RefCell;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Condvar, LazyLock, Mutex, MutexGuard, PoisonError, Weak};
+use std::time::Duration;
+
+use tracing::subscriber::NoSubscriber;
+use tracing::{Dispatch, Span, dispatcher};
+
+pub(crate) const NOT_WAITING: u64 = u64::MAX;
+
+/// The group of the threads that are in no other.
+static OF_PROCESS: LazyLock<Arc<ThreadGroup>> = LazyLock::new(Arc::default);
+
+thread_local! {
+    static MEMBER: RefCell<Option<Member>> = const { RefCell::new(None) };
+}
+
+/// Threads that share a log, and the counts from which a server reports its health.
+///
+/// Code that starts a thread passes its own group on, with [`Self::enlist`] or [`Self::run`]. Otherwise a disk that hangs
+/// on that thread would go unnoticed.
+#[derive(Debug, Default)]
+pub struct ThreadGroup {
+    /// Panics that were contained and logged.
+    pub faults: AtomicU64,
+    pub(crate) unreadable_reads: AtomicU64,
+    /// [`Member::waits_since`] of each thread.
+    waits: Mutex<Vec<Weak<AtomicU64>>>,
+    /// `None` leaves the events to the global subscriber.
+    log: Option<(Dispatch, Span)>,
+    enlisted: Mutex<usize>,
+    all_ended: Condvar,
+}
+
+impl ThreadGroup {
+    /// Returns a group that logs inside `span`, to the subscriber of the calling thread.
+    pub fn new(span: Span) -> Arc<Self> {
+        let subscriber = dispatcher::get_default(Dispatch::clone);
+        let log = (!subscriber.is::<NoSubscriber>()).then_some((subscriber, span));
+        Arc::new(Self { log, ..Self::default() })
+    }
+
+    /// Returns the group of the calling thread.
+    pub fn current() -> Arc<Self> {
+        let own = MEMBER.try_with(|member| member.borrow().as_ref().map(|member| Arc::clone(&member.group)));
+        own.ok().flatten().unwrap_or_else(|| Arc::clone(&OF_PROCESS))
+    }
+
+    /// Runs `work` on the calling thread, which belongs to this group meanwhile.
+    pub fn run<R>(self: &Arc<Self>, work: impl FnOnce() -> R) -> R {
+        let is_member = Arc::ptr_eq(self, &Self::current());
+        let _previous = (!is_member).then(|| Previous(MEMBER.replace(Some(Member::new(self)))));
+        let log = self.log.as_ref().filter(|_| !is_member);
+        let _subscriber = log.map(|(subscriber, _)| dispatcher::set_default(subscriber));
+        let _span = log.map(|(_, span)| span.enter());
+        work()
+    }
+
+    /// Wraps the work of a new thread, so that it runs in this group and [`Self::wait`] waits for it.
+    pub fn enlist<R>(self: Arc<Self>, work: impl FnOnce() -> R) -> impl FnOnce() -> R {
+        *lock(&self.enlisted) += 1;
+        let enlisted = Enlisted(self);
+        move || {
+            let outcome = enlisted.0.run(work);
+            drop(enlisted);
+            outcome
+        }
+    }
+
+    /// Waits until all enlisted work has ended and dropped what it owns. Returns false if that takes longer than `time_max`.
+    pub fn wait(&self, time_max: Duration) -> bool {
+        let waited = self.all_ended.wait_timeout_while(lock(&self.enlisted), time_max, |count| *count > 0);
+        *waited.unwrap_or_else(PoisonError::into_inner).0 == 0
+    }
+
+    /// Returns the lowest value that a thread of the group has passed to [`set_waits_since`] last.
+    pub(crate) fn waits_since(&self) -> Option<u64> {
+        lock(&self.waits).iter().filter_map(Weak::upgrade).map(|since| since.load(Ordering::Relaxed)).min()
+    }
+}
+
+/// Records when the calling thread began its operation on a file, or [`NOT_WAITING`].
+pub(crate) fn set_waits_since(millis: u64) {
+    // It only fails while the thread ends.
+    let _ = MEMBER.try_with(|member| {
+        let mut member = member.borrow_mut();
+        member.get_or_insert_with(|| Member::new(&OF_PROCESS)).waits_since.store(millis, Ordering::Relaxed);
+    });
+}
+
+struct Member {
+    group: Arc<ThreadGroup>,
+    waits_since: Arc<AtomicU64>,
+}
+
+impl Member {
+    fn new(group: &Arc<ThreadGroup>) -> Self {
+        let waits_since = Arc::new(AtomicU64::new(NOT_WAITING));
+        let mut waits = lock(&group.waits);
+        waits.retain(|thread| thread.strong_count() > 0);
+        waits.push(Arc::downgrade(&waits_since));
+        Self { group: Arc::clone(group), waits_since }
+    }
+}
+
+/// Returns the thread to its previous group, also after a panic.
+struct Previous(Option<Member>);
+
+impl Drop for Previous {
+    fn drop(&mut self) {
+        drop(MEMBER.replace(self.0.take()));
+    }
+}
+
+/// Counts work until it has ended, or its thread has failed to start.
+struct Enlisted(Arc<ThreadGroup>);
+
+impl Drop for Enlisted {
+    fn drop(&mut self) {
+        let mut count = lock(&self.0.enlisted);
+        *count -= 1;
+        if *count == 0 {
+            self.0.all_ended.notify_all();
+        }
+    }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use super::*;
+    use crate::{Disk, SimDisk, unreadable_reads, work_in_order};
+
+    #[test]
+    fn damage_that_workers_find_counts_for_their_group_alone() {
+        let (disk, path) = (SimDisk::new(1), Path::new("/file"));
+        disk.insert(path, b"content");
+        assert!(disk.make_unreadable(path, 0));
+        let [damaged, other] = [Span::none(), Span::none()].map(ThreadGroup::new);
+        let read = |path: &&Path| disk.read_past_damage(path, u64::MAX).map(drop);
+        damaged.run(|| work_in_order(2, &[path, path], read, |outcome| outcome)).unwrap();
+        assert_eq!([damaged.run(unreadable_reads), other.run(unreadable_reads)], [2, 0]);
+        assert!(Arc::ptr_eq(&ThreadGroup::current(), &OF_PROCESS));
+    }
+
+    #[test]
+    fn work_is_awaited_until_it_has_run_or_is_dropped() {
+        let group = ThreadGroup::new(Span::none());
+        let runs = Arc::clone(&group).enlist(ThreadGroup::current);
+        drop(Arc::clone(&group).enlist(|| {}));
+        assert!(!group.wait(Duration::ZERO));
+        let thread = std::thread::spawn(runs);
+        assert!(group.wait(Duration::MAX));
+        assert!(Arc::ptr_eq(&thread.join().unwrap(), &group));
+    }
+}

@@ -1,0 +1,95 @@
+"""Builds a project outside the checkout that has the server as a git dependency, and runs it.
+
+    run.py [DIRECTORY]    keeps the project and its build in DIRECTORY instead of a temporary one
+
+The project uses the commit HEAD, not the working tree. It has a fresh lock file and its own profile, without overflow
+checks. Its program is main.rs, and its test is that of tests/fuzz with the decoders of the server.
+"""
+
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+
+# The crates that a host must not get: tools, dashboard, allocator, signals and subscriber.
+UNWANTED = re.compile(r"cmd-.*|client|tui|store-inspect|clap|ratatui|tikv-jemalloc.*|signal-hook.*|tracing-subscriber")
+
+MANIFEST = """\
+[package]
+name = "host"
+edition = "2024"
+
+[workspace]
+
+[features]
+default = ["server-only"]
+server-only = []
+
+[[bin]]
+name = "host"
+path = "host.rs"
+
+[[test]]
+name = "decoders"
+path = "main.rs"
+
+# The lowest optimisation, which is the quickest to build.
+[profile.release]
+opt-level = 1
+overflow-checks = false
+
+[dependencies]
+nats-rs-embed = {source}
+async-nats = {{ version = "0.51", default-features = false, features = ["jetstream", "ring"] }}
+tokio = {{ version = "1", features = ["macros", "rt"] }}
+
+[dev-dependencies]
+"""
+
+
+def output(directory: Path, *command: str) -> str:
+    return subprocess.run(command, cwd=directory, check=True, text=True, stdout=subprocess.PIPE).stdout.strip()
+
+
+def manifest() -> str:
+    """Returns the manifest, with those dependencies of tests/fuzz that are not tools."""
+    commit = output(ROOT, "git", "rev-parse", "HEAD")
+    source = f'{{ git = "{ROOT.as_uri()}", rev = "{commit}" }}'
+    workspace = dict(re.findall(r"^([\w-]+) = (.*)$", (ROOT / "Cargo.toml").read_text(), re.MULTILINE))
+    of_fuzz = (ROOT / "tests/fuzz/Cargo.toml").read_text().partition("[dev-dependencies]")[2]
+    text = MANIFEST.format(source=source)
+    for name in re.findall(r"^([\w-]+)\.workspace", of_fuzz, re.MULTILINE):
+        if not UNWANTED.fullmatch(name):
+            text += f"{name} = {source if 'path =' in workspace[name] else workspace[name]}\n"
+    return text
+
+
+def check(project: Path) -> None:
+    shutil.copytree(ROOT / "tests/fuzz", project, ignore=shutil.ignore_patterns("guided"), dirs_exist_ok=True)
+    shutil.copy2(ROOT / "tests/embed/main.rs", project / "host.rs")
+    (project / "Cargo.toml").write_text(manifest())
+    (project / "Cargo.lock").unlink(missing_ok=True)
+
+    tree = output(project, "cargo", "tree", "--package", "nats-rs-embed", "--edges", "normal", "--prefix", "none")
+    crates = {line.split()[0] for line in tree.splitlines()}
+    print(f"nats-rs-embed consists of {len(crates)} crates")
+    unwanted = sorted(filter(UNWANTED.fullmatch, crates))
+    if unwanted:
+        sys.exit(f"nats-rs-embed depends on {unwanted}")
+
+    with tempfile.TemporaryDirectory() as stores:
+        subprocess.run(["cargo", "run", "--release", "--", stores], cwd=project, check=True)
+    subprocess.run(["cargo", "test", "--release", "--test", "decoders", "corpus"], cwd=project, check=True)
+
+
+def main() -> None:
+    with tempfile.TemporaryDirectory() as temporary:
+        check(Path(sys.argv[1] if len(sys.argv) > 1 else temporary))
+
+
+if __name__ == "__main__":
+    main()
