@@ -131,7 +131,9 @@ fn plan(changes: &Changes) -> Plan {
 }
 
 fn loss_warning(changes: &Changes) -> Option<String> {
-    changes.loss.map(|reason| format!("{}; a key without any revision is neither listed nor restored", reason.text()))
+    // The full history of one key does not prove that no other key has lost revisions.
+    let cause = changes.loss.map(Reason::text).or(changes.has_gaps.then_some("some earlier revisions are gone"))?;
+    Some(format!("{cause}; a key without any revision is neither listed nor restored"))
 }
 
 /// Continues after a rejected write. After any other error or a signal, it only awaits the requests that are under way.
