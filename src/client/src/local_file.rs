@@ -117,6 +117,7 @@ impl LocalFile {
         if let Some(old) = &old {
             let is_equivalent = old.nlink() == 1
                 && directory_of(&draft.path) == directory
+                && copy_acl(&draft.target, &file)
                 && (owner(&file.metadata()?) == owner(old) || fchown(&file, Some(old.uid()), Some(old.gid())).is_ok());
             if !is_equivalent && let Ok(target) = File::options().write(true).open(&draft.target) {
                 return overwrite(&target, &file, mode);
@@ -135,6 +136,16 @@ impl LocalFile {
         }
         if is_durable { sync_directory(directory) } else { Ok(()) }
     }
+}
+
+/// Gives a draft the access control list of its target, if that has one. Returns false if that fails.
+///
+/// With a list, the group bits of the mode are its mask. Without it, they would give the file's group that access.
+fn copy_acl(target: &Path, draft: &File) -> bool {
+    const ACL: &str = "system.posix_acl_access";
+    let mut acl = vec![0; 64 << 10];
+    let Ok(len) = rustix::fs::getxattr(target, ACL, &mut acl[..]) else { return true };
+    rustix::fs::fsetxattr(draft, ACL, &acl[..len], rustix::fs::XattrFlags::empty()).is_ok()
 }
 
 impl Write for LocalFile {

@@ -84,6 +84,13 @@ def a_clone_continues_its_sources(site: ToolSite) -> None:
     assert count("BOTH2") == 1102
 
 
+def a_clone_that_follows_can_be_repeated(site: ToolSite) -> None:
+    site.prepare("stream add LED --subjects led")
+    line = "stream clone LED LED2 --follow --republish-source '>' --republish-destination 'again.>'"
+    site.expect(line, "app/LED2")
+    site.expect(line)
+
+
 def impossible_clones_do_not_begin(site: ToolSite) -> None:
     site.prepare("stream add COUNTERS --subjects counted --allow-counter", "counter incr counted")
     for arguments in (
@@ -106,6 +113,7 @@ SCENARIOS = [
     each_kind_of_stream_is_cloned,
     unusual_streams_are_cloned,
     a_clone_continues_its_sources,
+    a_clone_that_follows_can_be_repeated,
     impossible_clones_do_not_begin,
     a_failed_clone_deletes_only_its_own_stream,
 ]

@@ -15,7 +15,7 @@ use store_inspect::backup::BackupSummary;
 
 use super::download::Download;
 use super::order;
-use super::target::{Target, not_written};
+use super::target::Target;
 use crate::object::ProgressFlags;
 
 /// The pause before another attempt, in which a stream can elect a leader.
@@ -174,7 +174,7 @@ async fn all(
     if !names.is_empty() {
         streams.items.retain(|info| names.contains(&info.config.name));
     }
-    std::fs::create_dir_all(target).map_err(|error| not_written(target, &error))?;
+    std::fs::create_dir_all(target).map_err(|error| CommandError::unwritable(target, &error))?;
     let mut rows = Vec::new();
     let mut failures = Vec::new();
     let configs: Vec<_> = streams.items.iter().map(|info| ("", &info.config)).collect();

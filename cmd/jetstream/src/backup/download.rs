@@ -20,7 +20,7 @@ use store_backup::{BackupItem, BackupVersion, BackupWriter, Contents, Sourcing, 
 use store_inspect::backup::BackupSummary;
 
 use super::completion::complete;
-use super::target::{Target, not_written};
+use super::target::Target;
 
 /// The data file is synced after this many bytes. One sync of gigabytes would stall a server that uses the same disk.
 const SYNC_AFTER: usize = 4 << 20;
@@ -40,7 +40,7 @@ impl Download<'_> {
         is_last_attempt: bool,
         progress: &Progress,
     ) -> Result<(BackupSummary, Vec<String>), CommandError> {
-        let failed = |error: io::Error| not_written(target.path(), &error);
+        let failed = |error: io::Error| CommandError::unwritable(target.path(), &error);
         let (staged, data) = target.stage().map_err(failed)?;
         let created = clock::Clock::real().wall();
         let SnapshotHead { config, state } = self.to_file(File::create_new(&data).map_err(failed)?, progress).await?;

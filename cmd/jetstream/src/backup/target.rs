@@ -31,7 +31,7 @@ impl Target {
 
     /// Creates and locks the directory. Unless the command `may_replace` the stream's backup, it must be empty.
     pub(super) fn open(path: &Path, stream: &str, may_replace: bool) -> Result<Self, CommandError> {
-        let failed = |error| not_written(path, &error);
+        let failed = |error| CommandError::unwritable(path, &error);
         let refused = |why: &str| CommandError::message(CommandErrorKind::Refused, format!("{} {why}", path.display()));
         let is_new = !path.exists();
         fs::create_dir_all(path).map_err(failed)?;
@@ -96,10 +96,6 @@ impl Drop for Target {
             fs::remove_dir(&self.path).ok();
         }
     }
-}
-
-pub(super) fn not_written(path: &Path, error: &io::Error) -> CommandError {
-    CommandError::message(CommandErrorKind::Failed, format!("cannot write {}: {error}", path.display()))
 }
 
 fn unless_missing(result: io::Result<()>) -> io::Result<()> {

@@ -6,6 +6,8 @@ use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity::{counted, listed};
 use cmd_base::shell;
+use jetstream_api::StreamConfig;
+use jetstream_api::headers::{MessageTtl, parse_ttl};
 use jetstream_api::key_value::Operation;
 
 use super::entry::{EntryRecord, operation_word};
@@ -61,11 +63,13 @@ async fn plan(from: &KeyValue, to: &KeyValue, is_pruning: bool) -> Result<Plan, 
     // The destination is read first, so that a key that is written to both buckets meanwhile is not taken for an extra one.
     let mut present = values(to).await?;
     let mut plan = Plan { writes: Spool::new(), added: 0, changed: 0, deleted: 0 };
+    let mut prolonged = 0;
     let mut entries = from.watch(&[], KeyValueScope::Last, false).await?;
     while let Some(mut entry) = entries.next_present().await? {
         if entry.operation != Operation::Put {
             continue;
         }
+        prolonged += u64::from(from.info().config.allow_msg_ttl && lives_longer(&entry, &to.info().config));
         entry.ttl = copied_ttl(&entry, from, to)?;
         let wanted = KeyState::of(&entry);
         let old = present.remove(&entry.key);
@@ -78,6 +82,10 @@ async fn plan(from: &KeyValue, to: &KeyValue, is_pruning: bool) -> Result<Plan, 
         plan.writes.push(&(EntryRecord::of("", &entry), old.map(|old| old.revision)))?;
     }
     entries.close().await;
+    if prolonged > 0 {
+        let keys = counted(prolonged, "key");
+        cmd_base::document::warn(&format!("the settings of the bucket {} lengthen the TTL of {keys}", to.name()));
+    }
     if is_pruning {
         for (key, old) in present {
             let operation = operation_word(Operation::Delete).to_owned();
@@ -86,6 +94,15 @@ async fn plan(from: &KeyValue, to: &KeyValue, is_pruning: bool) -> Result<Plan, 
         }
     }
     Ok(plan)
+}
+
+/// Whether a bucket keeps an entry for longer than its TTL. With a history, servers raise a TTL to that of the markers.
+fn lives_longer(entry: &KeyValueEntry, bucket: &StreamConfig) -> bool {
+    let Some(Ok(MessageTtl::After(ttl))) = entry.ttl.as_deref().map(parse_ttl) else { return false };
+    match bucket.allow_msg_ttl {
+        true => bucket.max_msgs_per_subject != 1 && ttl < bucket.subject_delete_marker_ttl.to_duration(),
+        false => ttl < bucket.max_age.to_duration(),
+    }
 }
 
 /// Returns the TTL of an entry's copy, or fails if an expiring key would become permanent.
@@ -103,7 +120,7 @@ fn copied_ttl(entry: &KeyValueEntry, from: &KeyValue, to: &KeyValue) -> Result<O
         entry.key,
         to.name()
     );
-    let edit = shell::Command::new(["kv", "edit"]).name(to.name()).option("--marker-ttl", "1m");
+    let edit = shell::Command::new(["kv", "edit"]).name(to.name()).option("--marker-ttl", "1s");
     Err(CommandError::message(CommandErrorKind::Refused, text).hint_command("allow TTLs in the destination", edit))
 }
 

@@ -107,6 +107,9 @@ async fn check_continues(
         );
     }
     let removed = info.state.first_seq.saturating_sub(1);
+    if removed >= last.seq && info.created > Timestamp::parse(&last.time) {
+        invocation.remark("warning: the stream was restored or created again after the last message of the file");
+    }
     if removed > last.seq {
         invocation.remark(&format!("The stream no longer has the sequences {} to {removed}", last.seq + 1));
     }

@@ -24,7 +24,16 @@ const REPEAT_INTERVAL: Duration = Duration::from_millis(250);
 pub async fn same_stream(jetstream: &JetStream, earlier: &StreamInfo) -> Result<StreamInfo, Error> {
     let stream = &earlier.config.name;
     let now = across_outage(jetstream, stream, || jetstream.stream(stream)).await?;
-    if now.created == earlier.created { Ok(now) } else { Err(Error::StreamReplaced { stream: stream.clone() }) }
+    if is_same(earlier, &now) { Ok(now) } else { Err(Error::StreamReplaced { stream: stream.clone() }) }
+}
+
+/// After a restore, each replica of nats-server reports its own time of creation. So with another leader, the messages decide:
+/// a stream that was created again has only later ones.
+fn is_same(earlier: &StreamInfo, now: &StreamInfo) -> bool {
+    let leader = |info: &StreamInfo| info.cluster.as_ref().map(|cluster| cluster.leader.clone());
+    let has_earlier_messages = now.state.messages > 0 && now.state.first_ts <= earlier.state.last_ts;
+    let continues = has_earlier_messages && now.state.last_seq >= earlier.state.last_seq;
+    now.created == earlier.created || (leader(now) != leader(earlier) && continues)
 }
 
 /// Whether a message with this sequence and time can be from the stream. A restored or moved stream counts as the same.
@@ -61,5 +70,27 @@ where
             result => return result,
         }
         tokio::time::sleep(REPEAT_INTERVAL).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use jetstream_api::{ClusterInfo, StreamState};
+
+    use super::*;
+
+    #[test]
+    fn another_time_of_creation_is_accepted_only_from_another_leader_with_the_same_messages() {
+        let info = |created, leader: &str, stored, last_seq| {
+            let time = Some(Timestamp::from_nanos(stored));
+            StreamInfo {
+                created: Some(Timestamp::from_nanos(created)),
+                cluster: Some(ClusterInfo { leader: leader.to_owned(), ..ClusterInfo::default() }),
+                state: StreamState { messages: 1, first_ts: time, last_ts: time, last_seq, ..StreamState::default() },
+                ..StreamInfo::default()
+            }
+        };
+        let later = [info(6, "B", 1, 2), info(6, "A", 1, 2), info(6, "B", 7, 2), info(6, "B", 1, 1)];
+        assert_eq!(later.map(|now| is_same(&info(5, "A", 1, 2), &now)), [true, false, false, false]);
     }
 }

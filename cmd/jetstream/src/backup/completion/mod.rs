@@ -12,7 +12,7 @@ mod versions;
 
 use std::path::Path;
 
-use client::{JetStream, next_from};
+use client::{JetStream, next_from, same_stream};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::interrupt::interruptible;
 use futures_util::future::try_join_all;
@@ -103,8 +103,8 @@ impl Reader<'_> {
 
     /// Returns the last sequence of the stream, unless it has been replaced.
     async fn live_end(&self, first: &StreamInfo) -> Result<u64, CommandError> {
-        let info = self.jetstream.stream(self.stream).await?;
-        if info.created != first.created || info.state.last_seq < self.last_seq {
+        let info = same_stream(self.jetstream, first).await?;
+        if info.state.last_seq < self.last_seq {
             return Err(CommandError::message(CommandErrorKind::Failed, "the stream was created again"));
         }
         Ok(info.state.last_seq)

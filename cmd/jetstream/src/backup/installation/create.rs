@@ -15,7 +15,6 @@ use super::logins::{Login, Logins};
 use super::report::{Report, Row};
 use crate::backup::create::{HowArgs, Taken};
 use crate::backup::order;
-use crate::backup::target::not_written;
 
 /// Backs up the streams of all accounts, and writes the manifest.
 pub(in crate::backup) async fn create(
@@ -53,7 +52,7 @@ pub(in crate::backup) async fn create(
         manifest.missing.extend(left_out(system, &streams).await?);
     }
     let configs: Vec<_> = streams.iter().map(|(login, config)| (login.account.directory.as_str(), config)).collect();
-    std::fs::create_dir_all(root).map_err(|error| not_written(root, &error))?;
+    std::fs::create_dir_all(root).map_err(|error| CommandError::unwritable(root, &error))?;
     let mut rows = Vec::new();
     for index in order::for_backup(&configs) {
         let (login, StreamConfig { name, .. }) = &streams[index];
@@ -75,7 +74,7 @@ pub(in crate::backup) async fn create(
             Err(error) => manifest.missing.push(format!("{account} > {name}: {}", error.summary())),
         }
     }
-    manifest.write(root).map_err(|error| not_written(root, &error))?;
+    manifest.write(root).map_err(|error| CommandError::unwritable(root, &error))?;
     if !manifest.is_coverage_checked {
         invocation.remark("To check that no account is left out, add a context of the system account.");
     }

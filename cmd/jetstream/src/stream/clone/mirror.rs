@@ -23,11 +23,15 @@ pub(super) async fn copy(cloning: &Cloning<'_>, mut unfinished: UnfinishedStream
                 .hint("'nats-rs backup create' and 'backup restore' copy a stream on any server")
         })?;
     }
+    // A repeated --follow finds the finished mirror.
+    let is_repeated = args.follow && !unfinished.is_new();
+    let republish = if is_repeated { to.stream(&args.destination).await?.config.republish } else { None };
     // What a mirror cannot have comes when it is a stream of its own.
     let config = StreamConfig {
         mirror: Some(Box::new(StreamSource { name: args.source.clone(), ..StreamSource::default() })),
         subjects: Vec::new(),
         duplicate_window: Nanos::ZERO,
+        republish,
         first_seq: 0,
         allow_atomic: false,
         allow_batched: false,

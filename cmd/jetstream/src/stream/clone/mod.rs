@@ -74,7 +74,13 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let has_consumers = !unfinished.is_new() && to.stream(&args.destination).await?.state.consumer_count > 0;
     let is_mirrored = args.to_context.is_none() && source.config.retention != RetentionPolicy::WorkQueue;
     // Published messages lose the header that says how far a source was read.
-    let sources = if is_mirrored { sources::shareable(&source.config, &from).await? } else { Vec::new() };
+    let sources = if is_mirrored {
+        sources::shareable(&source.config, &from).await?
+    } else if args.to_context.is_some() && source.state.last_seq == 0 {
+        source.config.sources.clone()
+    } else {
+        Vec::new()
+    };
     let (wanted, notes) = settings::of_copy(args, &source, sources, has_consumers)?;
     if !args.follow {
         settings::check(&wanted, &to).await?;

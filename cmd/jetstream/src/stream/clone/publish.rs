@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use client::{JetStream, NumberedAck, SecondStream, UnfinishedStream, same_stream};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::quantity::counted;
-use jetstream_api::headers::MSG_ID;
+use jetstream_api::headers::{MSG_ID, ROLLUP, TTL};
 use jetstream_api::{StreamConfig, StreamInfo, SubjectTransformConfig};
 use subject::overlap::matches_filter;
 
@@ -78,10 +78,19 @@ async fn load(cloning: &Cloning<'_>, copy: &StreamConfig, prefix: Option<&str>) 
     let mut second = SecondStream::default();
     let mut ids = RecentIds::new(copy.duplicate_window.positive().unwrap_or_default());
     let mut repeated = 0;
+    let mut dropped = HashSet::new();
     while let Some(mut record) = reading.next().await? {
         if record.headers.get(MSG_ID).and_then(|values| values.first()).is_some_and(|id| !ids.insert(id)) {
             record.headers.remove(MSG_ID);
             repeated += 1;
+        }
+        // A source stores these headers also in a stream that rejects them from publishers. They have had no effect there.
+        for (name, is_allowed) in
+            [(TTL, source.config.allow_msg_ttl), (ROLLUP, source.config.allow_rollup_hdrs || source.config.sealed)]
+        {
+            if !is_allowed && record.headers.remove(name).is_some() && dropped.insert(name) {
+                invocation.remark(&format!("Copying messages without {name}, which the stream does not allow"));
+            }
         }
         let headers = headers_again(&record).map_err(|text| CommandError::message(CommandErrorKind::Failed, text))?;
         bar.set_position(record.seq);

@@ -75,6 +75,9 @@ pub(super) fn of_copy(
             "The copy has limits retention; add its consumers before 'stream edit --retention interest'".to_owned(),
         );
     }
+    if args.follow && config.retention == RetentionPolicy::Interest && !has_consumers {
+        notes.push("With interest retention, the mirror keeps no message until it has a consumer".to_owned());
+    }
     if is_queue && is_beside {
         notes.push("The copied jobs of a work queue have new sequences and times".to_owned());
     }

@@ -50,8 +50,12 @@ pub(super) async fn continued(cloning: &Cloning<'_>) -> Result<Vec<StreamSource>
     let start = ReadStart::Sequence(original.state.last_seq.saturating_add(1));
     let copy = to.stream(&args.destination).await?;
     let method = ReadMethod::for_stream(&copy.config);
-    let mut later =
-        Scan::open(to, copy, method, ReadOptions { filters: Vec::new(), start, is_headers_only: true }).await?;
+    let options = ReadOptions { filters: Vec::new(), start, is_headers_only: true };
+    let mut later = match Scan::open(to, copy.clone(), method, options.clone()).await {
+        // Only the server creates a consumer for the rest of a clone, so the user may lack that permission.
+        Err(client::Error::PermissionDenied { .. }) => Scan::open(to, copy, ReadMethod::Gets, options).await?,
+        opened => opened?,
+    };
     while let Some(message) = later.next().await? {
         if let Some(header) = message.header(STREAM_SOURCE).and_then(SourceHeader::parse) {
             advance(&format!("{} {} {}", header.index_name, header.filter, header.destination), header.seq);
