@@ -57,9 +57,9 @@ mod stream_store;
 mod sync_request;
 mod usage;
 
+pub use blocks::held_messages::{HeldMessages, StoreAccess};
 pub use blocks::{
-    Backing, BlockStore, CountSteps, HeldMessages, Hold, MessageReader, NoBacking, ScrubStep, Searched, SideFiles,
-    StoreAccess, supersedes,
+    Backing, BlockStore, CountSteps, Hold, MessageReader, NoBacking, ScrubStep, Searched, SideFiles, supersedes,
 };
 pub use config::{Limits, StoreConfig};
 pub use consumer::{ConsumerLocation, FileConsumerStore, MemoryConsumerStore, StateWrite};

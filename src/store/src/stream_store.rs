@@ -7,7 +7,8 @@ use store_format::schedule::{ScheduleEntry, Schedules};
 use store_format::sources::{SourceEntry, Sources};
 use store_scan::filter::Filter;
 
-use crate::blocks::{Backing, BlockStore, CountSteps, HeldMessages, ScrubStep, Searched};
+use crate::blocks::held_messages::HeldMessages;
+use crate::blocks::{Backing, BlockStore, CountSteps, ScrubStep, Searched};
 use crate::config::StoreConfig;
 use crate::error::Result;
 use crate::ledger::Position;

@@ -108,7 +108,7 @@ impl<B: Backing> BlockStore<B> {
         let Some(index) = self.catalog.index_of(number) else { return Ok(()) };
         let Some(bytes) = self.compacted(index, listed)? else { return Ok(()) };
         let is_last = index + 1 == self.catalog.blocks().len();
-        self.message_holds.keep(self, index);
+        self.message_holds.keep(self.catalog.blocks(), index, &self.backing);
         self.outdate_checkpoint();
         if self.config.is_compressed && !is_last {
             self.backing.seal_block(number, &bytes)?;
@@ -203,7 +203,7 @@ impl<B: Backing> BlockStore<B> {
             return;
         };
         if !is_same {
-            self.message_holds.keep(self, index);
+            self.message_holds.keep(self.catalog.blocks(), index, &self.backing);
         }
         if !is_written || self.backing.put_staged_block(number).is_err() {
             self.maintenance.has_failed_aside = true;

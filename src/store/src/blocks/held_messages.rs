@@ -7,26 +7,19 @@
 //!
 //! So a hold delays no removal, and a crash leaves nothing of it. If it keeps too much, it ends, and its reader fails.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::io;
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 
 use parking_lot::Mutex;
-use store_format::SequenceSet;
 use store_format::checksum::Hasher;
 use store_format::sources::Sources;
 
+use super::message_hold::{KeptBlock, ListedBlock, MessageHold};
 use super::{Backing, BlockStore, Content, Parsed};
 use crate::error::{Error, Result};
-use crate::file::OpenBlock;
-use crate::location::StoreLocation;
 use crate::message::StoredMessage;
 use crate::stream_store::StreamStore;
-
-/// The most that one hold keeps of a store in memory.
-const KEPT_MEMORY_MAX: u64 = 64 << 20;
-/// The most files that one hold keeps open.
-const KEPT_FILES_MAX: usize = 1024;
 
 /// Calls its argument with the store, unless that has ended.
 pub type StoreAccess<'a> = dyn FnMut(&mut dyn FnMut(&mut dyn StreamStore)) + 'a;
@@ -45,36 +38,6 @@ pub struct HeldMessages {
     pub later_headers: Vec<Vec<u8>>,
 }
 
-/// What the store and the reader share.
-#[derive(Debug, Default)]
-struct MessageHold {
-    /// The blocks that the reader has yet to begin, by number.
-    blocks: BTreeMap<u64, ListedBlock>,
-    kept: BTreeMap<u64, KeptBlock>,
-    erased: SequenceSet,
-    /// `None` in memory.
-    location: Option<StoreLocation>,
-    /// Why the hold has ended.
-    failure: Option<String>,
-}
-
-#[derive(Debug)]
-struct ListedBlock {
-    first_seq: u64,
-    last_seq: u64,
-    deleted: SequenceSet,
-}
-
-#[derive(Debug)]
-enum KeptBlock {
-    File(Box<OpenBlock>),
-    Memory(Content),
-}
-
-/// The holds on a store's messages, including some that have been dropped.
-#[derive(Debug, Default)]
-pub(super) struct MessageHolds(Vec<Weak<Mutex<MessageHold>>>);
-
 impl HeldMessages {
     /// Holds the messages that are durable now. It reads no block.
     pub(crate) fn of<B: Backing>(store: &mut BlockStore<B>) -> Result<Self> {
@@ -85,7 +48,7 @@ impl HeldMessages {
         }
         let last_seq = store.visible_last();
         let catalog = &store.catalog;
-        let mut hold = MessageHold { location: store.backing.location().cloned(), ..MessageHold::default() };
+        let mut hold = MessageHold::new(store.config.name.clone(), store.backing.location().cloned());
         for block in catalog.blocks().iter().filter(|block| !block.is_empty() && block.first.seq <= last_seq) {
             let last_seq = last_seq.min(block.last.seq);
             let listed = ListedBlock { first_seq: block.first.seq, last_seq, deleted: block.deleted.clone() };
@@ -99,8 +62,7 @@ impl HeldMessages {
             later_headers.extend(records.map(|record| record.headers.to_vec()));
         }
         let hold = Arc::new(Mutex::new(hold));
-        store.message_holds.0.retain(|hold| hold.strong_count() > 0);
-        store.message_holds.0.push(Arc::downgrade(&hold));
+        store.message_holds.add(&hold);
         let stream = store.config.name.clone();
         Ok(Self { hold, stream, content: Content::default(), seqs: VecDeque::new(), sources, later_headers })
     }
@@ -148,7 +110,7 @@ impl HeldMessages {
         let mut hold = self.hold.lock();
         let index = hold.blocks.keys().next().and_then(|number| store.catalog.index_of(*number));
         if let Some(index) = index.filter(|_| is_held) {
-            hold.keep(store, index);
+            hold.keep(store.catalog.blocks(), index, &store.backing);
         }
     }
 
@@ -179,87 +141,4 @@ impl HeldMessages {
 
 fn store_ended() -> Error {
     Error::Backup(io::Error::other("the stream has ended on this server"))
-}
-
-impl MessageHold {
-    /// Keeps the block at this index if the reader still needs it. Returns whether the hold has grown.
-    fn keep<B: Backing>(&mut self, store: &BlockStore<B>, index: usize) -> bool {
-        let is_needed = |number| self.blocks.contains_key(&number) && !self.kept.contains_key(&number);
-        let Some(block) = store.catalog.blocks().get(index).filter(|block| is_needed(block.number)) else {
-            return false;
-        };
-        let written_len = (index == store.catalog.last_index()).then(|| store.backing.written_len());
-        let kept = match &self.location {
-            None => KeptBlock::Memory(block.content.clone().unwrap_or_default()),
-            Some(location) => match OpenBlock::open(location, &store.config.name, block.number, written_len) {
-                Ok(file) => KeptBlock::File(Box::new(file)),
-                Err(error) => {
-                    self.end(error.to_string());
-                    return false;
-                }
-            },
-        };
-        self.kept.insert(block.number, kept);
-        true
-    }
-
-    /// Ends a hold that keeps too much. On disk, it may take half of the space that would be free without it.
-    fn enforce_limits(&mut self, lacks_space: bool) {
-        if self.kept.is_empty() {
-            return;
-        }
-        let len = |kept: &KeptBlock| match kept {
-            KeptBlock::File(file) => file.len() as u64,
-            KeptBlock::Memory(content) => content.memory_len() as u64,
-        };
-        let bytes: u64 = self.kept.values().map(len).sum();
-        let is_short = |it: &StoreLocation| lacks_space || it.disk.free_bytes(&it.dir).is_some_and(|free| free < bytes);
-        let needed = match &self.location {
-            None if bytes > KEPT_MEMORY_MAX => "memory",
-            Some(it) if self.kept.len() > KEPT_FILES_MAX.min(it.disk.open_files().reserve() / 2) => "open files",
-            Some(it) if is_short(it) => "disk space",
-            None | Some(_) => return,
-        };
-        self.end(format!("the server lacks the {needed} to keep the messages that have left the stream meanwhile"));
-    }
-
-    fn end(&mut self, reason: String) {
-        self.blocks.clear();
-        self.kept.clear();
-        self.failure.get_or_insert(reason);
-    }
-
-    fn check(&self) -> Result<()> {
-        self.failure.as_deref().map_or(Ok(()), |reason| Err(Error::Backup(io::Error::other(reason))))
-    }
-}
-
-impl MessageHolds {
-    /// Keeps the block at this index for the holds that need it. Due before it loses records, other than by an erasure.
-    pub(super) fn keep<B: Backing>(&self, store: &BlockStore<B>, index: usize) {
-        for hold in self.iter() {
-            let mut hold = hold.lock();
-            if hold.keep(store, index) {
-                hold.enforce_limits(false);
-            }
-        }
-    }
-
-    /// Lets no reader return this message from now on. Due before its record is overwritten.
-    pub(super) fn erase(&self, seq: u64) {
-        for hold in self.iter() {
-            hold.lock().erased.insert(seq);
-        }
-    }
-
-    /// Ends all holds, because sequences and the numbers of blocks are about to be used again.
-    pub(super) fn end(&self) {
-        for hold in self.iter() {
-            hold.lock().end("the stream was truncated".to_owned());
-        }
-    }
-
-    fn iter(&self) -> impl Iterator<Item = Arc<Mutex<MessageHold>>> {
-        self.0.iter().filter_map(Weak::upgrade)
-    }
 }

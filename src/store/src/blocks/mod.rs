@@ -18,10 +18,11 @@ mod compaction;
 mod content;
 mod damage;
 mod durable;
-mod held_messages;
+pub(crate) mod held_messages;
 mod high_water;
 mod hold;
 mod losses;
+mod message_hold;
 mod places;
 mod purge;
 mod purge_room;
@@ -64,7 +65,6 @@ pub(crate) use catalog::Catalog;
 pub use catalog::{CountSteps, MessageReader, Searched};
 pub(crate) use content::{Content, Parsed, side_counts};
 pub use damage::ScrubStep;
-pub use held_messages::{HeldMessages, StoreAccess};
 pub use hold::Hold;
 pub(crate) use hold::verify_block;
 pub(crate) use side_state::SideState;
@@ -84,7 +84,7 @@ pub struct BlockStore<B> {
     high_water: high_water::HighWaterWriter,
     usage: Usage,
     maintenance: Maintenance,
-    message_holds: held_messages::MessageHolds,
+    message_holds: message_hold::MessageHolds,
     /// Present while the entries of a log are applied to the store.
     snapshots: Option<Box<snapshot::Snapshots>>,
 }
@@ -180,7 +180,7 @@ impl<B: Backing> BlockStore<B> {
             high_water: high_water::HighWaterWriter::default(),
             usage: Usage::default(),
             maintenance: Maintenance::default(),
-            message_holds: held_messages::MessageHolds::default(),
+            message_holds: message_hold::MessageHolds::default(),
             snapshots: None,
         }
     }

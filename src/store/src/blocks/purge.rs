@@ -85,7 +85,7 @@ impl<B: Backing> BlockStore<B> {
             self.record_high_water(true);
         }
         for index in 0..self.catalog.blocks().len() {
-            self.message_holds.keep(self, index);
+            self.message_holds.keep(self.catalog.blocks(), index, &self.backing);
         }
         let replaced = match self.backing.replace_all(number, &bytes) {
             Err(error) if error.is_disk_full() => self.replace_one_by_one(number, &mut bytes, last),
@@ -168,7 +168,7 @@ impl<B: Backing> BlockStore<B> {
             return Ok(());
         }
         let Some(block) = self.catalog.blocks().get(index) else { return Ok(()) };
-        self.message_holds.keep(self, index);
+        self.message_holds.keep(self.catalog.blocks(), index, &self.backing);
         self.backing.remove_block(block.number)?;
         debug_assert!(block.is_empty());
         self.catalog.remove_block(index);

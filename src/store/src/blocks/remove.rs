@@ -245,7 +245,7 @@ impl<B: Backing> BlockStore<B> {
     /// The messages that pushed this block out, and the tombstones that replace its own, may not be synced yet. If the
     /// file went first, a power cut could lose both the old messages and the new ones.
     pub(super) fn retire_block(&mut self, index: usize) {
-        self.message_holds.keep(self, index);
+        self.message_holds.keep(self.catalog.blocks(), index, &self.backing);
         self.save_for_holds(index);
         if let Some(block) = self.catalog.remove_block(index) {
             debug_assert!(block.is_empty() || self.is_applying());

@@ -9,9 +9,11 @@ use store_format::cipher::AssetKey;
 use store_scan::files::FILE_LEN_MAX;
 
 use super::backing::FileBacking;
-use super::staged_files::PIECE_LEN;
 use crate::error::{Error, Result};
 use crate::location::StoreLocation;
+
+/// A transfer reads and syncs blocks in pieces of this length. A sync of the Raft log may have to wait for one of them.
+pub(super) const PIECE_LEN: usize = 256 << 10;
 
 #[derive(Debug)]
 pub(crate) struct OpenBlock {

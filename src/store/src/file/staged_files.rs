@@ -12,6 +12,7 @@ use store_format::snapshot::StoreSnapshot;
 use store_scan::paths::INDEX;
 
 use super::backing::FileBacking;
+use super::open_block::PIECE_LEN;
 use crate::blocks::{Backing, Parsed, verify_block};
 use crate::error::{Error, Result};
 use crate::location::{StoreLocation, stream_key};
@@ -23,9 +24,6 @@ use crate::staging::{Base, Origin};
 /// The directory of fetched blocks, in that of the stream.
 pub const CATCH_UP: &str = "catch-up";
 const INSTALLING: &str = "installing";
-
-/// A transfer reads and syncs blocks in pieces of this length. A sync of the Raft log may have to wait for one of them.
-pub(super) const PIECE_LEN: usize = 256 << 10;
 
 /// The fetched blocks of one stream.
 #[derive(Clone, Debug)]
