@@ -213,7 +213,7 @@ fn each_setting_is_used_or_listed_as_having_no_effect() {
                 !file.contains('/') && !["error.rs", "flags.rs", "keys.rs", "unbuilt.rs"].contains(&file);
             let names = text.lines().filter_map(|line| line.strip_prefix("    pub ")?.split_once(':'));
             fields.extend(names.filter(|(it, _)| has_settings && !it.contains(' ')).map(|(it, _)| it.to_owned()));
-        } else if name.starts_with("src/")
+        } else if (name.starts_with("src/") || name.starts_with("cmd/src/server_log/"))
             && !["/report/", "src/monitor-api", "src/client"].iter().any(|it| name.contains(it))
         {
             let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default().lines();
