@@ -205,12 +205,11 @@ pub(crate) fn invalid(what: &'static str) -> Error {
 /// Writes a backup of version 2: the state, the consumers, the messages in order, the end.
 ///
 /// Equal runs of messages become equal bytes, whatever comes before them. So programs such as restic store the messages
-/// that several backups share only once. For that, a chunk ends after the consumers, and after messages that are chosen by
-/// their sequence and length alone.
+/// that several backups share only once. For that, a chunk ends after messages that are chosen by their sequence and
+/// length alone.
 #[derive(Debug)]
 pub struct BackupWriter<W> {
     out: S2Writer<W>,
-    has_messages: bool,
 }
 
 impl<W: Write> BackupWriter<W> {
@@ -221,7 +220,7 @@ impl<W: Write> BackupWriter<W> {
     pub fn begin(out: W, state: &[u8], now: Timestamp) -> Result<Self> {
         let mut out = S2Writer::new(out);
         out.write_all(&MAGIC).map_err(Error::Backup)?;
-        let mut writer = Self { out, has_messages: false };
+        let mut writer = Self { out };
         writer.put(&ArchiveEntry {
             name: STATE.to_vec(),
             timestamp: now,
@@ -240,9 +239,6 @@ impl<W: Write> BackupWriter<W> {
     /// Adds a message; sequences ascend.
     pub fn put_message(&mut self, message: StoredMessage) -> Result<()> {
         let StoredMessage { seq, timestamp, subject, headers, payload } = message;
-        if !std::mem::replace(&mut self.has_messages, true) {
-            self.out.write_chunk().map_err(Error::Backup)?;
-        }
         let len = encoded_len(subject.len(), headers.len(), payload.len());
         self.put(&ArchiveEntry { name: subject, timestamp, seq, headers, payload })?;
         if ends_chunk(seq, len) { self.out.write_chunk().map_err(Error::Backup) } else { Ok(()) }

@@ -156,7 +156,8 @@ impl<R: Read> Window<R> {
     fn find_next(&mut self, last_seq: u64) -> io::Result<bool> {
         // An entry can't begin in damaged bytes, so the search begins behind the first ones.
         let rest_len = self.rest(0).len();
-        self.used = self.damage_in(0, rest_len.max(1)).map_or(self.used + 1, |range| range.end.max(self.used + 1));
+        let next = self.damage_in(0, rest_len.max(1)).map_or(self.used + 1, |range| range.end.max(self.used + 1));
+        self.used = next.min(self.bytes.len());
         loop {
             if self.rest(0).is_empty() && !self.pull()? {
                 return Ok(false);

@@ -89,6 +89,8 @@ fn damage_costs_a_chunk_of_messages_and_no_more() {
         damaged[at] ^= 0x55;
         assert!(check(&damaged, &format!("head at {at}")) <= 2 * in_chunk);
     }
+    let between_messages = &whole[..heads[1]];
+    assert!(check(between_messages, "cut after a chunk") > 0 && salvage(between_messages).1.is_cut);
     let cut = &whole[..whole.len() / 2];
     let lost = check(cut, "cut");
     assert!(salvage(cut).1.is_cut && lost <= MESSAGES / 10 * 9 / 2 + in_chunk, "{lost}");
