@@ -57,7 +57,6 @@ impl<T> Listed<T> {
         // Each page of a cluster's list may name them all.
         self.missing.sort();
         self.missing.dedup();
-        self.missing.retain(|name| !items.contains_key(name));
         self.items = items.into_values().collect();
         self
     }
