@@ -1,9 +1,10 @@
 //! Many streams, and as many clients as come, with few open files.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use serde_json::json;
-use support::{Implementation, Launch, Peer};
+use support::{Implementation, Launch, Peer, wait_until};
 
 use crate::durable::client::Client;
 
@@ -43,5 +44,8 @@ fn neither_streams_nor_clients_use_up_the_open_files() {
     drop(clients);
     server.kill().expect("it runs");
     server.restart().expect("it starts again");
+    // A server lets clients in before its streams are open, if that takes over 5 s.
+    let recovered = || Ok((server.log().matches("to start JetStream").count() == 2).then_some(()));
+    wait_until("the recovery", Duration::from_secs(50), recovered).expect("it ends");
     publish_to_all(&mut Client::connect(&server), 3);
 }
