@@ -166,13 +166,17 @@ async fn all(
 ) -> Result<(), CommandError> {
     let jetstream = invocation.jetstream().await?;
     let mut streams = jetstream.streams("").await?;
-    if let Some(missing) = names.iter().find(|name| !streams.items.iter().any(|info| info.config.name == **name)) {
-        let text = format!("stream {missing} does not exist");
-        return Err(CommandError::message(CommandErrorKind::NotFound, text)
-            .hint("list the streams with 'nats-rs stream ls --all'"));
-    }
     if !names.is_empty() {
         streams.items.retain(|info| names.contains(&info.config.name));
+        if let Some(name) = names.iter().find(|name| streams.items.iter().all(|info| info.config.name != **name)) {
+            if streams.missing.contains(name) || streams.offline.contains_key(name) {
+                let text = format!("stream {name} does not respond");
+                return Err(CommandError::message(CommandErrorKind::Unavailable, text)
+                    .hint_command("find the cause", ["doctor"]));
+            }
+            return Err(CommandError::message(CommandErrorKind::NotFound, format!("stream {name} does not exist"))
+                .hint("list the streams with 'nats-rs stream ls --all'"));
+        }
     }
     std::fs::create_dir_all(target).map_err(|error| CommandError::unwritable(target, &error))?;
     let mut rows = Vec::new();
