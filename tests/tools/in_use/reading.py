@@ -111,6 +111,26 @@ def a_key_that_stays_ahead_of_the_reader_is_read(site: ToolSite) -> None:
     assert {("cold", b"1"), ("hot", b"2")} <= set(printed_bucket(site, run)), str(run)
 
 
+def an_export_that_ends_with_such_a_key_is_resumed(site: ToolSite) -> None:
+    # An interest stream is read by gets.
+    site.prepare("stream add RACE --subjects race.* --retention interest --max-msgs-per-subject 1")
+    site.prepare("consumer add RACE keeper --pull")
+    relay = site.relay()
+
+    def overtake() -> None:
+        count = site.api("STREAM.INFO.RACE")["state"]["last_seq"]
+        site.app.connection.request_all([Request(f"race.{name}", b"1") for name in (count, count + 1, "hot")])
+        relay.after(overtake, sent=MESSAGE_REQUESTED)
+
+    overtake()
+    lines = site.run("stream", "export", "RACE", through=relay).succeeded().stdout.splitlines(keepends=True)
+    assert "race.hot" in lines[-2] and "resume_after" in lines[-2], lines[-2:]
+    site.write("race.jsonl", "".join(lines[:-1]))
+    site.expect("stream export RACE --file race.jsonl --resume", "./race.jsonl")
+    stored = {message.subject for message in site.app.connection.messages("RACE").values()}
+    assert {record["subject"] for record in records(site.read("race.jsonl"))} == stored
+
+
 def the_export_of_a_growing_stream_ends_at_its_start(site: ToolSite) -> None:
     site.prepare("kv add GROWING", "kv put GROWING early 1")
     relay = site.when(lambda _: site.publish("$KV.GROWING.late", [b"2"]), sent=CONSUMER_CREATED)
@@ -199,6 +219,7 @@ def copies_survive_a_killed_leader_or_fail(site: ToolSite) -> None:
 SCENARIOS = [
     copies_have_what_is_updated_meanwhile,
     a_key_that_stays_ahead_of_the_reader_is_read,
+    an_export_that_ends_with_such_a_key_is_resumed,
     the_export_of_a_growing_stream_ends_at_its_start,
     a_new_connection_brings_no_old_revisions,
     a_synced_bucket_has_the_values_and_their_ttls,

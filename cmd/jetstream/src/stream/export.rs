@@ -11,7 +11,7 @@ use cmd_base::quantity::counted;
 use cmd_base::stored_message::StoredRecord;
 use jetstream_api::StreamInfo;
 
-use super::export_file::{EarlierExport, ExportFile};
+use super::export_file::{EarlierExport, ExportFile, ExportLine};
 use super::reading::{Reading, SelectFlags};
 
 /// Arguments of the command.
@@ -45,8 +45,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let earlier = (args.resume && path.is_file()).then(|| EarlierExport::open(path)).transpose().map_err(failed)?;
     let mut select = args.select.clone();
     if let Some(last) = earlier.as_ref().and_then(|earlier| earlier.last.as_ref()) {
-        check_continues(&jetstream, &info, last, path, invocation).await?;
-        select.from = Some(last.seq.saturating_add(1));
+        check_continues(&jetstream, &info, &last.record, path, invocation).await?;
+        select.from = Some(last.resume_after.unwrap_or(last.record.seq).saturating_add(1));
         select.since = None;
     }
     let reading = Reading::of(&jetstream, info, &select, None).await?;
@@ -75,11 +75,12 @@ async fn export(
     let mut count = 0;
     while count_max.is_none_or(|most| count < most) {
         let Some(record) = reading.next().await? else { break };
-        let mut line = serde_json::to_vec(&record).map_err(std::io::Error::other)?;
+        let resume_after = Some(reading.position()).filter(|position| *position < record.seq);
+        let mut line = serde_json::to_vec(&ExportLine { record, resume_after }).map_err(std::io::Error::other)?;
         line.push(b'\n');
         write(&line)?;
         count += 1;
-        bar.set_position(record.seq);
+        bar.set_position(reading.position());
     }
     reading.close().await;
     progress.clear();

@@ -9,9 +9,19 @@ use std::path::Path;
 
 use cmd_base::local_file::{Access, LocalFile, regular_target};
 use cmd_base::stored_message::StoredRecord;
+use serde::{Deserialize, Serialize};
 
 /// The most that is read of a file's end to find its last line: more than any message can be.
 const TAIL_LEN_MAX: u64 = 256 << 20;
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct ExportLine {
+    #[serde(flatten)]
+    pub(super) record: StoredRecord,
+    /// Set if the message was read out of turn. The export has all messages only up to this sequence.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) resume_after: Option<u64>,
+}
 
 pub(super) enum ExportFile {
     InPlace(BufWriter<File>),
@@ -23,7 +33,7 @@ pub(super) struct EarlierExport {
     file: File,
     /// Its length without a last line that was cut.
     whole_len: u64,
-    pub(super) last: Option<StoredRecord>,
+    pub(super) last: Option<ExportLine>,
 }
 
 impl ExportFile {
@@ -110,7 +120,7 @@ mod tests {
             let line = format!("{}\n", serde_json::json!({"seq": 7, "subject": "s", "data": "x".repeat(len)}));
             fs::write(&path, format!("{line}{line}{{\"stre")).unwrap();
             let earlier = EarlierExport::open(&path).unwrap();
-            assert_eq!(earlier.last.as_ref().unwrap().seq, 7);
+            assert_eq!(earlier.last.as_ref().unwrap().record.seq, 7);
             assert!(EarlierExport::open(&path).is_err(), "it is locked");
             earlier.resume().unwrap().finish().unwrap();
             assert_eq!(fs::read_to_string(&path).unwrap(), line.repeat(2));

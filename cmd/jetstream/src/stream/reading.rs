@@ -68,6 +68,11 @@ impl Reading {
         self.scan.last_seq()
     }
 
+    /// See [`Scan::position`].
+    pub(crate) const fn position(&self) -> u64 {
+        self.scan.position()
+    }
+
     /// Returns the next message. The reading is over at the first `None`.
     pub(crate) async fn next(&mut self) -> Result<Option<StoredRecord>, CommandError> {
         let Some(message) = self.scan.next().await? else { return Ok(None) };

@@ -114,6 +114,11 @@ impl Scan {
         self.info.state.last_seq.min(self.seq_max)
     }
 
+    /// The sequence up to which it has read every message. One that was requested by its subject is beyond that.
+    pub const fn position(&self) -> u64 {
+        self.position
+    }
+
     /// Returns the next message, or `None` at the end.
     ///
     /// # Errors
@@ -257,7 +262,7 @@ impl Scan {
     async fn next_missing(&mut self) -> Result<Option<ReadMessage>, Error> {
         let Some(last_by_subj) = self.missing.pop_first() else {
             self.phase = Phase::Done;
-            return Ok(self.ahead.take());
+            return Ok(self.ahead.take().inspect(|message| self.position = message.seq));
         };
         if self.ahead.as_ref().is_some_and(|message| message.subject == last_by_subj) {
             return Ok(None);
