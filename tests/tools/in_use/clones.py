@@ -102,6 +102,19 @@ def impossible_clones_do_not_begin(site: ToolSite) -> None:
         assert "STREAM.CREATE" not in site.expect(f"stream clone {arguments} --trace", statuses=[8]).stderr
 
 
+def schedules_are_cloned_or_refused_at_the_start(site: ToolSite) -> None:
+    config = {"name": "TIMED", "subjects": ["timed.*"], "retention": "workqueue", "allow_msg_schedules": True}
+    site.api("STREAM.CREATE.TIMED", config)
+    target = ("Nats-Schedule-Target", "timed.job")
+    site.publish("timed.plan", [b"job"], [("Nats-Schedule", "@every 1s"), target])
+    wait_until("the schedule has fired", lambda: site.api("STREAM.INFO.TIMED")["state"]["num_subjects"] == 2)
+    site.publish("timed.plan", [b"job"], [("Nats-Schedule", "@every 1h"), target])
+    assert "STREAM.CREATE" not in site.expect("stream clone TIMED X --trace", statuses=[8]).stderr
+    site.expect("stream clone TIMED TIMED2 --to-context spare", "spare/TIMED2")
+    copy, original = site.spare.messages("TIMED2"), site.app.connection.messages("TIMED")
+    assert [each.subject for each in copy.values()] == [each.subject for each in original.values()]
+
+
 def a_failed_clone_deletes_only_its_own_stream(site: ToolSite) -> None:
     relay = site.when(lambda _: site.api("STREAM.CREATE.TAKEN", {"name": "TAKEN"}), sent=b"$JS.API.STREAM.CREATE")
     site.expect("stream clone NEWS TAKEN", "app/TAKEN", [1], relay)
@@ -115,5 +128,6 @@ SCENARIOS = [
     a_clone_continues_its_sources,
     a_clone_that_follows_can_be_repeated,
     impossible_clones_do_not_begin,
+    schedules_are_cloned_or_refused_at_the_start,
     a_failed_clone_deletes_only_its_own_stream,
 ]

@@ -14,7 +14,9 @@ use cmd_base::quantity::counted;
 use cmd_base::record_line::stored_record;
 use cmd_base::stored_message::StoredRecord;
 use data_encoding::BASE64;
-use jetstream_api::headers::{BATCH_PREFIX, EXPECTED_PREFIX, MSG_ID, STREAM_SOURCE};
+use jetstream_api::headers::{
+    BATCH_PREFIX, EXPECTED_PREFIX, MSG_ID, SCHEDULE_NEXT, SCHEDULE_NEXT_PURGE, SCHEDULER, STREAM_SOURCE,
+};
 use subject::overlap::filters_overlap;
 
 use crate::input_lines::Lines;
@@ -242,9 +244,14 @@ pub(super) fn body_of(record: &StoredRecord) -> Result<Bytes, String> {
 /// The headers of a stored message without those that were about storing it.
 pub(super) fn headers_again(record: &StoredRecord) -> Result<HeaderMap, String> {
     let mut headers = HeaderMap::new();
+    // Only a server may say when a schedule fires next.
+    let is_of_repeating_schedule =
+        record.headers.get(SCHEDULE_NEXT).is_some_and(|values| values.iter().any(|it| it != SCHEDULE_NEXT_PURGE));
     for (name, values) in &record.headers {
-        let is_about_storing =
-            name.starts_with(EXPECTED_PREFIX) || name.starts_with(BATCH_PREFIX) || name == STREAM_SOURCE;
+        let is_about_storing = name.starts_with(EXPECTED_PREFIX)
+            || name.starts_with(BATCH_PREFIX)
+            || name == STREAM_SOURCE
+            || (is_of_repeating_schedule && [SCHEDULER, SCHEDULE_NEXT].contains(&name.as_str()));
         for value in values.iter().filter(|_| !is_about_storing) {
             let name =
                 name.parse::<async_nats::HeaderName>().map_err(|_| format!("{name:?} is not a valid header name"))?;

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use client::{JetStream, NumberedAck, SecondStream, UnfinishedStream, same_stream};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::quantity::counted;
-use jetstream_api::headers::{MSG_ID, ROLLUP, TTL};
+use jetstream_api::headers::{MSG_ID, ROLLUP, SCHEDULE_SOURCE, SCHEDULE_TARGET, TTL};
 use jetstream_api::{StreamConfig, StreamInfo, SubjectTransformConfig};
 use subject::overlap::matches_filter;
 
@@ -20,6 +20,7 @@ const PERMISSION_HINT: &str = "allow the user of the copy to publish on _INBOX.>
 
 pub(super) async fn copy(cloning: &Cloning<'_>, mut unfinished: UnfinishedStream) -> Result<StreamInfo, CommandError> {
     let Cloning { args, to, wanted, .. } = cloning;
+    check_schedules(cloning).await?;
     let prefix = private_prefix(to).await?;
     let loading = loading_config(wanted, prefix.as_deref());
     let created = if unfinished.is_new() {
@@ -39,6 +40,25 @@ pub(super) async fn copy(cloning: &Cloning<'_>, mut unfinished: UnfinishedStream
     let info = copying.await.map_err(|error| cloning.abandoned(error, unfinished.is_new()))?;
     unfinished.finish();
     Ok(info)
+}
+
+/// Servers accept a schedule only if the stream stores its target and its source.
+async fn check_schedules(cloning: &Cloning<'_>) -> Result<(), CommandError> {
+    let Cloning { from, source, wanted, .. } = cloning;
+    if !source.config.allow_msg_schedules || source.config.subjects == wanted.subjects {
+        return Ok(());
+    }
+    let mut reading = Reading::of(from, source.clone(), &SelectFlags::default(), None).await?;
+    while let Some(record) = reading.next().await? {
+        let mut needed =
+            [SCHEDULE_TARGET, SCHEDULE_SOURCE].into_iter().filter_map(|it| record.headers.get(it)?.first());
+        if let Some(subject) = needed.find(|it| !wanted.subjects.iter().any(|filter| matches_filter(it, filter))) {
+            let text = format!("message {} is a schedule for {subject:?}, which the copy would not store", record.seq);
+            return Err(refused(text).hint("clone it to another account with --to-context, and keep its subjects"));
+        }
+    }
+    reading.close().await;
+    Ok(())
 }
 
 /// Returns a prefix below which no other stream or client listens; `None` if the user may not publish there.
