@@ -81,6 +81,7 @@ pub use histogram::Histogram;
 pub use jetstream::{JetStream, Listed};
 pub use key_value::{KeyValue, KeyValueEntry, KeyValueScope, KeyValueWatch, bucket_name};
 pub use object_store::{NewObject, ObjectStore, ObjectWatch, StrayChunks, has_content};
+pub use paging::ReportPaging;
 pub use raw::{RawDialer, RawStream};
 pub use reading::{
     Headers, ReadMessage, ReadMethod, ReadOptions, ReadStart, Scan, StreamReader, has_had, removed_count,

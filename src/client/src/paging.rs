@@ -4,7 +4,7 @@
 //! forward, and the next page would skip one. So pages overlap, and a page counts only if it begins at or before the last
 //! known name. Otherwise, the next request steps back.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use jetstream_api::response::Page;
 
@@ -65,10 +65,38 @@ impl<K: Ord, T> Paging<K, T> {
     }
 }
 
+/// The same for a report of monitoring, whose pages the caller keeps. Not every server names their total.
+#[derive(Debug)]
+pub struct ReportPaging<K> {
+    paging: Paging<K, ()>,
+    kept: BTreeSet<K>,
+}
+
+impl<K: Ord + Clone> Default for ReportPaging<K> {
+    fn default() -> Self {
+        Self { paging: Paging::new(), kept: BTreeSet::new() }
+    }
+}
+
+impl<K: Ord + Clone> ReportPaging<K> {
+    pub fn offset(&self) -> i64 {
+        self.paging.offset()
+    }
+
+    /// Removes the rows that earlier pages had, and returns whether another page is needed. `limit` is that of the request.
+    ///
+    /// # Errors
+    /// [`Error::EndlessList`].
+    pub fn add<T>(&mut self, rows: &mut Vec<T>, limit: usize, key: impl Fn(&T) -> K) -> Result<bool, Error> {
+        let total = self.paging.offset.saturating_add(rows.len() as u64 + u64::from(rows.len() >= limit));
+        let has_more = self.paging.add(Page { total, offset: 0, limit: 0 }, rows.iter().map(|row| (key(row), ())))?;
+        rows.retain(|row| self.kept.insert(key(row)));
+        Ok(has_more)
+    }
+}
+
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
-
     use proptest::prelude::{prop, proptest};
 
     use super::*;
@@ -121,5 +149,22 @@ mod tests {
         let mut paging = Paging::new();
         let page = Page { total: u64::MAX, offset: 0, limit: 1 };
         assert!((0..=PAGES_MAX).any(|name| paging.add(page, [(name, ())]).is_err()));
+    }
+
+    #[test]
+    fn the_pages_of_a_shrinking_report_have_each_lasting_row_once() {
+        let mut list: Vec<u32> = (0..300).collect();
+        let (mut paging, mut found) = (ReportPaging::default(), Vec::new());
+        loop {
+            let mut rows: Vec<u32> = list.iter().copied().skip(paging.offset() as usize).take(32).collect();
+            let has_more = paging.add(&mut rows, 32, |row| *row).unwrap();
+            list.retain(|row| row % 2 == 0 || !rows.contains(row));
+            found.extend(rows);
+            if !has_more {
+                break;
+            }
+        }
+        found.sort_unstable();
+        assert_eq!(found, Vec::from_iter(0..300));
     }
 }

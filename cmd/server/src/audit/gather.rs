@@ -6,7 +6,8 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use client::{
-    ArchiveTags, ArchiveWriter, Connection, ServerAnswer, ServerSelection, artifact, ask_about_account, ask_servers,
+    ArchiveTags, ArchiveWriter, Connection, ReportPaging, ServerAnswer, ServerSelection, artifact, ask_about_account,
+    ask_servers,
 };
 use cmd_base::change_report::ChangeReport;
 use cmd_base::error::{CommandError, CommandErrorKind};
@@ -261,16 +262,21 @@ impl Gathering<'_> {
 
     async fn server_report(&mut self, server: &ServerInfo, report: &ServerReport) -> Result<(), CommandError> {
         let mut options = report.details.clone();
+        let mut paging = ReportPaging::default();
+        // Subscriptions have no order, so their pages cannot be joined.
+        let is_ordered = report.request != ServerRequest::Subsz;
         for page in 0..PAGES_MAX {
             if !report.rows.is_empty() {
-                options["offset"] = (page * PAGE_ROWS).into();
+                options["offset"] = if is_ordered { paging.offset().into() } else { (page * PAGE_ROWS).into() };
                 options["limit"] = PAGE_ROWS.into();
             }
             let answer: Option<(ServerInfo, OrderedJson)> = self.ask(server, report.request, &options).await;
-            let Some((from, data)) = answer else { break };
-            let is_full = row_count(&data, report.rows) >= PAGE_ROWS;
+            let Some((from, mut data)) = answer else { break };
+            let mut none = Vec::new();
+            let rows = rows_of(&mut data, report.rows).unwrap_or(&mut none);
+            let has_more = if is_ordered { paging.add(rows, PAGE_ROWS, row_key)? } else { rows.len() >= PAGE_ROWS };
             self.add(ArchiveTags::of_server(server, report.artifact), &ServerApiResponse::report(from, data))?;
-            if !is_full {
+            if !has_more {
                 break;
             }
         }
@@ -326,21 +332,23 @@ impl Gathering<'_> {
     }
 
     async fn streams(&mut self, server: &ServerInfo) -> Result<(), CommandError> {
-        for page in 0..PAGES_MAX {
+        let mut paging = ReportPaging::default();
+        loop {
             let options = json!({
                 "accounts": true, "streams": true, "config": true, "raft": true,
                 "consumer": !self.args.no_consumers,
-                "offset": page * PAGE_ROWS, "limit": PAGE_ROWS,
+                "offset": paging.offset(), "limit": PAGE_ROWS,
             });
             let answer: Option<(ServerInfo, monitor_api::Jsz)> = self.ask(server, ServerRequest::Jsz, &options).await;
-            let Some((_, report)) = answer else { break };
+            let Some((_, mut report)) = answer else { break };
+            let has_more = paging.add(&mut report.account_details, PAGE_ROWS, |account| account.id.clone())?;
             for account in &report.account_details {
                 for stream in &account.streams {
                     let tags = ArchiveTags::of_server(server, artifact::STREAM);
                     self.add(tags.account(&account.id).stream(&stream.name), stream)?;
                 }
             }
-            if report.account_details.len() < PAGE_ROWS {
+            if !has_more {
                 break;
             }
         }
@@ -402,8 +410,16 @@ impl Gathering<'_> {
     }
 }
 
-fn row_count(report: &OrderedJson, rows: &str) -> usize {
-    if let Some(OrderedJson::Array(rows)) = report.get(rows) { rows.len() } else { 0 }
+fn rows_of<'a>(report: &'a mut OrderedJson, name: &str) -> Option<&'a mut Vec<OrderedJson>> {
+    let OrderedJson::Object(members) = report else { return None };
+    let (_, OrderedJson::Array(rows)) = members.iter_mut().find(|(member, _)| member == name)? else { return None };
+    Some(rows)
+}
+
+/// What servers sort by: the number of a connection, or the ID of an account.
+fn row_key(row: &OrderedJson) -> (Option<u64>, Option<String>) {
+    let cid = if let Some(OrderedJson::Number(cid)) = row.get("cid") { cid.as_u64() } else { None };
+    (cid, row.get("id").and_then(OrderedJson::as_str).map(str::to_owned))
 }
 
 /// Every report of a server, with details or without.

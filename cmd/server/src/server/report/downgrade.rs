@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use client::{ServerAnswer, ServerSource};
+use client::{ReportPaging, ServerAnswer, ServerSelection, ServerSource};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns, View};
@@ -15,9 +15,7 @@ use serde_json::Value;
 use super::ReportArgs;
 
 /// Accounts asked for at once.
-const ACCOUNTS_PAGE: i64 = 1024;
-/// Pages beyond this number are not asked for.
-const PAGES_MAX: i64 = 10_000;
+const ACCOUNTS_PAGE: u16 = 1024;
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -61,25 +59,30 @@ struct ConsumerRow {
 
 pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Invocation) -> Result<(), CommandError> {
     let mut found = Downgrade::default();
-    for page in 0..PAGES_MAX {
-        let options = JszOptions {
-            accounts: true,
-            streams: true,
-            consumer: true,
-            config: true,
-            offset: page * ACCOUNTS_PAGE,
-            limit: ACCOUNTS_PAGE,
-            ..JszOptions::default()
-        };
-        let answers: Vec<ServerAnswer<Jsz>> =
-            source.ask(ServerRequest::Jsz, &options, &args.common.selection(), None).await.map_err(system_error)?;
-        let reports: Vec<Jsz> = answers.into_iter().filter_map(|answer| answer.report.ok()).collect();
-        for report in &reports {
-            found.add(report, args);
+    let page = |offset| JszOptions {
+        accounts: true,
+        streams: true,
+        consumer: true,
+        config: true,
+        offset,
+        limit: ACCOUNTS_PAGE.into(),
+        ..JszOptions::default()
+    };
+    let first: Vec<ServerAnswer<Jsz>> =
+        source.ask(ServerRequest::Jsz, &page(0), &args.common.selection(), None).await.map_err(system_error)?;
+    for ServerAnswer { server, report, .. } in first {
+        let unreported = |reason: String| client::Error::Unreported { server: server.name.clone(), reason };
+        let one = ServerSelection::One(server.id.clone());
+        let mut report = report.map_err(|error| unreported(error.description))?;
+        let mut paging = ReportPaging::default();
+        while paging.add(&mut report.account_details, ACCOUNTS_PAGE.into(), |account| account.id.clone())? {
+            found.add(&report, args);
+            let mut next: Vec<ServerAnswer<Jsz>> =
+                source.ask(ServerRequest::Jsz, &page(paging.offset()), &one, Some(1)).await?;
+            let next = next.pop().and_then(|answer| answer.report.ok());
+            report = next.ok_or_else(|| unreported("it has sent only a part of its accounts".to_owned()))?;
         }
-        if reports.iter().all(|report| report.account_details.is_empty()) {
-            break;
-        }
+        found.add(&report, args);
     }
     Ok(invocation.output.show(&found)?)
 }
