@@ -273,10 +273,13 @@ fn too_many_handshakes_in_a_second_are_told_so() {
         });
         assert!(told, "{implementation}");
         server.wait_for_log("connections due to TLS rate limiting").expect("the log counts them");
-        let closed = server.monitor("/connz?state=closed").expect("an answer").json().expect("JSON");
-        let closed = closed["connections"].as_array().expect("a list");
+        // nats-server lists a closed connection from another goroutine.
         let is_refused = |connection: &Value| connection["reason"] == "Maximum Connections Exceeded";
-        assert!(closed.iter().any(is_refused), "{implementation}");
+        support::wait_until("a refused connection is listed", Duration::from_secs(60), || {
+            let closed = server.monitor("/connz?state=closed")?.json()?;
+            Ok(closed["connections"].as_array().is_some_and(|all| all.iter().any(is_refused)).then_some(()))
+        })
+        .unwrap_or_else(|error| panic!("{implementation}: {error}"));
     }
 }
 
