@@ -20,15 +20,16 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
 
 import nats  # noqa: E402
 import paho.mqtt.client as paho  # noqa: E402
-from issuers import KUBERNETES, Provider, SigningKey, write_keys  # noqa: E402
+from issuers import KUBERNETES, NODE_SOURCES, Provider, SigningKey, write_keys  # noqa: E402
 from support.client import open_socket  # noqa: E402
-from support.programs import OURS, program  # noqa: E402
+from support.programs import OURS, node_environment, program  # noqa: E402
 from support.server import HOST, JETSTREAM, Server, Workspace  # noqa: E402
 from support.wait import PATIENCE_SECONDS, wait_until  # noqa: E402
 
 SYSTEM = "SYS { users: [{ user: admin, password: p }] }"
 # The header or the claims of a token. The random IDs of events, which may contain `eyJ` too, are shorter.
 TOKEN_PART = re.compile(r"eyJ[\w-]{20}")
+UNCHECKED = "Token Cannot Be Checked Yet, Retry Login"
 
 
 def response(server, **login):
@@ -39,9 +40,9 @@ def response(server, **login):
         return file.readline().decode().strip()
 
 
-def assert_refused(server, token, reason):
+def assert_refused(server, token, reason, error="Authorization Violation"):
     before = server.log().count(reason)
-    assert response(server, auth_token=token) == "-ERR 'Authorization Violation'"
+    assert response(server, auth_token=token) == f"-ERR '{error}'"
     wait_until(f"the log has {reason}", lambda: server.log().count(reason) > before)
 
 
@@ -79,9 +80,12 @@ def a_cluster_follows_the_keys_of_a_provider(workspace):
     first.configure(configs[0])
     second.configure(configs[1])
 
+    def unknown(**claims):
+        return SigningKey("EdDSA").token(iss=provider.issuer, aud="urn:nats", **claims)
+
     # The provider is down at the start.
     first.start()
-    assert_refused(first, SigningKey("EdDSA").token(iss=provider.issuer), "the issuer's keys are not available")
+    assert_refused(first, unknown(), "the issuer's keys are not available", UNCHECKED)
     assert f"server S1 has no keys of the OIDC issuer {provider.issuer}" in doctor(first)
     provider.replace_key("RS256")
     second.start()
@@ -101,10 +105,13 @@ def a_cluster_follows_the_keys_of_a_provider(workspace):
     # The first token with a new key makes a server fetch it. Further unknown keys do not.
     provider.replace_key("ES256")
     new, fetches, begin = provider.token("ann"), provider.request("/fetches"), time.monotonic()
+    assert_refused(second, unknown(exp=1), "the token has expired")
+    assert provider.request("/fetches") == fetches
     assert response(second, auth_token=new) == "PONG"
-    assert_refused(second, old, "the issuer has no key with the token's key ID")
+    assert response(second, auth_token=old).startswith("-ERR")
+    assert_refused(second, unknown(iat=1), "the issuer has no key with the token's key ID")
     for _ in range(50):
-        assert response(second, auth_token=SigningKey("EdDSA").token(iss=provider.issuer)).startswith("-ERR")
+        assert response(second, auth_token=unknown(iat=1)).startswith("-ERR")
     assert provider.request("/fetches") - fetches <= 1 + (time.monotonic() - begin) // 30
 
     # A reload fetches the keys. It keeps them if that fails, and keeps the clients of a withdrawn key.
@@ -278,10 +285,45 @@ def connections_end_with_their_tokens_also_in_lame_duck_mode(workspace):
     lasting.flush()
 
 
+def nats_js_outlasts_passing_problems(workspace):
+    server = Pods(workspace)
+    server.configure()
+    server.start()
+    token_file = workspace.directory / "token"
+
+    def renew(**claims):
+        token_file.with_suffix(".new").write_text(server.key.token(**claims))
+        token_file.with_suffix(".new").replace(token_file)
+
+    def await_refusals(reason):
+        wait_until(f"three logins have failed: {reason}", lambda: server.log().count(reason) >= 3 or client.poll() is not None)
+
+    renew()
+    command = [program("NODE"), NODE_SOURCES / "client.mjs", f"{HOST}:{server.nats_port}", token_file]
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
+    client = workspace.enter_context(subprocess.Popen(command, env=node_environment(NODE_SOURCES), **pipes))
+    assert client.stdout.readline() == "connected\n"
+
+    server.stop()
+    write_keys(server.keys_file, [])
+    server.start()
+    await_refusals("keys are not available")
+    assert server.mqtt(server.key.token())[1]() == "Server busy"
+    assert "the server's log names the check" in tool(server, "rtt", "--token", server.key.token())
+    renew(exp=int(time.time()) + 12)
+    write_keys(server.keys_file, [server.key])
+    assert client.stdout.readline() == "connected\n"
+
+    await_refusals("has expired within the last")
+    renew()
+    assert client.stdout.readline() == "connected\n"
+
+
 def main():
     for test in [
         a_cluster_follows_the_keys_of_a_provider,
         service_accounts_use_every_port,
+        nats_js_outlasts_passing_problems,
         connections_end_with_their_tokens_also_in_lame_duck_mode,
     ]:
         with Workspace() as workspace:

@@ -172,6 +172,9 @@ fn failure_class(error: &async_nats::ConnectError, login: LoginKind) -> ConnectF
         ConnectErrorKind::ServerParse | ConnectErrorKind::Dns => ConnectFailure::Address,
         ConnectErrorKind::Tls => tls_failure(error).unwrap_or(ConnectFailure::Tls),
         ConnectErrorKind::Io if error.to_string().contains("control line exceeded") => ConnectFailure::LoginTooLong,
+        ConnectErrorKind::Io if error.to_string().contains(protocol::ServerError::RETRY_LOGIN) => {
+            ConnectFailure::Denied(login)
+        }
         ConnectErrorKind::TimedOut | ConnectErrorKind::Io | ConnectErrorKind::MaxReconnects => {
             tls_failure(error).unwrap_or(ConnectFailure::Unreachable)
         }

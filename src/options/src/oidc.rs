@@ -21,6 +21,16 @@ pub(crate) const FIELDS: &[Field<auth::AuthDraft>] = &[Field::new(
 pub(crate) const ISSUER: &[Field<OidcConfig>] = &[
     Field::text(&["issuer"], "The iss of its tokens, exactly; required.", |c| &mut c.issuer),
     Field::texts(&["audience"], "The aud of a token must have one of these; required.", |c| &mut c.audiences),
+    Field::from_text(
+        &["audience_claim"],
+        "The claim with the audience; client_id for Amazon Cognito (aud).",
+        |c, name, e, r| {
+            if name.is_empty() {
+                r.bad_value(e, "name a claim, such as client_id");
+            }
+            c.audience_claim = Some(name);
+        },
+    ),
     Field::from_text(&["jwks_url"], "URL of its keys (that in its discovery document).", |c, url, e, r| {
         if !is_protected_url(&url) {
             r.contradiction(&e.value.position, format!("jwks_url {URL_RULE}"));
@@ -28,7 +38,15 @@ pub(crate) const ISSUER: &[Field<OidcConfig>] = &[
         set_keys(c, KeySource::Url(url), e, r);
     }),
     Field::from_text(&["jwks_file"], "File with its keys, instead of a URL.", |c, path, e, r| {
-        r.check_file(e, &path, |bytes| KeySet::decode(bytes).map(drop).map_err(|error| error.to_string()));
+        let mut is_empty = false;
+        r.check_file(e, &path, |bytes| {
+            is_empty = KeySet::decode(bytes).map_err(|error| error.to_string())?.is_empty();
+            Ok(())
+        });
+        if is_empty {
+            let text = format!("no client can log in with {path:?}: {}; check use, key_ops and alg", KeySet::NO_KEY);
+            r.warn(Some(e.value.position.clone()), text, false);
+        }
         set_keys(c, KeySource::File(path), e, r);
     }),
     Field::new(
@@ -43,9 +61,17 @@ pub(crate) const ISSUER: &[Field<OidcConfig>] = &[
         },
     ),
     Field::new(&["rules"], FieldKind::Maps, "The first rule that matches a token decides; required.", |c, e, r| {
-        r.each_map(e, |r, map, _| {
+        r.each_map(e, |r, map, position| {
             let mut rule = OidcRule::default();
             r.map(&mut rule, map, &[RULE]);
+            if let Some(at) = c.rules.iter().position(|earlier| earlier.covers(&rule)) {
+                let text = format!(
+                    "OIDC rule {} is never reached, because rule {} matches all its tokens; put the narrower rule first",
+                    c.rules.len() + 1,
+                    at + 1
+                );
+                r.warn(Some(position.clone()), text, false);
+            }
             c.rules.push(rule);
         });
     }),
@@ -138,7 +164,13 @@ fn read_claims(rule: &mut OidcRule, entry: &ConfEntry, reader: &mut Reader<'_>) 
     for claim in map.entries() {
         let values = claim.value.kind.as_array().unwrap_or(std::slice::from_ref(&claim.value));
         match values.iter().map(text).collect::<Option<Vec<_>>>().filter(|texts| !texts.is_empty()) {
-            Some(texts) => drop(rule.claims.insert(claim.key.clone(), texts)),
+            Some(texts) => {
+                if let Some(text) = texts.iter().find(|text| text.contains('*')) {
+                    let text = format!("the * in {text:?} is not a pattern: the claim {:?} must have exactly this text", claim.key);
+                    reader.warn(Some(claim.value.position.clone()), text, false);
+                }
+                rule.claims.insert(claim.key.clone(), texts);
+            }
             None => reader.bad_value(
                 claim,
                 "a claim takes text, an integer, true or false, or an array of them; name a nested claim as \"outer.inner\"",
@@ -201,5 +233,27 @@ mod tests {
         assert!(errors("", operator).contains("operators do not allow OIDC"));
         let valid = "rules: [{ account: B, permissions { publish: \"$ROLE.kv-read.{{ claim(a.b) }}\" } }]";
         assert_eq!(errors(valid, "accounts { B {} }"), "");
+    }
+
+    #[test]
+    fn settings_that_admit_no_client_are_warnings() {
+        let warnings = |settings: &str| {
+            let inputs = ConfigInputs { read_file: &|_| Ok(br#"{"keys": [{}]}"#.to_vec()), environment: &|_| None };
+            let text = format!("authorization {{ oidc: [{{ issuer: \"https://a\", audience: a, {settings} }}] }}");
+            let loaded = load_text("a.conf", text.as_bytes(), inputs).unwrap();
+            loaded.warnings.iter().map(ToString::to_string).collect::<String>()
+        };
+        for (settings, warning) in [
+            ("jwks_file: a, rules: [{}]", "no client can log in"),
+            ("rules: [{}, { claims { a: b } }]", "rule 2 is never reached"),
+            ("rules: [{ claims { a: [b, c] } }, { claims { a: b, d: e } }]", "rule 2 is never reached"),
+            ("rules: [{ claims { sub: \"repo:acme/*\" } }]", "is not a pattern"),
+        ] {
+            assert!(warnings(settings).contains(warning), "{settings}: {}", warnings(settings));
+        }
+        assert_eq!(
+            warnings("rules: [{ claims { a: b, d: e } }, { claims { a: b } }, { claims { a: [b, c] } }, {}]"),
+            ""
+        );
     }
 }

@@ -104,8 +104,11 @@ pub(crate) fn read_rules(entry: &ConfEntry, reader: &mut Reader<'_>, list: RuleL
 
 /// Checks an entry of an OIDC rule with a value for each template, and keeps it as it is written.
 fn template(text: &str, list: RuleList) -> Result<SubjectRule, String> {
-    let example = account::OidcRule::example_entry(text)
-        .ok_or_else(|| format!("{text:?} has an invalid template; write {{{{claim(NAME)}}}} or {{{{subject()}}}}"))?;
+    let example = account::OidcRule::example_entry(text).ok_or_else(|| {
+        format!(
+            "{text:?} has an invalid template; write {{{{claim(NAME)}}}}, {{{{encoded(NAME)}}}} or {{{{subject()}}}}"
+        )
+    })?;
     rule(&example, list).map_err(|reason| reason.replace(&format!("{example:?}"), &format!("{text:?}")))?;
     Ok(SubjectRule { subject: text.to_owned(), queue: None })
 }

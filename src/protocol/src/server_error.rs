@@ -127,6 +127,9 @@ fn quoted(text: &str) -> String {
 }
 
 impl ServerError {
+    /// Ends the error for a login that may succeed soon. Clients do not know it, so they keep reconnecting.
+    pub const RETRY_LOGIN: &str = "Retry Login";
+
     fn fixed_text(&self) -> &'static str {
         match self {
             Self::AuthorizationViolation => "Authorization Violation",

@@ -71,21 +71,29 @@ impl Issuers {
         let mut keys = issuer.keys();
         let mut decision = resume(&keys);
         let deadline = tokio::time::Instant::now() + timeout;
+        let loaded_at = || issuer.cache.borrow().loaded_at();
+        let mut are_keys_fresh = false;
         // The first load may be one that had begun before the issuer published the key.
         for _ in 0..2 {
             if !decision.lacks_key() {
                 break;
             }
-            issuer.load_if(|cache| cache.begin_for_login(clock.mono()));
+            let before = loaded_at();
+            let mut has_begun = false;
+            issuer.load_if(|cache| {
+                has_begun = cache.begin_for_login(clock.mono());
+                has_begun
+            });
             let mut cache = issuer.cache.subscribe();
             drop(tokio::time::timeout_at(deadline, cache.wait_for(|cache| !cache.is_loading())).await);
+            are_keys_fresh |= has_begun && loaded_at() != before;
             let newer = issuer.keys();
             if !Arc::ptr_eq(&newer, &keys) {
                 keys = newer;
                 decision = resume(&keys);
             }
         }
-        decision
+        if are_keys_fresh { decision } else { login.with_earlier_keys(decision, loaded_at()) }
     }
 
     pub(crate) fn report(&self) -> Vec<IssuerVarz> {

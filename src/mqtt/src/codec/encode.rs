@@ -75,6 +75,7 @@ pub(crate) fn refuse(version: Version, is_connected: bool, reason: Reason, text:
         let codes = [
             (Reason::UnsupportedVersion, 1),
             (Reason::ClientIdInvalid, 2),
+            (Reason::ServerBusy, 3),
             (Reason::BadUserOrPassword, 4),
             (Reason::NotAuthorized, 5),
             (Reason::QosNotSupported, 0x10),

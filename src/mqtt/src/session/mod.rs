@@ -209,6 +209,11 @@ impl MqttSession {
 
     /// Continues with the decision of a password check, an account resolver or an auth callout.
     pub fn handle_password_checked(&mut self, batch: &mut Batch, decision: Decision) {
+        if matches!(decision, Decision::Denied(reason) if reason.is_unchecked()) {
+            let text = "the token cannot be checked yet".to_owned();
+            let closed = ClosedReason::AuthenticationFailure;
+            self.refusal = Some(Box::new(Refusal { reason: Reason::ServerBusy, closed, text }));
+        }
         self.client.handle_password_checked(batch, decision);
         self.advance(batch);
     }

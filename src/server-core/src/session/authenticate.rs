@@ -166,6 +166,11 @@ impl ClientSession {
             self.connection.update_details(|details| details.rejected_jwt = Some(self.options.jwt.as_str().into()));
         }
         self.outputs.push_back(SessionOutput::AuthenticationFailed(closed, reason));
+        if reason.is_passing() {
+            let cause = if reason.is_unchecked() { "Token Cannot Be Checked Yet" } else { "Token Not Valid Now" };
+            self.write_error_text(batch, &format!("{cause}, {}", ServerError::RETRY_LOGIN));
+            return self.close(closed);
+        }
         self.fail(batch, Some(ServerError::AuthorizationViolation), closed);
     }
 

@@ -38,8 +38,9 @@ pub(super) fn access(options: &Options) -> BTreeMap<String, String> {
     ];
     access.extend(logins.into_iter().filter_map(|(key, value)| Some((key.to_owned(), value?))));
     for issuer in &auth.oidc {
+        let claim = issuer.audience_claim.as_deref().filter(|claim| *claim != "aud").unwrap_or("audience");
         access
-            .insert(format!("OIDC issuer {}", issuer.issuer), format!("audience {}", sorted(issuer.audiences.clone())));
+            .insert(format!("OIDC issuer {}", issuer.issuer), format!("{claim} {}", sorted(issuer.audiences.clone())));
         for (number, rule) in (1..).zip(&issuer.rules) {
             let claims = rule.claims.iter().map(|(name, values)| format!("{name} {}", sorted(values.clone())));
             let mut parts = vec![format!("claims {}", sorted(claims)), format!("account {}", rule.account)];

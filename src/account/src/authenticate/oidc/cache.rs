@@ -91,10 +91,7 @@ impl KeyCache {
         self.is_loading = false;
         match loaded {
             Ok(keys) => {
-                self.error = keys.is_empty().then(|| {
-                    "the key set has no key for signatures with RSA (2048 bits or more), P-256, P-384 or Ed25519"
-                        .to_owned()
-                });
+                self.error = keys.is_empty().then(|| KeySet::NO_KEY.to_owned());
                 self.loaded_at = Some(now.wall);
                 if *self.keys != keys {
                     self.keys = Arc::new(keys);

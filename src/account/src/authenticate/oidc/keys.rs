@@ -98,11 +98,15 @@ impl Key {
     /// `None` for a key that is malformed, is of another type, or is not for signatures.
     fn read(key: &Value) -> Option<Self> {
         let may_verify = key["key_ops"].as_array().is_none_or(|operations| operations.iter().any(|it| it == "verify"));
-        if !may_verify || key["use"].as_str().is_some_and(|purpose| purpose != "sig") {
+        // A SPIFFE bundle marks its keys for tokens as `jwt-svid`, and those for certificates as `x509-svid`.
+        if !may_verify || key["use"].as_str().is_some_and(|purpose| !matches!(purpose, "sig" | "jwt-svid")) {
             return None;
         }
-        // Some issuers pad base64, or begin a number with a zero byte.
-        let bytes = |name: &str| BASE64URL_NOPAD.decode(key[name].as_str()?.trim_end_matches('=').as_bytes()).ok();
+        // Some issuers pad base64, use its standard alphabet, or begin a number with a zero byte.
+        let bytes = |name: &str| {
+            let text = key[name].as_str()?.trim_end_matches('=').replace('+', "-").replace('/', "_");
+            BASE64URL_NOPAD.decode(text.as_bytes()).ok()
+        };
         let number = |name: &str| Some(bytes(name)?.into_iter().skip_while(|byte| *byte == 0).collect::<Vec<u8>>());
         let material = match (key["kty"].as_str()?, key["crv"].as_str()) {
             ("RSA", _) => {
@@ -117,7 +121,8 @@ impl Key {
             (_, _) => return None,
         };
         let text = |name: &str| key[name].as_str().map(str::to_owned);
-        Some(Self { id: text("kid"), algorithm: text("alg"), material })
+        let is_supported = text("alg").is_none_or(|name| Algorithm::named(&name).is_some());
+        is_supported.then(|| Self { id: text("kid"), algorithm: text("alg"), material })
     }
 
     /// Whether the key has signed a token; `None` if it is not for the token's algorithm.
@@ -144,6 +149,10 @@ impl Key {
 pub struct KeySet(Vec<Key>);
 
 impl KeySet {
+    /// What is wrong with an empty one.
+    pub const NO_KEY: &str =
+        "the key set has no key for signatures with RSA (2048 bits or more), P-256, P-384 or Ed25519";
+
     /// Reads a JSON Web Key Set. Keys that cannot be used are left out, because issuers also list those for encryption.
     ///
     /// # Errors

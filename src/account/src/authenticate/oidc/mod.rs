@@ -33,6 +33,12 @@ use crate::user::{AuthConfig, ConnectionType};
 /// By how much an issuer's clock may be ahead. Kubernetes makes a token valid from the second in which it issues it.
 const CLOCK_SKEW_MAX: Duration = Duration::from_secs(5);
 
+/// By how much `iat` may precede the signing of a token, because of a slow clock or because its issuer allows for one.
+const BACKDATING_MAX: Duration = Duration::from_secs(600);
+
+/// For this long after its expiry, a token is taken for one whose client is about to renew it.
+const RENEWAL_DELAY_MAX: Duration = Duration::from_secs(30);
+
 /// An element of `authorization { oidc }`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct OidcConfig {
@@ -40,6 +46,8 @@ pub struct OidcConfig {
     pub issuer: String,
     /// The `aud` of a token must have one of these.
     pub audiences: Vec<String>,
+    /// The claim that is read instead of `aud`.
+    pub audience_claim: Option<String>,
     pub keys: KeySource,
     /// The authorities of the issuer's HTTPS; `None` for those of the system.
     pub ca_file: Option<String>,
@@ -72,6 +80,10 @@ pub enum OidcProblem {
     KeysUnavailable,
     #[error("the issuer has no key with the token's key ID")]
     KeyUnknown,
+    #[error("the token's key is unknown, and may be newer than the last load of the issuer's keys")]
+    KeysOutdated,
+    #[error("the token reports a logout or another event, and is not for logins")]
+    Event,
     #[error("the token's signature is wrong")]
     Signature,
     #[error("the token is for another audience")]
@@ -82,6 +94,8 @@ pub enum OidcProblem {
     ExpiryMissing,
     #[error("the token has expired")]
     Expired,
+    #[error("the token has expired within the last 30 s")]
+    JustExpired,
     #[error("the token is not valid yet")]
     Early,
     #[error("no rule matches the token's claims")]
@@ -98,10 +112,25 @@ pub enum RuleProblem {
     ConnectionType,
     #[error("has a template for a claim that the token lacks")]
     ClaimMissing,
-    #[error("has a template for a claim that is empty or contains a dot, *, >, $ or white space")]
+    #[error(
+        "has a template for a claim that is empty or contains a dot, *, >, $ or white space; encoded() takes those characters"
+    )]
     ClaimUnsafe,
     #[error("has templates from which the claims make an invalid role or too many subjects")]
     PermissionsInvalid,
+}
+
+impl DenyReason {
+    /// Whether the server lacks what it needs to check the login, so that it may well be valid.
+    pub fn is_unchecked(self) -> bool {
+        matches!(self, Self::Oidc(OidcProblem::KeysUnavailable | OidcProblem::KeysOutdated))
+    }
+
+    /// Whether the client must try again. nats.js and nats.go close for good at the second authorization error in a row, so
+    /// they must not receive one for these.
+    pub fn is_passing(self) -> bool {
+        self.is_unchecked() || matches!(self, Self::Oidc(OidcProblem::JustExpired | OidcProblem::Early))
+    }
 }
 
 impl Decision {
@@ -125,6 +154,17 @@ impl PendingToken {
     pub fn issuer(&self) -> &str {
         self.token.claims.issuer()
     }
+
+    /// Corrects the decision of keys that were loaded before the login, at `loaded_at`. An issuer publishes a key before it
+    /// signs with it, so only keys that are newer than the token prove that its key is not the issuer's.
+    pub fn with_earlier_keys(&self, decision: Decision, loaded_at: Option<Timestamp>) -> Decision {
+        let Decision::Denied(DenyReason::Oidc(problem)) = decision else { return decision };
+        let is_unknown =
+            problem == OidcProblem::KeyUnknown || (problem == OidcProblem::Signature && self.token.key_id().is_none());
+        let is_older =
+            self.token.claims.time("iat").zip(loaded_at).is_some_and(|(issued, at)| at.since(issued) > BACKDATING_MAX);
+        Decision::Denied(DenyReason::Oidc(if is_unknown && !is_older { OidcProblem::KeysOutdated } else { problem }))
+    }
 }
 
 /// The user of a token that has been verified.
@@ -146,19 +186,21 @@ impl OidcUser {
 pub(super) struct Issuer {
     name: String,
     audiences: Vec<String>,
+    audience_claim: String,
     rules: Vec<Rule>,
 }
 
 impl Issuer {
     pub(super) fn compile_all(config: &AuthConfig, accounts: &[AccountConfig]) -> Result<Vec<Self>, AuthError> {
         let mut issuers = Vec::new();
-        for OidcConfig { issuer, audiences, rules, .. } in &config.oidc {
+        for OidcConfig { issuer, audiences, audience_claim, rules, .. } in &config.oidc {
             let compile = |(at, rule): (usize, &OidcRule)| {
                 Rule::compile(rule, default_permissions(config, accounts, &rule.account))
                     .map_err(|source| AuthError::OidcRule { issuer: issuer.clone(), number: at + 1, source })
             };
             let rules = rules.iter().enumerate().map(compile).collect::<Result<_, _>>()?;
-            issuers.push(Self { name: issuer.clone(), audiences: audiences.clone(), rules });
+            let audience_claim = audience_claim.as_deref().unwrap_or("aud").to_owned();
+            issuers.push(Self { name: issuer.clone(), audiences: audiences.clone(), audience_claim, rules });
         }
         Ok(issuers)
     }
@@ -167,14 +209,16 @@ impl Issuer {
     fn check(&self, claims: &TokenClaims, now: Timestamp) -> Result<Timestamp, OidcProblem> {
         let expires = claims.time("exp").ok_or(OidcProblem::ExpiryMissing)?;
         let has_begun = claims.time("nbf").is_some_and(|start| start <= now + CLOCK_SKEW_MAX);
-        if expires <= now {
+        if now.since(expires) > RENEWAL_DELAY_MAX {
             Err(OidcProblem::Expired)
-        } else if claims.has("nbf") && !has_begun {
-            Err(OidcProblem::Early)
-        } else if !claims.values("aud").iter().any(|audience| self.audiences.contains(audience)) {
+        } else if !claims.texts(&self.audience_claim).iter().any(|audience| self.audiences.contains(audience)) {
             Err(OidcProblem::Audience)
         } else if claims.subject().is_empty() {
             Err(OidcProblem::SubjectMissing)
+        } else if expires <= now {
+            Err(OidcProblem::JustExpired)
+        } else if claims.has("nbf") && !has_begun {
+            Err(OidcProblem::Early)
         } else {
             Ok(expires)
         }
@@ -236,6 +280,9 @@ impl Authenticator {
         if token.has_critical_extensions() {
             return Decision::Denied(DenyReason::Oidc(OidcProblem::CriticalExtensions));
         }
+        if token.is_event() {
+            return Decision::Denied(DenyReason::Oidc(OidcProblem::Event));
+        }
         let came_by_proxy = evidence.proxy == ProxyEvidence::Trusted;
         Decision::NeedsKeys(Box::new(PendingToken { token, connection_type: evidence.connection_type, came_by_proxy }))
     }
@@ -243,7 +290,9 @@ impl Authenticator {
     /// Accepts or denies a token with the keys of its issuer.
     pub fn resume_token(&self, login: &PendingToken, keys: &KeySet, now: Timestamp) -> Decision {
         let PendingToken { token, connection_type, came_by_proxy } = login;
-        let verified = keys.verify(token).map_err(DenyReason::Oidc);
+        // No key would make such a token valid. So it must not use up the load that a token with a new key needs.
+        let unfit = || self.issuer_of(&token.claims)?.check(&token.claims, now).err();
+        let verified = keys.verify(token).map_err(|problem| DenyReason::Oidc(unfit().unwrap_or(problem)));
         match verified.and_then(|()| self.admit_claims(&token.claims, *connection_type, *came_by_proxy, now)) {
             Ok(grant) => Decision::Allowed(grant),
             Err(reason) => Decision::Denied(reason),

@@ -41,7 +41,14 @@ impl Default for OidcRule {
 impl OidcRule {
     /// Returns an entry of the permissions with a valid value for each template; `None` if one is unknown or not closed.
     pub fn example_entry(entry: &str) -> Option<String> {
-        expand_pattern(entry, |call| claim_of(call).map(|_| vec!["x"]))?.pop()
+        expand_pattern(entry, |call| Template::parse(call).map(|_| vec!["x"]))?.pop()
+    }
+
+    /// Whether it matches every token that `other` does.
+    pub fn covers(&self, other: &Self) -> bool {
+        self.claims.iter().all(|(name, wanted)| {
+            other.claims.get(name).is_some_and(|values| values.iter().all(|value| wanted.contains(value)))
+        })
     }
 
     /// The permissions with `CLAIM` for each template, for `config check`.
@@ -50,14 +57,35 @@ impl OidcRule {
     }
 }
 
-/// The claim that a template stands for. The subject is the name of the user.
-fn claim_of(call: &str) -> Option<&str> {
-    let (function, argument) = call.strip_suffix(')')?.split_once('(')?;
-    match (function.to_ascii_lowercase().as_str(), argument.trim()) {
-        ("claim", name) if !name.is_empty() => Some(name),
-        ("name" | "subject", "") => Some("sub"),
-        (_, _) => None,
+/// What a template stands for.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Template {
+    claim: String,
+    is_encoded: bool,
+}
+
+impl Template {
+    /// The subject is the name of the user.
+    fn parse(call: &str) -> Option<Self> {
+        let (function, argument) = call.strip_suffix(')')?.split_once('(')?;
+        let function = function.to_ascii_lowercase();
+        let claim = match (function.as_str(), argument.trim()) {
+            ("claim" | "encoded", name) if !name.is_empty() => name,
+            ("name" | "subject", "") => "sub",
+            (_, _) => return None,
+        };
+        Some(Self { claim: claim.to_owned(), is_encoded: function == "encoded" })
     }
+}
+
+/// Writes each byte other than a letter, a digit, `-` and `_` as `=XX`. That includes `=`, so no two values have the same
+/// result. Unlike `%`, it is valid in the keys of buckets.
+fn encoded(value: &str) -> String {
+    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_');
+    value
+        .bytes()
+        .map(|byte| if is_plain(byte) { char::from(byte).to_string() } else { format!("={byte:02X}") })
+        .collect()
 }
 
 /// Whether a value stays within one token of a subject. With `$`, it could name a role or the subjects of an API.
@@ -69,14 +97,14 @@ fn is_safe(value: &str) -> bool {
 /// Fills in the templates. `None` if a list becomes too large, or values would make a role.
 fn fill<'a>(
     templates: &PermissionsConfig,
-    mut values_of: impl FnMut(&str) -> Option<Vec<&'a str>>,
+    mut values_of: impl FnMut(Template) -> Option<Vec<&'a str>>,
 ) -> Option<PermissionsConfig> {
     let mut filled = templates.clone();
     let directions = filled.publish.iter_mut().chain(&mut filled.subscribe);
     for list in directions.flat_map(|it| it.allow.iter_mut().chain([&mut it.deny])) {
         let mut subjects = 0;
         for template in std::mem::take(list) {
-            for text in expand_pattern(&template.subject, |call| values_of(claim_of(call)?))? {
+            for text in expand_pattern(&template.subject, |call| values_of(Template::parse(call)?))? {
                 subjects += Role::parse(&text).ok().flatten().map_or(1, |role| role.subjects().len());
                 if subjects > SUBJECTS_MAX || Role::is_meant(&text) != Role::is_meant(&template.subject) {
                     return None;
@@ -93,8 +121,7 @@ fn fill<'a>(
 #[derive(Debug)]
 pub(super) struct Rule {
     pub(super) config: OidcRule,
-    /// The claims in its templates.
-    template_claims: Vec<String>,
+    template_claims: Vec<Template>,
     /// The permissions of all its clients, if it has no templates.
     shared: Arc<Permissions>,
 }
@@ -105,7 +132,7 @@ impl Rule {
         let example = match &config.permissions {
             None => defaults.cloned().unwrap_or_default(),
             Some(templates) => fill(templates, |claim| {
-                template_claims.push(claim.to_owned());
+                template_claims.push(claim);
                 Some(vec!["x"])
             })
             .ok_or(PermissionError::InvalidTemplate)?,
@@ -126,17 +153,21 @@ impl Rule {
     pub(super) fn template_values(
         &self,
         claims: &TokenClaims,
-    ) -> Result<BTreeMap<&str, Vec<String>>, (RuleProblem, &str)> {
+    ) -> Result<BTreeMap<&Template, Vec<String>>, (RuleProblem, &str)> {
         let mut by_claim = BTreeMap::new();
-        for name in &self.template_claims {
-            let values = claims.values(name);
+        for template in &self.template_claims {
+            let name = &template.claim;
+            let mut values = claims.values(name);
+            if template.is_encoded {
+                values = values.iter().map(|value| encoded(value)).collect();
+            }
             if values.is_empty() {
                 return Err((RuleProblem::ClaimMissing, name));
             }
             if !values.iter().all(|value| is_safe(value)) {
                 return Err((RuleProblem::ClaimUnsafe, name));
             }
-            by_claim.insert(name.as_str(), values);
+            by_claim.insert(template, values);
         }
         Ok(by_claim)
     }
@@ -146,7 +177,7 @@ impl Rule {
             return Ok(Arc::clone(&self.shared));
         };
         let values = self.template_values(claims).map_err(|(problem, _)| problem)?;
-        let filled = fill(templates, |claim| Some(values.get(claim)?.iter().map(String::as_str).collect()));
+        let filled = fill(templates, |claim| Some(values.get(&claim)?.iter().map(String::as_str).collect()));
         let compiled = filled.and_then(|filled| Permissions::compile(&filled).ok());
         compiled.map(Arc::new).ok_or(RuleProblem::PermissionsInvalid)
     }

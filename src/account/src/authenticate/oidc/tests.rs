@@ -118,7 +118,12 @@ fn each_check_refuses_with_its_own_reason() {
         (token(json!({"iss": format!("{ISSUER}/")})), Problem::IssuerUnknown),
         (token(json!({"aud": ["other", "nats2"]})), Problem::Audience),
         (token(json!({"aud": null})), Problem::Audience),
-        (token(json!({"exp": NOW})), Problem::Expired),
+        (token(json!({"aud": {"nats": {"a": "b"}}})), Problem::Audience),
+        (token_with(&json!({"typ": "application/Logout+JWT"}), &nothing), Problem::Event),
+        (token(json!({"events": {"http://schemas.openid.net/event/backchannel-logout": {}}})), Problem::Event),
+        (token(json!({"exp": NOW})), Problem::JustExpired),
+        (token(json!({"exp": NOW - 31})), Problem::Expired),
+        (token_with(&json!({"kid": "retired"}), &json!({"exp": 1})), Problem::Expired),
         (token(json!({"exp": -1e300})), Problem::Expired),
         (token(json!({"exp": null})), Problem::ExpiryMissing),
         (token(json!({"exp": "never"})), Problem::ExpiryMissing),
@@ -310,4 +315,47 @@ fn logins_cannot_flood_an_issuer_and_failures_keep_its_keys() {
     assert_eq!(run(301..390, true, Ok(key_set(&[jwk(1), jwk(2)]))), (vec![301, 331, 361], 2, false));
     assert_eq!(run(390..760, false, Err("down".into())), (vec![661, 662, 664, 668, 676, 692, 722, 752], 2, true));
     assert_eq!(run(760..790, false, Ok(KeySet::default())), (vec![782], 0, true));
+}
+
+#[test]
+fn only_keys_that_are_newer_than_a_token_refuse_its_key_for_good() {
+    let token = OidcToken::decode(&token(json!({"iat": NOW}))).unwrap();
+    let login = PendingToken { token, connection_type: ConnectionType::Standard, came_by_proxy: false };
+    let is_passing = |problem, loaded| {
+        let decision = login.with_earlier_keys(Decision::Denied(DenyReason::Oidc(problem)), Some(at(loaded)));
+        matches!(decision, Decision::Denied(reason) if reason.is_passing())
+    };
+    assert_eq!([NOW - 9, NOW + 600, NOW + 601].map(|at| is_passing(OidcProblem::KeyUnknown, at)), [true, true, false]);
+    assert!(!is_passing(OidcProblem::Signature, NOW - 9));
+}
+
+#[test]
+fn the_forms_of_cognito_zitadel_and_spiffe_are_read() {
+    let mut cognito = config(vec![rule(&[], "A")]);
+    let access = |client: &str| token(json!({"aud": null, "client_id": client}));
+    assert_eq!(log_in(&compile(&cognito), &access("nats")).err(), Some(OidcProblem::Audience));
+    cognito.oidc[0].audience_claim = Some("client_id".to_owned());
+    let tokens = [access("nats"), access("other"), token(json!({}))];
+    assert_eq!(tokens.map(|it| log_in(&compile(&cognito), &it).is_ok()), [true, false, false]);
+
+    let zitadel = compile(&config(vec![rule(&[("roles", "staff")], "A")]));
+    let admits = |roles: Value| log_in(&zitadel, &token(json!({"roles": roles}))).is_ok();
+    assert!(admits(json!({"staff": {"1": "acme"}})) && admits(json!([{"staff": {"1": "acme"}}])));
+    for roles in [json!({"guest": {"staff": "staff"}}), json!({"staff": false}), json!({"staff": {"is": false}})] {
+        assert!(!admits(roles));
+    }
+    assert_eq!(["jwt-svid", "x509-svid"].map(|it| key_set(&[with(jwk(1), &json!({"use": it}))]).len()), [1, 0]);
+}
+
+#[test]
+fn an_encoded_claim_is_one_token_that_no_other_value_has() {
+    let authenticator = compile(&config(vec![templates(&["of.{{encoded(sub)}}"], &["a"], &[])]));
+    let pairs =
+        [("ann.lee", "ann=2Elee"), ("ann=2Elee", "ann=3D2Elee"), ("ann_lee", "ann_lee"), ("> ä", "=3E=20=C3=A4")];
+    for (user, own) in pairs {
+        let grant = log_in(&authenticator, &token(json!({"sub": user}))).unwrap();
+        for (_, other) in pairs {
+            assert_eq!(grant.permissions.may_publish(format!("of.{other}").as_bytes()), other == own, "{user}");
+        }
+    }
 }

@@ -14,6 +14,8 @@ use serde_json::{Map, Value};
 /// Source: RFC 8693, section 4.2; Microsoft, "Access token claims reference".
 const SPACE_SEPARATED: [&str; 2] = ["scope", "scp"];
 
+const LOGOUT_EVENT: &str = "http://schemas.openid.net/event/backchannel-logout";
+
 /// The characters of a claim that a line of the log shows.
 const SHOWN_CHARS_MAX: usize = 200;
 
@@ -61,6 +63,15 @@ impl OidcToken {
         self.header.get("kid")?.as_str()
     }
 
+    /// Whether it reports an event. An issuer signs those with the same key and audience as the tokens for logins.
+    ///
+    /// Source: OpenID Connect Back-Channel Logout 1.0, section 2.4, where the type is optional; RFC 8417, section 2.3.
+    pub(super) fn is_event(&self) -> bool {
+        let kind = self.header.get("typ").and_then(Value::as_str).unwrap_or_default().to_ascii_lowercase();
+        matches!(kind.trim_start_matches("application/"), "logout+jwt" | "secevent+jwt")
+            || self.claims.0.get("events").is_some_and(|events| events.get(LOGOUT_EVENT).is_some())
+    }
+
     /// Whether the header names extensions that a verifier must understand.
     pub(super) fn has_critical_extensions(&self) -> bool {
         self.header.contains_key("crit")
@@ -70,7 +81,7 @@ impl OidcToken {
 /// Shows what the checks look at, for the log. It omits the signature, so it is no credential.
 impl fmt::Debug for OidcToken {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let audience = self.claims.values("aud").join(", ");
+        let audience = self.claims.texts("aud").join(", ");
         write!(
             out,
             "issuer {:?}, subject {:?}, audience {:?}, algorithm {:?}, key {:?}",
@@ -111,8 +122,22 @@ impl TokenClaims {
         Some(Timestamp::from_nanos(whole.saturating_mul(1_000_000_000)))
     }
 
-    /// The text, number or flag of a claim, or those in its array, as texts. Dots in `path` lead into objects.
+    /// The [texts](Self::texts) of a claim, and the roles in it. Zitadel lists roles as `{"staff": {ORGANISATION: DOMAIN}}`.
+    /// Other members are no roles, or `{"admin": false}` would grant one.
     pub(super) fn values(&self, path: &str) -> Vec<String> {
+        let mut values = self.texts(path);
+        let Some(claim) = find(&self.0, path) else { return values };
+        let items = claim.as_array().map_or(std::slice::from_ref(claim), Vec::as_slice);
+        for (role, grants) in items.iter().filter_map(Value::as_object).flatten() {
+            if grants.as_object().is_some_and(|grants| !grants.is_empty() && grants.values().all(Value::is_string)) {
+                values.push(role.clone());
+            }
+        }
+        values
+    }
+
+    /// The text, number or flag of a claim, or those in its array, as texts. Dots in `path` lead into objects.
+    pub(super) fn texts(&self, path: &str) -> Vec<String> {
         let text = |value: &Value| match value {
             Value::String(text) => Some(text.clone()),
             Value::Bool(_) | Value::Number(_) => Some(value.to_string()),
