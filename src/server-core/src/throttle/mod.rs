@@ -25,12 +25,8 @@ use protocol::{ClosedReason, ServerError};
 
 use crate::account_state::AccountState;
 use crate::connection::{Connection, ConnectionCommand};
-use buckets::{Buckets, Debt};
+use buckets::{Buckets, Debt, TURN, Waiter};
 use users::{Place, Users};
-
-/// After a wait, a connection may publish what the rate allows in this time, and pays for it in its next wait. Timers are
-/// no finer, so with shorter turns the connection that wakes first would take most of a high rate.
-const TURN: Duration = Duration::from_millis(1);
 
 /// How often a long wait is counted for monitoring, and checked for whether it is still needed.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -106,9 +102,16 @@ struct Limited {
     account_rates: Rates,
     user: Option<(Arc<LimitedUser>, Arc<Buckets>)>,
     wait: Option<RateWait>,
-    /// The size of the message that has been charged, and is published after the wait.
-    reserved: Option<usize>,
+    reserved: Option<Reserved>,
     turn_left: Duration,
+}
+
+/// The message that is published after the wait.
+#[derive(Clone, Copy, Debug)]
+struct Reserved {
+    size: usize,
+    /// The bytes that have been charged.
+    paid: usize,
 }
 
 impl Throttle {
@@ -204,8 +207,9 @@ impl Throttle {
             return false;
         }
         limited.wait = None;
-        counters.is_rate_limited.store(false, Ordering::Relaxed);
-        true
+        let has_ended = limited.reserved.is_none_or(|reserved| limited.pay(reserved.size, now));
+        limited.connection.counters.is_rate_limited.store(!has_ended, Ordering::Relaxed);
+        has_ended
     }
 }
 
@@ -224,28 +228,47 @@ impl Limited {
 
     #[inline(never)]
     fn admits(&mut self, size: usize, now: Moment) -> bool {
-        if self.wait.is_some() {
-            return false;
+        let is_paid = self.wait.is_none() && self.pay(size, now);
+        if is_paid {
+            self.reserved = None;
         }
-        if self.reserved.take().is_some() {
-            return true;
+        is_paid
+    }
+
+    /// Charges what is left of a message. Returns false if a wait begins.
+    fn pay(&mut self, size: usize, now: Moment) -> bool {
+        let connection = self.connection.id.0;
+        while self.reserved.is_none_or(|reserved| reserved.paid < size) {
+            let paid = self.reserved.map_or(0, |reserved| reserved.paid);
+            let piece = self
+                .shares()
+                .fold(size - paid, |most, (_, buckets, rates)| buckets.piece(rates, most, connection, now));
+            let debts = self.shares().filter_map(|(owner, buckets, rates)| {
+                let messages = rates.messages.filter(|_| self.reserved.is_none());
+                Some((owner, buckets, buckets.charge(Rates { messages, ..rates }, piece, now)?))
+            });
+            let longest = debts.max_by_key(|(.., debt)| debt.until).map(|(owner, buckets, debt)| {
+                if debt.cost > self.turn_left && debt.setting == Rates::BYTES {
+                    buckets.record_waiter(Waiter { connection, size, until: debt.until }, now);
+                }
+                (owner, debt)
+            });
+            self.reserved = Some(Reserved { size, paid: paid + piece });
+            let Some((owner, Debt { until, cost, setting, rate })) = longest else { continue };
+            if cost > self.turn_left {
+                self.turn_left = TURN.saturating_sub(cost);
+                self.begin_wait(RateWait { until, since: now, owner, setting, rate });
+                return false;
+            }
+            self.turn_left -= cost;
         }
-        let debts =
-            self.shares().filter_map(|(owner, buckets, rates)| Some((owner, buckets.charge(rates, size, now)?)));
-        let Some((owner, Debt { until, cost, setting, rate })) = debts.max_by_key(|(_, debt)| debt.until) else {
-            return true;
-        };
-        if let Some(left) = self.turn_left.checked_sub(cost) {
-            self.turn_left = left;
-            return true;
-        }
-        let wait = RateWait { until, since: now, owner, setting, rate };
-        wait.record(&self.connection, now);
+        true
+    }
+
+    fn begin_wait(&mut self, wait: RateWait) {
+        wait.record(&self.connection, wait.since);
         self.wait = Some(wait);
-        self.reserved = Some(size);
-        self.turn_left = TURN.saturating_sub(cost);
         self.connection.counters.is_rate_limited.store(true, Ordering::Relaxed);
-        false
     }
 
     /// The buckets that the connection draws from, each with its owner and rates.
@@ -255,9 +278,9 @@ impl Limited {
     }
 
     fn refund(&mut self) {
-        if let Some(size) = self.reserved.take() {
+        if let Some(Reserved { paid, .. }) = self.reserved.take() {
             for (_, buckets, rates) in self.shares() {
-                buckets.refund(rates, size);
+                buckets.refund(rates, paid);
             }
         }
     }

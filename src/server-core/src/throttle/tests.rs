@@ -195,3 +195,21 @@ fn a_user_has_its_connections_and_a_lower_limit_closes_the_newest() {
     assert!(account.connect(&one, "other", at(0)).is_none() && account.connect(&one, "device", at(0)).is_some());
     assert!(account.connect(&user("v", rates(0, 0), Some(0)), "", at(0)).is_none());
 }
+
+#[test]
+fn small_messages_get_their_share_of_a_byte_rate() {
+    for (rate, sizes) in [(1 << 20, [131_072, 100, 5000]), (10_000, [40, 4000, 4000])] {
+        let mut clients = Account::new(rates(0, 0)).connect_many(&user("u", rates(0, rate), None), 3);
+        let mut bytes = [0; 3];
+        for now in 0..33_000 {
+            for (index, size) in sizes.into_iter().enumerate() {
+                let count = flood(&mut clients[index..=index], size, now..now + 1)[0];
+                bytes[index] += if now < 3000 { 0 } else { count * size as u64 };
+            }
+        }
+        assert_near(bytes.iter().sum(), 30 * rate, 3);
+        for share in bytes {
+            assert_near(share, 10 * rate, 10);
+        }
+    }
+}
