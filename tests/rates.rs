@@ -140,6 +140,7 @@ fn no_protocol_exceeds_its_rate_or_loses_a_message() -> Result<()> {
         assert!(counts[sender] as u128 <= 1002 + start.elapsed().as_millis(), "{} is too fast", NAMES[sender]);
     }
     assert!(!hub.log().contains("Closed while it waited"));
+    hub.wait_for_log("Reset while it was slowed to the user's msgs_per_second")?;
     Ok(())
 }
 
@@ -294,5 +295,44 @@ fn a_flood_of_100_connections_keeps_its_rate_and_spares_others() -> Result<()> {
     eprintln!("{total} of {allowed} messages; from {least} to {most} for a connection; p99 alone: {alone:.1?}");
     assert!(total.abs_diff(allowed) * 20 <= allowed && least * 2 >= *most);
     test_size::assert_in_time("p99 beside the flood", beside, alone * 2);
+    Ok(())
+}
+
+#[test]
+fn an_mqtt_device_that_reconnects_keeps_its_backlog_and_its_order() -> Result<()> {
+    const BACKLOG: usize = 500;
+    let port = ReservedPort::new()?;
+    let users = user("meter", "msgs_per_second: 100, max_connections: 1") + &user("free", "");
+    let server = launch(&format!(
+        r#"server_name: s, jetstream {{ store_dir: "@DIR@/js" }}, mqtt {{ listen: "{}" }}
+        accounts {{ A {{ jetstream: enabled, users: [{users}] }} }}"#,
+        port.address()
+    ))
+    .start()?;
+    let mut reader = server.open()?;
+    reader.send([&connect_line("free")[..], b"SUB r 1\r\nPING\r\n"].concat())?;
+    while !reader.read_line()?.starts_with("PONG") {}
+    let publish_from = |first: usize| {
+        let mut device = TcpStream::connect(port.address()).unwrap();
+        let packet = |number: usize| mqtt_packet(0x30, &[b"\0\x01r", format!("#{number:0100}").as_bytes()]);
+        let packets: Vec<u8> = (first..first + BACKLOG).flat_map(packet).collect();
+        // The device would send this again. If the backlog had it too, the device would never catch up.
+        let unacknowledged = mqtt_packet(0x32, &[b"\0\x01r\0\x01", b"#9999"]);
+        device.write_all(&[mqtt_connect("meter"), packets, unacknowledged].concat()).unwrap();
+        device
+    };
+    let mut devices = vec![publish_from(0)];
+    for number in 0..2 * BACKLOG {
+        let payload = loop {
+            if let Some(payload) = reader.read_line()?.strip_prefix('#') {
+                break payload.trim().parse::<usize>().unwrap();
+            }
+        };
+        assert_eq!(payload, number);
+        if number == 0 {
+            devices.push(publish_from(BACKLOG));
+        }
+    }
+    assert!(!server.log().contains("Closed while it waited"));
     Ok(())
 }

@@ -213,6 +213,9 @@ impl Driver {
             if let Some(reason) = self.handle_outputs().await {
                 return reason;
             }
+            if matches!(&self.session, Session::Mqtt(mqtt) if mqtt.is_backlog()) {
+                return Box::pin(self.handle_backlog()).await;
+            }
             let ended = if let Some(&wait) = self.session.rate_wait() {
                 Box::pin(self.wait_for_rate(wait)).await
             } else {

@@ -1,7 +1,9 @@
 //! Input that is handled later than it was sent: while a connection waits for its rate, and after its peer has gone.
 
 use std::future::poll_fn;
+use std::net::Shutdown;
 use std::rc::Rc;
+use std::time::Duration;
 
 use protocol::ClosedReason;
 use server_core::{LogLine, RateWait};
@@ -12,6 +14,9 @@ use crate::session::Session;
 
 /// Bytes of one read of a connection that has had to wait for its rate. Its session keeps them during the next waits.
 const LIMITED_READ_BYTES: usize = 16 * 1024;
+
+/// How often a session whose peer has gone is checked while it waits for JetStream.
+const STORING_POLL: Duration = Duration::from_millis(5);
 
 impl Driver {
     /// Handles one event of a connection that waits for its rate. It is written to and obeys commands, but is not read.
@@ -40,12 +45,25 @@ impl Driver {
         }
     }
 
+    /// Ends an MQTT connection that has been replaced, after the messages that it had sent.
+    pub(crate) async fn handle_backlog(&mut self) -> ClosedReason {
+        self.flush_now();
+        // A client that is still there must stop sending. If this fails, it is gone.
+        self.link.with_socket(|socket| socket2::SockRef::from(socket.as_ref()).shutdown(Shutdown::Write).ok());
+        let replaced = ClosedReason::DuplicateClientId;
+        self.handle_last_input(replaced).await.unwrap_or(replaced)
+    }
+
+    fn recent_rate_wait(&self) -> Option<RateWait> {
+        self.session.throttle()?.recent_wait(self.now())
+    }
+
     /// Handles what a peer that has gone had sent, at its rate. Returns the session's own reason to end, if it has one.
     ///
     /// A peer that sends its last messages and closes at once makes the next write fail, and that can be noticed before the
     /// messages are read. The socket still holds them, and reports its end after them.
     pub(crate) async fn handle_last_input(&mut self, reason: ClosedReason) -> Option<ClosedReason> {
-        let mut ended = (reason != ClosedReason::WriteError).then_some(reason);
+        let mut ended = matches!(reason, ClosedReason::ClientClosed | ClosedReason::ReadError).then_some(reason);
         let mut until = Instant::now() + LINGER_MAX;
         loop {
             if let Some(&wait) = self.session.rate_wait() {
@@ -59,6 +77,22 @@ impl Driver {
                 until = Instant::now() + LINGER_MAX;
                 continue;
             }
+            // An MQTT session takes no packets while it stores earlier ones.
+            if !self.session.takes_bytes()
+                && self.read_bytes == LIMITED_READ_BYTES
+                && matches!(self.session, Session::Mqtt(_))
+            {
+                tokio::time::sleep(STORING_POLL).await;
+                self.with_batch(Session::handle_mail);
+                self.with_batch(Session::handle_deadline);
+                self.flush_now();
+                if let Some(reason) = self.handle_outputs().await {
+                    return Some(reason);
+                }
+                if Instant::now() < until {
+                    continue;
+                }
+            }
             if ended.is_some() || !self.session.takes_bytes() || Instant::now() >= until {
                 return ended;
             }
@@ -66,8 +100,11 @@ impl Driver {
                 None
             } else {
                 let read = tokio::time::timeout(LINGER_PAUSE, poll_fn(|context| self.poll_read(context))).await;
-                let Ok(Ok(count @ 1..)) = read else { return None };
-                Some(count)
+                match read {
+                    Ok(Ok(0)) | Err(_) => return None,
+                    Ok(Ok(count)) => Some(count),
+                    Ok(Err(_)) => return (reason != ClosedReason::WriteError).then_some(ClosedReason::ReadError),
+                }
             };
             ended = self.handle_input(count).await;
             if let Some(reason) = self.handle_outputs().await {
@@ -78,12 +115,17 @@ impl Driver {
 
     /// Logs that a connection ends with messages that have not been published.
     pub(crate) fn report_held_input(&self, reason: ClosedReason) {
-        if let Some(&wait) = self.session.rate_wait() {
-            let detail = || format!("{reason}, while it waited for {wait}");
-            self.connection.record(monitor_api::Symptom::ThrottledInputDropped, self.now(), detail);
-            self.log(&LogLine::Warning(format!(
-                "Closed while it waited for {wait}: {reason}; the messages that still waited are not published"
-            )));
-        }
+        let Some(wait) = self.recent_rate_wait() else { return };
+        let text = if self.session.rate_wait().is_some() {
+            format!("Closed while it waited for {wait}: {reason}; the messages that still waited are not published")
+        } else if matches!(reason, ClosedReason::ReadError | ClosedReason::WriteError) {
+            // A socket that is closed discards what it has not sent, as soon as it has or gets unread bytes.
+            format!("Reset while it was slowed to {wait}: {reason}; messages that had not reached the server are lost")
+        } else {
+            return;
+        };
+        let detail = || format!("{reason}, while it waited for {wait}");
+        self.connection.record(monitor_api::Symptom::ThrottledInputDropped, self.now(), detail);
+        self.log(&LogLine::Warning(text));
     }
 }

@@ -9,6 +9,7 @@ use data_encoding::BASE64URL_NOPAD;
 use mqtt::MqttSession;
 use server_core::{
     Batch, ClientSession, Connection, ConnectionId, ConnectionKind, Greeting, Link, Outbound, RateWait, SessionOutput,
+    Throttle,
 };
 use server_links::{Compressor, PeerSession, PeerSetup};
 
@@ -148,10 +149,15 @@ impl Session {
     /// While there is one, the session is given no bytes.
     #[inline]
     pub(crate) fn rate_wait(&self) -> Option<&RateWait> {
+        self.throttle()?.wait()
+    }
+
+    #[inline]
+    pub(crate) fn throttle(&self) -> Option<&Throttle> {
         match self {
-            Self::Client(client) => client.throttle.wait(),
-            Self::Mqtt(mqtt) => mqtt.rate_wait(),
-            Self::Peer(peer) => peer.throttle.wait(),
+            Self::Client(client) => Some(&client.throttle),
+            Self::Mqtt(mqtt) => Some(mqtt.throttle()),
+            Self::Peer(peer) => Some(&peer.throttle),
             Self::Upgrade(_) => None,
         }
     }

@@ -99,7 +99,14 @@ pub(super) enum Taken {
 enum Ending {
     Unknown,
     Disconnect,
-    TakenOver { is_clean: bool },
+    TakenOver {
+        is_clean: bool,
+    },
+    /// The session has gone to another connection, and this one only publishes what has waited for its rate. A successor on
+    /// this server waits for that.
+    Backlog {
+        is_awaited: bool,
+    },
 }
 
 #[derive(Debug)]
@@ -151,6 +158,23 @@ impl Attached {
             election: ElectionWait::default(),
             ending: Ending::Unknown,
         }
+    }
+
+    /// Gives the session to its successor, and continues without one.
+    pub(super) fn keep_only_backlog(&mut self, batch: &mut Batch, client: &mut ClientSession) {
+        let account = Arc::clone(&self.stored.requests.account);
+        let backlog = Self {
+            task: Task::Serving,
+            topics: std::mem::take(&mut self.topics),
+            ending: Ending::Backlog { is_awaited: !self.stored.is_superseded() },
+            ..Self::new(batch, client, account, self.hello.for_backlog())
+        };
+        client.remove_all_subscriptions(batch);
+        std::mem::replace(self, backlog).detach(batch, client, ClosedReason::DuplicateClientId);
+    }
+
+    pub(super) fn is_backlog(&self) -> bool {
+        matches!(self.ending, Ending::Backlog { .. })
     }
 
     #[inline]
@@ -212,8 +236,17 @@ impl Attached {
         batch: &mut Batch,
         client: &mut ClientSession,
         workspace: &mut Workspace,
-        packet: Packet<'_>,
+        mut packet: Packet<'_>,
     ) -> Result<Taken, Refusal> {
+        if let Ending::Backlog { is_awaited } = self.ending {
+            // All else needs the session. The client repeats a message with QoS 1 or 2, because it was not acknowledged.
+            let Packet::Publish(publish) = &mut packet else { return Ok(Taken::Yes) };
+            if publish.qos.is_acknowledged() {
+                return Ok(Taken::Yes);
+            }
+            // A successor on another server may have retained a newer message.
+            publish.is_retained &= is_awaited;
+        }
         if let Some(at) = self.election.check(&packet, &self.stored.requests.account, batch.now.mono) {
             self.task = Task::Electing(at);
             return Ok(Taken::Later);
@@ -602,7 +635,7 @@ impl Attached {
             Receipt::Ack(kind, id, _) => trace(connection, "->>", kind.name(), || format!("pi={id}")),
             Receipt::Ping => trace(connection, "->>", "PINGRESP", String::new),
         });
-        if !packets.is_empty() {
+        if !packets.is_empty() && !self.is_backlog() {
             batch.append_protocol(connection, &packets);
         }
         batch.pool.put(packets);

@@ -104,6 +104,11 @@ impl Hello {
             if version == Version::V3 && !is_clean { u32::MAX } else { asked.session_expiry.unwrap_or(0) };
         Ok(Self { client_id, limits, keep_alive_seconds, will, is_clean, expiry_seconds, granted })
     }
+
+    /// The same client without its will and its keep alive.
+    pub(super) fn for_backlog(&self) -> Self {
+        Self { client_id: self.client_id.clone(), keep_alive_seconds: 0, will: None, granted: Vec::new(), ..*self }
+    }
 }
 
 fn will(message: &Publish<'_>, settings: &MqttOptions) -> Result<Box<Will>, Refusal> {

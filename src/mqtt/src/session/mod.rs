@@ -14,7 +14,7 @@ use account::{Decision, PeerIdentity};
 use clock::{Moment, Now};
 use monitor_api::{Symptom, without_quoted};
 use protocol::ClosedReason;
-use server_core::{Batch, ClientSession, Connection, LogLine, RateWait, SessionOutput, SubscriptionRef, wire_trace};
+use server_core::{Batch, ClientSession, Connection, LogLine, SessionOutput, SubscriptionRef, Throttle, wire_trace};
 
 use crate::codec::{self, Packet, Reason, Version, encode};
 use crate::service::Mqtt;
@@ -124,10 +124,16 @@ impl MqttSession {
             }
     }
 
-    /// The shell treats it like a wait of [`ClientSession::throttle`].
+    /// The shell treats it like [`ClientSession::throttle`].
     #[inline]
-    pub fn rate_wait(&self) -> Option<&RateWait> {
-        self.client.throttle.wait()
+    pub fn throttle(&self) -> &Throttle {
+        &self.client.throttle
+    }
+
+    /// Whether another connection has taken over the client ID, and this one only publishes what has waited for its rate. The
+    /// shell then ends its own direction of the socket, and closes when nothing more arrives.
+    pub fn is_backlog(&self) -> bool {
+        matches!(&self.phase, Phase::Attached(attached) if attached.is_backlog())
     }
 
     pub fn end_rate_wait(&mut self, now: Moment) -> bool {
@@ -187,7 +193,7 @@ impl MqttSession {
         self.client.handle_mail(batch);
         if let Phase::Attached(attached) = &mut self.phase {
             let result = attached.handle_mail(batch, &mut self.client);
-            self.check(result);
+            self.check(batch, result);
         }
         self.advance(batch);
     }
@@ -202,7 +208,7 @@ impl MqttSession {
                 attached.record_input(batch.now.mono);
             }
             let result = attached.handle_deadline(batch, &mut self.client);
-            self.check(result);
+            self.check(batch, result);
         }
         self.advance(batch);
     }
@@ -222,6 +228,7 @@ impl MqttSession {
     /// shell calls this once. Returns the subscriptions that there were, for monitoring.
     pub fn handle_closed(&mut self, batch: &mut Batch, closed: ClosedReason) -> Vec<SubscriptionRef> {
         let mut is_connected = false;
+        let was_refused = self.is_backlog();
         let subscriptions = self.client.handle_closed(batch);
         if let Phase::Attached(attached) = std::mem::replace(&mut self.phase, Phase::Closed) {
             is_connected = attached.is_connected();
@@ -233,13 +240,8 @@ impl MqttSession {
             Some(refusal) => (Some(refusal.reason), refusal.text.clone()),
             None => (reason_for(closed), closed.to_string()),
         };
-        if let Some(reason) = reason {
-            let packet = |text| encode::refuse(self.version.unwrap_or(Version::V3), is_connected, reason, text);
-            let packet =
-                Some(packet(&text)).filter(|full| full.len() <= self.packet_bytes_max).unwrap_or_else(|| packet(""));
-            if !packet.is_empty() {
-                batch.append_protocol(self.client.connection(), &packet);
-            }
+        if let Some(reason) = reason.filter(|_| !was_refused) {
+            self.send_refusal(batch, is_connected, reason, &text);
         }
         subscriptions
     }
@@ -277,7 +279,7 @@ impl MqttSession {
             if let Phase::Attached(attached) = &mut self.phase {
                 let result = attached.advance(batch, &mut self.client);
                 self.check_at = self.check_at.into_iter().chain(attached.next_deadline()).min();
-                self.check(result);
+                self.check(batch, result);
             }
             if self.rest.is_empty() || !self.takes_bytes() {
                 break;
@@ -306,7 +308,7 @@ impl MqttSession {
                 Ok(length) => taken += length,
                 Err(refusal) => {
                     workspace.deliver(batch, &mut self.client);
-                    self.check(Err(refusal));
+                    self.check(batch, Err(refusal));
                 }
             }
         }
@@ -345,14 +347,28 @@ impl MqttSession {
         Ok(length)
     }
 
-    fn check(&mut self, result: Result<(), Refusal>) {
-        if let Err(refusal) = result
-            && !self.client.is_closed()
+    fn check(&mut self, batch: &mut Batch, result: Result<(), Refusal>) {
+        let Some(refusal) = result.err().filter(|_| !self.client.is_closed()) else { return };
+        let line = if refusal.closed == ClosedReason::ReadError { LogLine::Debug } else { LogLine::Error };
+        self.client.log(line(refusal.text.clone()));
+        // A slowed device reconnects because its PINGREQ waits behind its messages. Those must not be lost.
+        if let Phase::Attached(attached) = &mut self.phase
+            && refusal.reason == Reason::SessionTakenOver
+            && self.client.throttle.keep_backlog(batch.now.mono)
         {
-            let line = if refusal.closed == ClosedReason::ReadError { LogLine::Debug } else { LogLine::Error };
-            self.client.log(line(refusal.text.clone()));
-            self.client.close(refusal.closed);
-            self.refusal = Some(Box::new(refusal));
+            attached.keep_only_backlog(batch, &mut self.client);
+            return self.send_refusal(batch, true, refusal.reason, &refusal.text);
+        }
+        self.client.close(refusal.closed);
+        self.refusal = Some(Box::new(refusal));
+    }
+
+    fn send_refusal(&self, batch: &mut Batch, is_connected: bool, reason: Reason, text: &str) {
+        let packet = |text| encode::refuse(self.version.unwrap_or(Version::V3), is_connected, reason, text);
+        let packet =
+            Some(packet(text)).filter(|full| full.len() <= self.packet_bytes_max).unwrap_or_else(|| packet(""));
+        if !packet.is_empty() {
+            batch.append_protocol(self.client.connection(), &packet);
         }
     }
 }

@@ -219,7 +219,7 @@ impl ClientSession {
     }
 
     /// Takes every subscription out and returns them.
-    pub(super) fn remove_all_subscriptions(&mut self, batch: &mut Batch) -> Vec<SubscriptionRef> {
+    pub fn remove_all_subscriptions(&mut self, batch: &mut Batch) -> Vec<SubscriptionRef> {
         let subscriptions = self.subscriptions.take_all();
         for subscription in &subscriptions {
             self.forget(batch, subscription);

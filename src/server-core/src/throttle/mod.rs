@@ -11,6 +11,7 @@ mod buckets;
 mod tests;
 mod users;
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::num::NonZeroU64;
 use std::sync::Arc;
@@ -24,12 +25,20 @@ use parking_lot::Mutex;
 use protocol::{ClosedReason, ServerError};
 
 use crate::account_state::AccountState;
-use crate::connection::{Connection, ConnectionCommand};
+use crate::connection::{Connection, ConnectionCommand, ConnectionId};
 use buckets::{Buckets, Debt, TURN, Waiter};
 use users::{Place, Users};
 
 /// How often a long wait is counted for monitoring, and checked for whether it is still needed.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// For this long after a wait, the connection probably has a backlog in its socket.
+const BACKLOG_TIME: Duration = Duration::from_secs(1);
+
+/// The replaced connections of one MQTT client ID that may still publish their backlogs.
+const BACKLOGS_MAX: usize = 8;
+/// How often their successors check whether they have ended.
+const BACKLOG_POLL: Duration = Duration::from_millis(50);
 
 /// What the connections of an account share.
 #[derive(Debug, Default)]
@@ -37,6 +46,8 @@ pub struct AccountThrottle {
     buckets: Buckets,
     /// The lock is a leaf.
     users: Mutex<Users>,
+    /// The replaced connections of each MQTT client ID that still publish, with their last waits. The lock is a leaf.
+    backlogs: Mutex<BTreeMap<String, BTreeMap<ConnectionId, RateWait>>>,
     waited_nanos: AtomicU64,
 }
 
@@ -102,6 +113,10 @@ struct Limited {
     account_rates: Rates,
     user: Option<(Arc<LimitedUser>, Arc<Buckets>)>,
     wait: Option<RateWait>,
+    last_wait: Option<RateWait>,
+    mqtt_client: String,
+    /// Whether an earlier connection of that client may still publish.
+    may_follow: bool,
     reserved: Option<Reserved>,
     turn_left: Duration,
 }
@@ -189,13 +204,30 @@ impl Throttle {
         }
     }
 
+    /// The present wait, or one that has just ended. Messages of the client are then probably still in the sockets.
+    pub fn recent_wait(&self, now: Moment) -> Option<RateWait> {
+        let limited = self.0.as_ref()?;
+        limited.wait.or(limited.last_wait.filter(|wait| now.since(wait.since) < BACKLOG_TIME))
+    }
+
+    /// Returns whether a connection that has lost its MQTT client ID should still publish its backlog. The messages of later
+    /// connections with that ID then wait for its end, so that an old reading does not follow a new one.
+    pub fn keep_backlog(&self, now: Moment) -> bool {
+        let Some((limited, wait)) = self.0.as_ref().zip(self.recent_wait(now)) else { return false };
+        let mut backlogs = limited.account.throttle.backlogs.lock();
+        let of_client = backlogs.entry(limited.mqtt_client.clone()).or_default();
+        of_client.len() < BACKLOGS_MAX && of_client.insert(limited.connection.id, wait).is_none()
+    }
+
     /// Counts the time that has been waited, and returns whether the wait has ended now.
     pub fn end_wait(&mut self, now: Moment) -> bool {
         let Some(limited) = &mut self.0 else { return false };
         let paid_at = limited.shares().map(|(_, buckets, _)| buckets.paid_at()).fold(now, Moment::max);
         let Some(wait) = &mut limited.wait else { return false };
         // A connection with an earlier turn may have been closed, and its message refunded.
-        wait.until = wait.until.min(paid_at);
+        if !limited.may_follow {
+            wait.until = wait.until.min(paid_at);
+        }
         let counters = &limited.connection.counters;
         let nanos = now.nanos().saturating_sub(wait.since.nanos());
         counters.rate_wait.fetch_add(nanos, Ordering::Relaxed);
@@ -206,7 +238,7 @@ impl Throttle {
             wait.record(&limited.connection, now);
             return false;
         }
-        limited.wait = None;
+        limited.last_wait = limited.wait.take();
         let has_ended = limited.reserved.is_none_or(|reserved| limited.pay(reserved.size, now));
         limited.connection.counters.is_rate_limited.store(!has_ended, Ordering::Relaxed);
         has_ended
@@ -215,7 +247,11 @@ impl Throttle {
 
 impl Limited {
     fn new(connection: &Arc<Connection>, allowance: Allowance<'_>) -> Box<Self> {
+        let mqtt_client = connection.details().mqtt_client;
         Box::new(Self {
+            may_follow: !mqtt_client.is_empty(),
+            mqtt_client,
+            last_wait: None,
             connection: Arc::clone(connection),
             account: Arc::clone(allowance.account),
             account_rates: allowance.account_rates,
@@ -228,6 +264,12 @@ impl Limited {
 
     #[inline(never)]
     fn admits(&mut self, size: usize, now: Moment) -> bool {
+        if self.may_follow && self.wait.is_none() {
+            match self.wait_of_predecessor() {
+                Some(wait) => self.begin_wait(RateWait { until: now + BACKLOG_POLL, since: now, ..wait }),
+                None => self.may_follow = false,
+            }
+        }
         let is_paid = self.wait.is_none() && self.pay(size, now);
         if is_paid {
             self.reserved = None;
@@ -263,6 +305,11 @@ impl Limited {
             self.turn_left -= cost;
         }
         true
+    }
+
+    fn wait_of_predecessor(&self) -> Option<RateWait> {
+        let backlogs = self.account.throttle.backlogs.lock();
+        backlogs.get(&self.mqtt_client)?.range(..self.connection.id).next().map(|(_, wait)| *wait)
     }
 
     fn begin_wait(&mut self, wait: RateWait) {
@@ -308,6 +355,14 @@ impl Limited {
 impl Drop for Limited {
     fn drop(&mut self) {
         self.refund();
+        let mut backlogs = self.account.throttle.backlogs.lock();
+        if let Some(of_client) = backlogs.get_mut(&self.mqtt_client) {
+            of_client.remove(&self.connection.id);
+            if of_client.is_empty() {
+                backlogs.remove(&self.mqtt_client);
+            }
+        }
+        drop(backlogs);
         self.connection.counters.is_rate_limited.store(false, Ordering::Relaxed);
         if let Some((user, _)) = &self.user {
             self.account.throttle.users.lock().leave(&user.id, self.connection.id);
