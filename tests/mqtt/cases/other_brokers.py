@@ -4,6 +4,7 @@ import packets
 from device import END, same
 from packets import PUBCOMP, PUBREC, PUBREL
 from scene import ours, ours_with
+from support.wait import wait_until
 
 
 @ours_with(0, 1, 2)
@@ -56,3 +57,26 @@ def a_session_has_more_than_63_subscriptions_with_qos_1(scene):
     same(device.try_subscribe(*[(topic, 1) for topic in topics]), [1] * len(topics))
     broker.connect().publish_many([(topic, b"x") for topic in topics])
     same(sorted(device.receive().topic for _ in topics), sorted(topics))
+
+
+@ours_with(0, 1, 2)
+def a_bridge_gets_no_echo_and_sees_what_is_retained(scene, qos):
+    broker = scene.start()
+    bridge, device = broker.connect(level=0x84).subscribe("site/#", qos), broker.connect().subscribe("site/light", qos)
+    bridge.publish("site/light", b"toggle", qos)
+    same(device.receive().topic, "site/light")
+    device.publish("site/door", b"open", qos, retain=True)
+    message = bridge.receive()
+    same((message.topic, message.retain), ("site/door", True))
+
+
+@ours
+def version_3_1_and_large_packets_are_refused_with_their_reasons(scene):
+    broker = scene.start()
+    device = broker.open()
+    device.send(packets.packet(packets.CONNECT, packets.text("MQIsdp") + bytes([3, 2, 0, 0]) + packets.text("phone")))
+    same(device.read().code, 1)
+    device = broker.connect()
+    device.send(packets.publish("list", bytes(1_300_000))[:100])
+    device.until_closed()
+    wait_until("the log names the setting", lambda: any("max_payload" in server.log() for server in scene.servers))

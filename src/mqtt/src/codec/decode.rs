@@ -72,15 +72,19 @@ pub fn decode(input: &[u8], version: Option<Version>, length_max: usize) -> Resu
 pub fn version_of(input: &[u8]) -> Option<Version> {
     let rest = input.strip_prefix(&[CONNECT])?;
     let (_, skipped) = variable(rest).ok()??;
-    level(&mut Reader(rest.get(skipped..)?)).ok()
+    level(&mut Reader(rest.get(skipped..)?)).ok().map(|(version, _)| version)
 }
 
-fn level(reader: &mut Reader<'_>) -> Result<Version, Error> {
+/// Returns the version, and whether the client is a bridge.
+///
+/// Source: mosquitto.conf(5), `try_private`. Observed: Mosquitto 2 marks a bridge in the highest bit of the level.
+fn level(reader: &mut Reader<'_>) -> Result<(Version, bool), Error> {
     match (reader.binary()?, reader.byte()?) {
-        (PROTOCOL_NAME, 4) => Ok(Version::V3),
-        (PROTOCOL_NAME, 5) => Ok(Version::V5),
+        (PROTOCOL_NAME, 4) => Ok((Version::V3, false)),
+        (PROTOCOL_NAME, 0x84) => Ok((Version::V3, true)),
+        (PROTOCOL_NAME, 5) => Ok((Version::V5, false)),
         (PROTOCOL_NAME, level) => Err(Error::Version(level)),
-        (b"MQIsdp", _) => Err(Error::Protocol("MQTT 3.1 is not supported; use 3.1.1 or 5")),
+        (b"MQIsdp", _) => Err(Error::OldVersion),
         _ => Err(Error::Protocol("the protocol name is not MQTT")),
     }
 }
@@ -90,7 +94,7 @@ fn qos(bits: u8) -> Result<Qos, Error> {
 }
 
 fn connect<'a>(reader: &mut Reader<'a>) -> Result<Connect<'a>, Error> {
-    let version = level(reader)?;
+    let (version, is_bridge) = level(reader)?;
     let flags = reader.byte()?;
     let [is_reserved, is_clean, has_will, is_retained, has_password, has_user] =
         [0x01, 0x02, 0x04, 0x20, 0x40, 0x80].map(|bit| flags & bit != 0);
@@ -109,7 +113,7 @@ fn connect<'a>(reader: &mut Reader<'a>) -> Result<Connect<'a>, Error> {
     }
     let user = has_user.then(|| reader.binary()).transpose()?;
     let password = if has_password { reader.binary()? } else { &[] };
-    Ok(Connect { version, is_clean, keep_alive, client_id, will, user, password, properties })
+    Ok(Connect { version, is_bridge, is_clean, keep_alive, client_id, will, user, password, properties })
 }
 
 #[inline]

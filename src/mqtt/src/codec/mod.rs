@@ -113,6 +113,8 @@ impl AckKind {
 pub struct Connect<'a> {
     /// The protocol level.
     pub version: Version,
+    /// Whether the client is another broker, which must not get its own messages back.
+    pub is_bridge: bool,
     /// Whether an existing session is discarded.
     pub is_clean: bool,
     /// In seconds; 0 for none.
@@ -265,7 +267,7 @@ pub enum Error {
     #[error("protocol error: {0}")]
     Protocol(&'static str),
     /// The packet is above the limit.
-    #[error("a packet of {length} bytes exceeds the maximum of {max}")]
+    #[error("a packet of {length} bytes exceeds the maximum of {max}, which follows from max_payload")]
     TooLarge {
         /// Its length, as far as it is known.
         length: usize,
@@ -274,6 +276,8 @@ pub enum Error {
     /// CONNECT has another protocol level.
     #[error("unacceptable protocol version of {0}")]
     Version(u8),
+    #[error("MQTT 3.1 is not supported; use 3.1.1 or 5")]
+    OldVersion,
 }
 
 #[cfg(test)]

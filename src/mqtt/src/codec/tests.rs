@@ -13,6 +13,7 @@ fn framed(first: u8, body: &[u8]) -> Vec<u8> {
 fn connect(version: Version) -> Connect<'static> {
     let properties = Properties::default();
     Connect {
+        is_bridge: false,
         version,
         is_clean: true,
         keep_alive: 60,

@@ -140,8 +140,10 @@ impl Attached {
         let is_in_cluster = requests.account.may_lose_requests;
         let outgoing = Arc::new(Outgoing::new(hello.limits, Arc::clone(&requests.mailbox), &hash, is_in_cluster));
         connection.set_translator(Arc::<Outgoing>::clone(&outgoing));
+        let mut publications = Publications::new(hello.limits.version, client.user_name());
+        publications.names_sender |= hello.is_bridge;
         Self {
-            publications: Publications::new(hello.limits.version, client.user_name()),
+            publications,
             hello,
             task: Task::Starting,
             stored: StoredSession::new(requests, hash),

@@ -41,6 +41,7 @@ pub(crate) fn is_valid_client_id(id: &str) -> bool {
 #[derive(Debug)]
 pub(super) struct Hello {
     pub(super) client_id: String,
+    pub(super) is_bridge: bool,
     pub(super) limits: Limits,
     pub(super) keep_alive_seconds: u16,
     pub(super) will: Option<Box<Will>>,
@@ -102,7 +103,16 @@ impl Hello {
         let is_clean = connect.is_clean;
         let expiry_seconds =
             if version == Version::V3 && !is_clean { u32::MAX } else { asked.session_expiry.unwrap_or(0) };
-        Ok(Self { client_id, limits, keep_alive_seconds, will, is_clean, expiry_seconds, granted })
+        Ok(Self {
+            client_id,
+            is_bridge: connect.is_bridge,
+            limits,
+            keep_alive_seconds,
+            will,
+            is_clean,
+            expiry_seconds,
+            granted,
+        })
     }
 
     /// The same client without its will and its keep alive.

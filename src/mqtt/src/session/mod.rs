@@ -59,7 +59,7 @@ impl From<codec::Error> for Refusal {
             codec::Error::Malformed(_) => Reason::MalformedPacket,
             codec::Error::Protocol(_) => Reason::ProtocolError,
             codec::Error::TooLarge { .. } => Reason::PacketTooLarge,
-            codec::Error::Version(_) => Reason::UnsupportedVersion,
+            codec::Error::Version(_) | codec::Error::OldVersion => Reason::UnsupportedVersion,
         };
         Self::new(reason, error.to_string())
     }

@@ -162,7 +162,7 @@ impl Attached {
         let size = header_length + payload.len();
         let max = client.payload_max();
         if size > max {
-            let text = format!("maximum payload exceeded: {size} vs {max}");
+            let text = format!("maximum payload exceeded: {size} vs {max}, the limit of max_payload");
             if self.version() == Version::V3 {
                 return Err(Refusal::new(Reason::PacketTooLarge, text));
             }

@@ -89,6 +89,9 @@ impl Attached {
                 options.qos = options.qos.min(Qos::AtLeastOnce);
             }
             results.push(found.and_then(|(key, is_shared)| {
+                // MQTT 5 has made options of what a bridge needs.
+                options.no_local |= self.hello.is_bridge && !is_shared;
+                options.retain_as_published |= self.hello.is_bridge;
                 let is_new = self.stored.record.subscription(&key).is_none();
                 let count = if is_new { targets(&key).count() } else { 0 };
                 let outcome = match check(batch, client, &key, added + count) {

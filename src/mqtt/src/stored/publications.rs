@@ -112,6 +112,8 @@ pub(crate) struct Problem {
 #[derive(Debug)]
 pub(crate) struct Publications {
     version: Version,
+    /// Whether stored messages name their session, because its subscriptions can have No Local.
+    pub(crate) names_sender: bool,
     /// The user that retained messages name.
     user: Box<str>,
     pending: VecDeque<Pending>,
@@ -130,6 +132,7 @@ impl Publications {
     pub(crate) fn new(version: Version, user: &str) -> Self {
         Self {
             version,
+            names_sender: version == Version::V5,
             user: user.into(),
             pending: VecDeque::new(),
             first: 0,
@@ -243,7 +246,7 @@ impl Publications {
         }
         let mut line = Vec::new();
         if message.qos.is_acknowledged() {
-            let from = (self.version == Version::V5).then_some(session.hash.as_str());
+            let from = self.names_sender.then_some(session.hash.as_str());
             // The ID keeps a repeated release from storing the message twice. The message also reaches the streams of other
             // domains, which have the same sequences.
             let id = released.map(|seq| match requests.account.location.domain.as_str() {
