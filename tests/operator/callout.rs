@@ -78,6 +78,20 @@ fn a_response_may_have_roles() -> Result<()> {
 }
 
 #[test]
+fn a_response_may_limit_the_connection_types() -> Result<()> {
+    let [issuer] = account_keys();
+    let server = start(OURS, &config(&issuer, 60, ""))?;
+    let begin = |user| Client::begin(&server, None, json!({"user": user, "pass": "p"}));
+    let mut service = Service::new(begin("AUTH")?.accepted()?, None)?;
+    let mut login = |kind: &str| {
+        let (client, claims) = (begin("ann")?, json!({"aud": "APP", "allowed_connection_types": [kind]}));
+        service.respond(|request| response(request, (&issuer, json!({})), (&issuer, claims))).map(|_| client)
+    };
+    assert_eq!(login("WEBSOCKET")?.line()?, REJECTED);
+    login("STANDARD")?.accepted().map(drop)
+}
+
+#[test]
 fn the_tags_of_a_response_limit_the_user_that_it_names() -> Result<()> {
     let [issuer] = account_keys();
     let server = start(OURS, &config(&issuer, 60, ""))?;

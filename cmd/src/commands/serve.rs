@@ -30,6 +30,7 @@ Server:
       --max_metrics_series COUNT   Limit of series in /metrics; 0: none (200000)
   -c, --config FILE                Configuration file
   -t                               Check the configuration and exit
+      --test_reload FILE           With -t: exit with 3 if a change to this file needs a restart
   -sl, --signal COMMAND[=PID]      Signal a server: stop, quit, term, reopen, reload or ldm
       --client_advertise HOST:PORT Address advertised to clients
       --ports_file_dir DIRECTORY   Write nats-server_PID.ports to this directory
@@ -119,7 +120,8 @@ pub(crate) fn run_after_flags(_arguments: &[OsString]) -> Result<(), CommandErro
 fn dispatch(invocation: Invocation) -> ExitCode {
     match invocation {
         Invocation::Serve(arguments) => serve(arguments),
-        Invocation::Check(arguments) => check(&arguments),
+        Invocation::Check(arguments) => check(&arguments).map_or_else(|error| fail(&error), |_| ExitCode::SUCCESS),
+        Invocation::CheckReload { old, new } => check_reload(&old, &new).unwrap_or_else(|error| fail(&error)),
         Invocation::Signal(request) => match crate::commands::signal::send(&request) {
             Ok(()) => ExitCode::SUCCESS,
             Err(error) => fail(&error.to_text()),
@@ -217,23 +219,27 @@ fn adopt(loaded: &mut Loaded) -> Result<(), CommandError> {
     Ok(())
 }
 
-fn check(arguments: &ServeArguments) -> ExitCode {
-    let file = arguments.config_file.clone().unwrap_or_default();
-    match load(arguments) {
-        Ok(loaded) if loaded.warnings.iter().any(|warning| warning.fails_check) => {
-            let failing = loaded.warnings.iter().filter(|warning| warning.fails_check);
-            fail(&failing.map(ToString::to_string).collect::<Vec<_>>().join("\n"))
-        }
-        Ok(loaded) => match server::check_tls(&loaded.options) {
-            Ok(()) => {
-                let text = format!("{PROGRAM}: configuration file {file} is valid ({})\n", loaded.digest);
-                std::io::stderr().write_all(text.as_bytes()).ok();
-                ExitCode::SUCCESS
-            }
-            Err(error) => fail(&error.to_string()),
-        },
-        Err(error) => fail(&error),
+fn check(arguments: &ServeArguments) -> Result<Loaded, String> {
+    let loaded = load(arguments)?;
+    let failing: Vec<String> = loaded.warnings.iter().filter(|it| it.fails_check).map(ToString::to_string).collect();
+    if !failing.is_empty() {
+        return Err(failing.join("\n"));
     }
+    server::check_tls(&loaded.options).map_err(|error| error.to_string())?;
+    let file = arguments.config_file.as_deref().unwrap_or_default();
+    report(&format!("configuration file {file} is valid ({})", loaded.digest));
+    Ok(loaded)
+}
+
+/// Runbooks for nats-server 2.15.3 look for the status 3, "can be reloaded" and "config reload not supported".
+fn check_reload(old: &ServeArguments, new: &ServeArguments) -> Result<ExitCode, String> {
+    const NEEDS_RESTART: u8 = 3;
+    if let Err(refused) = options::ReloadPlan::between(&check(old)?.options, &check(new)?.options) {
+        report(&refused.to_string());
+        return Ok(ExitCode::from(NEEDS_RESTART));
+    }
+    report(&format!("configuration file {} can be reloaded", new.config_file.as_deref().unwrap_or_default()));
+    Ok(ExitCode::SUCCESS)
 }
 
 /// Reads the file, puts the flags over it, and refuses what can't be served.
@@ -250,7 +256,11 @@ fn print(text: &str) {
 
 /// Prints why the server does not run.
 fn fail(text: &str) -> ExitCode {
+    report(text);
+    ExitCode::FAILURE
+}
+
+fn report(text: &str) {
     let text = text.lines().map(|line| format!("{PROGRAM}: {line}\n")).collect::<String>();
     std::io::stderr().write_all(text.as_bytes()).ok();
-    ExitCode::FAILURE
 }

@@ -20,6 +20,8 @@ pub enum Invocation {
     Serve(ServeArguments),
     /// `-t`: read the configuration and say whether it is valid.
     Check(ServeArguments),
+    /// `-t --test_reload`: also say whether a server with the `old` configuration can reload the `new` one.
+    CheckReload { old: ServeArguments, new: Box<ServeArguments> },
     /// `--signal`: tell a running server something.
     Signal(SignalRequest),
     /// `-h`.
@@ -111,6 +113,8 @@ pub enum ArgumentError {
     UnknownCommand { word: String },
     /// `-t` without `-c`.
     CheckWithoutConfig,
+    /// `--test_reload` without `-t`.
+    ReloadWithoutCheck,
     /// `--signal` with an unknown command.
     UnknownSignal { command: String },
     /// `--signal` with more than one `=`.
@@ -133,6 +137,7 @@ impl fmt::Display for ArgumentError {
                 write!(out, "invalid value {value:?} for flag -{flag}: {reason}")
             }
             Self::UnknownCommand { word } => write!(out, "unrecognized command: {word:?}"),
+            Self::ReloadWithoutCheck => out.write_str("--test_reload needs -t, and the present configuration as -c"),
             Self::CheckWithoutConfig => {
                 out.write_str("must specify [-c, --config] option to check configuration file syntax")
             }
@@ -182,6 +187,7 @@ pub fn parse_arguments(arguments: &[String]) -> Result<Invocation, ArgumentError
 struct Draft {
     serve: ServeArguments,
     is_check: bool,
+    reloaded_file: Option<String>,
     is_help: bool,
     is_tls_help: bool,
     is_version: bool,
@@ -221,6 +227,11 @@ impl Draft {
         }));
         match (self.is_check, &self.serve.config_file) {
             (true, None) => Err(ArgumentError::CheckWithoutConfig),
+            (true, Some(_)) if self.reloaded_file.is_some() => {
+                let new = ServeArguments { config_file: self.reloaded_file, ..self.serve.clone() };
+                Ok(Invocation::CheckReload { old: self.serve, new: Box::new(new) })
+            }
+            (false, _) if self.reloaded_file.is_some() => Err(ArgumentError::ReloadWithoutCheck),
             (true, Some(_)) => Ok(Invocation::Check(self.serve)),
             (false, _) => Ok(Invocation::Serve(self.serve)),
         }
@@ -266,6 +277,7 @@ const FLAGS: &[Flag<Draft>] = &[
     flag(&["help_tls"], Set::Boolean(|d, on| d.is_tls_help = on)),
     flag(&["v", "version"], Set::Boolean(|d, on| d.is_version = on)),
     flag(&["t"], Set::Boolean(|d, on| d.is_check = on)),
+    flag(&["test_reload"], Set::Text(|d, file| d.reloaded_file = Some(file.to_owned()))),
     flag(&["c", "config"], Set::Text(|d, file| d.serve.config_file = text(file))),
     flag(&["sl", "signal"], Set::Text(|d, signal| d.signal = text(signal))),
     flag(&["adopt"], Set::Boolean(|d, on| d.serve.adopts = on)),
