@@ -215,6 +215,7 @@ fn findings() -> Findings {
     let finding = Finding {
         severity: Severity::Warning,
         rule: Rule::Consumer,
+        about: Default::default(),
         summary: "consumer ORDERS > audit is stalled: 1000 unacknowledged messages (max ack pending reached)"
             .to_owned(),
         evidence: Vec::new(),

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use client::diagnosis::{Diagnosis, Examiner, Severity, diagnose, observe_account};
+use client::diagnosis::{Diagnosis, Examiner, Ignored, Severity, diagnose, observe_account};
 use client::{Connection, TlsFiles};
 use cmd_base::argument;
 use cmd_base::error::{CommandError, CommandErrorKind};
@@ -45,6 +45,9 @@ pub(crate) struct Examination {
     /// Number of servers that must respond
     #[arg(long, value_name = "SERVERS")]
     expect: Option<usize>,
+    /// Omit the findings of a rule, or those about a server, account, stream, consumer or cause; can be repeated
+    #[arg(long, value_name = "RULE[:NAME]")]
+    ignore: Vec<Ignored>,
     /// Time between the two queries; a longer one gives better rates; 0: one query, which also reports passing states
     #[arg(long, value_name = "DURATION", value_parser = argument::duration, default_value = "500ms")]
     interval: Duration,
@@ -59,6 +62,13 @@ pub(crate) struct Examination {
 impl Examination {
     /// Diagnoses all that the user can see.
     pub(crate) async fn diagnose(&self, invocation: &Invocation) -> Result<Diagnosis, CommandError> {
+        let mut diagnosis = self.find_all(invocation).await?;
+        diagnosis.ignored =
+            diagnosis.findings.extract_if(.., |finding| self.ignore.iter().any(|it| it.covers(finding))).count();
+        Ok(diagnosis)
+    }
+
+    async fn find_all(&self, invocation: &Invocation) -> Result<Diagnosis, CommandError> {
         if let Some(url) = &self.http {
             let files = TlsFiles { authorities: self.cacert.clone(), ..TlsFiles::default() };
             let port = HttpSource::new(url, &files, invocation.timeout()).map_err(CommandError::usage_of)?;
@@ -144,6 +154,9 @@ impl View for Report {
             if !names.is_empty() {
                 text += &wrapped(label, &listed(names));
             }
+        }
+        if diagnosis.ignored > 0 {
+            text += &format!("Ignored {}.\n", counted(diagnosis.ignored as u64, "finding"));
         }
         if self.healthy {
             text += "No problems found.\n";

@@ -47,8 +47,17 @@ const CONNECTING: [&str; 35] = [
 
 /// Commands in the advice of findings that a user of the system account cannot run. The findings mostly come from such a user, whose
 /// flags would lead to the wrong account.
-const OF_ACCOUNT_USERS: [&str; 7] =
-    ["consumer edit", "consumer rm", "consumer unpin", "stream edit", "stream get", "stream redrive", "stream rmm"];
+const OF_ACCOUNT_USERS: [&str; 9] = [
+    "consumer edit",
+    "consumer rm",
+    "consumer unpin",
+    "stream check",
+    "stream edit",
+    "stream get",
+    "stream redrive",
+    "stream rmm",
+    "stream undelete",
+];
 
 /// Flags with their values, none of which is a secret.
 #[derive(Clone, Debug, Default)]
@@ -57,7 +66,7 @@ pub struct ConnectionFlags(pub Vec<(&'static str, Option<String>)>);
 impl ConnectionFlags {
     pub fn add_to_findings(&self, findings: &mut [Finding]) {
         for finding in findings {
-            finding.advice = self.added_except(&finding.advice, &OF_ACCOUNT_USERS);
+            finding.advice = self.added_for_system_user(&finding.advice);
             finding.command = self.added_to(&finding.command);
         }
     }
@@ -68,6 +77,11 @@ impl ConnectionFlags {
     /// latter can have names with spaces, so the search ends there, and no name is taken for a command.
     pub fn added_to(&self, text: &str) -> String {
         self.added_except(text, &[])
+    }
+
+    /// The same, except for the commands that only a user of an account can run.
+    pub fn added_for_system_user(&self, text: &str) -> String {
+        self.added_except(text, &OF_ACCOUNT_USERS)
     }
 
     fn added_except(&self, text: &str, excepted: &[&str]) -> String {
@@ -138,6 +152,7 @@ mod tests {
     #[test]
     fn advice_does_not_send_the_system_user_to_a_command_of_an_account() {
         let mut findings = [Finding {
+            about: Default::default(),
             severity: Severity::Notice,
             rule: Rule::Deleted,
             summary: String::new(),

@@ -230,6 +230,7 @@ fn all_problems_are_listed_with_their_next_steps() {
     let finding = |number| Finding {
         severity: Severity::Warning,
         rule: Rule::Consumer,
+        about: Default::default(),
         summary: format!("consumer c{number} is stalled"),
         evidence: vec!["a fact ".repeat(15)],
         advice: "Start a worker.".to_owned(),

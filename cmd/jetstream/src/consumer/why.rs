@@ -46,6 +46,8 @@ struct Explanation<'a> {
     info: Option<ConsumerInfo>,
     #[serde(skip)]
     flags: ConnectionFlags,
+    #[serde(skip)]
+    is_system_user: bool,
 }
 
 /// What a query has found.
@@ -83,7 +85,15 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         "the consumer does not advance"
     };
     let flags = invocation.connection_flags();
-    invocation.output.show(&Explanation { stream: &args.stream, consumer: &args.name, stuck, reasons, info, flags })?;
+    invocation.output.show(&Explanation {
+        stream: &args.stream,
+        consumer: &args.name,
+        stuck,
+        reasons,
+        info,
+        flags,
+        is_system_user: args.account.is_some(),
+    })?;
     if stuck {
         return Err(CommandError::message(CommandErrorKind::Findings, text).of_ours());
     }
@@ -174,6 +184,8 @@ impl View for Explanation<'_> {
             };
             let advice = if reason.advice.is_empty() {
                 String::new()
+            } else if self.is_system_user {
+                wrapped("  ", &self.flags.added_for_system_user(reason.advice))
             } else {
                 wrapped("  ", &self.flags.added_to(reason.advice))
             };

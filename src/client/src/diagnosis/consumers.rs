@@ -336,7 +336,7 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
         for info in stream.consumers.iter().filter(|consumer| consumer.is_led).map(|consumer| &consumer.info) {
             let before = before.and_then(|before| before.consumer(&info.name)).map(|before| &before.info);
             let own = stuck(now, stream, info, before).into_iter().chain(unfit_target(now, stream, info));
-            let own = own.chain(past_troubles(now, stream, info, before));
+            let own = own.chain(past_troubles(now, stream, info, before)).map(|it| it.of_consumer(&info.name));
             if is_unused(info, stream.now) {
                 unused.add(&info.name, own);
             } else {
@@ -345,7 +345,7 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
         }
         findings.extend(unused.findings(now, stream));
         findings.extend(new_dead_letters(now, stream));
-        found.extend(findings.into_iter().map(|it| it.in_domain(now, now.domain_of(stream))));
+        found.extend(findings.into_iter().map(|it| it.of_stream(stream).in_domain(now, now.domain_of(stream))));
     }
 }
 
@@ -367,7 +367,7 @@ fn past_troubles(
 ) -> Vec<Finding> {
     let finding = |(severity, reason): (Severity, Reason)| {
         let summary = format!("consumer {} > {} {}", stream.title(), info.name, reason.text);
-        let finding = Finding::new(severity, Rule::Consumer, summary).advise(reason.advice);
+        let finding = Finding::new(severity, Rule::Consumer, summary).with_cause(reason.cause).advise(reason.advice);
         let target = (reason.cause == Cause::StoredDeadLetters).then(|| target_of(now, stream, info)).flatten();
         match target {
             // They were sent again, or deleted.
@@ -528,5 +528,5 @@ fn stuck(now: &Observation, stream: &LedStream, info: &ConsumerInfo, before: Opt
     let finding = Finding::new(severity, Rule::Consumer, summary)
         .because(others)
         .because(active.filter(|_| idle > PAUSE_MAX).map(|_| format!("it has not advanced for {}", span(idle))));
-    Some(finding.advise(main.advice).run(why(now, stream, info)))
+    Some(finding.with_cause(main.cause).advise(main.advice).run(why(now, stream, info)))
 }

@@ -421,6 +421,10 @@ pub async fn observe_account(jetstream: &JetStream) -> Result<Observation, Error
         jetstream.account_info().await.map_err(|error| unread.push(format!("the limits of the account: {error}")));
     let mut observation = Observation::of_account(streams, unread);
     observation.usage.extend(limits.map(|info| (Default::default(), AccountUsage { info, ..AccountUsage::default() })));
+    // The findings are right without the name, too.
+    if let Ok(Some(user)) = jetstream.connection().user_info().await {
+        observation.own_account = if user.account_name.is_empty() { user.account } else { user.account_name };
+    }
     observation.mqtt_refusals = mqtt_refusals;
     Ok(observation)
 }

@@ -40,7 +40,8 @@ fn certificates(name: &str, varz: &Varz, found: &mut Vec<Finding>) {
     for (listener, end) in varz.certificate_ends() {
         if let Some((severity, what)) = expiry(end, varz.process.now) {
             let port = if listener == "server" { "client" } else { listener };
-            let finding = Finding::new(severity, Rule::Certificate, format!("the {port} certificate of {name} {what}"));
+            let finding = Finding::new(severity, Rule::Certificate, format!("the {port} certificate of {name} {what}"))
+                .on_server(name);
             found.push(finding.advise("Replace its files, then reload.").run(["server", "config", "reload", "--all"]));
         }
     }
@@ -82,7 +83,8 @@ fn jwts(now: &Observation, time: Timestamp, found: &mut Vec<Finding>) {
     }
     for (end, kind, name) in ends {
         if let Some((severity, what)) = expiry(end, time) {
-            let finding = Finding::new(severity, Rule::Jwt, format!("the JWT of the {kind} {name} {what}"));
+            let finding = Finding::new(severity, Rule::Jwt, format!("the JWT of the {kind} {name} {what}"))
+                .in_account(if kind == "account" { name } else { "" });
             let advice = "Issue it again with a later expiry, and give it to the servers.";
             found.push(finding.advise(advice).run(["auth", kind, "edit", "--help"]));
         }
@@ -103,7 +105,8 @@ fn user_jwts(now: &Observation, time: Timestamp, found: &mut Vec<Finding>) {
         } else {
             format!("a leafnode connection of {} logs in with it, from {file}", listed(servers))
         };
-        let finding = Finding::new(severity, Rule::Jwt, format!("the JWT of the user {} {what}", one_line(user)));
+        let finding = Finding::new(severity, Rule::Jwt, format!("the JWT of the user {} {what}", one_line(user)))
+            .in_account(account);
         let advice =
             "Its connections are closed then. Issue it again with a later expiry, and replace its credentials.";
         found.push(finding.because([fact]).advise(advice).run(["auth", "user", "edit", "--help"]));
@@ -124,7 +127,10 @@ fn activations(account: &AccountInfo, time: Timestamp, found: &mut Vec<Finding>)
             let summary = one_line(&format!("the activation of the import {subject} in account {name} {what}"));
             let advice = "The import ends then. Get a new token from the exporting account, and add the import again.";
             found.push(
-                Finding::new(severity, Rule::Jwt, summary).advise(advice).run(["auth", "account", "imports", "--help"]),
+                Finding::new(severity, Rule::Jwt, summary)
+                    .in_account(name)
+                    .advise(advice)
+                    .run(["auth", "account", "imports", "--help"]),
             );
         }
     }

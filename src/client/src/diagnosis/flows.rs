@@ -64,6 +64,7 @@ fn unmatched(now: &Observation, streams: &[LedStream], stream: &LedStream, upstr
     let summary =
         format!("stream {title} has a filter that matches no subject of its {kind} {name}: {}", listed(filters));
     let finding = Finding::new(Severity::Warning, Rule::Upstream, summary)
+        .of_stream(stream)
         .because([format!("{name} has the subjects {}", listed(&origin.subjects))])
         .because(origin.subject_transform.as_ref().map(|it| format!("it stores them as {}", it.dest)));
     let advice =
@@ -170,6 +171,7 @@ fn loops(now: &Observation, earlier: Option<&Observation>, streams: &[LedStream]
         let summary = format!("stream {} republishes in a loop through {others}", stream.title());
         let way: Vec<String> = round.iter().map(|arrival| format!("{} in {}", arrival.1, name(arrival))).collect();
         let finding = Finding::new(if added > 0 { Severity::Critical } else { Severity::Warning }, Rule::Loop, summary)
+            .of_stream(stream)
             .because([format!("a message is stored as {}, and so on", way.join(", then "))])
             .because((added > 0).then(|| format!("it has stored {} during this check", counted(added, "message"))));
         let advice =

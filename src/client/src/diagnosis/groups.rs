@@ -69,6 +69,7 @@ fn offline_servers(now: &Observation, earlier: Option<&Observation>, found: &mut
         let streams: Vec<String> = streams.map(|stream| now.title(&stream.account, &stream.name)).collect();
         let replicas = format!("it has replicas of {}: {}", counted(streams.len() as u64, "stream"), listed(&streams));
         let finding = Finding::new(Severity::Critical, Rule::ServerOffline, format!("server {name} {what}"))
+            .on_server(name)
             .because(reported.get(name).map(|servers| format!("offline according to {}", listed(servers))))
             .because((!streams.is_empty()).then_some(replicas))
             .advise(advice);
@@ -139,11 +140,9 @@ fn meta_members(meta: &MetaGroup, now: &Observation, earlier: Option<&Observatio
     for peer in meta.peers.iter().filter(|peer| peer.state.is_behind()) {
         if before.and_then(|before| before.peer(&peer.name)).is_none_or(|before| before.state.is_behind()) {
             let summary = format!("server {} is not current in the meta group", peer.name);
-            let finding = Finding::new(Severity::Critical, Rule::Replica, summary).because([format!(
-                "it is {}, and lacks {} of the entries",
-                peer.state,
-                count(peer.lag)
-            )]);
+            let finding = Finding::new(Severity::Critical, Rule::Replica, summary)
+                .on_server(&peer.name)
+                .because([format!("it is {}, and lacks {} of the entries", peer.state, count(peer.lag))]);
             found.push(
                 finding
                     .advise("It catches up after a start. If this lasts, read its log.")
@@ -209,6 +208,7 @@ fn leaderless_streams(now: &Observation, earlier: Option<&Observation>, found: &
         };
         let conditions = first.replicas.iter().filter(|replica| offline.is_empty() && !replica.condition.is_empty());
         let finding = Finding::new(Severity::Critical, Rule::NoLeader, format!("{subject} {verb} {what}"))
+            .of_streams(streams.iter().map(|it| now.names(it)))
             .because(list)
             .because(conditions.map(|it| format!("{} on {}: {}", first.name, it.server, it.condition)));
         found.push(finding.advise(advice).run(["meta", "assignments"]).in_domain(now, &first.domain));
@@ -226,21 +226,25 @@ fn leaderless_by_own_view(now: &Observation, earlier: Option<&Observation>, foun
         let before = earlier.map(|earlier| earlier.stream(stream));
         if stream.leader.is_empty() {
             if now.scope != Scope::AllServers && before.is_none_or(|it| it.is_some_and(|it| it.leader.is_empty())) {
-                streams.push(stream.title());
+                streams.push((stream.title(), stream, ""));
             }
             continue;
         }
         for name in stream.consumers.iter().filter(|it| has_none(it)).map(|it| &it.info.name) {
             if before.is_none_or(|before| before.and_then(|it| it.consumer(name)).is_some_and(has_none)) {
-                consumers.push(format!("{} > {name}", stream.title()));
+                consumers.push((format!("{} > {name}", stream.title()), stream, name.as_str()));
             }
         }
     }
-    for (noun, titles) in [("stream", streams), ("consumer", consumers)] {
+    for (noun, all) in [("stream", streams), ("consumer", consumers)] {
+        let titles: Vec<&String> = all.iter().map(|(title, ..)| title).collect();
         if !titles.is_empty() {
             let summary = format!("no leader for {}: {}", counted(titles.len() as u64, noun), listed(&titles));
-            let finding = Finding::new(Severity::Critical, Rule::NoLeader, summary);
-            found.push(finding.advise("Check that most of the replicas are online.").run(["raft", "ls"]));
+            let finding = Finding::new(Severity::Critical, Rule::NoLeader, summary)
+                .of_streams(all.iter().map(|(_, it, _)| (it.account_name.as_str(), it.info.config.name.as_str())))
+                .of_consumer(if let [(.., only)] = all[..] { only } else { "" });
+            let next = if now.scope == Scope::OneAccount { ["stream", "report"] } else { ["raft", "ls"] };
+            found.push(finding.advise("Check that most of the replicas are online.").run(next));
         }
     }
 }
@@ -250,7 +254,7 @@ fn trouble(replica: &StreamReplica) -> Option<MemberTrouble<'_>> {
 }
 
 fn replicas(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
-    let mut troubled: BTreeMap<(&str, Severity), (&PlacedStream, Vec<String>)> = BTreeMap::new();
+    let mut troubled: BTreeMap<(&str, Severity), Vec<(&PlacedStream, String)>> = BTreeMap::new();
     for stream in now.placed.iter().filter(|stream| !stream.leader.is_empty()) {
         let before = earlier.map(|earlier| earlier.placed_stream(stream));
         for replica in &stream.replicas {
@@ -273,10 +277,12 @@ fn replicas(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Fi
                 fact += &format!(", {} behind {}", counted(newest - own, "message"), stream.leader);
             }
             let fact = format!("{}: {fact}", now.title(&stream.account, &stream.name));
-            troubled.entry((&replica.server, severity)).or_insert((stream, Vec::new())).1.push(fact);
+            troubled.entry((&replica.server, severity)).or_default().push((stream, fact));
         }
     }
-    for ((server, severity), (first, facts)) in troubled {
+    for ((server, severity), replicas) in troubled {
+        let (streams, facts): (Vec<_>, Vec<_>) = replicas.into_iter().unzip();
+        let Some(first) = streams.first() else { continue };
         let what = if severity == Severity::Critical { "lagging" } else { "not current" };
         let verb = if facts.len() == 1 { "is" } else { "are" };
         let summary = format!("{} on {server} {verb} {what}", counted(facts.len() as u64, "replica"));
@@ -286,6 +292,8 @@ fn replicas(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Fi
         let next = Command::new(["raft", "info"]).name(&first.name).option("--account", &first.account);
         found.push(
             Finding::new(severity, Rule::Replica, summary)
+                .on_server(server)
+                .of_streams(streams.iter().map(|it| now.names(it)))
                 .because(facts)
                 .advise(advice)
                 .run(next)
@@ -301,6 +309,7 @@ fn placements(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<
         if !stream.desired.is_empty() {
             let summary = format!("stream {} is moving to {}", title(), listed(&stream.desired));
             let finding = Finding::new(Severity::Warning, Rule::Replica, summary)
+                .of_streams([now.names(stream)])
                 .because(Some(stream.progress.clone()).filter(|progress| !progress.is_empty()));
             found.push(
                 finding
@@ -317,6 +326,7 @@ fn placements(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<
             let advice = "Add a server that fits its placement, or reduce its replicas.";
             found.push(
                 Finding::new(Severity::Critical, Rule::Replica, summary)
+                    .of_streams([now.names(stream)])
                     .advise(advice)
                     .run(["meta", "assignments"])
                     .in_domain(now, &stream.domain),
@@ -330,29 +340,40 @@ fn placements(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<
                 Some(format!("{}: {messages}, sequences {} to {}", it.server, content.first_seq, content.last_seq))
             });
             let summary = format!("stream {} differs from its leader on {}", title(), listed(diverged));
-            let finding = Finding::new(Severity::Critical, Rule::Diverged, summary).because(contents);
-            let advice = "Compare the replicas, as a user of its account.";
+            let finding = Finding::new(Severity::Critical, Rule::Diverged, summary)
+                .of_streams([now.names(stream)])
+                .because(contents);
+            let advice = "A user of its account can compare the replicas with 'nats-rs stream check --hash'.";
             found.push(
                 finding
                     .advise(advice)
-                    .run(Command::new(["stream", "check"]).name(&stream.name).flag("--hash"))
+                    .run(Command::new(["raft", "info"]).name(&stream.name).option("--account", &stream.account))
                     .in_domain(now, &stream.domain),
             );
         }
     }
-    let mut by_domain: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
+    let mut by_domain: BTreeMap<&str, BTreeSet<(&str, &str)>> = BTreeMap::new();
     for (_, jsz) in now.survey.servers() {
         for (account, name) in &jsz.recently_deleted {
-            by_domain.entry(&jsz.config.domain).or_default().insert(now.title(account, name));
+            by_domain.entry(&jsz.config.domain).or_default().insert((now.account_name(account), name));
         }
     }
     for (domain, deleted) in by_domain {
-        let summary = format!("deleted within the last hour: stream {}", listed(&deleted));
-        let advice = "The log names who did it. If it was a mistake, undelete it as a user of its account.";
+        let titles = deleted.iter().map(|(account, stream)| format!("{account} > {stream}"));
+        let summary = format!("deleted within the last hour: stream {}", listed(titles));
+        let advice =
+            "The log names who did it. If it was a mistake, a user of its account can run 'nats-rs stream undelete'.";
+        let is_own = now.scope == Scope::OneServer && deleted.iter().all(|(account, _)| *account == "$G");
+        let next = if is_own {
+            Command::new(["stream", "undelete"])
+        } else {
+            Command::new(["server", "orphans", "ls", "--deleted"])
+        };
         found.push(
             Finding::new(Severity::Notice, Rule::Deleted, summary)
                 .advise(advice)
-                .run(["stream", "undelete"])
+                .of_streams(deleted)
+                .run(next)
                 .in_domain(now, domain),
         );
     }
@@ -360,7 +381,10 @@ fn placements(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<
         let summary = format!("server {} has {}", server.name, counted(jsz.orphans.len() as u64, "orphan"));
         let facts = jsz.orphans.iter().map(|it| format!("{}: {}", now.title(&it.account, &it.name), it.reason));
         let advice = "These streams are on its disk, but unknown to the cluster. Adopt or remove them.";
-        let finding = Finding::new(Severity::Warning, Rule::Orphan, summary).because(facts);
+        let finding = Finding::new(Severity::Warning, Rule::Orphan, summary)
+            .on_server(&server.name)
+            .of_streams(jsz.orphans.iter().map(|it| (now.account_name(&it.account), it.name.as_str())))
+            .because(facts);
         found.push(finding.advise(advice).run(["server", "orphans", "diff"]).in_domain(now, &jsz.config.domain));
     }
 }

@@ -19,6 +19,7 @@ pub(super) fn find(now: &Observation, found: &mut Vec<Finding>) {
             let summary = format!("server {name} has {what} of the OIDC issuer {}", issuer.issuer);
             found.push(
                 Finding::new(severity, Rule::IssuerKeys, summary)
+                    .on_server(name)
                     .because([issuer.error.clone(), effect.to_owned()])
                     .advise("Check the issuer, and its jwks_url, jwks_file and ca_file. The server keeps trying."),
             );

@@ -114,6 +114,8 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
             }
         }
         let finding = Finding::new(severity, Rule::Leak, summary)
+            .on_server(name)
+            .in_account(now.account_name(account))
             .because([who])
             .because(sign)
             .because((added > 0).then(|| format!("it has added {} during this check", count(added))));

@@ -34,7 +34,9 @@ pub(super) fn find(now: &Observation, _earlier: Option<&Observation>, found: &mu
         for (name, tier) in tiers.chain(usage.info.tiers.is_empty().then_some(("", &whole))) {
             let next = Command::new(["stream", "report"]).option("--account", &usage.name);
             let findings = of_tier(now, &usage.name, name, tier).into_iter();
-            found.extend(findings.map(|finding| finding.run(next.clone()).in_domain(now, &usage.domain)));
+            found.extend(
+                findings.map(|finding| finding.in_account(&usage.name).run(next.clone()).in_domain(now, &usage.domain)),
+            );
         }
     }
     for (server, jsz) in now.survey.servers() {
@@ -42,7 +44,7 @@ pub(super) fn find(now: &Observation, _earlier: Option<&Observation>, found: &mu
         let limit = jsz.limits.as_ref().map_or(0, |limits| limits.max_ha_assets);
         if is_near_limit(used, limit) {
             let summary = format!("server {} has {used} of {limit} allowed replicated assets", server.name);
-            let finding = Finding::new(Severity::Warning, Rule::Limit, summary);
+            let finding = Finding::new(Severity::Warning, Rule::Limit, summary).on_server(&server.name);
             found.push(finding.advise("Raise max_ha_assets, or add servers.").run(["server", "report", "jetstream"]));
         }
     }
@@ -139,7 +141,8 @@ fn connections(now: &Observation, found: &mut Vec<Finding>) {
             next = next.option("--sort", "subs");
         }
         let is_planned = setting == "max_leafnodes" && limit < PLANNED_MAX;
-        let finding = Finding::new(if is_planned { Severity::Notice } else { Severity::Warning }, Rule::Limit, summary);
+        let finding = Finding::new(if is_planned { Severity::Notice } else { Severity::Warning }, Rule::Limit, summary)
+            .in_account(name);
         found.push(finding.advise(format!("Close those that are not needed, or raise {setting}.")).run(next));
     }
 }

@@ -52,7 +52,10 @@ fn routes(server: &ServerReports, cluster: &[&ServerReports], found: &mut Vec<Fi
         let summary = format!("server {name} has no route to {}", listed(missing));
         let advice = "Messages do not pass between them. Check the network, and the logs of both.";
         found.push(
-            Finding::new(Severity::Warning, Rule::Link, summary).advise(advice).run(["server", "report", "routes"]),
+            Finding::new(Severity::Warning, Rule::Link, summary)
+                .on_server(name)
+                .advise(advice)
+                .run(["server", "report", "routes"]),
         );
     }
 }
@@ -63,6 +66,7 @@ fn gateways(server: &ServerReports, found: &mut Vec<Finding>) {
     for remote in varz.gateway.gateways.iter().filter(|remote| is_missing(&remote.name)) {
         let summary = format!("server {} has no gateway to the cluster {}", server.info.name, remote.name);
         let finding = Finding::new(Severity::Critical, Rule::Link, summary)
+            .on_server(&server.info.name)
             .because((!remote.urls.is_empty()).then(|| format!("configured: {}", listed(&remote.urls))));
         let advice =
             "Check that the cluster runs and can be reached. Its servers were not checked unless they responded.";
@@ -84,6 +88,8 @@ fn leafnodes(server: &ServerReports, found: &mut Vec<Finding>) {
             let missing = counted((urls.len() - connected) as u64, "leafnode connection");
             let finding =
                 Finding::new(Severity::Critical, Rule::Link, format!("server {name} lacks {missing} of {account}"))
+                    .on_server(name)
+                    .in_account(account)
                     .because(urls.iter().map(|urls| format!("configured: {}", listed(*urls))));
             let advice = "Check that the remote server runs and accepts the credentials; the log has the reason.";
             found.push(finding.advise(advice).run(["server", "report", "leafnodes"]));

@@ -12,6 +12,7 @@ mod expiries;
 mod flows;
 mod groups;
 mod history;
+mod ignored;
 #[cfg(test)]
 mod incident_tests;
 mod issuers;
@@ -34,12 +35,14 @@ use serde::{Deserialize, Serialize};
 pub use self::consumers::{Cause, Reason, reasons};
 pub(crate) use self::examiner::report;
 pub use self::examiner::{Examiner, RollCall, observe_account, report_options};
+pub use self::ignored::Ignored;
 pub use self::leaks::{largest_subscriber, subjects_options, subscribers_options};
 pub use self::observation::{Observation, Scope, ServerReports};
 pub use self::stopping::{Obstacle, ObstacleKind, obstacles_to_stopping};
 pub use self::storage::{AccountStorage, ServerStorage, Storage, StreamStorage, growth_text};
 use crate::shell;
 use crate::sort;
+use crate::survey::LedStream;
 
 /// How bad a finding is; the worst is the least.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -143,6 +146,8 @@ pub struct Finding {
     pub severity: Severity,
     /// The rule that has found it.
     pub rule: Rule,
+    #[serde(flatten)]
+    pub about: About,
     /// What is wrong, in one line.
     pub summary: String,
     /// The facts that show it.
@@ -153,9 +158,60 @@ pub struct Finding {
     pub command: String,
 }
 
+/// What a finding is about. A field is empty if the finding is about none of its kind, or about several.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct About {
+    pub server: String,
+    /// Its readable name.
+    pub account: String,
+    pub stream: String,
+    pub consumer: String,
+    /// The reason of a symptom, or the [`Cause`] of a consumer.
+    pub cause: String,
+}
+
 impl Finding {
     fn new(severity: Severity, rule: Rule, summary: String) -> Self {
-        Self { severity, rule, summary, evidence: Vec::new(), advice: String::new(), command: String::new() }
+        let about = About::default();
+        Self { severity, rule, about, summary, evidence: Vec::new(), advice: String::new(), command: String::new() }
+    }
+
+    fn on_server(mut self, server: &str) -> Self {
+        server.clone_into(&mut self.about.server);
+        self
+    }
+
+    fn in_account(mut self, account: &str) -> Self {
+        account.clone_into(&mut self.about.account);
+        self
+    }
+
+    fn of_stream(self, stream: &LedStream) -> Self {
+        self.of_streams([(stream.account_name.as_str(), stream.info.config.name.as_str())])
+    }
+
+    /// Takes pairs of account and stream, and keeps what they have in common.
+    fn of_streams<'a>(mut self, streams: impl IntoIterator<Item = (&'a str, &'a str)>) -> Self {
+        let common = streams.into_iter().reduce(|a, b| match (a == b, a.0 == b.0) {
+            (true, _) => a,
+            (false, true) => (a.0, ""),
+            (false, false) => ("", ""),
+        });
+        let (account, stream) = common.unwrap_or_default();
+        stream.clone_into(&mut self.about.stream);
+        self.in_account(account)
+    }
+
+    fn of_consumer(mut self, consumer: &str) -> Self {
+        consumer.clone_into(&mut self.about.consumer);
+        self
+    }
+
+    /// Takes what is a string in JSON.
+    fn with_cause(mut self, cause: impl Serialize) -> Self {
+        self.about.cause = serde_json::to_value(cause).and_then(serde_json::from_value).unwrap_or_default();
+        self
     }
 
     fn because(mut self, facts: impl IntoIterator<Item = String>) -> Self {
@@ -191,6 +247,8 @@ pub struct Diagnosis {
     pub consumers: usize,
     /// The problems, worst first.
     pub findings: Vec<Finding>,
+    /// The number of findings that were left out on request.
+    pub ignored: usize,
 }
 
 impl Diagnosis {
@@ -229,6 +287,11 @@ pub fn diagnose(now: &Observation, earlier: Option<&Observation>) -> Diagnosis {
         rules(now, earlier, &mut findings);
     }
     symptoms::find(now, earlier, &mut findings);
+    if now.scope == Scope::OneAccount {
+        for finding in findings.iter_mut().filter(|finding| finding.rule != Rule::Unread) {
+            finding.about.account.clone_from(&now.own_account);
+        }
+    }
     sort::by_key(&mut findings, |finding| (finding.severity, finding.rule));
     let leaders = now.metas.iter().map(|meta| meta.leader.clone());
     Diagnosis {
@@ -237,5 +300,6 @@ pub fn diagnose(now: &Observation, earlier: Option<&Observation>) -> Diagnosis {
         streams: now.streams.len(),
         consumers: now.streams.iter().map(|stream| stream.consumers.len()).sum(),
         findings,
+        ignored: 0,
     }
 }

@@ -48,5 +48,11 @@ fn judge(refusals: &MqttRefusals, now: Timestamp) -> Option<Finding> {
     let fact = format!("the last one {} ago, of the client {client_id:?}: {reason}", span(age));
     let advice = "Raise the limit that it names (for consumers: default_max_consumers, or max_consumers of the account), or \
                   use QoS 0 or wildcards. Then reconnect the clients.";
-    Some(Finding::new(severity, Rule::Limit, one_line(&summary)).because([one_line(&fact)]).advise(advice))
+    Some(
+        Finding::new(severity, Rule::Limit, one_line(&summary))
+            .on_server(server)
+            .in_account(account)
+            .because([one_line(&fact)])
+            .advise(advice),
+    )
 }

@@ -65,6 +65,8 @@ impl ServerReports {
 #[derive(Clone, Debug, Default)]
 pub struct Observation {
     pub(super) scope: Scope,
+    /// The account of [`Scope::OneAccount`], if its user may request that.
+    pub(super) own_account: String,
     /// By name.
     pub(super) servers: Vec<ServerReports>,
     pub(super) survey: Survey,
@@ -127,6 +129,7 @@ impl Observation {
         let is_whole = scope == Scope::AllServers;
         Self {
             scope,
+            own_account: String::new(),
             servers,
             metas: if is_whole { survey.meta_groups() } else { Vec::new() },
             placed: if is_whole { survey.streams() } else { Vec::new() },
@@ -232,6 +235,11 @@ impl Observation {
     /// Returns the name of a stream with the readable name of its account.
     pub(super) fn title(&self, account: &str, stream: &str) -> String {
         format!("{} > {stream}", self.account_name(account))
+    }
+
+    /// Returns the readable name of a stream's account, and its own.
+    pub(super) fn names<'a>(&'a self, stream: &'a PlacedStream) -> (&'a str, &'a str) {
+        (self.account_name(&stream.account), &stream.name)
     }
 
     pub(super) fn account_name<'a>(&'a self, account: &'a str) -> &'a str {

@@ -50,7 +50,8 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
         let before = earlier.and_then(|earlier| earlier.server(&server.info.name));
         if server.topology.as_ref().is_some_and(|topology| topology.drained) {
             let name = server.info.name.as_str();
-            let finding = Finding::new(Severity::Notice, Rule::Drained, format!("server {name} is drained"));
+            let finding =
+                Finding::new(Severity::Notice, Rule::Drained, format!("server {name} is drained")).on_server(name);
             found.push(
                 finding
                     .advise("It takes no clients and leaders until you undrain it.")
@@ -83,13 +84,18 @@ fn load(name: &str, varz: &Varz, before: Option<&Varz>, found: &mut Vec<Finding>
     if is_busy(varz) && before.is_none_or(is_busy) {
         let summary = format!("server {name} uses {:.1}% of its {} cores", cpu(varz), varz.process.cores);
         let advice = "Spread its leaders and clients, or give it more cores.";
-        found.push(Finding::new(Severity::Warning, Rule::Cpu, summary).advise(advice).run(["server", "report", "cpu"]));
+        found.push(
+            Finding::new(Severity::Warning, Rule::Cpu, summary)
+                .on_server(name)
+                .advise(advice)
+                .run(["server", "report", "cpu"]),
+        );
     }
     let open = varz.traffic.connections.connections;
     let limit = varz.limits.max_connections;
     if is_near_limit(open, limit) {
         let summary = format!("server {name} has {open} of {limit} allowed connections");
-        let finding = Finding::new(Severity::Warning, Rule::Limit, summary);
+        let finding = Finding::new(Severity::Warning, Rule::Limit, summary).on_server(name);
         found.push(finding.advise("Raise max_connections, or spread the clients.").run([
             "server",
             "report",
@@ -128,6 +134,7 @@ fn slowness(now: &Observation, earlier: Option<&Observation>, server: &ServerRep
         let led = now.placed.iter().filter(|stream| stream.leader == *name).count();
         let may_be_network = server.is_connected && !is_paused;
         let finding = Finding::new(Severity::Warning, Rule::SlowServer, format!("server {name} is slow"))
+            .on_server(name)
             .because(pauses)
             .because(
                 delayed.map(|percent| format!("it delayed requests {percent}% of the time, one of them for {longest}")),
@@ -144,7 +151,8 @@ fn slowness(now: &Observation, earlier: Option<&Observation>, server: &ServerRep
     let last = last.map(|took| format!("the last sync of its Raft log took {}", span(took)));
     // The syncs of a paused process seem slow, too.
     if let Some(fact) = measured.slow_syncs().or(last).filter(|_| !is_paused) {
-        let finding = Finding::new(Severity::Warning, Rule::SlowServer, format!("the disk of {name} is slow"));
+        let finding =
+            Finding::new(Severity::Warning, Rule::SlowServer, format!("the disk of {name} is slow")).on_server(name);
         found.push(finding.because([fact]).advise("Reduce the load on the disk, or replace it.").run(LATENCY_REPORT));
     }
 }
@@ -153,7 +161,8 @@ fn slowness(now: &Observation, earlier: Option<&Observation>, server: &ServerRep
 fn commits(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
     for name in now.servers.iter().map(|server| &server.info.name) {
         if let Some(fact) = Measured::of(name, now, earlier).slow_commits() {
-            let finding = Finding::new(Severity::Warning, Rule::SlowServer, format!("the commits of {name} are slow"));
+            let finding = Finding::new(Severity::Warning, Rule::SlowServer, format!("the commits of {name} are slow"))
+                .on_server(name);
             let advice = "Publishers wait for them. Check the disks of the replicas, and the network between them.";
             found.push(finding.because([fact]).advise(advice).run(LATENCY_REPORT));
         }
@@ -177,7 +186,11 @@ fn clocks(now: &Observation, found: &mut Vec<Finding>) {
             let severity = if distance > CLOCK_CRITICAL { Severity::Critical } else { Severity::Warning };
             let direction = if ahead > behind { "ahead of" } else { "behind" };
             let summary = format!("the clock of {} is {} {direction} the others", server.info.name, span(distance));
-            found.push(Finding::new(severity, Rule::Clock, summary).advise("Synchronize it, for example with NTP."));
+            found.push(
+                Finding::new(severity, Rule::Clock, summary)
+                    .on_server(&server.info.name)
+                    .advise("Synchronize it, for example with NTP."),
+            );
         }
     }
 }
@@ -304,7 +317,8 @@ fn health(now: &Observation, server: &ServerReports, before: Option<&ServerRepor
         [(Severity::Critical, "is unhealthy", errors), (Severity::Warning, "warns", warnings)]
     {
         if let Some((first, others)) = facts.split_first() {
-            let finding = Finding::new(severity, Rule::Health, format!("server {name} {what}: {first}"));
+            let finding =
+                Finding::new(severity, Rule::Health, format!("server {name} {what}: {first}")).on_server(name);
             found.push(finding.because(others.to_vec()).advise("Read its log.").run(["server", "report", "health"]));
         }
     }
@@ -313,7 +327,8 @@ fn health(now: &Observation, server: &ServerReports, before: Option<&ServerRepor
 fn unread(now: &Observation, found: &mut Vec<Finding>) {
     let warning = |summary: String| Finding::new(Severity::Warning, Rule::Unread, summary);
     for server in now.servers.iter().filter(|server| !server.unread.is_empty()) {
-        let finding = warning(format!("server {} was not checked completely", server.info.name));
+        let finding =
+            warning(format!("server {} was not checked completely", server.info.name)).on_server(&server.info.name);
         let facts = server.unread.iter().map(|what| format!("not read: {what}"));
         found.push(finding.because(facts).advise("Try again, with a longer --timeout."));
     }

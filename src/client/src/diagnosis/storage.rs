@@ -267,7 +267,7 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
         };
         let mut add = |severity, rule, summary: String, is_in_memory: bool| {
             let advice = "Purge streams or give them limits, or add space.";
-            let finding = Finding::new(severity, rule, summary).because(examples(is_in_memory));
+            let finding = Finding::new(severity, rule, summary).on_server(name).because(examples(is_in_memory));
             found.push(finding.advise(advice).run(["server", "report", "storage"]));
         };
         let full_in = server.full_in_seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
@@ -308,7 +308,12 @@ fn inodes(server: &ServerStorage) -> Option<Finding> {
     let summary = format!("the disk of {} {what} out of inodes: {free} of {total} are free", server.server);
     let advice = "Each stream, consumer and block needs files. Delete unused ones or other files on that disk; 'df -i' there \
                   shows the result.";
-    Some(Finding::new(severity, Rule::Disk, summary).advise(advice).run(["server", "report", "storage"]))
+    Some(
+        Finding::new(severity, Rule::Disk, summary)
+            .on_server(&server.server)
+            .advise(advice)
+            .run(["server", "report", "storage"]),
+    )
 }
 
 /// Returns how bad the use of a limit is, and the words for it. The last message that fits leaves a little room.
@@ -336,7 +341,8 @@ fn account_limits(now: &Observation, found: &mut Vec<Finding>) {
     }
     for ((account, what), (used, limit)) in fullest {
         if let Some((severity, share)) = nearly_full(used, limit) {
-            let finding = Finding::new(severity, Rule::Limit, format!("account {account} uses {share} of its {what}"));
+            let finding = Finding::new(severity, Rule::Limit, format!("account {account} uses {share} of its {what}"))
+                .in_account(account);
             let advice = "Purge its streams or give them limits, or raise the limit of the account.";
             found.push(finding.advise(advice).run(["server", "report", "storage"]));
         }
@@ -357,6 +363,7 @@ fn stream_counts(now: &Observation, found: &mut Vec<Finding>) {
         if is_near_limit(used, limit) {
             let summary = format!("account {} has {used} of {limit} allowed streams", first.account_name);
             let finding = Finding::new(Severity::Warning, Rule::Limit, summary)
+                .in_account(&first.account_name)
                 .advise("Delete streams or buckets, or raise max_streams of the account.")
                 .run(Command::new(["stream", "ls", "--all"]).option("--account", now.account_to_name(first)));
             found.push(finding.in_domain(now, now.domain_of(first)));

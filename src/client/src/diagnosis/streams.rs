@@ -19,7 +19,7 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
         let config = &stream.info.config;
         let state = &stream.info.state;
         let mut add = |finding: Finding| {
-            found.push(finding.run(now.stream_info(stream)).in_domain(now, now.domain_of(stream)));
+            found.push(finding.of_stream(stream).run(now.stream_info(stream)).in_domain(now, now.domain_of(stream)));
         };
         let lost = state.lost.as_ref().map_or(0, |lost| lost.msgs.len() as u64);
         if lost > 0 {

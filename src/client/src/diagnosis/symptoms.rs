@@ -103,6 +103,7 @@ fn judge(now: &Observation, report: &SymptomReport, accounts: &BTreeMap<&str, Jo
     }
     sort::by_key(&mut affected, |(severity, _, joined, _)| (*severity, std::cmp::Reverse(joined.recent.count)));
     let (severity, first_account, ..) = *affected.first()?;
+    let only_account = if affected.len() == 1 { now.account_name(first_account) } else { "" };
     let mut evidence = Vec::new();
     let mut names = Vec::new();
     for (_, account, joined, latest) in affected {
@@ -125,6 +126,8 @@ fn judge(now: &Observation, report: &SymptomReport, accounts: &BTreeMap<&str, Jo
         _ => format!("{} (accounts {})", report.summary, listed(names)),
     };
     let finding = Finding::new(severity, Rule::Symptom, one_line(&summary))
+        .in_account(only_account)
+        .with_cause(&report.reason)
         .because(evidence.iter().map(|fact| one_line(fact)))
         .advise(one_line(&report.advice));
     Some(match command(now, report.next, first_account) {
