@@ -1,6 +1,7 @@
 //! What has happened to a consumer and its messages. nats-server has none of this.
 //!
-//! The leader keeps it in memory, so it begins again with each leader and each start.
+//! The leader keeps its counts in memory, so they begin again with each leader and each start. What it says about
+//! unacknowledged messages comes from the stored state.
 
 use std::time::Duration;
 
@@ -35,6 +36,15 @@ pub struct ConsumerHistory {
     pub delayed: u64,
     /// The time until the first of those is due.
     pub delayed_for: Nanos,
+    /// When the counts began.
+    #[serde(with = "time_or_zero")]
+    pub since: Option<Timestamp>,
+    /// The sequence of the unacknowledged message with the most deliveries, among the oldest ones.
+    pub most_delivered_seq: u64,
+    pub most_deliveries: u64,
+    /// When the wait for one of these messages last began.
+    #[serde(with = "time_or_zero")]
+    pub last_delivery: Option<Timestamp>,
     /// The last pull request.
     #[serde(with = "time_or_zero")]
     pub last_pull: Option<Timestamp>,

@@ -20,6 +20,10 @@ use crate::switches;
 const PAUSE_MAX: Duration = Duration::from_secs(2);
 /// A consumer that was inactive for longer is a warning, and before that a notice.
 const IDLE_MAX: Duration = Duration::from_secs(30);
+/// A new leader does not know how often the workers poll. One that polls each minute may also have missed a turn.
+const UNKNOWN_POLL_MAX: Duration = Duration::from_secs(150);
+/// A message with so many deliveries is a notice, and with twice as many a warning.
+const POISON_DELIVERIES: u64 = 5;
 
 /// The state of a consumer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -47,6 +51,8 @@ pub enum Cause {
     Backoff,
     /// Messages are delivered again and again.
     Redelivering,
+    /// One message is delivered again and again, perhaps while others are acknowledged.
+    PoisonMessage,
     /// Delivered messages are not acknowledged yet.
     AwaitingAcks,
     /// Clients wait, and a setting holds messages back.
@@ -150,6 +156,12 @@ fn present_reasons(
         let at = if has_failed { 0 } else { reasons.iter().rposition(is_first).map_or(0, |at| at + 1) };
         reasons.splice(at..at, waiting);
     }
+    if let Some(poison) = poison_message(info, earlier) {
+        if let Some(others) = reasons.iter_mut().find(|reason| reason.cause == Cause::Advancing) {
+            others.text = format!("delivers other messages, with {} waiting", count(info.num_pending));
+        }
+        reasons.insert(reasons.iter().take_while(|reason| reason.cause.is_obstacle()).count(), poison);
+    }
     let ignored = switches::inactive(info);
     if !ignored.is_empty() {
         let text = format!("has {} in its metadata, which its server ignores", ignored.join(" and "));
@@ -163,6 +175,28 @@ fn present_reasons(
         reasons.push(Reason::new(Cause::SwitchIgnored, text, advice));
     }
     reasons
+}
+
+/// With order by key, such a message is a stuck key.
+fn poison_message(info: &ConsumerInfo, earlier: Option<&ConsumerInfo>) -> Option<Reason> {
+    let floor = info.ack_floor.stream_seq;
+    let is_floor_held = earlier.is_none_or(|earlier| earlier.ack_floor.stream_seq == floor);
+    if info.paused || info.num_ack_pending == 0 || switches::is_ordered(info) || !is_floor_held {
+        return None;
+    }
+    let text = if let Some(history) = info.history.as_ref().filter(|history| history.since.is_some()) {
+        let times = Some(history.most_deliveries).filter(|times| *times >= POISON_DELIVERIES)?;
+        format!("fails on message {} again and again: it was delivered {times} times", history.most_delivered_seq)
+    } else {
+        // Other servers report only sequences: the deliveries above the ack floor, and at most how many messages they were for.
+        let deliveries = info.delivered.consumer_seq.saturating_sub(info.ack_floor.consumer_seq);
+        let repeated = deliveries.saturating_sub(info.delivered.stream_seq.saturating_sub(floor));
+        repeated.checked_div(info.num_redelivered).filter(|each| *each >= 4 * POISON_DELIVERIES)?;
+        format!("fails on a message after sequence {floor}: it has repeated {} deliveries since", count(repeated))
+    };
+    let advice = "Let its clients terminate a message that they cannot process, or limit the attempts with 'nats-rs consumer \
+                  edit --max-deliver'.";
+    Some(Reason::new(Cause::PoisonMessage, text, advice))
 }
 
 fn waiting_dead_letters(info: &ConsumerInfo, is_advancing: bool) -> Option<Reason> {
@@ -283,6 +317,11 @@ fn delivery_reasons(stream: &StreamInfo, info: &ConsumerInfo, is_advancing: bool
 
 /// Redeliveries are no progress.
 fn has_advanced(info: &ConsumerInfo, earlier: &ConsumerInfo) -> bool {
+    // The sequences of an idle consumer follow the messages that its filter does not match.
+    let is_idle = earlier.num_ack_pending == 0 && info.num_ack_pending == 0;
+    if is_idle && info.delivered.consumer_seq == earlier.delivered.consumer_seq {
+        return false;
+    }
     // With order by key, the stream sequence also passes messages that are not delivered.
     let has_delivered = if switches::is_ordered(info) {
         info.num_ack_pending > earlier.num_ack_pending
@@ -461,7 +500,9 @@ fn backlog_age(stream: &LedStream, info: &ConsumerInfo) -> Option<Duration> {
         1 if is_unfiltered => state.last_ts,
         _ => None,
     };
-    let since = by_stream.or(info.history.as_ref().and_then(|history| history.backlog_since));
+    // A new leader counts from its start, but the backlog is at least as old as the stream's last message.
+    let by_leader = info.history.as_ref().and_then(|history| history.backlog_since);
+    let since = by_stream.or(by_leader.map(|since| state.last_ts.map_or(since, |last| last.min(since))));
     since.filter(|_| info.num_pending > 0 && info.num_ack_pending == 0).map(|since| stream.now.since(since))
 }
 
@@ -469,6 +510,14 @@ fn backlog_age(stream: &LedStream, info: &ConsumerInfo) -> Option<Duration> {
 fn without_clients(stream: &LedStream, info: &ConsumerInfo, idle: Duration) -> Option<Severity> {
     let waited = backlog_age(stream, info).map_or(idle, |age| age.min(idle));
     let last_pull = info.history.as_ref().and_then(|it| Some((it.last_pull?, it.pull_interval.to_duration())));
+    let history = info.history.as_ref();
+    let has_new_leader = history.and_then(|it| it.since.zip(info.created)).is_some_and(|(since, created)| {
+        since.since(created) > Duration::from_secs(1) && stream.now.since(since) <= 2 * UNKNOWN_POLL_MAX
+    });
+    let is_pull = info.config.as_ref().is_some_and(ConsumerConfig::is_pull);
+    if has_new_leader && is_pull && history.is_some_and(|it| it.pull_interval.is_zero()) && waited <= UNKNOWN_POLL_MAX {
+        return by_idle_time(waited).map(|_| Severity::Notice);
+    }
     match last_pull.map(|(at, interval)| (stream.now.since(at), interval)) {
         Some((since, interval)) if since <= interval.saturating_mul(2) => None,
         // A worker that has just stopped looks like one between two polls.
@@ -484,14 +533,16 @@ fn by_idle_time(idle: Duration) -> Option<Severity> {
 fn stuck(now: &Observation, stream: &LedStream, info: &ConsumerInfo, before: Option<&ConsumerInfo>) -> Option<Finding> {
     let config = info.config.as_ref().filter(|config| !config.sourcing)?;
     let reasons = present_reasons(&stream.info, info, before, stream.now);
-    let delivered = info.delivered.last_active.filter(|_| info.num_redelivered == 0);
+    let history = info.history.as_ref();
+    let most_deliveries = history.map_or(0, |history| history.most_deliveries);
+    // A second delivery is what the restart of a worker or a server causes.
+    let has_failed = info.num_redelivered > 0 && !(1..=2).contains(&most_deliveries);
+    let delivered = info.delivered.last_active.max(history.and_then(|it| it.last_delivery)).filter(|_| !has_failed);
     let active = [info.created, info.ack_floor.last_active, delivered].into_iter().flatten().max();
     let idle = active.map_or(Duration::MAX, |active| stream.now.since(active));
-    // The first message of a worker may take long. Several without any acknowledgement are a client that sends none.
-    let has_failed = (info.ack_floor.consumer_seq == 0 && info.num_ack_pending > 1) || info.num_redelivered > 0;
     // A client may work on what it has received for as long as the consumer waits for the acknowledgement.
     let ack_wait = config.ack_wait.to_duration();
-    let last_progress = info.history.as_ref().and_then(|history| history.last_progress);
+    let last_progress = history.and_then(|history| history.last_progress);
     let is_in_progress = last_progress.is_some_and(|at| stream.now.since(at) <= ack_wait);
     let may_be_working = info.num_ack_pending > 0 && (idle <= ack_wait || is_in_progress);
     let severity = |reason: &Reason| match reason.cause {
@@ -507,11 +558,20 @@ fn stuck(now: &Observation, stream: &LedStream, info: &ConsumerInfo, before: Opt
         Cause::MaxAckPending | Cause::Backoff | Cause::Redelivering if is_in_progress => None,
         Cause::MaxAckPending if info.num_pending == 0 && may_be_working => None,
         Cause::MaxAckPending if has_failed => by_idle_time(idle).map(|_| Severity::Warning),
-        Cause::MaxAckPending if may_be_working => by_idle_time(idle).map(|_| Severity::Notice),
+        Cause::PoisonMessage if config.max_deliver <= 0 && most_deliveries >= 2 * POISON_DELIVERIES => {
+            Some(Severity::Warning)
+        }
+        Cause::PoisonMessage => Some(Severity::Notice),
+        Cause::MaxAckPending if info.ack_floor.consumer_seq == 0 && !may_be_working => {
+            by_idle_time(idle).map(|_| Severity::Warning)
+        }
+        Cause::MaxAckPending | Cause::Redelivering if may_be_working && !has_failed => {
+            by_idle_time(idle).map(|_| Severity::Notice)
+        }
         // An ephemeral consumer without clients is deleted soon.
         Cause::NoPullRequests | Cause::NoSubscriber if may_be_working || !config.is_durable() => None,
         Cause::NoPullRequests | Cause::NoSubscriber => without_clients(stream, info, idle),
-        Cause::Backoff if info.num_redelivered == 0 && may_be_working => None,
+        Cause::Backoff if !has_failed && may_be_working => None,
         Cause::MaxAckPending | Cause::Backoff | Cause::Redelivering => by_idle_time(idle),
         // A position that was kept from an earlier stream of the same name.
         Cause::StartsLater if config.opt_start_seq > 0 && info.delivered.consumer_seq == 0 => {

@@ -194,3 +194,44 @@ fn the_inventories_of_servers_give_one_finding_together() {
     let findings = diagnose(&with(json!({}), json!({"access": {"user u": "account A"}})), None).findings;
     assert_eq!(findings[0].evidence, ["user u: account A on a, c", "user u: missing on b"]);
 }
+
+fn severities(now: &[Change], earlier: &[Change]) -> Vec<Severity> {
+    diagnose(&observed("abc", now), Some(&observed("abc", earlier))).findings.iter().map(|it| it.severity).collect()
+}
+
+#[test]
+fn a_poison_message_is_found_among_flowing_jobs() {
+    let flowing = |delivered: u64, deliveries: u64, max_deliver: i64| {
+        let delivered = json!({"consumer_seq": delivered + deliveries, "stream_seq": delivered});
+        [
+            ("a", "$c", json!({"num_ack_pending": 1, "num_redelivered": 1, "delivered": delivered})),
+            ("a", "$c/config", json!({"max_deliver": max_deliver})),
+            history(&json!({"since": JUST_NOW, "most_delivered_seq": 1, "most_deliveries": deliveries})),
+        ]
+    };
+    let judged = |deliveries, max| severities(&flowing(900, deliveries, max), &flowing(800, deliveries, max));
+    assert_eq!(judged(4, -1), []);
+    assert_eq!(
+        [judged(5, -1), judged(10, -1), judged(10, 20)],
+        [[Severity::Notice], [Severity::Warning], [Severity::Notice]]
+    );
+}
+
+#[test]
+fn a_new_leader_knows_long_jobs_and_old_backlogs_from_stored_state() {
+    let (minute_ago, long_ago) = ("2026-01-01T00:59:00Z", "2026-01-01T00:30:00Z");
+    for (time, expected) in [(minute_ago, Severity::Notice), (long_ago, Severity::Warning)] {
+        let jobs = [
+            ("a", "$c", json!({"num_pending": 3, "num_ack_pending": 5, "num_redelivered": 1})),
+            ("a", "$c/config", json!({"ack_wait": 600 * SECOND})),
+            history(&json!({"since": JUST_NOW, "most_deliveries": 2, "last_delivery": time})),
+        ];
+        assert_eq!(severities(&jobs, &jobs), [expected]);
+        let polled = [
+            ("a", "$c", json!({"num_pending": 3})),
+            ("a", "$/state", json!({"last_ts": time})),
+            history(&json!({"since": JUST_NOW, "backlog_since": JUST_NOW})),
+        ];
+        assert_eq!(severities(&polled, &polled), [expected]);
+    }
+}

@@ -18,6 +18,10 @@ use super::stored_state::deliveries;
 const START_TIME: Duration = Duration::from_secs(10);
 /// A shorter pause between two pull requests is within one round of a worker.
 const PULL_PAUSE_MIN: Duration = Duration::from_secs(20);
+/// A single pause may have been an outage, so a longer one is not yet taken for the rhythm of a worker.
+const FIRST_PAUSE_SECONDS_MAX: u32 = 120;
+/// The unacknowledged messages that a report examines. One that always fails soon becomes the oldest.
+const EXAMINED_MAX: usize = 256;
 /// Delays that have ended are removed when there are this many more than twice the pending messages.
 const DELAYS_KEPT: usize = 64;
 
@@ -26,6 +30,7 @@ const DELAYS_KEPT: usize = 64;
 pub(super) struct History {
     /// The end of the stream when the consumer was opened.
     opened_at_seq: u64,
+    opened_at: Moment,
     last_pull: Option<Moment>,
     /// The last two long pauses between pull requests, in seconds.
     pull_pauses: [u32; 2],
@@ -44,8 +49,8 @@ struct Events {
 }
 
 impl History {
-    pub(super) fn new(opened_at_seq: u64) -> Self {
-        Self { opened_at_seq, ..Self::default() }
+    pub(super) fn new(opened_at_seq: u64, opened_at: Moment) -> Self {
+        Self { opened_at_seq, opened_at, ..Self::default() }
     }
 
     /// Returns the counts, to add an event.
@@ -56,7 +61,8 @@ impl History {
     pub(super) fn record_pull(&mut self, now: Moment) {
         let pause = self.last_pull.replace(now).map_or(Duration::ZERO, |last| now.since(last));
         if pause >= PULL_PAUSE_MIN {
-            self.pull_pauses = [self.pull_pauses[1], u32::try_from(pause.as_secs()).unwrap_or(u32::MAX)];
+            let earlier = if self.pull_pauses[1] == 0 { FIRST_PAUSE_SECONDS_MAX } else { self.pull_pauses[1] };
+            self.pull_pauses = [earlier, u32::try_from(pause.as_secs()).unwrap_or(u32::MAX)];
         }
     }
 
@@ -159,11 +165,19 @@ impl History {
     ) -> ConsumerHistory {
         let Self { last_pull, pull_pauses, backlog_since, events, .. } = self;
         let mut history = ConsumerHistory {
+            since: Some(clock.to_wall(self.opened_at)),
             last_pull: last_pull.map(|at| clock.to_wall(at)),
             pull_interval: Duration::from_secs(pull_pauses[0].min(pull_pauses[1]).into()).into(),
             backlog_since: backlog_since.filter(|_| has_backlog).map(|at| clock.to_wall(at)),
             ..events.as_ref().map(|events| events.counted.clone()).unwrap_or_default()
         };
+        for (seq, pending) in state.pending.iter().take(EXAMINED_MAX).filter(|(seq, _)| !state.is_dying(**seq)) {
+            history.last_delivery = history.last_delivery.max(Some(pending.delivered_at));
+            if deliveries(state, *seq) > history.most_deliveries {
+                history.most_delivered_seq = *seq;
+                history.most_deliveries = deliveries(state, *seq);
+            }
+        }
         if settings.ack_pending_max.is_none_or(|max| state.pending.len() < max) {
             return history;
         }

@@ -164,7 +164,7 @@ impl Consumer {
             push: Push::new(&config, now),
             pacing: Pacing::new(&config, now, upstream),
             activity: Activity::new(&settings, now, context.rng),
-            history: History::new(upstream.store.state().last_seq),
+            history: History::new(upstream.store.state().last_seq, now),
             renderer: Renderer::new(&upstream.address(&config.name, context)),
             config,
             settings,

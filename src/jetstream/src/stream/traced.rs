@@ -50,7 +50,10 @@ impl Stream {
             Err(Refused::Because(error)) => error.to_string(),
             Err(Refused::Duplicate(seq)) => format!("{} is that of message {seq}", headers::MSG_ID),
         };
-        self.answer_refused(reply, taken, context);
+        // A trace without a publisher that waits is no rejected publish. Tools probe subjects in this way.
+        if !is_only || !reply.is_empty() {
+            self.answer_refused(reply, taken, context);
+        }
         TraceResult { refusal, ..TraceResult::default() }
     }
 
