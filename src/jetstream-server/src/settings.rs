@@ -115,7 +115,7 @@ impl Settings {
     /// The settings of `options`.
     pub(crate) fn new(options: &Options) -> Self {
         let jetstream = &options.jetstream;
-        let is_temporary = jetstream.store_dir.as_deref().is_none_or(str::is_empty);
+        let is_temporary = jetstream.has_temporary_store();
         let store_dir = jetstream.store_dir_or_default();
         let sync = &jetstream.sync;
         let is_lazy = !sync.precedes_acknowledgements();

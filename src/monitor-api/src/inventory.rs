@@ -1,6 +1,6 @@
 //! What a server has that runs out, expires, or should be the same on other servers. nats-server reports none of this.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use clock::Timestamp;
 use go_json::time::time_or_epoch;
@@ -17,6 +17,8 @@ pub struct Inventory {
     /// What each configured user and account may do, by a name such as `user alice`. Nothing in it depends on a password
     /// or token.
     pub access: BTreeMap<String, String>,
+    /// By the ID of the account: subscriptions with deliveries, of clients that have responded to requests.
+    pub served_subjects: BTreeMap<String, BTreeSet<String>>,
 }
 
 /// The use of one limit of an account.

@@ -144,6 +144,11 @@ pub struct JetStreamOptions {
 }
 
 impl JetStreamOptions {
+    /// Whether the store is in a directory that the system may empty, because none is configured.
+    pub fn has_temporary_store(&self) -> bool {
+        self.store_dir.as_deref().is_none_or(str::is_empty)
+    }
+
     /// Returns the configured directory, or else the one in the system's temporary directory.
     pub fn store_dir_or_default(&self) -> PathBuf {
         let configured = self.store_dir.as_deref().filter(|dir| !dir.is_empty());

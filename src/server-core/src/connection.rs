@@ -84,6 +84,8 @@ pub struct ConnectionCounters {
     pub rate_wait: AtomicU64,
     /// Whether it waits for one of them now.
     pub is_rate_limited: AtomicBool,
+    /// Whether it has published to an inbox, as a service does.
+    pub has_responded: AtomicBool,
     /// Wall time of the last message in or out or change of interest, in nanoseconds; deliveries are noted by any thread.
     pub last_activity: AtomicU64,
     /// The last measured round trip, in nanoseconds; 0 for none yet.

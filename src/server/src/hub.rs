@@ -63,7 +63,7 @@ pub struct ServerFault;
 pub(crate) struct Hub {
     pub(crate) options: Arc<Options>,
     /// Reads the configuration again; `None` without a file.
-    pub(crate) reload: Option<Reload>,
+    pub(crate) reload: Option<Arc<Reload>>,
     pub(crate) configure_log: fn(&LoggingOptions) -> Result<(), String>,
     pub(crate) identity: Identity,
     pub(crate) accounts: Accounts,
@@ -176,7 +176,7 @@ impl Hub {
             operator: OperatorAccounts::new(loaded, &options, now),
             resolver: store.zip(resolver_inbox),
             options,
-            reload: start.reload,
+            reload: start.reload.map(Arc::new),
             configure_log: start.configure_log,
             identity,
             accounts,

@@ -18,7 +18,9 @@ use crate::tls::PreparedTls;
 impl Hub {
     /// Reloads, and reports success once all changes are in effect.
     pub(crate) fn handle_reload(&mut self, answer: oneshot::Sender<Result<(), String>>) {
-        let digest = match self.reload() {
+        let outcome = self.reload();
+        self.reports.rejected_file.set(self.reload.clone().filter(|_| outcome.is_err()));
+        let digest = match outcome {
             Ok(digest) => digest,
             Err(error) => {
                 self.shared

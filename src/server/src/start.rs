@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use options::{ConfigInputs, Loaded, LoggingOptions};
 
 /// Reads the configuration again, flags included.
-pub type Reload = Box<dyn Fn() -> Result<Loaded, String> + Send>;
+pub type Reload = Box<dyn Fn() -> Result<Loaded, String> + Send + Sync>;
 
 /// What a server is started with.
 pub struct Start {

@@ -40,6 +40,9 @@ struct Verdict<'a> {
     ok: bool,
     /// Also those that `--allow-single-replicas` accepts.
     obstacles: Vec<Obstacle>,
+    /// What would keep the servers from starting again. It does not change `ok`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<String>,
 }
 
 impl View for Verdict<'_> {
@@ -56,6 +59,7 @@ impl View for Verdict<'_> {
         if self.obstacles.len() > SHOWN_MAX {
             text += &format!("  - and {} more; -o json lists all\n", self.obstacles.len() - SHOWN_MAX);
         }
+        text.extend(self.warnings.iter().map(|warning| wrapped("Warning: ", warning)));
         vec![Block::Text(text)]
     }
 }
@@ -67,7 +71,7 @@ pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let blocks = |obstacle: &Obstacle| obstacle.kind != ObstacleKind::OnlyReplica || !args.allow_single_replicas;
     let mut queries = 0;
     let mut lasting = BTreeSet::new();
-    let obstacles = loop {
+    let (obstacles, warnings) = loop {
         let roll_call = RollCall::take(&connection, RollCall::PATIENCE).await.map_err(system_error)?;
         if roll_call.servers().next().is_none() {
             return Err(no_answer());
@@ -89,7 +93,7 @@ pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         lasting = obstacles.iter().map(|obstacle| obstacle.group.clone()).collect();
         let is_final = queries >= QUERIES || obstacles.iter().any(|it| blocks(it) && !it.may_pass);
         if !obstacles.iter().any(blocks) || (is_final && args.wait.is_none_or(|wait| start.elapsed() >= wait)) {
-            break obstacles;
+            break (obstacles, roll_call.doubts_about_restart(&connection, &stopped).await);
         }
         if is_final {
             queries = 0;
@@ -101,7 +105,7 @@ pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         true => "give them more replicas, move them with 'nats-rs meta evacuate', or use --allow-single-replicas",
         false => "--wait waits for replicas that catch up; 'nats-rs doctor' shows what else is wrong",
     };
-    invocation.output.show(&Verdict { servers: &args.servers, ok: count == 0, obstacles })?;
+    invocation.output.show(&Verdict { servers: &args.servers, ok: count == 0, obstacles, warnings })?;
     if count == 0 {
         return Ok(());
     }

@@ -157,6 +157,22 @@ impl RollCall {
         Observation::new(Scope::AllServers, self.survey(connection, true).await, Vec::new())
     }
 
+    /// Returns a sentence for each of these servers that would not start with its configuration file, or does not say so.
+    pub async fn doubts_about_restart(&self, connection: &Connection, names: &[&str]) -> Vec<String> {
+        let mut doubts = Vec::new();
+        let options = monitor_api::VarzOptions { symptoms: true };
+        for server in self.servers().filter(|server| names.contains(&server.name.as_str())) {
+            match report(connection, server, ServerRequest::Varz, &options).await {
+                Ok(varz) => doubts.extend(
+                    super::servers::invalid_file(&server.name, &varz)
+                        .map(|it| format!("{}: {}", it.summary, it.evidence.join("; "))),
+                ),
+                Err(reason) => doubts.push(format!("the configuration of {} was not checked: {reason}", server.name)),
+            }
+        }
+        doubts
+    }
+
     /// Queries everything that the rules read.
     pub async fn observe(&self, connection: &Connection) -> Observation {
         let servers = self.query(connection, Detail::All).await;

@@ -23,6 +23,7 @@ mod links;
 mod mqtt;
 mod observation;
 mod servers;
+mod set_up;
 mod stopping;
 mod storage;
 mod streams;
@@ -126,13 +127,15 @@ pub enum Rule {
     Upstream,
     /// A consumer does not advance.
     Consumer,
+    /// A server or a stream has settings that are usually a mistake.
+    SetUp,
     /// An operator has drained a server.
     Drained,
     /// A stream was deleted a short time ago, and can be undeleted.
     Deleted,
     /// Servers run different builds.
     MixedBuilds,
-    /// The servers of a cluster have different settings.
+    /// The servers of a cluster have different settings, or the file of one is invalid.
     Configuration,
     /// The cluster can be raised to a higher format level.
     Upgrade,
@@ -280,7 +283,7 @@ impl Diagnosis {
 /// Applies all rules.
 pub fn diagnose(now: &Observation, earlier: Option<&Observation>) -> Diagnosis {
     let mut findings = Vec::new();
-    for rules in [expiries::find, flows::find, leaks::find, limits::find] {
+    for rules in [expiries::find, flows::find, leaks::find, limits::find, set_up::find] {
         rules(now, earlier, &mut findings);
     }
     for rules in [groups::find, storage::find, links::find, streams::find, consumers::find, mqtt::find, servers::find] {

@@ -59,6 +59,7 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
             );
         }
         if let Some(varz) = &server.varz {
+            found.extend(invalid_file(&server.info.name, varz));
             load(&server.info.name, varz, before.and_then(|before| before.varz.as_ref()), found);
         }
         slowness(now, earlier, server, found);
@@ -75,6 +76,15 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
         health(now, server, earlier.and_then(|earlier| earlier.server(&server.info.name)), found);
     }
     unread(now, found);
+}
+
+pub(super) fn invalid_file(name: &str, varz: &Varz) -> Option<Finding> {
+    let error = Some(&varz.statistics.config_error).filter(|error| !error.is_empty())?;
+    let summary =
+        format!("server {name} would not start again: its configuration file is invalid, and a reload was rejected");
+    let finding = Finding::new(Severity::Warning, Rule::Configuration, summary).on_server(name);
+    let advice = "Correct the file before you stop the server; 'nats-rs config check' tests it. Then reload.";
+    Some(finding.with_cause("invalid_file").because(error.lines().map(one_line)).advise(advice))
 }
 
 #[expect(clippy::cast_precision_loss, reason = "a percentage")]

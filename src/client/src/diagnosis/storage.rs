@@ -295,8 +295,38 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
         }
     }
     found.extend(storage.servers.iter().filter_map(inodes));
+    reservations(now, &storage, found);
     account_limits(now, found);
     stream_counts(now, found);
+}
+
+/// Finds servers that take no further stream with a `max_bytes`, although they store little.
+fn reservations(now: &Observation, storage: &Storage, found: &mut Vec<Finding>) {
+    for (server, Jsz { stats, config, .. }) in now.survey.servers() {
+        let name = &server.name;
+        for (setting, used, reserved, limit, is_in_memory) in [
+            ("max_file_store", stats.storage_bytes, stats.reserved_storage_bytes, config.storage_bytes_max, false),
+            ("max_memory_store", stats.memory_bytes, stats.reserved_memory_bytes, config.memory_bytes_max, true),
+        ] {
+            let (None, Some((_, share))) = (nearly_full(used, limit), nearly_full(reserved, limit)) else { continue };
+            let streams =
+                storage.streams.iter().filter(|it| it.is_in_memory == is_in_memory && it.servers.contains(name));
+            let mut streams: Vec<_> = streams.filter_map(|it| Some((it.bytes_max?, it))).collect();
+            sort::by_key(&mut streams, |(max, it)| std::cmp::Reverse(max.saturating_sub(it.bytes)));
+            let facts = streams.iter().take(EXAMPLES_MAX).map(|(max, it)| {
+                format!("stream {} > {} reserves {}, and uses {}", it.account, it.stream, bytes(*max), bytes(it.bytes))
+            });
+            let summary = format!(
+                "the max_bytes of streams reserve {share} of the {setting} of {name}, which stores {}",
+                bytes(used)
+            );
+            let finding =
+                Finding::new(Severity::Notice, Rule::SetUp, summary).on_server(name).with_cause("reserved_storage");
+            let advice =
+                "A further stream can fail with \"insufficient resources\". Lower their max_bytes, or raise the limit.";
+            found.push(finding.because(facts).advise(advice).run(["server", "report", "storage"]));
+        }
+    }
 }
 
 fn inodes(server: &ServerStorage) -> Option<Finding> {

@@ -283,6 +283,10 @@ pub struct VarzStatistics {
     /// The certificates in all chains and files of authorities that expire within 60 days. Not in nats-server's responses.
     pub expiring_certificates: Vec<crate::CertificateEnd>,
     pub oidc_issuers: Vec<IssuerVarz>,
+    /// Whether JetStream has no `store_dir`. Like the next field, it is only set beside [`Varz::symptoms`].
+    pub temporary_store: bool,
+    /// After a rejected reload: why the configuration file is still invalid.
+    pub config_error: String,
 }
 
 /// The keys that a server has of an OIDC issuer.

@@ -96,6 +96,9 @@ impl ClientSession {
         if !batch.run.is_empty() {
             deliver_run(batch, &publisher(account, &self.connection, &self.options, &self.view, None), input);
         }
+        if publish.reply.is_empty() && publish.subject.starts_with(b"_INBOX") {
+            self.connection.counters.has_responded.store(true, std::sync::atomic::Ordering::Relaxed);
+        }
         let mut publish = *publish;
         let mapped = self.map_subject(batch, publish.subject, account);
         match &mapped {

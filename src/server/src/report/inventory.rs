@@ -1,6 +1,6 @@
 //! The limits of accounts and the JWTs of users, as far as connections depend on them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
@@ -10,11 +10,15 @@ use jwt::Claims;
 use jwt::claims::User;
 use monitor_api::{Inventory, LimitUse, UserJwt};
 use options::{LeafIdentity, RemoteLeafOptions};
+use server_core::{AccountState, SubscriptionRef};
 
 use super::Reports;
 
 /// A JWT that is issued for no longer is renewed by a program, so its expiry is routine.
 const ROUTINE_LIFETIME: Duration = Duration::from_hours(24);
+
+/// The subjects of services that are reported for one account.
+const SERVED_MAX: usize = 1000;
 
 impl Reports {
     /// It visits all connections, and reads the credentials files of remotes.
@@ -40,10 +44,14 @@ impl Reports {
         let of_server =
             ConnectionLimits { subscriptions_max: options.limits.subscriptions_max, ..ConnectionLimits::default() };
         let mut first_jwts: BTreeMap<String, UserJwt> = BTreeMap::new();
+        let mut served_subjects = BTreeMap::new();
         for connection in self.shared.account_connections() {
             let details = connection.details();
             let Some(entry) = details.account.as_ref().and_then(|it| view.accounts.get(&it.name)) else { continue };
             let account = entry.state.name.as_str();
+            if connection.counters.has_responded.load(Ordering::Relaxed) {
+                served_subjects.entry(account.to_owned()).or_insert_with(|| served(&entry.state));
+            }
             let user = details.jwt_user.as_deref();
             let limit =
                 ConnectionLimits::resolve(of_server, &entry.limits, user.map(|it| it.limits).unwrap_or_default());
@@ -66,9 +74,20 @@ impl Reports {
         Inventory {
             limits: limits.collect(),
             user_jwts: first_jwts.into_values().chain(remotes.filter_map(remote_jwt)).collect(),
+            served_subjects,
             access: super::access::access(&options),
         }
     }
+}
+
+fn served(account: &AccountState) -> BTreeSet<String> {
+    let is_served = |subscription: &SubscriptionRef| {
+        subscription.connection().is_some_and(|it| it.counters.has_responded.load(Ordering::Relaxed))
+            && subscription.delivered() > 0
+            && !subscription.subject().starts_with(['$', '_', '>'])
+    };
+    let all: BTreeSet<String> = account.interest.collect(is_served).iter().map(|it| it.subject().to_owned()).collect();
+    all.into_iter().take(SERVED_MAX).collect()
 }
 
 fn expiring(claims: &Claims<User>) -> Option<UserJwt> {

@@ -14,6 +14,7 @@ mod metrics;
 mod peer_ports;
 mod peers;
 mod rate_waits;
+mod rejected_file;
 mod statsz;
 mod subsz;
 mod symptoms;
@@ -94,6 +95,7 @@ pub(crate) struct Reports {
     /// Whether the last response of `/metrics` was above its limit. Only the first one in a row is logged.
     drops_series: AtomicBool,
     lanes: lanes::Lanes,
+    pub(crate) rejected_file: rejected_file::RejectedFile,
 }
 
 impl Reports {
@@ -120,6 +122,7 @@ impl Reports {
             requests,
             drops_series,
             lanes: Default::default(),
+            rejected_file: Default::default(),
         }
     }
 

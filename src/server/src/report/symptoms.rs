@@ -1,15 +1,29 @@
 //! The counts of what the server has refused, dropped, cut off or repeated.
 
 use monitor_api::metrics::{Exposition, MetricKind};
-use monitor_api::{SymptomReport, Varz, VarzOptions};
+use monitor_api::{Symptom, SymptomReport, Varz, VarzOptions};
 
 use super::Reports;
 
 impl Reports {
     /// Returns `VARZ` for the system account.
     pub(crate) fn varz_with_examples(&self, options: VarzOptions) -> Varz {
-        let occurred = || self.symptoms().into_iter().filter(|report| !report.accounts.is_empty()).collect();
-        Varz { symptoms: options.symptoms.then(occurred), ..self.varz() }
+        let mut varz = self.varz();
+        if !options.symptoms {
+            return varz;
+        }
+        let configured = self.configured.load_full();
+        match self.rejected_file.check() {
+            Some(Err(error)) => varz.statistics.config_error = error,
+            Some(Ok(digest)) if digest == configured.file.digest => {
+                self.shared.published.symptoms.resolve(Symptom::ReloadRejected)
+            }
+            Some(Ok(_)) | None => {}
+        }
+        let jetstream = &configured.options.jetstream;
+        varz.statistics.temporary_store = jetstream.is_enabled && jetstream.has_temporary_store();
+        varz.symptoms = Some(self.symptoms().into_iter().filter(|report| !report.accounts.is_empty()).collect());
+        varz
     }
 
     /// Returns `/varz` for the monitoring port, which has no login.
@@ -17,6 +31,9 @@ impl Reports {
         let mut varz = self.varz_with_examples(options);
         for count in varz.symptoms.iter_mut().flatten().flat_map(|report| &mut report.accounts) {
             count.example.clear();
+        }
+        if !varz.statistics.config_error.is_empty() {
+            "its log has the reason".clone_into(&mut varz.statistics.config_error);
         }
         varz
     }

@@ -137,6 +137,8 @@ impl Reports {
         let horizon = self.now() + super::certificate::EXPIRING_WITHIN;
         let expiring = configured.certificate_ends.iter().take_while(|it| it.not_after < horizon);
         VarzStatistics {
+            temporary_store: false,
+            config_error: String::new(),
             expiring_certificates: expiring.cloned().collect(),
             slow_consumer_stats: Some(self.slow_consumers()),
             stale_connection_stats: Some(self.stale_connections()),

@@ -170,6 +170,11 @@ impl SystemTask {
                 self.send(message, &ServerId { name, host, id });
             }
             ServerRequest::Statsz => self.answer_statsz(message),
+            ServerRequest::Varz if self.reports.rejected_file.exists() => {
+                self.report_aside(Endpoint::Varz, message, |reports, options| {
+                    Ok(Some(reports.varz_with_examples(options)))
+                })
+            }
             ServerRequest::Varz => {
                 self.report(message, |reports, options| Ok(Some(reports.varz_with_examples(options))))
             }

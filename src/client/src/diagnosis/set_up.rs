@@ -1,0 +1,89 @@
+//! Rules about set-ups that are valid, and usually a mistake. Each may be intended, so it is a notice.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use jetstream_api::{RetentionPolicy, StorageType};
+use subject::overlap::filters_overlap;
+
+use super::{Finding, Observation, Rule, ServerReports, Severity};
+use crate::quantity::{bytes, counted, listed, one_line};
+use crate::survey::LedStream;
+
+/// Where nats-server stores without a `store_dir`, unless it has a `TMPDIR`. It does not report that it has none.
+const DEFAULT_STORES: [&str; 2] = ["/tmp/nats/jetstream", "/tmp/nats"];
+/// Limits up to these probably have a wrong unit, if the stream is empty.
+const TINY_AGE: Duration = Duration::from_secs(1);
+const TINY_BYTES: u64 = 1024;
+
+pub(super) fn find(now: &Observation, _earlier: Option<&Observation>, found: &mut Vec<Finding>) {
+    found.extend(now.servers.iter().filter_map(|server| temporary_store(now, server)));
+    for stream in now.streams.iter().filter(|it| it.is_led && !it.info.config.name.starts_with("$MQTT_")) {
+        for finding in keeps_nothing(stream).into_iter().chain(captured_requests(now, stream)) {
+            found.push(finding.of_stream(stream).run(now.stream_info(stream)).in_domain(now, now.domain_of(stream)));
+        }
+    }
+}
+
+fn notice(cause: &str, summary: &str) -> Finding {
+    Finding::new(Severity::Notice, Rule::SetUp, one_line(summary)).with_cause(cause)
+}
+
+fn temporary_store(now: &Observation, server: &ServerReports) -> Option<Finding> {
+    let varz = server.varz.as_ref()?;
+    let directory = &varz.jetstream.config.as_ref()?.store_dir;
+    let has_files = now.streams.iter().any(|stream| stream.info.config.storage == StorageType::File);
+    if !has_files || !(varz.statistics.temporary_store || DEFAULT_STORES.contains(&directory.as_str())) {
+        return None;
+    }
+    let name = &server.info.name;
+    let summary = format!("server {name} stores its streams in the temporary directory: {directory}");
+    let advice = "A reboot or a restart of its service can delete them. Make a backup first, then set store_dir in its jetstream \
+                  block, restart it, and restore.";
+    Some(notice("temporary_store", &summary).on_server(name).advise(advice))
+}
+
+fn keeps_nothing(stream: &LedStream) -> Option<Finding> {
+    let config = &stream.info.config;
+    let state = &stream.info.state;
+    let received = state.last_seq.saturating_sub(config.first_seq.saturating_sub(1));
+    if state.messages > 0 || received == 0 {
+        return None;
+    }
+    let is_by_interest = config.retention == RetentionPolicy::Interest;
+    let has_missed_all = stream.consumers.len() as u64 == state.consumer_count
+        && stream
+            .consumers
+            .iter()
+            .all(|it| it.is_led && it.info.delivered.consumer_seq == 0 && it.info.created < state.last_ts);
+    let cause = if is_by_interest && state.consumer_count == 0 {
+        "it has interest retention and no consumer".to_owned()
+    } else if is_by_interest && has_missed_all {
+        "it has interest retention, and no consumer's filter has matched".to_owned()
+    } else if let Some(age) = config.max_age.positive().filter(|age| *age <= TINY_AGE) {
+        format!("its max_age is {}", clock::plain_duration(age))
+    } else {
+        let max = config.bytes_max().filter(|max| *max <= TINY_BYTES && config.retention == RetentionPolicy::Limits)?;
+        format!("its max_bytes is {}", bytes(max))
+    };
+    let summary = format!("stream {} keeps none of its {}: {cause}", stream.title(), counted(received, "message"));
+    let advice =
+        "Its publishers still receive acknowledgements. Unless that is intended, add a consumer or change the stream.";
+    Some(notice("keeps_nothing", &summary).advise(advice))
+}
+
+fn captured_requests(now: &Observation, stream: &LedStream) -> Option<Finding> {
+    let config = &stream.info.config;
+    if config.no_ack || stream.info.state.last_seq == 0 {
+        return None;
+    }
+    let served =
+        now.servers.iter().filter_map(|server| server.inventory.as_ref()?.served_subjects.get(&stream.account));
+    let captured: BTreeSet<&String> =
+        served.flatten().filter(|served| config.subjects.iter().any(|own| filters_overlap(own, served))).collect();
+    captured.first()?;
+    let summary = format!("stream {} may capture the requests of a service on {}", stream.title(), listed(captured));
+    let advice = "A requester can take the stream's acknowledgement for the response. Narrow the stream's subjects, or set no_ack.";
+    let fact = "a client that responds to requests receives messages there".to_owned();
+    Some(notice("captures_requests", &summary).because([fact]).advise(advice))
+}
