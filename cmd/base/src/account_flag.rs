@@ -13,7 +13,7 @@ use crate::sort;
 use crate::system_account::system_error;
 
 /// The flag of commands about one account.
-#[derive(Debug, clap::Args)]
+#[derive(Debug, Default, clap::Args)]
 pub struct AccountFlag {
     /// Use this account, as a user of the system account
     #[arg(long, value_name = "NAME")]
@@ -23,7 +23,11 @@ pub struct AccountFlag {
 impl AccountFlag {
     /// Connects, and returns the JetStream of that account, or else of the user's own.
     pub async fn jetstream(&self, invocation: &Invocation) -> Result<JetStream, CommandError> {
-        let own = invocation.jetstream().await?;
+        self.through(invocation.jetstream().await?).await
+    }
+
+    /// The same on an open connection.
+    pub async fn through(&self, own: JetStream) -> Result<JetStream, CommandError> {
         let Some(name) = &self.account else { return Ok(own) };
         Box::pin(own.find_account(name)).await.map_err(system_error)?.ok_or_else(|| {
             CommandError::message(

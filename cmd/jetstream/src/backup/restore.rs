@@ -97,9 +97,9 @@ pub(super) struct EditArgs {
     /// Name of the restored stream; KV_NAME for a bucket, OBJ_NAME for an object store
     #[arg(long, value_name = "NAME")]
     rename: Option<String>,
-    /// Setting to change, for example subjects='["a.>"]' or max_age=0; can be repeated
-    #[arg(long = "set", value_name = "SETTING=VALUE", value_parser = cmd_base::argument::pair)]
-    sets: Vec<(String, String)>,
+    /// Setting to change, for example subjects='["a.>"]' or max_age=7d; can be repeated
+    #[arg(long = "set", value_name = "SETTING=VALUE", value_parser = setting)]
+    sets: Vec<(String, Value)>,
     /// Leave out the messages that were stored after this time, such as '2026-12-24 14:00' (UTC) or '2h ago'
     #[arg(long, value_name = "TIME", value_parser = argument::past)]
     pub(super) until: Option<Timestamp>,
@@ -241,10 +241,23 @@ impl EditArgs {
             config["placement"] =
                 json!({"cluster": place.cluster.clone().unwrap_or_default(), "tags": argument::all_words(&place.tag)});
         }
-        for (setting, text) in &self.sets {
-            config[setting.as_str()] = serde_json::from_str(text).unwrap_or_else(|_| json!(text));
+        for (setting, value) in &self.sets {
+            config[setting.as_str()] = value.clone();
         }
     }
+}
+
+/// Text is read as in a file of settings, such as `7d` or `1GB`. Other JSON has the form of the API.
+fn setting(text: &str) -> Result<(String, Value), String> {
+    let (name, text) = argument::pair(text)?;
+    let value = serde_json::from_str(&text).unwrap_or_else(|_| json!(text));
+    if !value.is_string() || !cmd_base::settings::is_known(&name) {
+        return Ok((name, value));
+    }
+    let mut document = json!({ &name: value });
+    cmd_base::settings::to_api_form(&mut document)?;
+    let value = document[&name].take();
+    Ok((name, value))
 }
 
 impl Put {

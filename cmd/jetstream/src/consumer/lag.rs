@@ -6,13 +6,14 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use client::{JetStream, ReadMethod, ReadOptions, ReadStart, switches};
+use cmd_base::account_flag::AccountFlag;
 use cmd_base::argument;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns};
 use cmd_base::quantity;
 use cmd_base::sort;
-use jetstream_api::{ConsumerInfo, RetentionPolicy, StreamConfig};
+use jetstream_api::{ConsumerInfo, RetentionPolicy, StreamInfo};
 use serde::Serialize;
 
 /// Arguments of the command.
@@ -26,6 +27,8 @@ pub struct Args {
     /// Only consumers with at least this many unprocessed messages
     #[arg(long, value_name = "COUNT", default_value_t = 0, hide_default_value = true)]
     min: u64,
+    #[command(flatten)]
+    account: AccountFlag,
 }
 
 /// How far a consumer is behind.
@@ -52,12 +55,10 @@ struct Lag {
 
 /// Shows all consumers, those that are farthest behind first.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let jetstream = invocation.jetstream().await?;
+    let jetstream = args.account.jetstream(invocation).await?;
     let streams = match &args.stream {
-        Some(name) => vec![jetstream.stream(name).await?.config],
-        None => {
-            responding(jetstream.streams("").await?, "stream", invocation).into_iter().map(|info| info.config).collect()
-        }
+        Some(name) => vec![jetstream.stream(name).await?],
+        None => responding(jetstream.streams("").await?, "stream", invocation),
     };
     let first = look(&jetstream, &streams, invocation).await?;
     let mut seconds = 0.0;
@@ -78,8 +79,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         let rates = second.get(key).map(|after| (before, after, seconds));
         let mut lag = Lag::of(&key.0, info, rates);
         if info.num_pending > 0
-            && let Some(config) = streams.iter().find(|config| config.name == key.0)
-            && let Some(time) = next_time(&jetstream, config, info).await?
+            && let Some(stream) = streams.iter().find(|stream| stream.config.name == key.0)
+            && let Some(time) = next_time(&jetstream, stream, info).await?
         {
             lag.lag_seconds = Some(now.since(time).as_secs_f64());
         }
@@ -91,9 +92,9 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
 
 type Look = BTreeMap<(String, String), ConsumerInfo>;
 
-async fn look(jetstream: &JetStream, streams: &[StreamConfig], invocation: &Invocation) -> Result<Look, CommandError> {
+async fn look(jetstream: &JetStream, streams: &[StreamInfo], invocation: &Invocation) -> Result<Look, CommandError> {
     let mut found = BTreeMap::new();
-    for config in streams {
+    for StreamInfo { config, .. } in streams {
         let consumers = match jetstream.consumers(&config.name).await {
             // It was deleted meanwhile.
             Err(error) if error.is_unknown_stream() => continue,
@@ -109,12 +110,16 @@ async fn look(jetstream: &JetStream, streams: &[StreamConfig], invocation: &Invo
 /// When the message was stored that the consumer delivers next.
 async fn next_time(
     jetstream: &JetStream,
-    config: &StreamConfig,
+    StreamInfo { config, state, .. }: &StreamInfo,
     info: &ConsumerInfo,
 ) -> Result<Option<clock::Timestamp>, CommandError> {
     // The messages that wait for their keys are before the last delivery.
     if let Some(time) = switches::oldest_key(info).and_then(|key| key.time) {
         return Ok(Some(time));
+    }
+    // The system account reads no messages. It knows only the time of the first one.
+    if jetstream.other_account().is_some() {
+        return Ok(state.first_ts.filter(|_| info.num_pending == state.messages));
     }
     let filters = info.config.as_ref().map(|config| config.filters().to_vec()).unwrap_or_default();
     // What others took from a work queue is not there, so that the first message is the next one.

@@ -1,6 +1,7 @@
 //! `nats-rs kv ls`.
 
 use client::{KeyValue, KeyValueScope};
+use cmd_base::account_flag::AccountFlag;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns};
@@ -27,18 +28,24 @@ pub struct Args {
     /// With --verbose: also show values
     #[arg(long)]
     display_value: bool,
+    #[command(flatten)]
+    account: AccountFlag,
 }
 
 /// Lists buckets or keys.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     match &args.bucket {
+        Some(_) if args.account.account.is_some() => {
+            Err(CommandError::usage("only a user of the account can list keys")
+                .hint("with --account, leave out the bucket to list the buckets"))
+        }
         Some(bucket) => keys(args, bucket, invocation).await,
         None => buckets(args, invocation).await,
     }
 }
 
 async fn buckets(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let jetstream = invocation.jetstream().await?;
+    let jetstream = args.account.jetstream(invocation).await?;
     let mut streams = jetstream.streams("$KV.>").await?.items;
     // Copies of buckets store no subjects of their own.
     if jetstream.stream_names("").await?.len() > streams.len() {

@@ -2,6 +2,7 @@
 
 use client::health::is_leaderless;
 use client::survey::PeerState;
+use cmd_base::account_flag::AccountFlag;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity::counted;
@@ -18,6 +19,8 @@ pub struct Args {
     until: Condition,
     #[command(flatten)]
     times: Times,
+    #[command(flatten)]
+    account: AccountFlag,
 }
 
 /// What can be waited for.
@@ -35,7 +38,7 @@ enum Condition {
 
 /// Waits.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let jetstream = invocation.jetstream().await?;
+    let jetstream = args.account.jetstream(invocation).await?;
     let sentence = format!("the stream {}, {}", args.name, args.until.words());
     args.times
         .wait_for(&sentence, invocation, async |_| match jetstream.stream(&args.name).await {

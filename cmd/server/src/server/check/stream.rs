@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use client::health::{Tolerance, is_leaderless};
 use client::{Bounds, Check, CheckStatus, Limits, Metric};
+use cmd_base::account_flag::AccountFlag;
 use cmd_base::argument;
 use cmd_base::invocation::Invocation;
 use jetstream_api::{StreamInfo, StreamSourceInfo};
@@ -16,6 +17,8 @@ pub(crate) struct Args {
     /// The stream
     #[arg(long)]
     stream: String,
+    #[command(flatten)]
+    account: AccountFlag,
     /// Critical if a source or mirror lags by at least this many messages
     #[arg(long, value_name = "MESSAGES")]
     lag_critical: Option<u64>,
@@ -67,6 +70,13 @@ struct Demands {
 pub(super) async fn check(args: &Args, invocation: &Invocation) -> Check {
     let mut check = Check::new("stream", args.stream.clone());
     let Some(jetstream) = connect(&mut check, invocation).await else { return check };
+    let jetstream = match args.account.through(jetstream).await {
+        Ok(jetstream) => jetstream,
+        Err(error) => {
+            check.critical(error.summary());
+            return check;
+        }
+    };
     match jetstream.stream(&args.stream).await {
         Err(error) => check.critical(format!("could not load info: {error}")),
         Ok(info) => args.judge(&info, &mut check),
