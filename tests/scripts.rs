@@ -99,6 +99,11 @@ fn no_command_harms_data_in_use() {
 }
 
 #[test]
+fn doctor_names_causes_and_spares_healthy_sites() {
+    succeed(&mut script("tools/diagnosis.py"));
+}
+
+#[test]
 fn clients_log_in_with_oidc_tokens() {
     succeed(&mut script("oidc/run.py"));
 }

@@ -7,7 +7,7 @@
 use std::time::Duration;
 
 use clock::{Clock, Moment};
-use monitor_api::{Connz, Jsz, JszOptions, ServerInfo, Varz};
+use monitor_api::{Jsz, JszOptions, ServerInfo, Varz};
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, timeout};
 
@@ -134,7 +134,7 @@ pub enum Update {
 /// The answers that a sample is made of.
 pub(crate) struct Readings {
     pub(crate) varz: Varz,
-    pub(crate) connz: Connz,
+    pub(crate) connections: Connections,
     /// None when nothing was asked of JetStream.
     pub(crate) jsz: Option<JetStreamReports>,
 }
@@ -182,12 +182,7 @@ impl Source {
         let assets = readings.jsz.as_ref().map(Assets::try_from).transpose();
         let assets =
             assets.map_err(|source| Error::Malformed { address: self.name(), path: "jsz".to_owned(), source })?;
-        Ok(Sample {
-            server: Server::from(&readings.varz),
-            connections: Connections::from(readings.connz),
-            assets,
-            at: clock.mono(),
-        })
+        Ok(Sample { server: Server::from(&readings.varz), connections: readings.connections, assets, at: clock.mono() })
     }
 
     /// Takes a sample of all servers. A monitoring port reports only its own server.

@@ -155,6 +155,7 @@ pub(crate) fn assets(second: u64) -> Assets {
     let consumer = |name: &str, step: u64, ack_pending: u64, pending: u64| Consumer {
         id: ConsumerId { stream: orders.clone(), name: name.to_owned() },
         is_follower: false,
+        warning: None,
         info: ConsumerInfo {
             stream_name: "ORDERS".to_owned(),
             name: name.to_owned(),

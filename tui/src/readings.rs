@@ -95,6 +95,7 @@ impl From<Connz> for Connections {
 fn connection(info: ConnectionInfo) -> Connection {
     let ConnectionInfo { identity, activity, client, access } = info;
     Connection {
+        server: String::new(),
         cid: identity.cid,
         ip: identity.ip,
         port: identity.port,
@@ -181,6 +182,7 @@ impl Assets {
             consumers.extend(stream.consumers.into_iter().map(|consumer| Consumer {
                 id: ConsumerId { stream: id.clone(), name: consumer.info.name.clone() },
                 is_follower: !consumer.is_led,
+                warning: None,
                 info: consumer.info,
             }));
         }

@@ -13,6 +13,8 @@ use serde::de::DeserializeOwned;
 
 use crate::conn::{JetStreamReports, Query, Readings};
 use crate::error::Error;
+use crate::state::board::Row;
+use crate::state::connection::{Connection, Connections};
 use crate::state::server::Server;
 use crate::state::servers::{Latencies, ServerLinks, ServerReport};
 
@@ -130,12 +132,38 @@ impl SystemSource {
             ..ConnzOptions::default()
         };
         let varz: Varz = self.report(&target, ServerRequest::Varz, &NoOptions {}).await?;
-        let connz: Connz = self.report(&target, ServerRequest::Connz, &options).await?;
+        let links = &varz.traffic.connections;
+        let is_alone = links.routes + links.leafnodes == 0 && varz.gateway.name.is_empty();
+        let connections = if is_alone || query.server.is_some() || self.wanted.is_some() {
+            self.report::<Connz>(&target, ServerRequest::Connz, &options).await?.into()
+        } else {
+            self.all_connections(&options, query).await?
+        };
         let jsz = match query.assets.options() {
             Some(options) => Some(self.jetstream(&target, &varz, &options).await?),
             None => None,
         };
-        Ok(Readings { varz, connz, jsz })
+        Ok(Readings { varz, connections, jsz })
+    }
+
+    /// Returns the first connections of all servers together. The diagnosis names a server that does not respond.
+    async fn all_connections(&self, options: &ConnzOptions, query: &Query) -> Result<Connections, Error> {
+        let roll_call = RollCall::take(&self.connection, Duration::ZERO).await?;
+        let count = Some(roll_call.servers().count());
+        let answers =
+            ask_servers::<Connz>(&self.connection, ServerRequest::Connz, options, &ServerSelection::All, count).await?;
+        let mut total = 0_u64;
+        let mut rows = Vec::new();
+        for ServerAnswer { server, report, .. } in answers {
+            let subject = ServerRequest::Connz.subject(&server.name);
+            let own =
+                Connections::from(report.map_err(|error| Error::Declined { subject, reason: error.description })?);
+            total = total.saturating_add(own.total);
+            let row = |it| Row { connection: Connection { server: server.name.clone(), ..it }, rates: None };
+            rows.extend(own.list.into_iter().map(row));
+        }
+        client::sort::by(&mut rows, crate::columns::comparison(query.sort.server_name()));
+        Ok(Connections { total, list: rows.into_iter().take(query.limit as usize).map(|row| row.connection).collect() })
     }
 
     /// Queries the JetStream cluster that a server belongs to or leads to, or else the server alone.

@@ -162,7 +162,7 @@ fn find_pending(board: &Board, found: &mut Vec<Warning>) {
         }
         let text = format!(
             "connection {}{} has {} pending, {percent}% of its limit",
-            connection.cid,
+            connection.title(),
             named(&connection.client.name),
             bytes(connection.pending_bytes, false),
         );
@@ -179,7 +179,7 @@ fn find_rate_limited(board: &Board, found: &mut Vec<Warning>) {
         count => format!(", like {count} more"),
     };
     let name = named(&first.client.name);
-    found.push(warning(format!("connection {}{name}{user} waits for a rate limit{others}", first.cid)));
+    found.push(warning(format!("connection {}{name}{user} waits for a rate limit{others}", first.title())));
 }
 
 fn named(name: &str) -> String {

@@ -13,6 +13,9 @@ type Column = super::Column<Row>;
 impl Listed for Row {
     const COLUMNS: &'static [Column] = &[
         Column::computed("HOST", 0, |app, row| app.host_of(row)).filters_as(&["host", "ip"]).searched(),
+        Column::text("SERVER", 0, |row| &row.connection.server)
+            .filters_as(&["server"])
+            .shown_if(|_, rows| rows.iter().any(|row| !row.connection.server.is_empty())),
         Column::integer("CID", 0, |row| row.connection.cid).sorts_by("cid", Self::break_tie).filters_as(&["cid"]),
         Column::text("NAME", 2, |row| &row.connection.client.name)
             .sorts_as("name")
@@ -79,12 +82,15 @@ impl Listed for Row {
 
     const NAMES: Names = Names {
         orders: &SortKey::NAMES,
-        texts: &["host", "ip", "name", "account", "acc", "user", "lang", "version", "reason", "subject"],
+        texts: &["host", "ip", "name", "account", "acc", "user", "lang", "version", "reason", "subject", "server"],
         numbers: &["cid", "subs", "pending", "msgs_to", "msgs_from", "bytes_to", "bytes_from", "rtt"],
     };
 
     fn break_tie(&self, other: &Self) -> Ordering {
-        self.connection.cid.cmp(&other.connection.cid)
+        self.connection
+            .cid
+            .cmp(&other.connection.cid)
+            .then_with(|| self.connection.server.cmp(&other.connection.server))
     }
 }
 

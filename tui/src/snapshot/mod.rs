@@ -187,7 +187,8 @@ fn push_table(text: &mut String, app: &App) {
     let name_width = width_of(rows.iter().map(|row| row.connection.client.name.as_str()));
     let name_width = if name_width == 0 { 0 } else { name_width.max("NAME".len()) + 2 };
     let has_subjects = app.query().has_subscriptions;
-    let mut push_line = |host: &str, cid: &str, name: &str, cells: &[String; 10], subjects: &str| {
+    let server_width = width_of(rows.iter().map(|row| row.connection.server.as_str()));
+    let mut push_line = |host: &str, cid: &str, name: &str, cells: &[String; 10], server: &str, subjects: &str| {
         let mut line = format!("  {host:host_width$}  {cid:<6} ");
         if name_width > 0 {
             line += &format!("{name:name_width$} ");
@@ -195,19 +196,22 @@ fn push_table(text: &mut String, app: &App) {
         for (cell, TopColumn { width, .. }) in cells.iter().zip(COLUMNS) {
             line += &format!("{cell:width$}  ");
         }
+        if server_width > 0 {
+            line += &format!("{server:0$}  ", server_width.max("SERVER".len()));
+        }
         line += subjects;
         text.push_str(line.trim_end());
         text.push('\n');
     };
     let titles = COLUMNS.map(|column| column.title.to_owned());
     let subjects = if has_subjects { "SUBSCRIPTIONS" } else { "" };
-    push_line("HOST", "CID", "NAME", &titles, subjects);
+    push_line("HOST", "CID", "NAME", &titles, "SERVER", subjects);
     for (row, host) in rows.iter().zip(&hosts) {
         let connection = &row.connection;
         let name = clean(&connection.client.name);
         let subjects = if has_subjects { clean(&connection.subjects.join(", ")).into_owned() } else { String::new() };
         let cid = connection.cid.to_string();
-        push_line(host, &cid, &name, &cells(app, row), &subjects);
+        push_line(host, &cid, &name, &cells(app, row), &clean(&connection.server), &subjects);
     }
 }
 
@@ -364,6 +368,8 @@ struct ServerSnapshot {
 
 #[derive(Debug, Serialize)]
 struct ConnectionSnapshot {
+    #[serde(skip_serializing_if = "String::is_empty")]
+    server: String,
     cid: u64,
     ip: String,
     port: u16,
@@ -497,6 +503,7 @@ fn connection_snapshot(app: &App, row: &Row) -> ConnectionSnapshot {
     let client = &connection.client;
     let host = app.host_of(row);
     ConnectionSnapshot {
+        server: connection.server.clone(),
         cid: connection.cid,
         ip: connection.ip.clone(),
         port: connection.port,

@@ -3,6 +3,7 @@
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::time::Duration;
 
+use client::diagnosis::Cause;
 use client::health::{full_percent, is_at_ack_limit};
 use client::switches;
 use clock::Moment;
@@ -133,7 +134,36 @@ pub struct Consumer {
     pub id: ConsumerId,
     /// Whether the report is that of a follower, which knows neither the backlog nor the clients.
     pub is_follower: bool,
+    /// Why the last diagnosis warns of it.
+    pub warning: Option<Cause>,
     pub info: ConsumerInfo,
+}
+
+/// `None` for what each sample shows itself, and is more recent there.
+const fn state_of(cause: Cause) -> Option<&'static str> {
+    Some(match cause {
+        Cause::FilterMatchesNothing => "no match",
+        Cause::NoPullRequests => "no pulls",
+        Cause::Backoff => "backoff",
+        Cause::Redelivering | Cause::Repeats => "redelivers",
+        Cause::PoisonMessage => "poison",
+        Cause::SwitchIgnored => "metadata",
+        Cause::LosesMessages => "loses msgs",
+        Cause::LateAcks => "late acks",
+        Cause::GaveUp | Cause::StoredDeadLetters => "gave up",
+        Cause::NoQuorum
+        | Cause::Paused
+        | Cause::StartsLater
+        | Cause::DeadLettersWait
+        | Cause::StuckKey
+        | Cause::MaxAckPending
+        | Cause::DelayedNaks
+        | Cause::NoSubscriber
+        | Cause::AwaitingAcks
+        | Cause::HeldBack
+        | Cause::Advancing
+        | Cause::CaughtUp => return None,
+    })
 }
 
 impl Consumer {
@@ -156,6 +186,8 @@ impl Consumer {
             "stuck key"
         } else if is_at_ack_limit(&self.info) {
             "ack limit"
+        } else if let Some(state) = self.warning.and_then(state_of) {
+            state
         } else if self.info.push_bound {
             "bound"
         } else if self.mode() == "push" {

@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
+use client::diagnosis::Severity;
 use clock::Moment;
 
 use super::advisories::Advisories;
@@ -35,11 +36,14 @@ impl Row {
     }
 }
 
-impl Keyed for Row {
-    type Key = u64;
+/// The server and the number of a connection.
+pub(crate) type ConnectionKey = (String, u64);
 
-    fn key(&self) -> u64 {
-        self.connection.cid
+impl Keyed for Row {
+    type Key = ConnectionKey;
+
+    fn key(&self) -> ConnectionKey {
+        (self.connection.server.clone(), self.connection.cid)
     }
 }
 
@@ -58,7 +62,7 @@ pub(crate) struct Board {
     /// Connections of the server, of which `rows` may be a part.
     pub(crate) total: u64,
     pub(crate) rows: Vec<Row>,
-    pub(crate) trends: Trends<u64>,
+    pub(crate) trends: Trends<ConnectionKey>,
     pub(crate) rates: Option<Rates>,
     pub(crate) traffic_trend: Trends<()>,
     pub(crate) growth: Growth,
@@ -107,10 +111,24 @@ impl Board {
         self.trends.add(&self.rows, at);
         if let Some(assets) = assets {
             self.assets.get_or_insert_default().apply(assets, at);
+            self.mark_consumers();
         }
         self.total = connections.total;
         self.server = server;
         self.taken = Some(at);
+    }
+
+    /// Gives each consumer the cause for which the diagnosis warns of it.
+    pub(crate) fn mark_consumers(&mut self) {
+        let findings = self.findings.iter().flat_map(|it| &it.diagnosis).flat_map(|diagnosis| &diagnosis.findings);
+        // The worst finding of a consumer comes first, and must be the one that stays.
+        let warned = findings.rev().filter(|it| it.severity != Severity::Notice).map(|it| &it.about);
+        let causes: HashMap<_, _> = warned.map(|it| ([&it.account, &it.stream, &it.consumer], &it.cause)).collect();
+        for ConsumerRow { consumer, .. } in self.assets.iter_mut().flat_map(|assets| &mut assets.consumers) {
+            let id = &consumer.id;
+            let cause = causes.get(&[&id.stream.account, &id.stream.name, &id.name]);
+            consumer.warning = cause.and_then(|cause| serde_json::from_value(cause.as_str().into()).ok());
+        }
     }
 
     /// Forgets what is known about the monitored server, and shows `server` until the next sample.
@@ -137,11 +155,12 @@ fn growth(before: &Server, now: &Server) -> Growth {
 
 /// Pairs the connections with what was counted for them before.
 fn rows(list: Vec<Connection>, passed: Option<Duration>, before: &[Row]) -> Vec<Row> {
-    let earlier: HashMap<u64, Traffic> =
-        before.iter().map(|row| (row.connection.cid, row.connection.traffic)).collect();
+    let earlier: HashMap<(&str, u64), Traffic> =
+        before.iter().map(|Row { connection: it, .. }| ((it.server.as_str(), it.cid), it.traffic)).collect();
     list.into_iter()
         .map(|connection| {
-            let rates = passed.and_then(|span| connection.traffic.rates_since(earlier.get(&connection.cid)?, span));
+            let before = earlier.get(&(connection.server.as_str(), connection.cid)).copied();
+            let rates = passed.and_then(|span| connection.traffic.rates_since(&before?, span));
             Row { connection, rates }
         })
         .collect()

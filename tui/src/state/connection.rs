@@ -66,6 +66,8 @@ pub struct Connections {
 /// One client connection.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Connection {
+    /// The name of its server, in a list of several servers.
+    pub server: String,
     /// Number of the connection on its server.
     pub cid: u64,
     /// Address that it came from.
@@ -100,6 +102,15 @@ pub struct Connection {
 }
 
 impl Connection {
+    /// Its number, with its server if the list has several.
+    pub fn title(&self) -> String {
+        if self.server.is_empty() {
+            self.cid.to_string()
+        } else {
+            format!("{} of {}", self.cid, crate::format::clean(&self.server))
+        }
+    }
+
     /// `ip:port`, with brackets around an IPv6 address.
     pub fn address(&self) -> String {
         if self.ip.contains(':') {

@@ -46,7 +46,7 @@ fn content(app: &App, theme: Theme) -> Option<(String, Vec<Line<'static>>, Vec<S
         Screen::Overview | Screen::Connections => {
             let rows = app.visible_rows();
             let row = app.selected_index(&rows).and_then(|index| rows.get(index))?;
-            Some((format!("connection {}", row.connection.cid), lines(app, row, theme), board.trends.of(*row)))
+            Some((format!("connection {}", row.connection.title()), lines(app, row, theme), board.trends.of(*row)))
         }
         Screen::Servers => {
             let row = app.selected_server()?;

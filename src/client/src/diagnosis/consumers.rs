@@ -6,7 +6,7 @@ use clock::{Timestamp, plain_duration};
 use jetstream_api::history::Tally;
 use jetstream_api::switches::{DEAD_LETTER_KEY, dead_letter};
 use jetstream_api::{ConsumerConfig, ConsumerInfo, PriorityPolicy, ReplayPolicy, StreamInfo};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::history::{DEAD_LETTER_ADVICE, by_age, troubles};
 use super::{Finding, Observation, Rule, Severity, leaks};
@@ -26,7 +26,7 @@ const UNKNOWN_POLL_MAX: Duration = Duration::from_secs(150);
 const POISON_DELIVERIES: u64 = 5;
 
 /// The state of a consumer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Cause {
     /// It has no leader.

@@ -20,7 +20,7 @@ const FRAME_ROWS: u16 = 14;
 /// How each list is shown.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Lists {
-    pub(crate) connections: List<u64>,
+    pub(crate) connections: List<crate::state::board::ConnectionKey>,
     pub(crate) streams: List<StreamId>,
     pub(crate) consumers: List<ConsumerId>,
     pub(crate) servers: List<String>,

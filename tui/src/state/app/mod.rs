@@ -246,6 +246,7 @@ impl App {
             self.connection_flags.add_to_findings(&mut diagnosis.findings);
         }
         self.live.findings = Some(findings);
+        self.live.mark_consumers();
     }
 
     /// Takes in a new sample of all servers.
@@ -591,7 +592,7 @@ impl App {
             if self.overlay != Overlay::Detail && self.has_selection() { Overlay::Detail } else { Overlay::None };
     }
 
-    /// One step back: a panel, then the filter, then the stream whose consumers are shown.
+    /// One step back: a panel, then the filter, then the stream whose consumers are shown, or the chosen server.
     fn back(&mut self) {
         if self.overlay != Overlay::None {
             self.overlay = Overlay::None;
@@ -599,6 +600,8 @@ impl App {
             self.drop_filter();
         } else if self.lists.scope.is_some() {
             self.leave_for(Screen::Streams);
+        } else if self.screen.lists_connections() {
+            self.query.server = None;
         }
     }
 
