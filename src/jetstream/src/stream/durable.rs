@@ -12,7 +12,6 @@ use super::Stream;
 use super::batch::StreamNames;
 use super::in_flight::{Entry, Extra, HeldAck, InFlight, Outcome};
 use super::message::store_error;
-use super::republish::Republisher;
 use crate::environment::StreamContext;
 
 /// Scheduled messages that are published in one turn.
@@ -167,15 +166,10 @@ impl Stream {
         if entry.outcome == Outcome::Skipped {
             self.record_left(seq);
         }
+        if let Some(republished) = extra.and_then(|extra| extra.republished.as_ref()) {
+            republished.send(context);
+        }
         if entry.outcome == Outcome::Stored {
-            if let Some(transform) = &self.rules.republish {
-                Republisher::new(transform, &self.config, self.store.as_mut(), &mut self.loaded).send(
-                    seq,
-                    subject,
-                    extra.map_or(0, |extra| extra.previous_seq),
-                    context,
-                );
-            }
             self.consumers.set.handle_stored(seq, subject);
         }
         replaced

@@ -6,6 +6,7 @@ use jetstream_api::headers::Rollup;
 use store::{Filter, Position};
 
 use super::counter::Running;
+use super::republish::Republished;
 use crate::header_block::write_decimal;
 use crate::outputs::Outputs;
 
@@ -32,8 +33,7 @@ pub(super) struct Extra {
     pub(super) rollup: Option<Rollup>,
     /// The schedule that is over with this message; empty for none.
     pub(super) ended_schedule: Vec<u8>,
-    /// The last sequence on its subject before it; for republishing.
-    pub(super) previous_seq: u64,
+    pub(super) republished: Option<Box<Republished>>,
     /// The first sequence of the atomic batch that it ends.
     pub(super) batch_first: Option<u64>,
     /// The fast batch that it is part of.
@@ -169,6 +169,14 @@ impl InFlight {
     pub(super) fn count_on(&self, subject: &[u8]) -> u64 {
         let stored = self.entries.iter().filter(|entry| entry.outcome == Outcome::Stored);
         stored.filter(|entry| self.subject(entry) == subject).count() as u64
+    }
+
+    /// Notes that the messages from a sequence on count as never stored.
+    pub(super) fn take_back(&mut self, first: u64) {
+        self.purge(|seq, _| seq >= first);
+        for extra in self.entries.iter_mut().filter(|entry| entry.seq >= first).flat_map(|entry| &mut entry.extra) {
+            extra.republished = None;
+        }
     }
 
     /// Notes that messages were purged; whoever sent them is still acknowledged.

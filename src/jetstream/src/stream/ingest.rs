@@ -16,6 +16,7 @@ use super::dead_letters::remove_transport_headers;
 use super::fast_batch::FastReply;
 use super::in_flight::{Extra, Outcome};
 use super::message::{Message, Place, Refused, parse_rollup, store_error, stored_headers};
+use super::republish::Republished;
 use super::rules::may_roll_up;
 use crate::environment::{Footprint, StreamContext};
 use crate::header_block::{self, Fields, text};
@@ -206,10 +207,8 @@ impl Stream {
             self.in_flight.push(self.last.seq, position, &message.subject, reply, Outcome::Skipped, extra);
             return Ok(self.last.seq);
         }
-        if self.rules.republish.is_some() {
-            let previous_seq = self.checks().last_seq_on(&message.subject)?;
-            extra.get_or_insert_default().previous_seq = previous_seq;
-        }
+        let previous_seq =
+            if self.rules.republish.is_some() { self.checks().last_seq_on(&message.subject)? } else { 0 };
         settle_ttl(&self.config, &mut message)?;
         let new = NewMessage { subject: &message.subject, headers: &message.headers, payload: &message.payload };
         let appended = match place {
@@ -217,6 +216,10 @@ impl Stream {
             Place::At { seq, timestamp } => self.store.append_at(new, seq, timestamp),
         };
         let appended = appended.map_err(|error| store_error(&error))?;
+        if let Some(transform) = &self.rules.republish {
+            extra.get_or_insert_default().republished =
+                Republished::new(transform, &self.config, new, appended, previous_seq, context);
+        }
         self.last.advance(appended.seq, message.fields.msg_id);
         self.remember_id(message.fields.msg_id, context);
         record_counter(&mut self.counters, self.last.seq, &message.subject, &mut extra);

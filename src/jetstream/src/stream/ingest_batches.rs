@@ -142,7 +142,7 @@ impl Stream {
     /// Removes what was stored of a batch that can't be stored as a whole. Its ids go too, or the publisher's next attempt
     /// would be refused as a duplicate of messages that are not there.
     pub(super) fn take_back(&mut self, first: u64) {
-        self.in_flight.purge(|seq, _| seq >= first);
+        self.in_flight.take_back(first);
         self.dedupe.revoke_from(first);
         self.store.revoke_message_ids(first);
         for seq in first..=self.last.seq {

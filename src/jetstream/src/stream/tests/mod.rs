@@ -22,6 +22,7 @@ use crate::input::{Input, InputKind};
 use crate::instant_log::{InstantLog, as_leader};
 use crate::outputs::Outputs;
 
+mod bursts;
 mod clock_jumps;
 mod failing_reads;
 mod from_memory;

@@ -1,0 +1,52 @@
+//! Messages that share a round have the effects of messages that come one after another.
+
+use jetstream_api::{Republish, StorageType, StreamConfig};
+
+use super::{Bench, Published, on_disk};
+use crate::environment::StreamContext;
+use crate::input::{Input, InputKind};
+use crate::instant_log::as_leader;
+use crate::stream::Stream;
+
+fn publish(stream: &mut Stream, subject: &str, header: &str, context: &mut StreamContext<'_>) {
+    let headers = format!("NATS/1.0\r\n{header}\r\n\r\n");
+    let (subject, headers) = (subject.as_bytes(), headers.as_bytes());
+    stream.handle(&Input { kind: InputKind::Publish, subject, reply: b"reply", headers, payload: b"v" }, context);
+}
+
+fn sync(stream: &mut Stream, context: &mut StreamContext<'_>) {
+    while let Some(sync) = stream.start_sync(context) {
+        stream.handle_synced(sync.run(), context);
+    }
+}
+
+/// Publishes on `s.KEY` for each character of `keys`.
+fn round(bench: &mut Bench, keys: &str, header: &str) -> Published {
+    bench.context(|stream, context| {
+        keys.chars().for_each(|key| publish(stream, &format!("s.{key}"), header, context));
+        sync(stream, context);
+    })
+}
+
+fn in_files_and_memory(change: fn(&mut StreamConfig)) -> [Bench; 2] {
+    let in_memory = Bench::new(|config| {
+        config.storage = StorageType::Memory;
+        change(config);
+    });
+    [on_disk(change), in_memory]
+}
+
+#[test]
+fn values_that_are_replaced_at_once_are_republished() {
+    fn test() {
+        for mut bench in in_files_and_memory(|config| {
+            config.max_msgs_per_subject = 1;
+            config.republish = Some(Republish { src: "s.>".to_owned(), dest: "to.>".to_owned(), headers_only: false });
+        }) {
+            let sent = round(&mut bench, "aaba", "A: b");
+            assert_eq!(sent.iter().filter_map(|(to, ..)| to.strip_prefix("to.")).collect::<String>(), "aaba");
+        }
+    }
+    test();
+    as_leader(test);
+}
