@@ -36,6 +36,8 @@ pub(crate) struct InFlight {
     pub(crate) len: u64,
     /// The message before it on its subject; 0 if there is none, or it is not known.
     pub(crate) previous_seq: u64,
+    /// Whether it replaces the earlier messages of its subject.
+    pub(crate) is_rollup: bool,
     /// Whether it was removed before it became durable.
     is_removed: bool,
 }
@@ -102,7 +104,7 @@ impl Ledger {
         let position = self.assign();
         self.in_flight_msgs += 1;
         self.in_flight_bytes += len;
-        self.in_flight.push_back(InFlight { position, seq, len, previous_seq, is_removed: false });
+        self.in_flight.push_back(InFlight { position, seq, len, previous_seq, is_rollup: false, is_removed: false });
         position
     }
 
@@ -119,6 +121,13 @@ impl Ledger {
     /// Live messages in flight, ascending.
     pub(crate) fn iter_in_flight(&self) -> impl Iterator<Item = &InFlight> {
         self.in_flight.iter().filter(|message| !message.is_removed)
+    }
+
+    /// Notes that the last message is a rollup, in case it is in flight.
+    pub(crate) fn mark_rollup(&mut self) {
+        if let Some(message) = self.in_flight.back_mut() {
+            message.is_rollup = true;
+        }
     }
 
     /// Notes that a message was removed, in case it is in flight.

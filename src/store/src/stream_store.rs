@@ -54,6 +54,10 @@ macro_rules! stream_store {
             /// On a replica: [`crate::Error::Missing`], or the disk fails.
             fn hold_messages(&mut self) -> Result<HeldMessages>;
 
+            /// Notes that the last message replaces the earlier ones of its subject. If the limits need their room, the store
+            /// removes them as soon as that message is durable.
+            fn mark_rollup(&mut self) {}
+
             /// Opens or copies the block that [`HeldMessages::next_message`] needs.
             fn keep_next_block(&mut self, held: &HeldMessages);
 
@@ -105,6 +109,10 @@ macro_rules! stream_store {
 
             fn hold_messages(&mut self) -> Result<HeldMessages> {
                 HeldMessages::of(self)
+            }
+
+            fn mark_rollup(&mut self) {
+                crate::blocks::mark_rollup(self);
             }
 
             fn keep_next_block(&mut self, held: &HeldMessages) {

@@ -4,8 +4,8 @@
 //! republished, consumers hear of it, and its publisher gets the acknowledgement.
 
 use clock::{Moment, Timestamp};
-use jetstream_api::ApiError;
 use jetstream_api::headers::Rollup;
+use jetstream_api::{ApiError, DiscardPolicy};
 use store::{Filter, Position, Purge, SyncOutcome, SyncRequest};
 
 use super::Stream;
@@ -185,9 +185,12 @@ impl Stream {
         let schedule = Some(&extra.ended_schedule).filter(|subject| !subject.is_empty());
         // A later message on that subject may be a new schedule.
         let schedule = schedule.map(|subject| Purge::Matching { filter: Filter::new(subject), below: Some(seq) });
+        // Near its totals, the store has removed them already, and that is not durable either.
+        let has_totals = self.config.msgs_max().or(self.config.bytes_max()).is_some();
+        let may_have_removed = has_totals && self.config.discard == DiscardPolicy::Old && !self.rounds.are_held();
         for purge in [rollup, schedule].into_iter().flatten() {
             let purged = self.store.purge(&purge)?;
-            if purged.msgs > 0 {
+            if purged.msgs > 0 || may_have_removed {
                 self.removed = purged.position;
             }
         }

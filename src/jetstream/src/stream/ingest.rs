@@ -5,8 +5,8 @@
 
 use std::borrow::Cow;
 
-use jetstream_api::headers::{self, MessageTtl, parse_ttl};
-use jetstream_api::{ApiError, ErrorCode, PubAckResponse, RetentionPolicy, StreamConfig};
+use jetstream_api::headers::{self, MessageTtl, Rollup, parse_ttl};
+use jetstream_api::{ApiError, ErrorCode, PubAckResponse, RetentionPolicy, StorageType, StreamConfig};
 use store::NewMessage;
 
 use super::Stream;
@@ -230,6 +230,15 @@ impl Stream {
             schedules.await_durable(ended);
         }
         self.replace_in_round(&message.subject, &mut extra)?;
+        if extra.as_ref().is_some_and(|extra| extra.rollup == Some(Rollup::Subject)) {
+            // It makes room before the limits count the next message.
+            self.store.mark_rollup();
+            // Memory has no sync to wait for. But an atomic batch may still be taken back.
+            if self.config.storage == StorageType::Memory && message.fields.batch.id.is_empty() {
+                let rollup = Extra { rollup: Some(Rollup::Subject), ..Extra::default() };
+                self.replace(appended.seq, &message.subject, &rollup).map_err(|error| store_error(&error))?;
+            }
+        }
         self.in_flight.push(appended.seq, appended.position, &message.subject, reply, Outcome::Stored, extra);
         Ok(appended.seq)
     }

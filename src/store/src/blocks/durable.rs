@@ -200,6 +200,7 @@ impl<B: Backing> BlockStore<B> {
     /// Limits count only durable messages. If a message in flight pushed out an acknowledged one, a crash could lose
     /// both.
     pub(super) fn settle(&mut self, to: Position) -> Result<()> {
+        settle_rollups(self, to)?;
         let settled = self.ledger.advance(to);
         self.enforce_per_subject(&settled)?;
         self.enforce_totals()?;
@@ -322,6 +323,36 @@ impl<B: Backing> BlockStore<B> {
         }
         Ok(())
     }
+}
+
+/// Settles one message after another, if the stream is above its totals and rollups are among them.
+///
+/// Each rollup makes room for the next message. If the totals acted on the whole round first, they would push out the
+/// messages of other subjects, for the sake of messages that are about to be replaced.
+fn settle_rollups<B: Backing>(store: &mut BlockStore<B>, to: Position) -> Result<()> {
+    let limits = store.config.limits;
+    let is_above = limits.msgs_max.is_some_and(|max| store.catalog.msgs() > max)
+        || limits.bytes_max.is_some_and(|max| store.catalog.bytes() > max);
+    let due = || store.ledger.iter_in_flight().take_while(|message| message.position <= to);
+    if !is_above || limits.refuses_new || !due().any(|message| message.is_rollup) {
+        return Ok(());
+    }
+    let due: Vec<_> = due().map(|message| (message.position, message.seq, message.is_rollup)).collect();
+    let mut hidden = store.catalog.hidden_by_subject(&store.ledger);
+    for (position, seq, is_rollup) in due {
+        store.ledger.advance(position);
+        let Some(subject) = store.catalog.subject_in_flight(seq).map(<[u8]>::to_vec) else { continue };
+        let Some(later) = hidden.get_mut(&subject) else { continue };
+        *later -= 1;
+        if let Some(max) = limits.msgs_per_subject_max {
+            store.trim_subject(&subject, max.saturating_add(*later))?;
+        }
+        store.enforce_totals()?;
+        if is_rollup {
+            store.trim_subject(&subject, 1 + *later)?;
+        }
+    }
+    Ok(())
 }
 
 /// Removes the predecessor of a durable message on its subject, if subjects keep one message, as in most buckets.

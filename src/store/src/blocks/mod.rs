@@ -378,3 +378,8 @@ fn keep_tail_lengths(catalog: &Catalog, backing: &mut impl Backing) {
         backing.keep_tail_lengths(plain);
     }
 }
+
+/// See [`StreamStore::mark_rollup`](crate::StreamStore::mark_rollup).
+pub(crate) fn mark_rollup<B: Backing>(store: &mut BlockStore<B>) {
+    store.ledger.mark_rollup();
+}

@@ -50,3 +50,27 @@ fn values_that_are_replaced_at_once_are_republished() {
     test();
     as_leader(test);
 }
+
+#[test]
+fn rollups_leave_the_same_messages_however_they_are_cut_into_rounds() {
+    fn test() {
+        let mut rng = clock::Rng::seeded(1);
+        for _ in 0..20 {
+            let keys: String = (0..24).map(|_| char::from(b"aaaaabcdef"[(rng.next_u64() % 10) as usize])).collect();
+            let mut results = std::collections::BTreeSet::new();
+            for length in [1, 6, 24] {
+                for mut bench in in_files_and_memory(|config| (config.max_msgs, config.allow_rollup_hdrs) = (5, true)) {
+                    for start in (0..24).step_by(length) {
+                        assert_eq!(round(&mut bench, &keys[start..start + length], "Nats-Rollup: sub").len(), length);
+                    }
+                    results.insert(Vec::from_iter(
+                        (1..=24).filter(|seq| bench.stream.store.load_seq(*seq).unwrap().is_some()),
+                    ));
+                }
+            }
+            assert_eq!(results.len(), 1, "{keys}: {results:?}");
+        }
+    }
+    test();
+    as_leader(test);
+}
