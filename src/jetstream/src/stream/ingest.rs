@@ -128,7 +128,7 @@ impl Stream {
                 self.duplicate_sample.compare(self.store.as_mut(), seq, &message.subject, &message.payload, now);
             }
             checked?;
-            self.checks().after_id(&fields)?;
+            self.checks().after_id(&message.subject, &fields)?;
             remove_transport_headers(message);
         }
         let mut extra = None;

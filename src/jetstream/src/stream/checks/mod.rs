@@ -51,8 +51,9 @@ impl Checks<'_> {
         let increment = self.check_increment(&fields, &message.payload)?;
         self.check_expected_stream(&fields)?;
         self.check_ttl_allowed(&fields)?;
-        self.check_expected_subject_seq(&message.subject, &fields)?;
-        self.check_expected_seq(&fields)?;
+        if !self.prefers_duplicates() {
+            self.check_sequences(&message.subject, &fields)?;
+        }
         schedule::check(self.config, message, now)?;
         self.check_scheduler(&message.subject, &fields)?;
         check_source(&fields)?;
@@ -61,9 +62,22 @@ impl Checks<'_> {
 
     /// Checks the headers that come after the id. A publisher that repeats a stored message would otherwise get the error that its
     /// condition fails, and take the message for lost.
-    pub(super) fn after_id(&self, fields: &Fields<'_>) -> Result<(), ApiError> {
+    pub(super) fn after_id(&mut self, subject: &[u8], fields: &Fields<'_>) -> Result<(), ApiError> {
+        if self.prefers_duplicates() {
+            self.check_sequences(subject, fields)?;
+        }
         self.check_expected_msg_id(fields)?;
         self.check_rollup(fields)
+    }
+
+    /// Observed: nats-server 2.15.1 checks the ID before the expected sequences only in a replicated stream.
+    fn prefers_duplicates(&self) -> bool {
+        self.config.num_replicas > 1
+    }
+
+    fn check_sequences(&mut self, subject: &[u8], fields: &Fields<'_>) -> Result<(), ApiError> {
+        self.check_expected_subject_seq(subject, fields)?;
+        self.check_expected_seq(fields)
     }
 
     /// Turns an increment into the next value of its counter.

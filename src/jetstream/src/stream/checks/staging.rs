@@ -103,6 +103,7 @@ impl Checks<'_> {
         if !message.headers.is_empty() {
             self.check_staged_seq(stage, &fields)?;
             self.check_staged_subject_seq(stage, &message.subject, &fields)?;
+            self.check_expected_msg_id(&fields)?;
             schedule::check(self.config, message, context.now.wall)?;
             is_schedule = !fields.schedule.pattern.is_empty();
             self.check_staged_scheduler(stage, &message.subject, &fields)?;

@@ -74,3 +74,29 @@ fn rollups_leave_the_same_messages_however_they_are_cut_into_rounds() {
     test();
     as_leader(test);
 }
+
+#[test]
+fn a_repeated_conditional_publish_is_a_duplicate_in_a_replicated_stream() {
+    for (replicas, response) in [(1, "wrong last sequence"), (3, "duplicate")] {
+        for condition in ["Nats-Expected-Last-Sequence", "Nats-Expected-Last-Subject-Sequence"] {
+            let window = jetstream_api::Nanos::from_secs(60);
+            let mut bench = Bench::new(|config| (config.num_replicas, config.duplicate_window) = (replicas, window));
+            let sent = round(&mut bench, "aa", &format!("Nats-Msg-Id: 1\r\n{condition}: 0"));
+            assert!(sent.iter().any(|(.., payload)| payload.contains(response)), "{sent:?}");
+        }
+    }
+}
+
+#[test]
+fn a_fast_batch_checks_the_expected_message_id() {
+    for (expected, stored) in [("mine", 1), ("theirs", 2)] {
+        let mut bench = Bench::new(|config| config.allow_batched = true);
+        round(&mut bench, "a", "Nats-Msg-Id: theirs");
+        let headers = format!("NATS/1.0\r\nNats-Expected-Last-Msg-Id: {expected}\r\n\r\n");
+        let reply = b"in.b.10.fail.1.0.$FI";
+        let input =
+            Input { kind: InputKind::Publish, subject: b"s.a", reply, headers: headers.as_bytes(), payload: b"" };
+        bench.context(|stream, context| stream.handle(&input, context));
+        assert_eq!(bench.stream.store.state().msgs, stored);
+    }
+}
