@@ -112,7 +112,9 @@ impl InFlight {
             Purge::All => (Filter::all(), None),
             Purge::Below(seq) => (Filter::all(), Some(*seq)),
             Purge::Matching { filter, below } => (filter.clone(), *below),
-            Purge::Keeping { filter, .. } => (filter.clone(), None),
+            // Conditions are about the last message of a subject, and a purge of that subject keeps it.
+            Purge::Keeping { filter, keep: 1.. } if filter.literal().is_some() => (filter.clone(), Some(0)),
+            Purge::Keeping { filter, keep } => (filter.clone(), Some((last_seq + 1).saturating_sub(*keep))),
         };
         let last_seq = below.map_or(last_seq, |below| last_seq.min(below.saturating_sub(1)));
         debug_assert!(self.purges.back().is_none_or(|last| last.position < position), "purges are in order");

@@ -4,8 +4,8 @@
 //! or its leadership ends midway, the client gets no success, and the newer ones are left for the next request.
 
 use jetstream_api::request::PurgeRequest;
-use jetstream_api::{ApiError, check_purge};
-use store::Filter;
+use jetstream_api::{ApiError, ErrorCode, check_purge};
+use store::{Filter, Position};
 
 use super::Stream;
 use super::remove::{Purged, purge_part};
@@ -21,8 +21,10 @@ const FILTERED_WORK: u64 = 31;
 #[derive(Debug)]
 pub struct PurgeSteps {
     request: PurgeRequest,
-    /// The last sequence at the first step. Later messages stay, unless the request keeps only a number of them.
+    /// The last sequence at the first step. Later messages stay, and `keep` does not count those that are durable.
     last_seq: Option<u64>,
+    /// The last change before the request.
+    preceding: Option<Position>,
     /// Where the next step begins; 0 before the first.
     from: u64,
     /// The last step, until its messages are counted.
@@ -32,7 +34,7 @@ pub struct PurgeSteps {
 
 impl PurgeSteps {
     pub fn new(request: PurgeRequest) -> Self {
-        Self { request, last_seq: None, from: 0, uncounted: None, msgs: 0 }
+        Self { request, last_seq: None, preceding: None, from: 0, uncounted: None, msgs: 0 }
     }
 
     /// Takes the next step. Returns the result of the whole purge with the last one, and otherwise is due again after a
@@ -42,6 +44,12 @@ impl PurgeSteps {
     /// As [`Stream::purge`]. The earlier steps have taken effect.
     pub fn step(&mut self, stream: &mut Stream, context: &mut StreamContext<'_>) -> Result<Option<Purged>, ApiError> {
         check_purge(&stream.config, &self.request)?;
+        let last_seq = *self.last_seq.get_or_insert(stream.last.seq);
+        // `keep` counts durable messages, or a crash could take the kept ones. Those that came before the request must count.
+        let preceding = *self.preceding.get_or_insert(stream.store.assigned());
+        if self.request.keep > 0 && !stream.rounds.are_held() && !stream.is_settled(preceding) {
+            return Ok(None);
+        }
         if let Some(step) = self.uncounted {
             // A leader that ran ahead would fill the log with steps, and messages would wait for all of them.
             if stream.rounds.has_purge_step() {
@@ -51,9 +59,13 @@ impl PurgeSteps {
             self.uncounted = None;
         }
         let filter = Filter::new(self.request.filter.as_bytes());
-        let last_seq = *self.last_seq.get_or_insert(stream.last.seq);
+        let mut keep = self.request.keep;
+        if keep > 0 && last_seq < stream.last.seq {
+            let later = stream.store.count_matches(std::slice::from_ref(&filter), last_seq + 1);
+            keep = keep.saturating_add(later.map_err(|error| ErrorCode::StreamGeneral.because(error))?);
+        }
         let to = if self.request.seq == 0 { last_seq } else { last_seq.min(self.request.seq - 1) };
-        if let Some(end) = self.next_end(stream, &filter, to) {
+        if let Some(end) = self.next_end(stream, &filter, to, keep) {
             let step = PurgeRequest { seq: end + 1, keep: 0, ..self.request.clone() };
             self.uncounted = Some(purge_part(stream, &step, true, context)?);
             self.from = end + 1;
@@ -63,15 +75,14 @@ impl PurgeSteps {
         if self.from > 0 && self.request.keep == 0 && !filter.is_all() {
             self.request.seq = to + 1;
         }
-        let purged = stream.purge(&self.request, context)?;
+        let purged = stream.purge(&PurgeRequest { keep, ..self.request.clone() }, context)?;
         Ok(Some(Purged { msgs: self.msgs + purged.msgs, ..purged }))
     }
 
     /// Returns the last sequence of the next step, unless that is the last step of a purge up to `to`.
-    fn next_end(&self, stream: &mut Stream, filter: &Filter, to: u64) -> Option<u64> {
-        let PurgeRequest { seq, keep, .. } = self.request;
+    fn next_end(&self, stream: &mut Stream, filter: &Filter, to: u64, keep: u64) -> Option<u64> {
         // A purge of everything reads no block.
-        if filter.is_all() && seq == 0 && keep == 0 {
+        if filter.is_all() && self.request.seq == 0 && keep == 0 {
             return None;
         }
         let work = 1 + stream.consumers.set.unfiltered_len() as u64 + if filter.is_all() { 0 } else { FILTERED_WORK };

@@ -1,5 +1,6 @@
 //! Messages that share a round have the effects of messages that come one after another.
 
+use jetstream_api::request::PurgeRequest;
 use jetstream_api::{Republish, StorageType, StreamConfig};
 
 use super::{Bench, Published, on_disk};
@@ -99,4 +100,35 @@ fn a_fast_batch_checks_the_expected_message_id() {
         bench.context(|stream, context| stream.handle(&input, context));
         assert_eq!(bench.stream.store.state().msgs, stored);
     }
+}
+
+#[test]
+fn a_purge_that_keeps_some_counts_the_messages_before_it() {
+    let mut bench = on_disk(|_| {});
+    bench.context(|stream, context| {
+        (0..5).for_each(|_| publish(stream, "s.a", "A: b", context));
+        let mut purge = crate::PurgeSteps::new(PurgeRequest { keep: 1, ..PurgeRequest::default() });
+        assert!(purge.step(stream, context).unwrap().is_none());
+        (0..2).for_each(|_| publish(stream, "s.a", "A: b", context));
+        sync(stream, context);
+        publish(stream, "s.a", "A: b", context);
+        assert!(purge.step(stream, context).unwrap().is_some());
+        sync(stream, context);
+    });
+    assert_eq!((bench.stream.store.state().first_seq, bench.stream.store.state().msgs), (5, 4));
+}
+
+#[test]
+fn a_purge_in_flight_blocks_only_conditions_on_what_it_may_remove() {
+    as_leader(|| {
+        for (keep, is_stored) in [(1, false), (2, true)] {
+            let mut bench = Bench::new(|_| {});
+            round(&mut bench, "ab", "A: b");
+            let sent = bench.context(|stream, context| {
+                stream.purge(&PurgeRequest { keep, ..PurgeRequest::default() }, context).unwrap();
+                publish(stream, "s.a", "Nats-Expected-Last-Subject-Sequence: 1", context);
+            });
+            assert_eq!(!sent[0].2.contains("error"), is_stored, "{sent:?}");
+        }
+    });
 }

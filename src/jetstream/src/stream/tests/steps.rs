@@ -84,7 +84,7 @@ fn a_long_purge_spares_later_messages_and_consumers_follow_its_steps() {
 #[test]
 fn a_long_purge_stops_at_its_sequence_or_at_what_it_keeps() {
     let test = || {
-        for (seq, keep, purged) in [(35_000, 0, 17_500), (0, 3000, 17_001), (0, 19_000, 1000)] {
+        for (seq, keep, purged) in [(35_000, 0, 17_500), (0, 3000, 17_000), (0, 19_000, 1000)] {
             let mut bench = filled(40_000, b"", |seq| if seq % 2 == 1 { "s.odd" } else { "s.even" });
             let request = PurgeRequest { filter: "s.odd".to_owned(), seq, keep };
             assert_eq!(purge_in_steps(&mut bench, request).0, purged, "{seq} {keep}");
