@@ -264,10 +264,11 @@ impl DirectGets<'_> {
             Err(store::Error::TooManyResults { .. }) => return Err("413 Too Many Results"),
             Err(_) => return Err(UNAVAILABLE),
         };
-        seqs.retain(|seq| *seq >= request.seq);
         if seqs.is_empty() {
             return Err(NO_RESULTS);
         }
+        // The page after the last result is an empty batch.
+        seqs.retain(|seq| *seq >= request.seq);
         let bytes_max = bytes_max(request, context);
         let mut progress = Progress { pending: seqs.len() as u64, ..Progress::default() };
         for seq in seqs {

@@ -59,27 +59,31 @@ impl Stream {
 /// What expires on one subject.
 #[derive(Debug, Default)]
 struct Expiring {
+    last_seq: u64,
     msgs: u64,
     bytes: u64,
     /// Whether the last of it is a marker, which gets none of its own.
     ends_with_marker: bool,
 }
 
-/// What expires by `now`, by subject.
+/// What expires by `now`, by subject, in the order in which the subjects were last written.
 fn expiring(
     store: &mut dyn StreamStore,
     loaded: &mut StoredMessage,
     now: Timestamp,
-) -> Result<BTreeMap<Vec<u8>, Expiring>, store::Error> {
+) -> Result<Vec<(Vec<u8>, Expiring)>, store::Error> {
     let mut subjects = BTreeMap::<Vec<u8>, Expiring>::new();
     for seq in store.expired(now)? {
         if !store.load_seq_into(seq, loaded)? {
             continue;
         }
         let expiring = subjects.entry(loaded.subject.clone()).or_default();
+        expiring.last_seq = seq;
         expiring.msgs += 1;
         expiring.bytes += stored_bytes(&loaded.subject, &loaded.headers, &loaded.payload);
         expiring.ends_with_marker = is_marker(&loaded.headers);
     }
+    let mut subjects = Vec::from_iter(subjects);
+    subjects.sort_unstable_by_key(|(_, expiring)| expiring.last_seq);
     Ok(subjects)
 }

@@ -132,3 +132,24 @@ fn a_purge_in_flight_blocks_only_conditions_on_what_it_may_remove() {
         }
     });
 }
+
+#[test]
+fn markers_come_in_the_order_of_writing() {
+    let mut bench = Bench::new(|config| {
+        config.max_age = jetstream_api::Nanos::from_secs(2);
+        config.subject_delete_marker_ttl = jetstream_api::Nanos::from_secs(60);
+        (config.allow_msg_ttl, config.allow_rollup_hdrs) = (true, true);
+    });
+    round(&mut bench, "zmab", "A: b");
+    bench.wait(std::time::Duration::from_secs(3));
+    assert_eq!([5, 6, 7, 8].map(|seq| bench.stream.store.load_seq(seq).unwrap().unwrap().subject[2]), *b"zmab");
+}
+
+#[test]
+fn the_page_after_the_last_subject_is_an_empty_batch() {
+    let mut bench = Bench::new(|config| config.allow_direct = true);
+    round(&mut bench, "ab", "A: b");
+    let sent =
+        bench.handle(InputKind::DirectGet, "$JS.API.DIRECT.GET.S", r#"{"multi_last":["s.*"],"seq":3,"batch":2}"#);
+    assert!(sent[0].1.starts_with("NATS/1.0 204"), "{sent:?}");
+}
