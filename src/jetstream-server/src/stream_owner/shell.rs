@@ -121,17 +121,22 @@ impl SharedStatus {
     }
 }
 
+/// Makes the time of a batch that of the stream.
+fn adjust_time(owner: &StreamOwner, workspace: &mut Workspace, batch: &mut Batch) {
+    if let Some(cluster) = owner.context.membership() {
+        batch.now = cluster.node().correct_time(batch.now);
+    }
+    // Another thread may have run a replica with a later time, and its time must not go back.
+    if workspace.now > batch.now.mono && workspace.registration.is_some() {
+        batch.now.wall = batch.now.wall + workspace.now.since(batch.now.mono);
+        batch.now.mono = workspace.now;
+    }
+    workspace.now = batch.now.mono;
+}
+
 impl<'a> Shell<'a> {
     pub(super) fn new(owner: &'a StreamOwner, workspace: &'a mut Workspace, batch: &'a mut Batch) -> Self {
-        if let Some(cluster) = owner.context.membership() {
-            batch.now = cluster.node().correct_time(batch.now);
-        }
-        // Another thread may have run a replica with a later time, and its time must not go back.
-        if workspace.now > batch.now.mono && workspace.registration.is_some() {
-            batch.now.wall = batch.now.wall + workspace.now.since(batch.now.mono);
-            batch.now.mono = workspace.now;
-        }
-        workspace.now = batch.now.mono;
+        adjust_time(owner, workspace, batch);
         workspace.registration.iter_mut().for_each(|registration| registration.perform_postponed(batch));
         let environment = StreamEnvironment { owner, may_read_files: true };
         Self { owner, environment, workspace, batch, ends_rounds: false, is_maintaining: false }
@@ -207,6 +212,9 @@ impl<'a> Shell<'a> {
         }
         if has_messages && runner.is_accepting(self) {
             self.owner.inbox.lock().take_messages(&mut taken);
+            // They may have arrived while this thread waited for the claim. A reader from the time of sending would miss them.
+            self.batch.now = self.owner.context.clock.now();
+            adjust_time(self.owner, self.workspace, self.batch);
             self.workspace.is_holding = false;
             is_fed = true;
             self.ends_rounds |= taken.len() >= FLOOD_MIN && self.owner.callers.are_present();
