@@ -68,7 +68,7 @@ pub(crate) struct JetStreamContext {
     pub(crate) set_aside: parking_lot::Mutex<()>,
     /// Whether streams were recovered at the start.
     is_recovered: AtomicBool,
-    is_recovery_cancelled: AtomicBool,
+    is_stopping: AtomicBool,
     membership: Option<Arc<dyn Membership>>,
 }
 
@@ -102,7 +102,7 @@ impl JetStreamContext {
             erasures: Erasures::default(),
             set_aside: Default::default(),
             is_recovered: AtomicBool::new(false),
-            is_recovery_cancelled: AtomicBool::new(false),
+            is_stopping: AtomicBool::new(false),
             membership,
         }
     }
@@ -149,13 +149,13 @@ impl JetStreamContext {
         self.is_recovered.load(Ordering::Acquire)
     }
 
-    /// Lets the recovery end after the streams that it has begun to open.
-    pub(crate) fn cancel_recovery(&self) {
-        self.is_recovery_cancelled.store(true, Ordering::Release);
+    /// From now on streams end although they still exist. A recovery ends after the streams that it has begun to open.
+    pub(crate) fn begin_stop(&self) {
+        self.is_stopping.store(true, Ordering::Release);
     }
 
-    pub(crate) fn is_recovery_cancelled(&self) -> bool {
-        self.is_recovery_cancelled.load(Ordering::Acquire)
+    pub(crate) fn is_stopping(&self) -> bool {
+        self.is_stopping.load(Ordering::Acquire)
     }
 
     /// Returns where and how streams are stored.

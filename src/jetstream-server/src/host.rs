@@ -254,7 +254,7 @@ impl JetStream {
         let janitor = self.janitor.start(&self.context, self.cluster().cloned(), &self.accounts);
         self.threads.lock().push(janitor.map_err(JetStreamError::Thread)?);
         self.configure(options);
-        if self.context.is_recovery_cancelled() {
+        if self.context.is_stopping() {
             return Ok(());
         }
         if let Some(cluster) = self.cluster() {
@@ -351,7 +351,7 @@ impl JetStream {
         if self.cluster().is_none() {
             crate::recover::recover(&self.context, &new);
         }
-        if self.context.is_recovery_cancelled() {
+        if self.context.is_stopping() {
             // The accounts may lack streams, so they take no requests: a client could create a stream over the files of one that
             // was not opened. They are listed so that the stop finds their open streams.
             self.accounts.write().extend(new.into_iter().map(|account| (account.name().to_owned(), account)));
@@ -441,6 +441,7 @@ impl JetStream {
     pub(crate) fn stop(&self) {
         tracing::info!("Initiating JetStream Shutdown...");
         let context = &self.context;
+        context.begin_stop();
         if let Some(cluster) = self.cluster() {
             cluster.drain(&context.clock);
             cluster.stop();

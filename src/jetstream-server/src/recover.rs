@@ -43,7 +43,7 @@ pub(super) fn recover(context: &Arc<JetStreamContext>, accounts: &[Arc<JsAccount
         account.set_missing(missing);
     }
     side_by_side(context, RECOVERY_BATCH, &found, |(account, stream), batch| {
-        if context.is_recovery_cancelled() {
+        if context.is_stopping() {
             return;
         }
         if let Err(fault) = fault::catch(|| recover_stream(context, account, stream, batch)) {

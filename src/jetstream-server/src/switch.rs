@@ -94,7 +94,7 @@ impl JetStreamSwitch {
                 Err(JetStreamError::Fault)
             });
             *switch.is_recovering.lock() = false;
-            if jetstream.context().is_recovery_cancelled() {
+            if jetstream.context().is_stopping() {
                 jetstream.stop();
             } else if recovered.is_err() {
                 switch.stop();
@@ -179,7 +179,7 @@ impl JetStreamSwitch {
         let is_recovering = self.is_recovering.lock();
         let Some(jetstream) = self.running.swap(None) else { return };
         if *is_recovering {
-            jetstream.context().cancel_recovery();
+            jetstream.context().begin_stop();
         } else {
             drop(is_recovering);
             jetstream.stop();

@@ -36,13 +36,18 @@ pub(super) fn find(cluster: Option<&Cluster>, account: &JsAccount, name: &str) -
     match (account.stream(name), account.offline_stream(name)) {
         (Some(owner), _) => Ok(owner),
         (None, Some(offline)) => Err(ErrorCode::StreamOfflineReason.because(offline.reason)),
-        (None, None) => Err(not_found()),
+        (None, None) => Err(absent(account.context())),
     }
 }
 
 /// There is no such stream, or it has ended meanwhile.
 pub(super) fn not_found() -> ApiError {
     ErrorCode::StreamNotFound.error()
+}
+
+/// The error for a stream that a single server does not run. While it stops, its streams still exist.
+fn absent(context: &crate::context::JetStreamContext) -> ApiError {
+    if context.is_stopping() { ErrorCode::ClusterNotAvail.error() } else { not_found() }
 }
 
 impl Call<'_> {
@@ -102,7 +107,7 @@ impl Call<'_> {
 
     /// The error for a stream that does not serve here any more.
     pub(super) fn ended(&self) -> ApiError {
-        if self.api.cluster().is_some() { ErrorCode::ClusterNotAvail.error() } else { not_found() }
+        if self.api.cluster().is_some() { ErrorCode::ClusterNotAvail.error() } else { absent(&self.api.context()) }
     }
 }
 
@@ -147,7 +152,9 @@ pub(super) fn update(call: &mut Call<'_>, name: &str) -> Outcome<StreamUpdated> 
     let changing = owner.lock_changes();
     call.read_stream(&owner, |stream| check_consumers(stream, &config))??;
     changing.write_config(&owner, call.batch, |runner, shell| runner.start_config_write(&config, shell))?;
-    let receipt = owner.command(call.batch, |runner, shell| runner.update(&config, shell)).ok_or_else(not_found)??;
+    let receipt = owner
+        .command(call.batch, |runner, shell| runner.update(&config, shell))
+        .ok_or_else(|| absent(&call.api.context()))??;
     call.api.announce_stream(call.batch, call.state(), name, Action::Modify);
     let body = StreamUpdated { info: Some(described(call, &owner)?) };
     call.record_change(&owner, receipt, ChangeKind::Stream);
@@ -215,7 +222,7 @@ pub(super) fn remove(call: &mut Call<'_>, account: &Arc<JsAccount>, name: &str) 
     if account.offline_stream(name).is_some() {
         account.delete_offline_stream(name)?;
     } else if !account.delete_stream(name, call.batch)? {
-        return Err(not_found());
+        return Err(absent(&call.api.context()));
     }
     call.log_action(account.state(), name, "deleted");
     call.api.announce_stream(call.batch, account.state(), name, Action::Delete);
