@@ -116,7 +116,10 @@ pub fn recover(
     match replayed.filter(|log| !is_newer(log)) {
         Some(mut log) if continues(&log, stamp, meta) => {
             let is_corrected = !log.head.has_wall_times && correct_times(location, &mut log.state)?;
-            let is_state_file_old = is_corrected || stamp.is_none_or(|stamp| log.is_ahead_of(stamp));
+            // The head of a log can have a later state than the file that it names.
+            let position = |state: &ConsumerState| (state.delivered, state.ack_floor, state.pending.len());
+            let is_behind = read.as_ref().is_ok_and(|(stored, _)| position(stored) != position(&log.state));
+            let is_state_file_old = is_corrected || is_behind || stamp.is_none_or(|stamp| log.is_ahead_of(stamp));
             let lacks_state_file_time = stamp.is_some_and(|stamp| !log.state_files.contains(&stamp));
             let Replayed { head, state, tail, .. } = log;
             let config = Some(head.config);
