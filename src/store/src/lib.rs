@@ -32,6 +32,8 @@ mod file;
 mod fixtures;
 mod held_snapshot;
 #[cfg(test)]
+mod high_water_tests;
+#[cfg(test)]
 mod hold_tests;
 mod journal;
 mod ledger;

@@ -46,6 +46,8 @@ pub struct Lost {
     pub renamed_blocks: u64,
     /// The block that could not be read last, and why, until it can. Its messages are not lost, but out of reach.
     pub read_failure: Option<(u64, String)>,
+    /// Why the high-water mark could not be written, until it can.
+    pub mark_failure: Option<String>,
     /// What damage to other files than blocks has caused, each as the end of a sentence that begins with the stream.
     pub other_damage: Vec<String>,
 }
@@ -57,7 +59,8 @@ impl Lost {
     /// Returns what is wrong beside lost messages, each as the end of a sentence that begins with the stream.
     pub fn faults(&self) -> Vec<String> {
         let failure = self.read_failure.iter().map(|(_, reason)| format!("cannot read its messages: {reason}"));
-        failure.chain(self.other_damage.iter().cloned()).collect()
+        let mark = self.mark_failure.iter().map(|reason| format!("cannot write its high-water mark: {reason}"));
+        failure.chain(mark).chain(self.other_damage.iter().cloned()).collect()
     }
 
     pub(crate) fn record_place(&mut self, block: u64, offset: usize, len: usize) {

@@ -19,6 +19,12 @@ pub(super) struct HighWaterWriter {
     seq: u64,
     /// The number of the first block with messages in the mark; 0 if it names none.
     first_block: u64,
+    /// Whether the mark that a power cut would leave may name a first block, even if the latest one does not.
+    may_name_block: bool,
+    /// Whether the latest mark could not be written.
+    has_failed: bool,
+    /// Whether the file may name a block that has gone, because it could be neither written nor removed.
+    is_outdated: bool,
     /// The sequence below which blocks are being purged.
     purging_below: u64,
     /// Up to this sequence, every sync is followed by a mark.
@@ -39,12 +45,17 @@ impl HighWaterWriter {
     }
 
     pub(super) fn is_behind(&self, durable_seq: u64) -> bool {
-        durable_seq > self.seq
+        durable_seq > self.seq || self.has_failed
     }
 
     /// The block whose absence the next start would report as a loss.
     pub(super) fn first_block(&self) -> Option<u64> {
         (self.first_block > 0).then_some(self.first_block)
+    }
+
+    /// Whether the latest mark must be synced before the file of a block is removed.
+    pub(super) fn may_name_block(&self) -> bool {
+        self.may_name_block
     }
 
     /// Makes the next marks announce a purge, which a start then finishes. 0 ends that.
@@ -63,7 +74,7 @@ impl HighWaterWriter {
         self.seq = 0;
     }
 
-    /// Writes a mark. A failure is not an error: the earlier mark still holds, and only detects less.
+    /// Writes a mark. If that fails and the earlier one names a block that is about to go, it removes that one.
     fn write(
         &mut self,
         backing: &mut impl Backing,
@@ -71,7 +82,7 @@ impl HighWaterWriter {
         ledger: &Ledger,
         is_lazy: bool,
         is_synced: bool,
-    ) {
+    ) -> Result<()> {
         let blocks = catalog.blocks();
         let seq = self.seq;
         debug_assert!(seq <= catalog.last().seq);
@@ -83,17 +94,29 @@ impl HighWaterWriter {
         let first = blocks.iter().find(|block| !block.is_empty()).map(|block| (block.number, block.first.seq));
         let first = first.filter(|(_, first_seq)| !is_lazy && *first_seq <= seq);
         let first_block = first.map_or(0, |(number, _)| number);
-        let allows_removal = self.first_block > 0 && (is_synced || first_block != self.first_block);
+        let allows_removal = self.may_name_block && (is_synced || self.is_outdated || first_block != self.first_block);
         self.first_block = first_block;
         let time = catalog.visible_last_time(ledger);
         let purging_below = self.purging_below;
         let mark = HighWater { seq, time, first, purging_below, ..HighWater::default() };
+        self.may_name_block |= first_block > 0;
+        let mut written = Ok(());
         if allows_removal {
             // The file has two slots, and a start falls back to the older one if a later write is torn. That one would still
             // name the block that is about to be removed, and the start would report it as lost. So this mark fills both.
-            let _ = backing.record_high_water(mark.clone(), &anchors, false);
+            written = backing.record_high_water(mark.clone(), &anchors, false);
         }
-        let _ = backing.record_high_water(mark, &anchors, is_synced);
+        let written = written.and(backing.record_high_water(mark, &anchors, is_synced));
+        self.has_failed = written.is_err();
+        self.is_outdated = self.has_failed && allows_removal;
+        if self.is_outdated {
+            backing.forget_high_water()?;
+            self.is_outdated = false;
+            self.may_name_block = false;
+        } else if is_synced {
+            self.may_name_block = first_block > 0;
+        }
+        written
     }
 }
 
@@ -106,7 +129,13 @@ impl<B: Backing> BlockStore<B> {
             return;
         }
         let is_lazy = self.config.durability == Durability::Written;
-        self.high_water.write(&mut self.backing, &self.catalog, &self.ledger, is_lazy, is_synced);
+        let written = self.high_water.write(&mut self.backing, &self.catalog, &self.ledger, is_lazy, is_synced);
+        // The messages do not depend on the mark, so the store continues. A full disk has its own report.
+        let failure = written.err().filter(|error| !error.is_disk_full()).map(|error| error.to_string());
+        // Any change allocates the record of losses.
+        if self.lost.mark_failure != failure {
+            self.lost.mark_failure = failure;
+        }
     }
 
     /// Continues from the mark that a start has found, and finishes a purge that a crash has interrupted. Without one that counts,
@@ -117,6 +146,7 @@ impl<B: Backing> BlockStore<B> {
             return Ok(());
         };
         self.high_water.seq = mark.seq;
+        self.high_water.may_name_block = self.config.durability == Durability::Synced || mark.first.is_some();
         self.finish_purge(mark.purging_below)?;
         if let Some((number, _)) = mark.first.filter(|(number, _)| *number > 0) {
             self.high_water.first_block = number;

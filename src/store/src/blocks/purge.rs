@@ -79,7 +79,7 @@ impl<B: Backing> BlockStore<B> {
         if !B::IS_VOLATILE && last.seq > 0 {
             pin.encode(&Hasher::for_block(&self.config.name, number), &mut bytes);
         }
-        if self.high_water.first_block().is_some() {
+        if self.high_water.may_name_block() {
             // Else the first block would count as lost after a crash.
             self.high_water.set_purging_below(last.seq + 1);
             self.record_high_water(true);

@@ -250,8 +250,11 @@ impl<B: Backing> BlockStore<B> {
         if let Some(block) = self.catalog.remove_block(index) {
             debug_assert!(block.is_empty() || self.is_applying());
             if self.high_water.first_block() == Some(block.number) {
-                // The next start would report the block as lost. The sync that allows its removal also covers the new mark.
+                // The next start would report the block as lost.
                 self.record_high_water(false);
+            }
+            if self.high_water.may_name_block() {
+                // The sync that allows the removal also covers the mark, which may have moved on when the block became empty.
                 self.backing.sync_high_water();
             }
             let lowest_seq = block.content.as_ref().and_then(|content| content.lowest_seq()).unwrap_or(u64::MAX);

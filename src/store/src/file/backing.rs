@@ -68,7 +68,7 @@ const MSGS_OLD: &str = "__msgs__";
 #[derive(Debug)]
 pub struct FileBacking {
     pub(super) location: StoreLocation,
-    stream: String,
+    stream: Box<str>,
     /// The key of the stream's state, in an encrypted store.
     pub(super) stream_key: Option<Box<AssetKey>>,
     current: CurrentBlock,
@@ -101,7 +101,7 @@ impl FileBacking {
         let open_files = location.disk.open_files();
         Self {
             location,
-            stream: stream.to_owned(),
+            stream: stream.into(),
             stream_key: stream_key.map(Box::new),
             current: CurrentBlock::default(),
             chunk_tables: ChunkTables::default(),
@@ -198,7 +198,7 @@ impl FileBacking {
         let Some(keys) = &self.location.keys else { return Ok(0) };
         let blocks = self.list_blocks()?.into_iter().map(|number| (self.key_path(number), self.key_context(number)));
         let mut written = 0;
-        for (path, context) in blocks.chain([(self.location.dir.join(META_KEY), self.stream.clone())]) {
+        for (path, context) in blocks.chain([(self.location.dir.join(META_KEY), self.stream.to_string())]) {
             let file = match self.disk().read_past_damage(&path, KEY_FILE_LEN_MAX) {
                 Ok(file) => file,
                 Err(error) if error.is_not_found() => continue,
@@ -628,7 +628,7 @@ impl Backing for FileBacking {
     fn request_snapshot(&mut self, snapshot: StoreSnapshot, is_first: bool) -> Result<Option<SnapshotWrite>> {
         let disk = Arc::clone(&self.location.disk);
         let dir = snapshot_dir(&self.location)?;
-        let stream = self.stream.clone();
+        let stream = self.stream.to_string();
         let key = self.stream_key.as_deref().cloned();
         let permit = Permit::default();
         // The first snapshot syncs that and more.
