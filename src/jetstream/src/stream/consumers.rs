@@ -48,6 +48,9 @@ fn take_pull_request(consumer: &mut Consumer, input: &Input<'_>, context: &mut S
     }
 }
 
+/// The pause before messages are released that could not be read. The store reports why.
+const RELEASE_RETRY: std::time::Duration = std::time::Duration::from_secs(1);
+
 /// The consumers of a stream, and what the stream keeps for them.
 #[derive(Debug, Default)]
 pub(super) struct Consumers {
@@ -62,8 +65,20 @@ pub(super) struct Consumers {
     pub(super) copy_inbox: Option<Box<CopyInbox>>,
     /// Messages that requests have deleted, until consumers are notified of that.
     deleting: BTreeSet<u64>,
+    /// Most streams never need it.
+    clean_up: Option<Box<CleanUp>>,
+}
+
+/// Removals of unneeded messages that take several steps.
+#[derive(Debug, Default)]
+struct CleanUp {
     /// The last step of a consumer's deletion.
     deletion_step: Position,
+    /// From this sequence on, messages may be unneeded that could not be read. No acknowledgement will release them.
+    unreleased_from: Option<u64>,
+    /// Acknowledged messages that could not be read.
+    unreleased: BTreeSet<u64>,
+    release_again_at: Moment,
 }
 
 impl Consumers {
@@ -102,7 +117,21 @@ impl Consumers {
     /// When the timer of a consumer is due, or the next step of a count.
     pub(super) fn next_deadline(&mut self) -> Option<Moment> {
         let count = self.counts.as_ref().and_then(|counts| counts.deadline());
-        self.set.next_deadline().into_iter().chain(count).min()
+        self.set.next_deadline().into_iter().chain(count).chain(self.next_release()).min()
+    }
+
+    fn clean_up(&mut self) -> &mut CleanUp {
+        self.clean_up.get_or_insert_default()
+    }
+
+    fn next_release(&self) -> Option<Moment> {
+        let clean_up = self.clean_up.as_ref()?;
+        (clean_up.unreleased_from.is_some() || !clean_up.unreleased.is_empty()).then_some(clean_up.release_again_at)
+    }
+
+    fn release_later(&mut self, seq: u64) {
+        let from = self.clean_up().unreleased_from.get_or_insert(seq);
+        *from = seq.min(*from);
     }
 
     /// Whether no consumer has work left for [`Stream::deliver`].
@@ -141,6 +170,26 @@ impl Consumers {
     }
 }
 
+/// Tries again to release some of the messages that could not be read.
+fn release_unread(stream: &mut Stream, now: Moment) {
+    let mut pause = STEP_PAUSE;
+    for _ in 0..RELEASE_STEP {
+        let Some(seq) = stream.consumers.clean_up().unreleased.pop_first() else { break };
+        stream.release(seq);
+        if stream.consumers.clean_up().unreleased.contains(&seq) {
+            pause = RELEASE_RETRY;
+            break;
+        }
+    }
+    if let Some(from) = stream.consumers.clean_up().unreleased_from.take() {
+        match stream.release_unneeded(from, RELEASE_STEP) {
+            (next_seq, true) => stream.consumers.release_later(next_seq),
+            (_, false) => pause = RELEASE_RETRY,
+        }
+    }
+    stream.consumers.clean_up().release_again_at = now + pause;
+}
+
 impl Stream {
     /// Removes a message that no consumer needs. While one is absent nothing goes: it might never get its messages.
     fn release(&mut self, seq: u64) {
@@ -152,8 +201,13 @@ impl Stream {
         let schedules = &self.publishing.schedules;
         let reads_message = self.consumers.set.reads_subjects() || schedules.scan.is_some();
         // Without the subject, the filters cannot say who needs the message. One that cannot be read therefore stays.
-        if reads_message && !self.store.load_seq_into(seq, &mut self.loaded).unwrap_or(false) {
-            return;
+        match if reads_message { self.store.load_seq_into(seq, &mut self.loaded) } else { Ok(true) } {
+            Ok(true) => {}
+            Ok(false) => return,
+            Err(_) => {
+                self.consumers.clean_up().unreleased.insert(seq);
+                return;
+            }
         }
         if !self.consumers.need(seq, &self.loaded.subject)
             && !schedules.retains(seq, &self.loaded.headers, &self.config)
@@ -167,7 +221,15 @@ impl Stream {
     /// first sequence that it has not checked, and whether `budget` has left any. [`Stream::handle_removed`] is due afterwards.
     fn release_unneeded(&mut self, mut from: u64, mut budget: u64) -> (u64, bool) {
         let Self { config, consumers, publishing, store, loaded, .. } = self;
-        while consumers.decide_by_interest(config) && store.load_next_into(&[], from, loaded).unwrap_or(false) {
+        while consumers.decide_by_interest(config) {
+            match store.load_next_into(&[], from, loaded) {
+                Ok(true) => {}
+                Ok(false) => break,
+                Err(_) => {
+                    consumers.release_later(from);
+                    break;
+                }
+            }
             if budget == 0 {
                 return (from, true);
             }
@@ -216,11 +278,12 @@ impl Stream {
         let from = consumer.activity().kept_from();
         consumer.activity().set_leaving(from, next_at);
         // A leader that ran ahead would fill the log with steps, and messages would wait for all of them.
-        if self.rounds.are_held() && !self.is_durable(self.consumers.deletion_step) {
+        let last_step = self.consumers.clean_up().deletion_step;
+        if self.rounds.are_held() && !self.is_durable(last_step) {
             return true;
         }
         let (next_seq, has_more) = self.release_unneeded(from, RELEASE_STEP);
-        self.consumers.deletion_step = self.store.assigned();
+        self.consumers.clean_up().deletion_step = self.store.assigned();
         self.rounds.has_stepped |= has_more;
         if let Some(consumer) = self.consumers.set.give_out(id) {
             consumer.activity().set_leaving(next_seq, next_at);
@@ -505,6 +568,9 @@ impl Stream {
             }
             over
         });
+        if self.consumers.next_release().is_some_and(|at| at <= now) {
+            release_unread(self, now);
+        }
         over.retain(|name| !self.prepare_consumer_deletion(name, context));
         for name in &over {
             self.delete_consumer(name, context)?;

@@ -80,3 +80,16 @@ fn a_schedule_waits_until_it_can_be_read() {
     disk.heal();
     assert_eq!(wait(&mut bench), 2);
 }
+
+#[test]
+fn what_only_a_deleted_consumer_needed_goes_when_it_can_be_read() {
+    let (disk, mut bench) = failing("");
+    bench.add_consumer_to_disk("c");
+    std::sync::Arc::make_mut(&mut bench.stream.config).retention = jetstream_api::RetentionPolicy::Interest;
+    act(&mut bench, |stream, context| assert!(stream.delete_consumer("c", context).unwrap()));
+    assert_eq!(bench.stream.store.state().msgs, 1);
+    disk.heal();
+    assert!(bench.stream.next_deadline(bench.now).is_some());
+    act(&mut bench, |stream, context| drop(stream.handle_timer(context).unwrap()));
+    assert_eq!(bench.stream.store.state().msgs, 0);
+}
