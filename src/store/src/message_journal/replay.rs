@@ -6,7 +6,7 @@
 //! | In the entry's place, the block has | The entry is |
 //! |---|---|
 //! | its bytes | needless, as always after a kill |
-//! | nothing, or zeros and parts of its bytes; the anchor is before them, and no later block exists | written |
+//! | nothing, or zeros, unreadable pages and parts of its bytes; the anchor is before them, and no later block exists | written |
 //! | anything else, or the stream lacks the block | set aside in the stream's quarantine, and reported |
 //! | no stream | dropped: another program has deleted the stream |
 
@@ -76,7 +76,7 @@ struct FoundFile {
 /// How an entry relates to the file of its block.
 enum Fit {
     Present,
-    Missing,
+    Missing { is_unreadable: bool },
     Different,
 }
 
@@ -162,11 +162,13 @@ fn replay_block(disk: &dyn Disk, root: &Path, name: &str, writes: &[&BlockWrite]
             for write in writes {
                 match fit(&*file, write)? {
                     Fit::Present => {}
-                    Fit::Missing if is_last => {
-                        file.write_all_at(&write.bytes, write.offset)?;
-                        replay.writes += 1;
-                    }
-                    Fit::Missing | Fit::Different => misfits.push(*write),
+                    Fit::Missing { is_unreadable } if is_last => match file.write_all_at(&write.bytes, write.offset) {
+                        Ok(()) => replay.writes += 1,
+                        // To write a part of a page, the system must read it. Each start would fail at the same bad sector.
+                        Err(error) if is_unreadable && error.is_device_fault() => misfits.push(*write),
+                        Err(error) => return Err(error),
+                    },
+                    Fit::Missing { .. } | Fit::Different => misfits.push(*write),
                 }
             }
             // Also if it lacked nothing: a power failure may follow a kill.
@@ -181,13 +183,23 @@ fn replay_block(disk: &dyn Disk, root: &Path, name: &str, writes: &[&BlockWrite]
 
 fn fit(file: &dyn File, write: &BlockWrite) -> Result<Fit> {
     let mut bytes = vec![0; write.anchor.len() + write.bytes.len()];
-    let len = disk::read_past_damage(file, &mut bytes, write.offset - write.anchor.len() as u64)?.len;
-    let Some((anchor, found)) = bytes[..len].split_first_chunk() else { return Ok(Fit::Different) };
-    if found == write.bytes {
+    let read = disk::read_past_damage(file, &mut bytes, write.offset - write.anchor.len() as u64)?;
+    let Some((anchor, found)) = bytes[..read.len].split_at_checked(write.anchor.len()) else {
+        return Ok(Fit::Different);
+    };
+    let is_unreadable = read.unreadable_len > 0;
+    let own_read = || disk::read_past_damage(file, &mut vec![0; write.bytes.len()], write.offset);
+    if found == write.bytes && (!is_unreadable || own_read()?.unreadable_len == 0) {
         return Ok(Fit::Present);
     }
-    let is_torn = found.iter().zip(&write.bytes).all(|(found, written)| found == written || *found == 0);
-    Ok(if is_torn && *anchor == write.anchor { Fit::Missing } else { Fit::Different })
+    // A file system can fail to read the pages that it has failed to write. Those are not the bytes of another program.
+    let may_be = |(found, written): (&u8, &u8)| found == written || (*found == disk::FILLER && is_unreadable);
+    let is_torn = found.iter().zip(&write.bytes).all(|pair| may_be(pair) || *pair.0 == 0);
+    Ok(if is_torn && anchor.iter().zip(&write.anchor).all(may_be) {
+        Fit::Missing { is_unreadable }
+    } else {
+        Fit::Different
+    })
 }
 
 /// Whether the directory of a block's stream is gone.

@@ -461,3 +461,13 @@ fn nothing_promised_is_broken_by_a_crash_at_any_operation() {
     count.tell("the journal", 400);
     assert!(shared >= 5 * count.seeds, "only {shared} syncs were shared");
 }
+
+#[test]
+fn an_unreadable_page_is_not_the_work_of_another_program() {
+    let server = Server::start(&SimDisk::new(1));
+    let mut store = server.filled("S");
+    assert!(server.publish(&mut store, &"x".repeat(10_000)).expect("the disk works"));
+    assert!(server.disk.make_unreadable(&server.location("S").dir.join("msgs/1.blk"), 5000));
+    let again = Server::start(&server.disk);
+    assert_eq!((again.replay.writes, again.replay.set_aside.len()), (1, 0));
+}
