@@ -192,7 +192,11 @@ impl JetStream {
         let hold = take_hold(&settings, Node::is_wanted(options))?;
         let flusher = JournalFlusher::open(&settings.store_dir)?;
         let journal = CreationJournal::new(flusher.journal.clone(), &settings.store_dir);
-        let directory = StoreDirectory::with_journal(&journal, &settings.store_dir, settings.keys.clone());
+        let directory = if flusher.is_apart {
+            StoreDirectory::new(journal.clone(), &settings.store_dir, settings.keys.clone())
+        } else {
+            StoreDirectory::with_journal(&journal, &settings.store_dir, settings.keys.clone())
+        };
         if let Some(place) = directory.finish_fresh_start().map_err(JetStreamError::SetAside)? {
             let place = place.display();
             tracing::warn!("JetStream starts as a new server; the files from before its removal were moved to {place}");

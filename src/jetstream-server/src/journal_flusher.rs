@@ -1,5 +1,6 @@
 //! [`JournalFlusher`]: the thread that frees the message journal, and what the server reports about that.
 
+use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,6 +19,9 @@ const FLUSH_INTERVAL: Duration = Duration::from_secs(1);
 pub(crate) struct JournalFlusher {
     pub(crate) journal: Arc<MessageJournal>,
     pub(crate) signal: StopSignal,
+    /// Whether the streams are on another file system than the journal. A container keeps only its volume, so the journal
+    /// must then hold nothing that was acknowledged.
+    pub(crate) is_apart: bool,
     /// What the start could not replay.
     set_aside: Vec<SetAside>,
 }
@@ -32,7 +36,9 @@ impl JournalFlusher {
         if replay.dropped > 0 {
             tracing::warn!("Dropped {} writes from the journal, because their streams no longer exist", replay.dropped);
         }
-        Ok(Arc::new(Self { journal, signal: StopSignal::default(), set_aside: replay.set_aside }))
+        let device = |part: &str| store_dir.join(part).ancestors().find_map(|path| Some(path.metadata().ok()?.dev()));
+        let is_apart = device("jetstream") != device(store::JOURNAL_DIRECTORY);
+        Ok(Arc::new(Self { journal, is_apart, signal: StopSignal::default(), set_aside: replay.set_aside }))
     }
 
     pub(crate) fn start(self: &Arc<Self>) -> std::io::Result<Threads> {
@@ -59,6 +65,9 @@ impl JournalFlusher {
 
     /// See [`MessageJournal::commit`].
     pub(crate) fn commit(&self, requests: &mut [&mut SyncRequest]) {
+        if self.is_apart {
+            return;
+        }
         self.journal.commit(requests);
         if self.journal.is_filling_up() {
             self.signal.wake();
@@ -71,6 +80,11 @@ impl JournalFlusher {
                     messages, with 'nats-rs server orphans rm --damaged'";
         let mut warnings = Vec::from_iter(self.set_aside.iter().map(|it| format!("JetStream {it}; {next}")));
         warnings.extend(self.journal.failed_blocks().iter().map(|error| format!("JetStream {error}")));
+        if self.is_apart {
+            let text = "JetStream has its streams on another file system than the directory nats-rs beside them, which has the \
+                        latest states of consumers and the Raft log; it uses no journal. Mount the volume at store_dir itself";
+            warnings.push(text.to_owned());
+        }
         if let Some(reason) = self.journal.failure() {
             warnings.push(format!("JetStream cannot use its journal, so each stream syncs its own files: {reason}"));
         }
