@@ -185,7 +185,7 @@ impl JetStream {
         load_account: AccountLoader,
     ) -> Result<Self, JetStreamError> {
         tracing::info!("Starting JetStream");
-        let settings = Settings::new(options);
+        let settings = Settings::new(options).with_room_of_store();
         crate::banner::report(&settings);
         check_accounts(options, &settings)?;
         Node::make_room_for_start(&settings.store_dir);

@@ -149,6 +149,15 @@ impl Settings {
 }
 
 impl Settings {
+    /// Counts what the store holds as free, for the default limit. Otherwise each restart would lower that, until it is below
+    /// what is stored. It reads a directory of each stream.
+    pub(crate) fn with_room_of_store(mut self) -> Self {
+        if !self.has_store_limit {
+            self.room.store_bytes = self.room.store_bytes.saturating_add(stored_bytes(&self.store_dir) / 4 * 3);
+        }
+        self
+    }
+
     /// The same with the room that was found at the start, where none is configured: what the streams have taken meanwhile is
     /// no longer free, but it is theirs.
     pub(crate) fn with_room_of(mut self, start: &Self, options: &Options) -> Self {
@@ -239,6 +248,14 @@ fn free_disk(dir: &Path) -> u64 {
     let there = dir.ancestors().find(|ancestor| ancestor.exists()).unwrap_or(Path::new("/"));
     let free = rustix::fs::statvfs(there).map(|stat| stat.f_bavail.saturating_mul(stat.f_frsize));
     free.map_or(STORE_DEFAULT, |free| free / 4 * 3)
+}
+
+/// The bytes of all blocks and of the Raft log. The recovery reports what cannot be read.
+fn stored_bytes(store_dir: &Path) -> u64 {
+    let entries = |dir: PathBuf| dir.read_dir().into_iter().flatten().flatten();
+    let streams = entries(store_dir.join("jetstream")).flat_map(|account| entries(account.path().join("streams")));
+    let dirs = streams.map(|stream| stream.path().join("msgs")).chain([store_dir.join("nats-rs/raft/log")]);
+    dirs.flat_map(entries).filter_map(|file| file.metadata().ok()).fold(0, |sum, file| sum.saturating_add(file.len()))
 }
 
 #[cfg(test)]
