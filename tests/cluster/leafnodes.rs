@@ -402,6 +402,22 @@ fn a_leafnode_with_other_names_for_its_accounts_uses_the_streams_of_the_hub() {
 }
 
 #[test]
+fn an_account_whose_remote_has_not_connected_does_not_reach_its_namesake_on_the_hub() {
+    support::needs_configured_accounts("an account has one key on all servers");
+    let (hub, ports) = start_hub(1);
+    hub.create_stream(&json!({"name": "S"})).unwrap();
+    store(hub.server(0), "S", 1..=1);
+    let remotes = remotes(&ports[0], &["APP", "SYS"]).replace("app:app", "shop:shop");
+    let leafnode = start(Implementation::NatsRs, "L", EXTENDS, &remotes);
+    wait_for_health(&leafnode, "\"ok\"");
+    for request in ["STREAM.PURGE.S", "STREAM.INFO.OTHER", "STREAM.NAMES"] {
+        assert_eq!(api(&leafnode, request, &Value::Null)["error"]["err_code"], 10008, "{request}");
+    }
+    reload(&leafnode, "shop:shop", "app:app");
+    wait_for_info(&leafnode, "S", |info| info["state"]["messages"] == 1);
+}
+
+#[test]
 fn a_leafnode_extends_through_a_server_without_jetstream_also_after_the_next_one_has_restarted() {
     let port = ReservedPort::new().unwrap();
     let launch = Cluster::launch(Implementation::NatsRs, 2).accounts(ACCOUNTS).jetstream("domain: all");

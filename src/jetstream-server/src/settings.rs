@@ -33,6 +33,8 @@ pub(crate) struct Settings {
     /// Whether `max_file_store` is configured.
     pub(crate) has_store_limit: bool,
     pub(crate) domain: Option<String>,
+    /// The accounts that connect to a hub.
+    pub(crate) accounts_with_remotes: std::collections::BTreeSet<String>,
     /// Whether accounts are loaded when they are needed, as in operator mode.
     pub(crate) has_resolver: bool,
     /// Whether the subjects of acknowledgements and flow control name the domain and the account.
@@ -118,6 +120,7 @@ impl Settings {
         let is_temporary = jetstream.has_temporary_store();
         let store_dir = jetstream.store_dir_or_default();
         let sync = &jetstream.sync;
+        let remotes = options.leafnodes.remotes.iter().filter(|remote| !remote.is_disabled);
         let is_lazy = !sync.precedes_acknowledgements();
         Self {
             room: Room {
@@ -128,6 +131,9 @@ impl Settings {
             is_temporary,
             has_store_limit: jetstream.store_bytes_max.is_some(),
             domain: jetstream.domain.clone(),
+            accounts_with_remotes: remotes
+                .map(|it| it.account.as_ref().map_or(account::AccountName::GLOBAL, |name| name.as_str()).to_owned())
+                .collect(),
             has_resolver: options.operator.is_enabled(),
             has_long_ack_subjects: options.server.has_long_ack_subjects(),
             strictness: if jetstream.is_strict { Strictness::Strict } else { Strictness::Lenient },

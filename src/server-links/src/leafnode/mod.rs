@@ -425,11 +425,19 @@ impl Leafnode {
         let Some(remote) = &self.remote else { return Ok(()) };
         extension::review(wire, remote, &self.info)?;
         if Sharing::with_hub(&wire.settings.options, &self.info) != Sharing::Extended {
+            // Another remote of the account may still lead to the hub.
+            let remotes = wire.settings.options.leafnodes.remotes.iter();
+            let mut own = remotes.filter(|it| !it.is_disabled && local_account(it) == account.name);
+            let urls = |remote: &RemoteLeafOptions| format!("{:?}", remote.urls);
+            let mut others = account.other_remotes.lock();
+            others.insert(urls(remote));
+            account.has_only_other_remotes.store(own.all(|it| others.contains(&urls(it))), Ordering::Release);
             return Ok(());
         }
         let is_member = wire.published.hub_state.get() == HubState::Member;
         let is_renamed = self.is_renamed && is_member && self.sharing == Sharing::Extended;
         account.is_renamed_by_hub.store(is_renamed, Ordering::Relaxed);
+        account.is_named_by_hub.store(is_member || !self.is_renamed, Ordering::Release);
         let conflict = wire.peering.hub_conflict().filter(|_| !is_member);
         if self.has_conflict != conflict.is_some() && !self.info.implementation.is_empty() {
             let notice = PeerInfo { connect_info: true, shares_jetstream: conflict.is_none(), ..PeerInfo::default() };
@@ -550,6 +558,8 @@ impl Leafnode {
             let settings = wire.peering.settings();
             let mut remotes = settings.options.leafnodes.remotes.iter();
             if !remotes.any(|remote| !remote.is_disabled && local_account(remote) == account.name) {
+                account.is_named_by_hub.store(false, Ordering::Release);
+                account.has_only_other_remotes.store(false, Ordering::Release);
                 account.is_renamed_by_hub.store(false, Ordering::Relaxed);
             }
         }

@@ -26,6 +26,7 @@ use super::routing::{is_traffic, route_again};
 use super::survey::send_carried;
 use crate::account::JsAccount;
 use crate::api::call::Api;
+use crate::api::context::ApiContext;
 use crate::api::queue::Held;
 use crate::cluster::Cluster;
 
@@ -72,8 +73,25 @@ fn is_cut_off(cluster: &Cluster, account: &AccountState) -> bool {
 /// Whether a request would have gone to the hub, which has another name for its account, if that connection were open.
 pub(super) fn has_missed_hub(account: Option<&Arc<JsAccount>>, request: &InternalDelivery<'_>) -> bool {
     request.account.is_renamed_by_hub.load(Ordering::Relaxed)
-        && request.arrival != Arrival::Relayed
+        && is_of_own_client(request)
         && account.is_none_or(|account| account.stream_count() == 0)
+}
+
+/// A request that was held counts as relayed, although it has not left this server.
+fn is_of_own_client(request: &InternalDelivery<'_>) -> bool {
+    request.arrival != Arrival::Relayed
+        || Envelope::read(request).is_some_and(|it| it.entrance.is_none() && it.state.was_held())
+}
+
+/// Whether this leafnode does not know yet which account of the hub a request is for. The hub may have an account of the
+/// same name that belongs to another tenant.
+pub(super) fn awaits_name(context: &ApiContext, cluster: &Cluster, request: &InternalDelivery<'_>) -> bool {
+    !request.account.is_named_by_hub.load(Ordering::Acquire)
+        && !request.account.has_only_other_remotes.load(Ordering::Acquire)
+        && cluster.metadata().is_leafnode(cluster.node().id())
+        && context.settings().accounts_with_remotes.contains(request.account.name.as_str())
+        && !context.published.view().is_system_account(request.account)
+        && Envelope::read(request).is_none_or(|envelope| envelope.entrance.is_none())
 }
 
 /// Sends a request on the link to a server. Returns whether there is one.

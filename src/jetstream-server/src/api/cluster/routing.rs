@@ -34,6 +34,8 @@ pub(crate) fn route(
     message: &InternalDelivery<'_>,
 ) -> bool {
     let Some(cluster) = context.cluster() else { return true };
+    // Read first: the hub may name the account between the two.
+    let awaits_name = leafnodes::awaits_name(context, cluster, message);
     if leafnodes::has_missed_hub(account, message) {
         give_up(context, account, message, Envelope::of(context, message));
         return false;
@@ -74,6 +76,12 @@ pub(crate) fn route(
         remember(&InternalDelivery { reply: copy.waiting.as_bytes(), ..*message });
         return false;
     }
+    let crosses_leafnode = server.as_ref().is_some_and(|server| server.link_kind != LinkKind::Direct);
+    let has_no_streams = || account.is_none_or(|account| account.stream_count() == 0);
+    if awaits_name && (crosses_leafnode || (responder == Responder::Anyone && has_no_streams())) {
+        hold(context, account, message, envelope.unwrap_or_else(|| Envelope::of(context, message)));
+        return false;
+    }
     if responder == Responder::Anyone || responder == Responder::Server(own) {
         // The error for a missing stream can return on the link to a leafnode, and needs no interest there.
         let has_detour = responder == Responder::Anyone && envelope.as_ref().is_some_and(|it| it.entrance.is_some());
@@ -90,7 +98,6 @@ pub(crate) fn route(
         }
         return true;
     }
-    let crosses_leafnode = server.as_ref().is_some_and(|server| server.link_kind != LinkKind::Direct);
     let send = |batch: &mut Batch, message: &InternalDelivery<'_>| {
         let is_sent = server.as_ref().is_some_and(|to| {
             if crosses_leafnode {
