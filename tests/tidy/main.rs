@@ -98,7 +98,6 @@ const CIRCLE_FILES_MAX: usize = 15;
 /// Crates with another limit, each with its reason. Lower a number when a circle shrinks.
 const CIRCLE_LIMITS: &[(&str, usize, &str)] = &[
     ("account", 35, "`AccountName`, which all parts use, is defined beside `AccountConfig`, which uses all parts"),
-    ("client", 19, "the rules of `doctor` use their parent module, and `Error` names the faults of its own users"),
     ("cmd-auth", 17, "the commands share the types of the crate's root, which calls them"),
     ("cmd-server", 18, "the reports use their parent modules, which call them"),
     ("jetstream-node", 16, "the runner and the reconciler use each other's types"),
