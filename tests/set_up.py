@@ -13,8 +13,8 @@ SUDO = '[ "$1" = -n ] && shift && exec "$@"'
 def run(programs: dict[str, str], *stages: str, **variables: str) -> tuple[int, str]:
     """Runs a copy of the script outside git, for a user other than root. `programs` has the bodies of stand-ins."""
     present = dict.fromkeys(["cargo", "cargo-deny", "cargo-nextest", "cc", "make", "python3"], "")
-    present |= {f"../tests/.venv/bin/{name}": "" for name in ("python", "pip", "ruff", "shellcheck")}
-    present |= {"id": "echo 1000", "apt-get": APT_GET, "sudo": "exit 1"}
+    present |= {f"../tests/.venv/bin/{name}": "" for name in ("python", "pip", "node", "ruff", "shellcheck")}
+    present |= {"id": "echo 1000", "nproc": "echo 8", "apt-get": APT_GET, "sudo": "exit 1"}
     with tempfile.TemporaryDirectory() as directory:
         root = Path(directory)
         for name in "bin", "tests/.venv/bin", "packaging":
@@ -60,8 +60,12 @@ def ci_fails_only_for_what_its_stages_need() -> None:
 def new_scripts_are_linted() -> None:
     status, output = run({"../packaging/build": "", "../packaging/new": ""}, "lint")
     assert status == 0 and "./packaging/new" in output and "./packaging/build" not in output
-    for linter in "ruff", "shellcheck":
-        assert run({f"../tests/.venv/bin/{linter}": "exit 1"}, "lint")[0] == 1
+    for linter in "ruff", "shellcheck", "node":
+        assert run({f"../tests/.venv/bin/{linter}": "exit 1", "../tests/new.mjs": ""}, "lint")[0] == 1
+
+
+def slots_follow_the_cores() -> None:
+    assert "\n48 slots\n" in run({"cargo-nextest": 'echo "$NEXTEST_TEST_THREADS slots"'}, "unit")[1]
 
 
 if __name__ == "__main__":
@@ -70,3 +74,4 @@ if __name__ == "__main__":
     without_python_only_the_unit_tests_run()
     ci_fails_only_for_what_its_stages_need()
     new_scripts_are_linted()
+    slots_follow_the_cores()
