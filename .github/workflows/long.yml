@@ -1,4 +1,4 @@
-# Runs `./tests/run long` every night, and on request.
+# Runs `./tests/run long` and checks the advisories of dependencies, every night and on request.
 name: long
 
 on:
@@ -14,7 +14,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           # The tests of upgrades build the released commits.
           fetch-depth: 0
@@ -22,8 +22,18 @@ jobs:
       - run: rustup update stable && rustup default stable
       # Power cuts, full disks and the package need root.
       - run: sudo env "PATH=$PATH" "RUSTUP_HOME=$HOME/.rustup" .ci/run long
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: reports
           path: target/nextest/long/*.xml
+
+  advisories:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - run: rustup update stable && rustup default stable
+      - run: .ci/run advisories

@@ -1,0 +1,49 @@
+# Runs the stages of `./tests/run` side by side, for each push to main and each pull request.
+name: ci
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ci-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  stage:
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: [lint, unit, server, links, cluster, faults, tools, clients]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - id: rust
+        run: |
+          rustup update stable && rustup default stable
+          echo "version=$(rustc --version | cut -d ' ' -f 2)" >> "$GITHUB_OUTPUT"
+      # The test stages share one build. The lints have their own.
+      - uses: actions/cache@v6
+        with:
+          path: |
+            ~/.cargo/registry
+            target/debug
+            tests/.cache
+          key: >-
+            ${{ matrix.stage == 'lint' && 'lint' || 'tests' }}-${{ steps.rust.outputs.version }}-${{ hashFiles('Cargo.*', 'tests/run') }}
+      # Power cuts, full disks and the package need root.
+      - run: sudo env "PATH=$PATH" "RUSTUP_HOME=$HOME/.rustup" "CARGO_HOME=$HOME/.cargo" .ci/run ${{ matrix.stage }}
+      - name: Let the cache read what root has built
+        run: sudo chown -R "$USER" . ~/.cargo
+      - uses: actions/upload-artifact@v7
+        if: failure()
+        with:
+          name: reports-${{ matrix.stage }}
+          path: target/nextest/sample/*.xml
