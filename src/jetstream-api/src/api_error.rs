@@ -30,12 +30,6 @@ impl ApiError {
     pub fn is(&self, code: ErrorCode) -> bool {
         self.err_code == code.number()
     }
-
-    /// Whether a message may be stored although its publisher got this error: a disk or a leader has failed, and no limit was the cause.
-    pub fn leaves_outcome_open(&self) -> bool {
-        let is_limit = self.description.starts_with("maximum ") || self.description == "message too large";
-        self.is(ErrorCode::StreamStoreFailed) && !is_limit
-    }
 }
 
 impl fmt::Display for ApiError {

@@ -17,6 +17,7 @@ mod consumer_request;
 mod consumer_update;
 mod error;
 mod error_code;
+mod failures;
 mod first_created;
 pub mod for_account;
 pub mod headers;
@@ -65,6 +66,7 @@ pub use consumer_update::{
 };
 pub use error::Error;
 pub use error_code::ErrorCode;
+pub use failures::{CopyFailure, StoreFailure};
 pub use go_json::{self as json, Nanos, base64, time};
 pub use metadata::Metadata;
 pub use names::{ConsumerName, ConsumerSeq, NAME_LEN_MAX, StreamName, StreamSeq, is_valid_name};

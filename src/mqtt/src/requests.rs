@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use jetstream_api::{ApiError, ErrorCode};
+use jetstream_api::{ApiError, ErrorCode, StoreFailure};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use server_core::{Batch, Message, publish_all};
@@ -127,8 +127,7 @@ pub(crate) enum Error {
 impl Error {
     /// Whether a stream that keeps one message for each subject has rejected a second one.
     pub(crate) fn is_subject_taken(&self) -> bool {
-        matches!(self, Self::Refused(error)
-            if error.is(ErrorCode::StreamStoreFailed) && error.description.contains("per subject"))
+        matches!(self, Self::Refused(error) if error.store_failure() == Some(StoreFailure::MaxMsgsPerSubject))
     }
 }
 
@@ -168,7 +167,7 @@ impl Response {
         match self.check() {
             // The code is also that of errors that stay, such as a subject that cannot be stored.
             Err(Error::Refused(error)) if error.is(ErrorCode::StreamStoreFailed) => {
-                error.description.contains("leader has stopped")
+                error.store_failure() == Some(StoreFailure::LeaderStopped)
             }
             Err(Error::Refused(error)) => CODES.into_iter().any(|code| error.is(code)),
             Err(Error::Status(status)) => status == NO_RESPONDERS,

@@ -5,7 +5,7 @@ use std::time::Duration;
 use clock::{Timestamp, plain_duration};
 use jetstream_api::history::Tally;
 use jetstream_api::switches::{DEAD_LETTER_KEY, dead_letter};
-use jetstream_api::{ConsumerConfig, ConsumerInfo, PriorityPolicy, ReplayPolicy, StreamInfo};
+use jetstream_api::{ConsumerConfig, ConsumerInfo, CopyFailure, PriorityPolicy, ReplayPolicy, StreamInfo};
 use serde::{Deserialize, Serialize};
 
 use super::history::{DEAD_LETTER_ADVICE, by_age, troubles};
@@ -206,19 +206,22 @@ fn waiting_dead_letters(info: &ConsumerInfo, is_advancing: bool) -> Option<Reaso
         None if switches::dying(info) > 0 && !is_advancing => format!("waits for a stream to confirm {letters}"),
         None => return None,
     };
-    let error = switches::dead_letter_error(info).unwrap_or_default();
-    let advice = if error.contains("resource limits exceeded") || error.contains("insufficient ") {
-        "The account or server is full, and a work queue frees a message only after its copy is stored. Raise the limit, delete \
-         other data, or save a waiting message with 'nats-rs stream get' and delete it with 'nats-rs stream rmm'."
-    } else if error.contains("already has a message") {
-        "If the target transforms subjects, remove that. If it is in another domain or account and has the copy, delete the \
-         original with 'nats-rs stream rmm'."
-    } else if error.contains("is not copied again") {
-        "It fails wherever it is forwarded. Save it with 'nats-rs stream get' and delete it with 'nats-rs stream rmm'."
-    } else if error.contains("max_payload") {
-        "Raise max_payload, or save the message with 'nats-rs stream get' and delete it with 'nats-rs stream rmm'."
-    } else {
-        "Create the stream for its $DLQ subjects, or give that room and a leader; nothing is lost meanwhile."
+    let advice = match switches::dead_letter_error(info).and_then(CopyFailure::of) {
+        Some(CopyFailure::NoStorage) => {
+            "The account or server is full, and a work queue frees a message only after its copy is stored. Raise the limit, delete \
+             other data, or save a waiting message with 'nats-rs stream get' and delete it with 'nats-rs stream rmm'."
+        }
+        Some(CopyFailure::SubjectTaken) => {
+            "If the target transforms subjects, remove that. If it is in another domain or account and has the copy, delete the \
+             original with 'nats-rs stream rmm'."
+        }
+        Some(CopyFailure::DiedTooOften) => {
+            "It fails wherever it is forwarded. Save it with 'nats-rs stream get' and delete it with 'nats-rs stream rmm'."
+        }
+        Some(CopyFailure::TooLarge) => {
+            "Raise max_payload, or save the message with 'nats-rs stream get' and delete it with 'nats-rs stream rmm'."
+        }
+        None => "Create the stream for its $DLQ subjects, or give that room and a leader; nothing is lost meanwhile.",
     };
     Some(Reason::new(Cause::DeadLettersWait, text, advice))
 }

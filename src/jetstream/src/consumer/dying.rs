@@ -9,7 +9,7 @@ use jetstream_api::api_subjects::API_PREFIX;
 use jetstream_api::request::MsgGetRequest;
 use jetstream_api::response::{MsgGot, decode_response};
 use jetstream_api::switches::dead_letter;
-use jetstream_api::{ErrorCode, PubAck, PubAckResponse, headers, is_valid_name, json};
+use jetstream_api::{CopyFailure, ErrorCode, PubAck, PubAckResponse, headers, is_valid_name, json};
 use store::{StoredMessage, header_value};
 use store_format::consumer::ConsumerState;
 
@@ -73,7 +73,7 @@ pub(super) fn send_copy(
     let seq = message.seq;
     let deaths = earlier_deaths(&message.headers);
     if deaths >= DEATHS_MAX {
-        return Err(format!("message {seq} has been a dead letter {deaths} times, and is not copied again"));
+        return Err(CopyFailure::died_too_often(seq, deaths));
     }
     if !context.environment.is_reachable(subject.as_bytes()) {
         return Err(format!("no stream listens on {}*", copy_prefix(consumer, upstream)));
@@ -106,7 +106,7 @@ pub(super) fn send_copy(
     let len = block.len() + message.payload.len();
     let payload_max = context.environment.publish_limits().payload_max;
     if len > payload_max {
-        return Err(format!("the copy of message {seq} has {len} bytes, and max_payload is {payload_max}"));
+        return Err(CopyFailure::too_large(seq, len, payload_max));
     }
     if block.len() > HEADERS_LENGTH_MAX {
         return Err(format!("the copy of message {seq} has {} bytes of headers, more than 64 KiB", block.len()));
@@ -187,7 +187,7 @@ fn judge_get(payload: &[u8], subject: &str) -> Verdict {
         Ok(Err(error)) => error.description,
         Err(_) => "there is no valid response".to_owned(),
     };
-    Verdict::Failed(shortened(&format!("the target already has a message on {subject}, but {problem}")))
+    Verdict::Failed(shortened(&CopyFailure::subject_taken(subject, &problem)))
 }
 
 fn shortened(text: &str) -> String {

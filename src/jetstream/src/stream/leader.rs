@@ -32,8 +32,7 @@ impl Stream {
     ///
     /// The next leader may still commit these messages.
     pub fn abandon_in_flight(&mut self, context: &mut StreamContext<'_>) {
-        let reason = "the stream leader has stopped after a fault; the message may or may not be stored";
-        self.refuse_in_flight(0, &jetstream_api::ErrorCode::StreamStoreFailed.because(reason), context);
+        self.refuse_in_flight(0, &jetstream_api::StoreFailure::LeaderStopped.error(), context);
     }
 
     /// Ends the stream on a server that no longer leads it. Waiting pull requests receive `409 Leadership Change`; publishers of

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use clock::Timestamp;
 use jetstream_api::headers::{self, Rollup};
-use jetstream_api::{ApiError, ErrorCode};
+use jetstream_api::{ApiError, ErrorCode, StoreFailure};
 use store::Refusal;
 use store_format::record::encoded_len;
 
@@ -111,10 +111,10 @@ pub(super) fn parse_rollup(value: &[u8]) -> Result<Option<Rollup>, ApiError> {
 /// What a publisher is told when the store doesn't take a message.
 pub(super) fn store_error(error: &store::Error) -> ApiError {
     match error {
-        store::Error::TooLarge { .. } => ErrorCode::StreamStoreFailed.because("message too large"),
-        store::Error::Refused(Refusal::MaxMsgs | Refusal::MaxBytes | Refusal::MaxMsgsPerSubject) => {
-            ErrorCode::StreamStoreFailed.because(error)
-        }
+        store::Error::TooLarge { .. } => StoreFailure::TooLarge.error(),
+        store::Error::Refused(Refusal::MaxMsgs) => StoreFailure::MaxMsgs.error(),
+        store::Error::Refused(Refusal::MaxBytes) => StoreFailure::MaxBytes.error(),
+        store::Error::Refused(Refusal::MaxMsgsPerSubject) => StoreFailure::MaxMsgsPerSubject.error(),
         _ if error.is_disk_full() => ErrorCode::StorageResourcesExceeded.error(),
         store::Error::Disk(_)
         | store::Error::Full { .. }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use jetstream_api::{ApiError, ErrorCode};
+use jetstream_api::{ApiError, ErrorCode, StoreFailure};
 use protocol::ClosedReason;
 
 use super::Symptom;
@@ -127,15 +127,15 @@ impl Symptom {
 
     /// Judges the error with which a stream rejects a message.
     pub fn of_rejected_publish(error: &ApiError) -> Self {
-        let is_store_error = error.is(ErrorCode::StreamStoreFailed);
+        let failure = error.store_failure();
         // With `discard_new_per_subject`, applications use a subject as a lock.
-        if is_among(error, &CONFLICTS) || (is_store_error && error.description.contains("per subject")) {
+        if is_among(error, &CONFLICTS) || failure == Some(StoreFailure::MaxMsgsPerSubject) {
             Self::PublishConflict
         } else if is_among(error, &NO_STORAGE) {
             Self::StorageExhausted
         } else if error.leaves_outcome_open() || is_among(error, &LOST_BATCHES) {
             Self::PublishFailed
-        } else if is_store_error && error.description.starts_with("maximum ") {
+        } else if matches!(failure, Some(StoreFailure::MaxMsgs | StoreFailure::MaxBytes)) {
             Self::StreamFull
         } else if error.code == 429 {
             Self::StreamOverloaded

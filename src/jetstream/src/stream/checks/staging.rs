@@ -11,7 +11,7 @@ use crate::environment::StreamContext;
 use crate::header_block::{Fields, text};
 use crate::stream::counter::{Decimal, Running};
 use crate::stream::in_flight::Extra;
-use crate::stream::message::{Message, Refused, parse_rollup};
+use crate::stream::message::{Message, Refused, parse_rollup, store_error};
 use crate::stream::rules::may_roll_up;
 use crate::stream::{Stream, schedule};
 
@@ -191,7 +191,7 @@ impl Checks<'_> {
         if self.config.discard != DiscardPolicy::New {
             return Ok(());
         }
-        let refuse = |refusal: Refusal| Err(ErrorCode::StreamStoreFailed.because(refusal));
+        let refuse = |refusal: Refusal| Err(store_error(&store::Error::Refused(refusal)));
         let state = self.store.state();
         let hidden = self.last.seq.saturating_sub(self.durable_seq);
         if self.config.msgs_max().is_some_and(|max| state.msgs + hidden + stage.msgs > max) {
