@@ -39,26 +39,51 @@ impl Eviction {
     ///
     /// What the server lacks is taken from the account that has most, so one tenant cannot push out the streams of another.
     pub fn next(&self, kept: &[KeptSize<'_>]) -> Option<(usize, &'static str)> {
-        let mut accounts = BTreeMap::<_, (usize, u64, u64)>::new();
-        for stream in kept {
-            let (count, bytes, account_bytes) = accounts.entry(stream.account).or_default();
-            *count += 1;
-            *bytes = bytes.saturating_add(stream.bytes);
-            *account_bytes = account_bytes.saturating_add(stream.account_bytes);
+        if let Some(index) = oldest(kept, |stream| self.now.since(stream.deleted) >= self.keep_for) {
+            return Some((index, "keep_deleted has passed"));
         }
-        let oldest = |goes: &dyn Fn(&KeptSize<'_>) -> bool, reason| {
-            let going = kept.iter().enumerate().filter(|(_, it)| goes(it));
-            going.min_by_key(|(_, it)| it.deleted).map(|(index, _)| (index, reason))
-        };
-        let (most_streams, most_bytes) =
-            accounts.values().fold((0, 0), |most, it| (it.0.max(most.0), it.1.max(most.1)));
-        let is_short = self.is_disk_short || accounts.values().map(|it| it.1).fold(0, u64::saturating_add) > self.room;
-        let are_many = most_streams > ACCOUNT_STREAMS_MAX || kept.len() > STREAMS_MAX;
-        oldest(&|it| self.now.since(it.deleted) >= self.keep_for, "keep_deleted has passed")
-            .or_else(|| oldest(&|it| accounts[it.account].2 > it.account_room, "its account needs the space"))
-            .or_else(|| oldest(&|it| is_short && accounts[it.account].1 == most_bytes, "the server needs the space"))
-            .or_else(|| oldest(&|it| are_many && accounts[it.account].0 == most_streams, "too many are kept"))
+        let totals = totals_by_account(kept);
+        if let Some(index) = oldest(kept, |stream| totals[stream.account].account_bytes > stream.account_room) {
+            return Some((index, "its account needs the space"));
+        }
+        let bytes = totals.values().map(|total| total.bytes);
+        if self.is_disk_short || bytes.clone().fold(0, u64::saturating_add) > self.room {
+            let most_bytes = bytes.max()?;
+            let index = oldest(kept, |stream| totals[stream.account].bytes == most_bytes)?;
+            return Some((index, "the server needs the space"));
+        }
+        let most_streams = totals.values().map(|total| total.streams).max()?;
+        if most_streams > ACCOUNT_STREAMS_MAX || kept.len() > STREAMS_MAX {
+            let index = oldest(kept, |stream| totals[stream.account].streams == most_streams)?;
+            return Some((index, "too many are kept"));
+        }
+        None
     }
+}
+
+/// What is kept for one account.
+#[derive(Default)]
+struct Total {
+    streams: usize,
+    bytes: u64,
+    account_bytes: u64,
+}
+
+fn totals_by_account<'a>(kept: &[KeptSize<'a>]) -> BTreeMap<&'a str, Total> {
+    let mut totals = BTreeMap::<_, Total>::new();
+    for stream in kept {
+        let total = totals.entry(stream.account).or_default();
+        total.streams += 1;
+        total.bytes = total.bytes.saturating_add(stream.bytes);
+        total.account_bytes = total.account_bytes.saturating_add(stream.account_bytes);
+    }
+    totals
+}
+
+/// Returns the index of the stream that was deleted first, among those that may go.
+fn oldest(kept: &[KeptSize<'_>], may_go: impl Fn(&KeptSize<'_>) -> bool) -> Option<usize> {
+    let going = kept.iter().enumerate().filter(|(_, stream)| may_go(stream));
+    going.min_by_key(|(_, stream)| stream.deleted).map(|(index, _)| index)
 }
 
 #[cfg(test)]
