@@ -18,7 +18,7 @@ pub fn missing_streams(root: &StoreRoot) -> Result<Vec<Finding>> {
         let missing = directory.missing_streams(&account.name);
         let missing = missing.map_err(store_error(root.relative(&root.own_dir().join(&account.name))))?;
         for stream in missing {
-            let file = root.own_dir().join(&account.name).join("streams").join(&stream).join(OWN_META);
+            let file = root.own_stream_dir(&account.name, &stream).join(OWN_META);
             let place =
                 FindingPlace { account: &account.name, stream: &stream, consumer: None, file: root.relative(&file) };
             let message =
@@ -37,7 +37,7 @@ pub fn missing_consumers(root: &StoreRoot) -> Result<Vec<Finding>> {
     let directory = StoreDirectory::new(Arc::clone(&root.disk), &root.store_dir, None);
     let mut findings = Vec::new();
     for StreamEntry { account, name: stream, .. } in root.streams(&Scope::default())? {
-        let own = root.own_dir().join(&account).join("streams").join(&stream).join(OWN_CONSUMERS);
+        let own = root.own_stream_dir(&account, &stream).join(OWN_CONSUMERS);
         let missing = directory.missing_consumers(&account, &stream);
         for consumer in missing.map_err(store_error(root.relative(&own)))? {
             let file = root.relative(&own.join(format!("{consumer}{CONSUMER_META}")));

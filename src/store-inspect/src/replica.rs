@@ -14,7 +14,7 @@ use crate::{InspectError, Result, store_error};
 
 /// Where the snapshot of a stream is, if it has one.
 pub(crate) fn snapshot_path(root: &StoreRoot, entry: &StreamEntry) -> PathBuf {
-    root.own_dir().join(&entry.account).join("streams").join(&entry.name).join("mark")
+    root.own_stream_dir(&entry.account, &entry.name).join("mark")
 }
 
 /// Whether a stream has a snapshot.

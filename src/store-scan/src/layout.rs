@@ -181,6 +181,11 @@ impl StoreRoot {
         self.store_dir.join(OWN_DIR)
     }
 
+    /// Where what is ours alone about a stream lies.
+    pub fn own_stream_dir(&self, account: &str, stream: &str) -> PathBuf {
+        crate::paths::own_stream_dir(&self.store_dir, account, stream)
+    }
+
     /// A path as findings and plans name it: relative to the store, with `/`.
     pub fn relative(&self, path: &Path) -> String {
         path.strip_prefix(&self.store_dir).unwrap_or(path).to_string_lossy().into_owned()

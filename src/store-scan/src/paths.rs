@@ -26,6 +26,11 @@ pub const QUARANTINE: &str = "quarantine";
 const ACCOUNTS_DEPTH: usize = 3;
 
 /// Where what is ours alone about a stream is kept: beside `jetstream`, where no other server looks.
+pub fn own_stream_dir(store_dir: &Path, account: &str, stream: &str) -> PathBuf {
+    store_dir.join("nats-rs").join(account).join("streams").join(stream)
+}
+
+/// As [`own_stream_dir`], from the directory of the stream.
 pub fn own_place(dir: &Path) -> Option<PathBuf> {
     let jetstream = jetstream_above(dir)?;
     Some(jetstream.parent()?.join("nats-rs").join(dir.strip_prefix(jetstream).ok()?))

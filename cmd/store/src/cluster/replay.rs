@@ -55,7 +55,7 @@ pub(crate) fn replay(stored: &Place, names: &[String], invocation: &Invocation) 
                 let problem = match open.replay() {
                     Ok(None) => continue,
                     Ok(Some(_)) => {
-                        let own = root.own_dir().join(&account).join("streams").join(&name);
+                        let own = root.own_stream_dir(&account, &name);
                         for dir in [root.stream_dir(&account, &name), own] {
                             view.take_dir(&disk, &dir).map_err(|error| inspect_error(error.into()))?;
                         }

@@ -187,7 +187,7 @@ async fn rm(args: &RmArgs, invocation: &mut Invocation) -> Result<(), CommandErr
         row.count(&place);
         let content =
             row.messages.map_or_else(|| quantity::bytes(row.disk_bytes), |it| quantity::counted(it, "message"));
-        let own = row.source.as_ref().map(|(root, it)| root.own_dir().join(&it.account).join("streams").join(&it.name));
+        let own = row.source.as_ref().map(|(root, it)| root.own_stream_dir(&it.account, &it.name));
         // Our own files go first: a snapshot that stayed behind could be taken for that of the next stream.
         dirs.extend(own.filter(|own| place.root.disk.exists(own).unwrap_or(false)).map(|own| (own, String::new())));
         dirs.push((place.root.store_dir.join(&row.dir), content));
@@ -304,7 +304,7 @@ fn add_quarantines(root: &StoreRoot, rows: &mut Vec<Row>) -> Inspected<()> {
     let mut dirs = vec![(root.store_dir.join(store::CLUSTER_DIRECTORIES[0]), String::new(), String::new())];
     for StreamEntry { account, name, .. } in root.streams(&Scope::default())? {
         if !rows.iter().any(|row| row.kind == Kind::Orphan && row.account == account && row.stream == name) {
-            dirs.push((root.own_dir().join(&account).join("streams").join(&name), account, name));
+            dirs.push((root.own_stream_dir(&account, &name), account, name));
         }
     }
     for (dir, account, stream) in dirs {

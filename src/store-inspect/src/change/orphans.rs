@@ -19,7 +19,7 @@ pub fn plan_set_aside(root: &StoreRoot, streams: &[StreamEntry], now: Timestamp)
         plan.push(action, format!("sets stream {} of {} aside", entry.name, entry.account), "");
         plan.record_stream(root, &entry.account, &entry.name)?;
         // A snapshot that stayed behind could be taken for that of the next stream of this name.
-        let own = root.own_dir().join(&entry.account).join("streams").join(&entry.name);
+        let own = root.own_stream_dir(&entry.account, &entry.name);
         if root.disk.exists(&own)? {
             let to = root.own_dir().join("set-aside").join(stamp(now)).join(root.relative(&own));
             let action = Action::MoveDir { from: root.relative(&own), to: root.relative(&to) };

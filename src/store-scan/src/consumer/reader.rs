@@ -48,7 +48,7 @@ impl ConsumerReader {
         let names = AssetNames::of_consumer(&stream.account, &stream.name, name);
         let dir = root.stream_dir(&stream.account, &stream.name).join("obs").join(name);
         let meta = AssetMeta::read(root.disk.as_ref(), &dir, &names, keys)?;
-        let own_dir = root.own_dir().join(&stream.account).join("streams").join(&stream.name).join(OWN_CONSUMERS);
+        let own_dir = root.own_stream_dir(&stream.account, &stream.name).join(OWN_CONSUMERS);
         Ok(Self { root: root.clone(), dir, meta, stream: stream.name.clone(), name: name.to_owned(), own_dir })
     }
 

@@ -30,7 +30,7 @@ use store_scan::key_copy::STREAM_KEY;
 use store_scan::key_ring::DirectoryKeys;
 use store_scan::meta_files::MetaProblem;
 use store_scan::own_name::own_name;
-use store_scan::paths::{CONSUMER_META, CONSUMERS, HIGH_WATER, LENGTHS, MSGS, OWN_CONSUMERS, OWN_META};
+use store_scan::paths::{CONSUMER_META, CONSUMERS, HIGH_WATER, LENGTHS, MSGS, OWN_CONSUMERS, OWN_META, own_stream_dir};
 
 use crate::consumer::{ConsumerLocation, FileConsumerStore};
 use crate::error::{Error, Result};
@@ -460,11 +460,6 @@ fn found(read: Result<std::result::Result<Meta, MetaProblem>>, name: String) -> 
 /// What the directory of a stream is called while it is removed.
 fn hidden_name(stream: &str) -> String {
     own_name(&format!(".{stream}"), "")
-}
-
-/// Where what is ours alone about a stream lies.
-fn own_stream_dir(store_dir: &Path, account: &str, stream: &str) -> PathBuf {
-    store_dir.join(OWN).join(account).join(STREAMS).join(stream)
 }
 
 /// Checks the name of an account, stream or consumer. It becomes a directory, which must not be elsewhere or hidden.

@@ -17,7 +17,7 @@ use std::sync::Arc;
 
 use disk::{DirEntry, Disk, Error, File, OpenMode, Operation, Result, work_in_order};
 use store_scan::files::FILE_LEN_MAX;
-use store_scan::paths::QUARANTINE;
+use store_scan::paths::{QUARANTINE, own_stream_dir};
 
 use super::block::JournaledBlock;
 use super::entry::{self, BlockName, Entry, block_number};
@@ -226,7 +226,7 @@ fn set_aside(
     writes: &[&BlockWrite],
 ) -> Result<SetAside> {
     let BlockName { account, stream, number } = block;
-    let place = root.join("nats-rs").join(account).join("streams").join(stream).join(QUARANTINE);
+    let place = own_stream_dir(root, account, stream).join(QUARANTINE);
     disk.create_dir_all(&place)?;
     disk::sync_path(disk, &place)?;
     let mut copy = 1;

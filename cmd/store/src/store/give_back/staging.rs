@@ -122,8 +122,7 @@ impl Staging {
     /// linked too if `is_plain`: no engine opens the copy then.
     fn copy(&self, original: &StoreRoot, (account, name): &Name, is_plain: bool) -> Result<()> {
         let disk = &*original.disk;
-        let dirs =
-            |of: &StoreRoot| [of.stream_dir(account, name), of.own_dir().join(account).join("streams").join(name)];
+        let dirs = |of: &StoreRoot| [of.stream_dir(account, name), of.own_stream_dir(account, name)];
         for (from, to) in dirs(original).into_iter().zip(dirs(&self.root)) {
             disk.remove_tree(&to)?;
             for (path, _) in original.files_below(&from)? {
