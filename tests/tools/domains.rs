@@ -86,6 +86,8 @@ fn object_stores_of_the_domain_are_changed_unless_a_local_one_would_be_too() {
         let refused = domains.across(words);
         assert!(refused.status == 8 && refused.stderr.contains("another JetStream domain"), "{refused:?}");
     }
+    let refused = run_as("a", &domains.leaf, &["object", "put", "O", &file, "--name", "g"]);
+    assert!(refused.status == 8 && refused.stderr.contains("another JetStream also stores"), "{refused:?}");
     assert_eq!((objects(&domains.hub), objects(&domains.leaf)), (json!(["f"]), json!([])));
 }
 

@@ -517,6 +517,10 @@ fn classify(error: &client::Error) -> (CommandErrorKind, Option<&'static str>) {
         Error::OtherDomain { .. } => {
             (CommandErrorKind::Refused, Some("connect to a server of that domain with --server, without --js-domain"))
         }
+        Error::SecondStream { .. } => (
+            CommandErrorKind::Refused,
+            Some("give the two streams different subjects, or keep these from crossing the leafnode or the import"),
+        ),
         Error::NoResponders { .. } => (CommandErrorKind::NoResponders, None),
         Error::RequestTimeout { .. } => (CommandErrorKind::Timeout, Some("--timeout allows more time")),
         Error::PermissionDenied { .. } => (CommandErrorKind::Denied, None),

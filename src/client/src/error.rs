@@ -176,6 +176,9 @@ pub enum Error {
         stream: String,
         domain: String,
     },
+    /// A stream behind a leafnode connection, or in another account, has a subject of the intended one.
+    #[error("a stream of another JetStream also stores {subject:?}, and would get its messages too")]
+    SecondStream { subject: String },
     /// The system account cannot make a request for another account.
     #[error("only a user of the account {account:?} can do this: {reason}")]
     OtherAccount { account: String, reason: &'static str },

@@ -62,6 +62,11 @@ impl<T> Listed<T> {
     }
 }
 
+/// Whether the prefix of an API is not that of a domain, so that it probably leads to another account.
+pub fn is_imported(api: &JetStream) -> bool {
+    api.prefix != API_PREFIX && !subject::overlap::matches_filter(&api.prefix, "$JS.*.API")
+}
+
 impl JetStream {
     /// Addresses the API as a context says: by its prefix, else by its domain, else as usual.
     pub fn new(connection: Connection, settings: &ContextJetStream) -> Self {
@@ -111,7 +116,7 @@ impl JetStream {
     /// other end of the connection. Only `$KV.>` can be addressed by a prefix.
     ///
     /// # Errors
-    /// [`Error::OtherDomain`].
+    /// [`Error::OtherDomain`], or with an API prefix [`Error::SecondStream`].
     pub async fn check_sole_receiver(&self, subject: &str) -> Result<(), Error> {
         if self.prefix == API_PREFIX {
             return Ok(());
@@ -119,11 +124,16 @@ impl JetStream {
         let local = Self::new(self.connection.clone(), &ContextJetStream::default());
         // Without JetStream or the permission for its API, there is nothing to compare with.
         let Ok(info) = local.account_info().await else { return Ok(()) };
-        if info.domain == self.account_info().await?.domain {
+        if self.prefix == format!("$JS.{}.API", info.domain) {
             return Ok(());
         }
-        match local.stream_names(subject).await.unwrap_or_default().into_iter().next() {
+        let names = match local.stream_names(subject).await {
+            Err(Error::PermissionDenied { .. }) => return Ok(()),
+            names => names?,
+        };
+        match names.into_iter().next() {
             None => Ok(()),
+            Some(_) if self.domain.is_empty() => Err(Error::SecondStream { subject: subject.to_owned() }),
             Some(stream) => Err(Error::OtherDomain { subject: subject.to_owned(), stream, domain: info.domain }),
         }
     }

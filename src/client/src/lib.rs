@@ -78,7 +78,7 @@ pub use fast_publisher::FastPublisher;
 pub use features::{MESSAGE_BACKUP, MIRROR_PROMOTION};
 pub use gather::{Patience, gather};
 pub use histogram::Histogram;
-pub use jetstream::{JetStream, Listed};
+pub use jetstream::{JetStream, Listed, is_imported};
 pub use key_value::{KeyValue, KeyValueEntry, KeyValueScope, KeyValueWatch, bucket_name};
 pub use object_store::{NewObject, ObjectStore, ObjectWatch, StrayChunks, has_content};
 pub use paging::ReportPaging;

@@ -280,12 +280,17 @@ fn report_skipped(count: usize, domains: &BTreeSet<String>, invocation: &Invocat
 
 /// Keeps a dead letter after an error that may concern only this message. Any other error ends the run.
 fn unfit(error: client::Error) -> Result<Outcome, CommandError> {
-    use client::Error::{Api, NoResponders, OtherDomain, PermissionDenied, Send};
+    use client::Error::{Api, NoResponders, OtherDomain, PermissionDenied, SecondStream, Send};
     let is_open = error.is_leaderless() || matches!(&error, Api { error } if error.leaves_outcome_open());
     if !is_open
         && matches!(
             error,
-            Api { .. } | NoResponders { .. } | OtherDomain { .. } | PermissionDenied { .. } | Send { .. }
+            Api { .. }
+                | NoResponders { .. }
+                | OtherDomain { .. }
+                | PermissionDenied { .. }
+                | SecondStream { .. }
+                | Send { .. }
         )
     {
         return Ok(Outcome::Unfit(error.to_string()));

@@ -205,8 +205,7 @@ pub(super) async fn check_only_stream(
     subject: &str,
 ) -> Result<(), CommandError> {
     if second.stores(jetstream, subject).await? {
-        let text = format!("a stream of another JetStream also stores {subject:?}, and would get its messages too");
-        return Err(CommandError::message(CommandErrorKind::Refused, text));
+        return Err(client::Error::SecondStream { subject: subject.to_owned() }.into());
     }
     Ok(())
 }

@@ -37,6 +37,8 @@ pub struct ObjectStore {
     info: StreamInfo,
     /// The largest message that the connection may publish.
     payload_max: usize,
+    /// Set once no other stream was found to store its subjects.
+    is_sole_receiver: std::sync::Arc<tokio::sync::OnceCell<()>>,
 }
 
 /// What an object is to be.
@@ -84,7 +86,7 @@ impl ObjectStore {
             Err(error) => return Err(error),
         };
         let payload_max = jetstream.connection().client().server_info().max_payload;
-        Ok(Self { jetstream: jetstream.clone(), name, info, payload_max })
+        Ok(Self { jetstream: jetstream.clone(), name, info, payload_max, is_sole_receiver: Default::default() })
     }
 
     /// Notes a `max_payload` of the account or user; see [`RawDialer::payload_max`](crate::RawDialer::payload_max).

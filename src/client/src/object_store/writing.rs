@@ -18,6 +18,7 @@ use tokio::io::{AsyncRead, AsyncReadExt};
 use super::{NewObject, ObjectStore};
 use crate::ack_window::AckWindow;
 use crate::error::Error;
+use crate::second_stream::SecondStream;
 
 /// Chunks that are on their way at once.
 const CHUNKS_IN_FLIGHT: usize = 16;
@@ -120,9 +121,16 @@ impl ObjectStore {
         self.jetstream.connection().uninterrupted(commit).await
     }
 
-    /// Servers map no subjects of object stores into domains: a local store of the same name would receive everything, too.
+    /// Servers map no subjects of object stores into domains: any store of the same name would receive everything, too.
     async fn check_sole_receiver(&self) -> Result<(), Error> {
-        self.jetstream.check_sole_receiver(&format!("$O.{}.>", self.name.as_str())).await
+        let check = || async {
+            let subject = format!("$O.{}.>", self.name.as_str());
+            self.jetstream.check_sole_receiver(&subject).await?;
+            let is_shared =
+                SecondStream::default().stores(&self.jetstream, &chunk_subject(&self.name, "trace")).await?;
+            if is_shared { Err(Error::SecondStream { subject }) } else { Ok(()) }
+        };
+        Box::pin(self.is_sole_receiver.get_or_try_init(check)).await.copied()
     }
 
     async fn put_chunks(
