@@ -5,7 +5,7 @@
 //!
 //! Source: ADR-17, ordered consumer.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use async_nats::{Message, StatusCode, Subscriber};
 use bytes::Bytes;
@@ -49,6 +49,8 @@ pub(super) struct OrderedReader {
     restarts: u32,
     /// Heartbeats of this consumer since its last message.
     idle_heartbeats: u32,
+    /// When the first of them said that the server awaits a response to flow control.
+    stalled_since: Option<Instant>,
 }
 
 impl OrderedReader {
@@ -74,6 +76,7 @@ impl OrderedReader {
             stream_seq: 0,
             restarts: 0,
             idle_heartbeats: 0,
+            stalled_since: None,
         })
     }
 
@@ -109,6 +112,7 @@ impl OrderedReader {
         self.consumer_seq = place.consumer_seq;
         self.pending = place.pending;
         self.idle_heartbeats = 0;
+        self.stalled_since = None;
         if place.stream_seq <= self.stream_seq {
             return Ok(None);
         }
@@ -144,6 +148,13 @@ impl OrderedReader {
             self.jetstream.connection().publish(subject, None, None, Bytes::new()).await?;
         }
         let Some(last) = header(LAST_CONSUMER).and_then(|last| last.parse::<u64>().ok()) else { return Ok(()) };
+        self.stalled_since = stalled.as_ref().map(|_| self.stalled_since.unwrap_or_else(Instant::now));
+        if self.stalled_since.is_some_and(|since| since.elapsed() > SILENCE_MAX) {
+            let text =
+                "warning: the server gets no responses on $JS.FC.>, so reading is slow; check permissions and imports";
+            self.jetstream.connection().remark(text);
+            return Box::pin(self.restart()).await;
+        }
         self.idle_heartbeats = if stalled.is_some() { 0 } else { self.idle_heartbeats.saturating_add(1) };
         // If an idle consumer seems to have pending messages, they were removed. A new consumer counts them again.
         if last != self.consumer_seq
@@ -170,6 +181,10 @@ impl OrderedReader {
         self.inbox.unsubscribe().await.ok();
         // This waits for the server, so that an outage does not queue up requests that each create a consumer.
         same_stream(&self.jetstream, &self.stream).await?;
+        if self.restarts == 2 && self.stream_seq == 0 {
+            let text = format!("Waiting for {stream}: its server is searching, or cannot reach this client's inbox");
+            self.jetstream.connection().remark(&text);
+        }
         self.deletion(DELETION_MAX).await;
         let jetstream = &self.jetstream;
         let (consumer, inbox) = across_outage(jetstream, &stream, || start(jetstream, &stream, &self.options)).await?;
@@ -178,6 +193,7 @@ impl OrderedReader {
         self.inbox = inbox;
         self.consumer_seq = 0;
         self.idle_heartbeats = 0;
+        self.stalled_since = None;
         if self.pending == 0 {
             self.restarts = 0;
         }
