@@ -35,7 +35,7 @@ pub struct Args {
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let jetstream = invocation.jetstream().await?;
     let store = ObjectStore::open(&jetstream, &args.bucket).await?;
-    if args.output_file.as_ref().is_some_and(|path| path.as_os_str() == "-") {
+    if args.output_file.as_ref().is_some_and(|path| is_standard_output(path)) {
         let mut out = Blocking(std::io::stdout());
         store.get(&args.object, &mut out, |_| {}).await?;
         return Ok(());
@@ -55,6 +55,11 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let info = get_file(&store, &args.object, &path, args.progress.is_wanted(), invocation).await??;
     invocation.remark(&format!("Wrote {} to {}", cmd_base::quantity::bytes(info.size), path.display()));
     Ok(invocation.output.show(&ObjectView(info))?)
+}
+
+/// The report must not follow the object's bytes there.
+fn is_standard_output(path: &Path) -> bool {
+    ["-", "/dev/stdout", "/dev/fd/1"].into_iter().any(|name| path.as_os_str() == name)
 }
 
 /// Writes an object beside its place, and moves it there when it is complete and right.
