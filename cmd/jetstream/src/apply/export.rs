@@ -60,6 +60,10 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
         }
     }
     sort::by(&mut streams, |a, b| a.config.name.cmp(&b.config.name));
+    if args.streams.is_empty() && streams.iter().any(|info| !args.selects(&info.config.name)) {
+        invocation
+            .remark("Buckets and object stores are left out, and 'apply --prune' would delete them; --all has them");
+    }
     let mut described = Vec::new();
     for mut info in streams {
         let name = info.config.name.clone();
