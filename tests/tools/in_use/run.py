@@ -19,7 +19,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from support.busy.applications import Sizes
 from support.programs import OURS
 from support.size import is_long, size
-from tools.in_use import clones, files, listed, other_servers, reading, waiting, writing
+from tools.in_use import accounts, clones, files, listed, other_servers, reading, waiting, writing
 from tools.in_use.tool_site import EFFECTS, Scenario, ToolSite
 
 SMALL = Sizes(entries=50, durables=3)
@@ -58,6 +58,8 @@ def main(side: str = OURS) -> None:
         sites.append((1, SMALL, waiting.LONG))
     with concurrent.futures.ThreadPoolExecutor(size(3, 2, 2)) as pool:
         runs = [pool.submit(run_on_site, side, *site) for site in sites]
+        if os.environ.get("TEST_ONLY", "") in accounts.__name__:
+            accounts.run_all(side)
     checked = set().union(*(run.result() for run in runs))
     # Some commands work only with nats-rs.
     if side == OURS and not os.environ.get("TEST_ONLY"):

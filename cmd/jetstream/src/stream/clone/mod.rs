@@ -85,6 +85,9 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     if !args.follow {
         settings::check(&wanted, &to).await?;
     }
+    if unfinished.is_new() {
+        settings::check_room(&source, &wanted, &to).await?;
+    }
     let cloning = Cloning { args, from, to, source, wanted, invocation };
     let info = if is_mirrored {
         mirror::copy(&cloning, unfinished).await?
@@ -119,7 +122,11 @@ impl Cloning<'_> {
 
     /// Adds to an error what becomes of the copy.
     fn abandoned(&self, error: CommandError, is_new: bool) -> CommandError {
-        let what = if is_new { "is removed" } else { "existed before, and keeps the messages that it has received" };
+        let what = if is_new {
+            "is removed, unless a warning says otherwise"
+        } else {
+            "existed before, and keeps the messages that it has received"
+        };
         error.hint(format!("the unfinished stream {} {what}", self.args.destination))
     }
 }

@@ -8,7 +8,7 @@ use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::quantity::counted;
 use jetstream_api::headers::{MSG_ID, ROLLUP, SCHEDULE_SOURCE, SCHEDULE_TARGET, TTL};
 use jetstream_api::{StreamConfig, StreamInfo, SubjectTransformConfig};
-use subject::overlap::matches_filter;
+use subject::overlap::{filters_overlap, matches_filter};
 
 use super::{Cloning, refused, settings};
 use crate::stream::import::{check_only_stream, headers_again};
@@ -16,12 +16,15 @@ use crate::stream::reading::{Reading, SelectFlags};
 
 /// Messages that are on their way at once.
 const WINDOW: usize = 256;
-const PERMISSION_HINT: &str = "allow the user of the copy to publish on _INBOX.>";
+const PERMISSION_HINT: &str = "use a user of the copy's account who may publish on _INBOX.>";
 
 pub(super) async fn copy(cloning: &Cloning<'_>, mut unfinished: UnfinishedStream) -> Result<StreamInfo, CommandError> {
     let Cloning { args, to, wanted, .. } = cloning;
     check_schedules(cloning).await?;
     let prefix = private_prefix(to).await?;
+    if prefix.is_none() && cloning.source.state.messages > 0 {
+        check_own_subjects(cloning).await?;
+    }
     let loading = loading_config(wanted, prefix.as_deref());
     let created = if unfinished.is_new() {
         unfinished.create(&loading).await?
@@ -61,8 +64,26 @@ async fn check_schedules(cloning: &Cloning<'_>) -> Result<(), CommandError> {
     Ok(())
 }
 
-/// Returns a prefix below which no other stream or client listens; `None` if the user may not publish there.
+/// Checks that messages on their original subjects can reach the copy, and no stream of the importing account.
+async fn check_own_subjects(cloning: &Cloning<'_>) -> Result<(), CommandError> {
+    let Cloning { to, source, wanted, .. } = cloning;
+    let is_stored = |subject: &String| wanted.subjects.iter().any(|filter| filters_overlap(subject, filter));
+    let original = &source.config;
+    if !original.subjects.is_empty() && original.subject_transform.is_none() && !original.subjects.iter().any(is_stored)
+    {
+        return Err(refused("the copy does not store the subjects of the original".to_owned()).hint(PERMISSION_HINT));
+    }
+    for subject in &wanted.subjects {
+        to.check_sole_receiver(subject).await?;
+    }
+    Ok(())
+}
+
+/// Returns a prefix below which no other stream or client listens; `None` if the user cannot reach the copy there.
 async fn private_prefix(to: &JetStream) -> Result<Option<String>, CommandError> {
+    if client::is_imported(to) {
+        return Ok(None);
+    }
     let connection = to.connection();
     let prefix = connection.client().new_inbox();
     let subject = format!("{prefix}.permission");

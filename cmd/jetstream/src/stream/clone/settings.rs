@@ -2,9 +2,11 @@
 
 use client::JetStream;
 use cmd_base::error::CommandError;
+use cmd_base::quantity::bytes;
 use cmd_base::shell;
 use jetstream_api::{
-    AccountLimits, RetentionPolicy, ServerLimits, StreamConfig, StreamContext, StreamInfo, StreamSource, check_stream,
+    AccountLimits, RetentionPolicy, ServerLimits, StorageType, StreamConfig, StreamContext, StreamInfo, StreamSource,
+    check_stream,
 };
 
 use super::{Args, refused};
@@ -120,14 +122,43 @@ pub(super) fn loading(wanted: &StreamConfig) -> StreamConfig {
 
 /// Whether a copy should have every message of the original: its limits are not lower, and no consumer empties it.
 pub(super) fn keeps_all(original: &StreamConfig, copy: &StreamInfo) -> bool {
+    let is_emptied = copy.config.retention != RetentionPolicy::Limits && copy.state.consumer_count > 0;
+    !is_emptied && !has_lower_limits(original, &copy.config)
+}
+
+fn has_lower_limits(original: &StreamConfig, copy: &StreamConfig) -> bool {
     fn is_lower<T: Ord>(copy: Option<T>, original: Option<T>) -> bool {
         copy.is_some_and(|copy| original.is_none_or(|original| copy < original))
     }
-    let config = &copy.config;
-    let drops = is_lower(config.msgs_max(), original.msgs_max())
-        || is_lower(config.bytes_max(), original.bytes_max())
-        || is_lower(config.msgs_per_subject_max(), original.msgs_per_subject_max())
-        || is_lower(config.max_age.positive(), original.max_age.positive())
-        || (config.retention != RetentionPolicy::Limits && copy.state.consumer_count > 0);
-    !drops
+    is_lower(copy.msgs_max(), original.msgs_max())
+        || is_lower(copy.bytes_max(), original.bytes_max())
+        || is_lower(copy.msgs_per_subject_max(), original.msgs_per_subject_max())
+        || is_lower(copy.max_age.positive(), original.max_age.positive())
+}
+
+/// Refuses a copy that would fill its account. The other streams there would reject messages until it is removed.
+pub(super) async fn check_room(source: &StreamInfo, copy: &StreamConfig, to: &JetStream) -> Result<(), CommandError> {
+    if copy.retention == RetentionPolicy::Interest || has_lower_limits(&source.config, copy) {
+        return Ok(());
+    }
+    let account = match to.account_info().await {
+        Err(client::Error::PermissionDenied { .. }) => return Ok(()),
+        account => account?,
+    };
+    let replicas = u64::try_from(copy.num_replicas).unwrap_or(1).max(1);
+    // The usage counts all replicas, but the limit of a tier is for one.
+    let (used, limit, factor) = match (account.tiers.get(&format!("R{replicas}")), copy.storage) {
+        (Some(tier), StorageType::File) => (tier.storage, tier.limits.max_storage, replicas),
+        (Some(tier), StorageType::Memory) => (tier.memory, tier.limits.max_memory, replicas),
+        (None, StorageType::File) => (account.storage, account.limits.max_storage, 1),
+        (None, StorageType::Memory) => (account.memory, account.limits.max_memory, 1),
+    };
+    let Ok(limit @ 1..) = u64::try_from(limit) else { return Ok(()) };
+    let room = limit.saturating_mul(factor).saturating_sub(used);
+    let needed = source.state.bytes.saturating_mul(replicas);
+    if needed > room {
+        let text = format!("the copy needs {}, and the account has room for {}", bytes(needed), bytes(room));
+        return Err(refused(text).hint("raise the account's limit, or copy the newest messages with --max-bytes"));
+    }
+    Ok(())
 }
