@@ -127,7 +127,7 @@ def a_system_user_sees_the_consumers_and_clients_of_a_cluster() -> None:
         assert (config["max_age"], config["max_bytes"]) == (7 * 86400 * 10**9, 1 << 20), config
 
 
-def a_rolling_restart_of_the_busy_site_causes_no_warning() -> None:
+def a_rolling_restart_of_the_busy_site_causes_no_false_warning() -> None:
     with BusySite(OURS, 3, sizes=Sizes(entries=50)) as site:
         connection = site.app.connection
         for name, limit in ("LONG", 3), ("POLLED", 1000):
@@ -149,8 +149,10 @@ def a_rolling_restart_of_the_busy_site_causes_no_warning() -> None:
                 connection.request_all([Request("POLLED", b"job")])
                 warnings += [each for each in findings(site) if each["severity"] != "notice"]
                 runs += 1
-        assert not warnings, {(each["cause"], each["stream"]): each for each in warnings}
-        print(f"no warning in {runs} runs")
+        # The site's workers do give up some jobs, so this one is true.
+        by_cause = {(each["cause"], each["stream"]): each for each in warnings}
+        assert set(by_cause) == {("stored_dead_letters", "JOBS")}, by_cause
+        print(f"no false warning in {runs} runs")
 
 
 def main() -> None:
@@ -160,7 +162,7 @@ def main() -> None:
         a_system_user_sees_the_consumers_and_clients_of_a_cluster,
     ]
     if is_long():
-        tests.append(a_rolling_restart_of_the_busy_site_causes_no_warning)
+        tests.append(a_rolling_restart_of_the_busy_site_causes_no_false_warning)
     for test in tests:
         if "".join(sys.argv[1:]) in test.__name__:
             test()
