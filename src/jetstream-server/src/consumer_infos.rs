@@ -16,7 +16,8 @@ pub(crate) fn described(stream: &mut Stream, name: &str, turn: &mut StreamContex
 
 /// Adds the recent past to the description of a consumer.
 pub(crate) fn add_history(info: &mut ConsumerInfo, stream: &mut Stream, turn: &mut StreamContext<'_>) {
-    info.history = stream.with_consumer(&info.name, turn, |consumer, _, turn| Box::new(consumer.history(turn)));
+    info.history =
+        stream.with_consumer(&info.name, turn, |consumer, upstream, turn| Box::new(consumer.history(upstream, turn)));
 }
 
 /// Reports the messages up to `skipped_to` as delivered, if the consumer [does so](jetstream_api::ConsumerConfig::counts_skipped).

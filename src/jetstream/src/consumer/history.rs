@@ -20,6 +20,8 @@ const START_TIME: Duration = Duration::from_secs(10);
 const PULL_PAUSE_MIN: Duration = Duration::from_secs(20);
 /// A single pause may have been an outage, so a longer one is not yet taken for the rhythm of a worker.
 const FIRST_PAUSE_SECONDS_MAX: u32 = 120;
+/// After this time, `doctor` judges a backlog without knowing its age from before the consumer was opened.
+const INHERITED_BACKLOG_TIME: Duration = Duration::from_secs(300);
 /// The unacknowledged messages that a report examines. One that always fails soon becomes the oldest.
 const EXAMINED_MAX: usize = 256;
 /// Delays that have ended are removed when there are this many more than twice the pending messages.
@@ -46,6 +48,8 @@ struct Events {
     delays: BTreeMap<u64, Moment>,
     /// The next delivery when a message was too large for a whole pull request.
     too_large_after: Option<u64>,
+    /// A sequence that is next, with the time of the first message for the consumer from there on.
+    oldest_unread: Option<(u64, Timestamp)>,
 }
 
 impl History {
@@ -73,6 +77,25 @@ impl History {
 
     pub(super) fn record_backlog(&mut self, has_backlog: bool, now: Moment) {
         self.backlog_since = has_backlog.then(|| self.backlog_since.unwrap_or(now));
+    }
+
+    /// Returns since when a backlog has waited that is older than this leader, while no client pulls. `read` is called
+    /// once for a `next_seq`, unless it fails.
+    pub(super) fn inherited_backlog(
+        &mut self,
+        next_seq: u64,
+        now: Moment,
+        read: impl FnOnce() -> Option<Timestamp>,
+    ) -> Option<Timestamp> {
+        if self.last_pull.is_some()
+            || next_seq > self.opened_at_seq
+            || now.since(self.opened_at) > INHERITED_BACKLOG_TIME
+        {
+            return None;
+        }
+        let known = &mut self.events.get_or_insert_default().oldest_unread;
+        *known = known.filter(|(seq, _)| *seq == next_seq).or_else(|| Some((next_seq, read()?)));
+        known.map(|(_, time)| time)
     }
 
     /// Notes that the wait for a message is over: either a timeout, or the delay of a NAK.

@@ -3,6 +3,7 @@
 use jetstream_api::history::ConsumerHistory;
 use jetstream_api::pending::PendingMessage;
 use jetstream_api::{ConsumerInfo, Nanos, SequenceInfo};
+use store::{Searched, StoredMessage};
 
 use super::Consumer;
 use super::push::is_bound;
@@ -91,8 +92,21 @@ impl Consumer {
     }
 
     /// Returns its recent past. At `max_ack_pending`, this visits all pending messages.
-    pub fn history(&mut self, context: &StreamContext<'_>) -> ConsumerHistory {
+    pub fn history(&mut self, upstream: &mut Upstream<'_>, context: &StreamContext<'_>) -> ConsumerHistory {
         let now = self.read_time(context);
-        self.history.report(self.store.state(), self.num_pending() > 0, &self.settings, &self.clock, now)
+        let has_backlog = self.num_pending() > 0;
+        let state = self.store.state();
+        let mut history = self.history.report(state, has_backlog, &self.settings, &self.clock, now);
+        if has_backlog && state.pending.is_empty() && !self.push.is_active() {
+            let next_seq = state.delivered.stream_seq.max(self.skipped_to()).saturating_add(1);
+            // One step bounds the work. The store reports a failed read.
+            let read = || {
+                let mut message = StoredMessage::default();
+                let searched = upstream.store.load_next_in_step(&self.settings.filters, next_seq, &mut message);
+                matches!(searched, Ok(Searched::Found)).then_some(message.timestamp)
+            };
+            history.backlog_since = self.history.inherited_backlog(next_seq, now, read).or(history.backlog_since);
+        }
+        history
     }
 }

@@ -83,3 +83,13 @@ fn a_delivered_message_is_not_lost() {
     }
     assert_eq!(bench.history().removed_unread.count, 2);
 }
+
+#[test]
+fn a_restart_does_not_make_a_backlog_younger() {
+    let mut bench = bench();
+    bench.pass(200 * SECOND);
+    bench.stop();
+    bench.crash(CrashOutcome::Kept);
+    let since = bench.history().backlog_since.expect("messages wait");
+    assert!(bench.now.wall.since(since) >= 199 * SECOND);
+}
