@@ -227,11 +227,15 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         return if is_interrupted { Err(interrupt_all()) } else { Ok(()) };
     }
     let mut app = snapshot::take(&source, &options).await.map_err(top_error)?;
+    let is_data = args.delimiter.is_none() && invocation.output.format() != OutputFormat::Table;
+    // The states of consumers come from the findings.
+    if is_data || matches!(args.look.view, View::Consumers) {
+        snapshot::add_findings(&source, &mut app).await;
+    }
     let text = match (&args.delimiter, invocation.output.format()) {
         (Some(delimiter), _) => snapshot::to_delimited(&app, delimiter),
         (None, OutputFormat::Table) => snapshot::to_text(&app),
         (None, OutputFormat::Json | OutputFormat::Yaml | OutputFormat::Jsonl) => {
-            snapshot::add_findings(&source, &mut app).await;
             return Ok(invocation.output.show(&Told(Snapshot::of(&app)))?);
         }
     };

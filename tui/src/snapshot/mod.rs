@@ -292,6 +292,8 @@ fn push_delimited_rows(text: &mut String, app: &App, delimiter: &str) {
     let mut titles = vec!["HOST", "CID", "NAME"];
     titles.extend(COLUMNS.map(|column| column.title));
     titles.extend(has_subjects.then_some("SUBSCRIPTIONS"));
+    let has_servers = app.board().rows.iter().any(|row| !row.connection.server.is_empty());
+    titles.extend(has_servers.then_some("SERVER"));
     text.push_str(&titles.join(delimiter));
     text.push('\n');
     for row in app.visible_rows() {
@@ -304,6 +306,7 @@ fn push_delimited_rows(text: &mut String, app: &App, delimiter: &str) {
         fields.extend(cells(app, row));
         // Two spaces, since a comma is the usual delimiter.
         fields.extend(has_subjects.then(|| clean(&connection.subjects.join("  ")).into_owned()));
+        fields.extend(has_servers.then(|| clean(&connection.server).into_owned()));
         text.push_str(&fields.join(delimiter));
         text.push('\n');
     }
