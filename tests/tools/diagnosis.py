@@ -105,6 +105,11 @@ def a_system_user_sees_the_consumers_and_clients_of_a_cluster() -> None:
         scene.ok(f"{DOCTOR} --ignore consumer:JOBS>mailer")
         run_suggestions(scene)
         assert '"poison"' in scene.ok("top --context admin --once --view consumers -o json").stdout
+        assert "poison" in scene.ok("top --context admin --once --view consumers").stdout
+
+        scene.ok("consumer pause JOBS mailer 1h --yes")
+        [advice] = [each["advice"] for each in findings(scene) if each["cause"] == "paused"]
+        scene.ok(advice.split("'")[1].removeprefix("nats-rs "), "--yes")
 
         relay = scene.relay()
         relay.after(lambda: scene.publish("jobs.mail.new", "more"), sent=b"CONSUMER.INFO", nth=2)

@@ -47,7 +47,7 @@ struct Explanation<'a> {
     #[serde(skip)]
     flags: ConnectionFlags,
     #[serde(skip)]
-    is_system_user: bool,
+    account: Option<&'a str>,
 }
 
 /// What a query has found.
@@ -92,7 +92,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         reasons,
         info,
         flags,
-        is_system_user: args.account.is_some(),
+        account: args.account.as_deref(),
     })?;
     if stuck {
         return Err(CommandError::message(CommandErrorKind::Findings, text).of_ours());
@@ -182,12 +182,13 @@ impl View for Explanation<'_> {
             } else {
                 "It also".to_owned()
             };
-            let advice = if reason.advice.is_empty() {
+            let advice = reason.advice_for(self.account.unwrap_or_default(), self.stream, self.consumer);
+            let advice = if advice.is_empty() {
                 String::new()
-            } else if self.is_system_user {
-                wrapped("  ", &self.flags.added_for_system_user(reason.advice))
+            } else if self.account.is_some() {
+                wrapped("  ", &self.flags.added_for_system_user(&advice))
             } else {
-                wrapped("  ", &self.flags.added_to(reason.advice))
+                wrapped("  ", &self.flags.added_to(&advice))
             };
             blocks.push(Block::Text(wrapped("", &format!("{subject} {}.", reason.text)) + &advice));
         }

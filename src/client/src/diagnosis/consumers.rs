@@ -22,6 +22,7 @@ const PAUSE_MAX: Duration = Duration::from_secs(2);
 const IDLE_MAX: Duration = Duration::from_secs(30);
 /// A new leader does not know how often the workers poll. One that polls each minute may also have missed a turn.
 const UNKNOWN_POLL_MAX: Duration = Duration::from_secs(150);
+const LONG_JOB: Duration = Duration::from_secs(120);
 /// A message with so many deliveries is a notice, and with twice as many a warning.
 const POISON_DELIVERIES: u64 = 5;
 
@@ -103,6 +104,21 @@ pub struct Reason {
 }
 
 impl Reason {
+    /// Returns the advice with whole commands, where they need only these names. `account` is empty for the user's own.
+    pub fn advice_for(&self, account: &str, stream: &str, consumer: &str) -> String {
+        let mut advice = self.advice.to_owned();
+        // Within a sentence, a reader could not tell the quotes of a name from those around the command.
+        let is_plain = |name: &str| name.is_empty() || name == "$G" || crate::shell::quoted(name) == name;
+        if [account, stream, consumer].into_iter().all(is_plain) {
+            for verb in ["resume", "pending"] {
+                let bare = Command::new(["consumer", verb]);
+                let whole = bare.clone().option("--account", account).name(stream).name(consumer);
+                advice = advice.replace(&format!("'{bare}'"), &format!("'{whole}'"));
+            }
+        }
+        advice
+    }
+
     pub(super) const fn new(cause: Cause, text: String, advice: &'static str) -> Self {
         Self { cause, text, advice }
     }
@@ -538,8 +554,9 @@ fn stuck(now: &Observation, stream: &LedStream, info: &ConsumerInfo, before: Opt
     let reasons = present_reasons(&stream.info, info, before, stream.now);
     let history = info.history.as_ref();
     let most_deliveries = history.map_or(0, |history| history.most_deliveries);
-    // A second delivery is what the restart of a worker or a server causes.
-    let has_failed = info.num_redelivered > 0 && !(1..=2).contains(&most_deliveries);
+    // Each restart of a worker causes another delivery, and a long job can meet several.
+    let usual_deliveries = if config.ack_wait.to_duration() >= LONG_JOB { POISON_DELIVERIES - 1 } else { 2 };
+    let has_failed = info.num_redelivered > 0 && !(1..=usual_deliveries).contains(&most_deliveries);
     let delivered = info.delivered.last_active.max(history.and_then(|it| it.last_delivery)).filter(|_| !has_failed);
     let active = [info.created, info.ack_floor.last_active, delivered].into_iter().flatten().max();
     let idle = active.map_or(Duration::MAX, |active| stream.now.since(active));
@@ -591,5 +608,6 @@ fn stuck(now: &Observation, stream: &LedStream, info: &ConsumerInfo, before: Opt
     let finding = Finding::new(severity, Rule::Consumer, summary)
         .because(others)
         .because(active.filter(|_| idle > PAUSE_MAX).map(|_| format!("it has not advanced for {}", span(idle))));
-    Some(finding.with_cause(main.cause).advise(main.advice).run(why(now, stream, info)))
+    let advice = main.advice_for(now.account_to_name(stream), &stream.info.config.name, &info.name);
+    Some(finding.with_cause(main.cause).advise(advice).run(why(now, stream, info)))
 }

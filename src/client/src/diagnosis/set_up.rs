@@ -15,6 +15,8 @@ const DEFAULT_STORES: [&str; 2] = ["/tmp/nats/jetstream", "/tmp/nats"];
 /// Limits up to these probably have a wrong unit, if the stream is empty.
 const TINY_AGE: Duration = Duration::from_secs(1);
 const TINY_BYTES: u64 = 1024;
+/// Without a `max_age`, a limit below the default of `max_payload` is the likely cause.
+const SMALL_BYTES: u64 = 512 << 10;
 
 pub(super) fn find(now: &Observation, _earlier: Option<&Observation>, found: &mut Vec<Finding>) {
     found.extend(now.servers.iter().filter_map(|server| temporary_store(now, server)));
@@ -63,10 +65,12 @@ fn keeps_nothing(stream: &LedStream) -> Option<Finding> {
     } else if let Some(age) = config.max_age.positive().filter(|age| *age <= TINY_AGE) {
         format!("its max_age is {}", clock::plain_duration(age))
     } else {
-        let max = config.bytes_max().filter(|max| *max <= TINY_BYTES && config.retention == RetentionPolicy::Limits)?;
+        let doubtful = if config.max_age.positive().is_some() { TINY_BYTES } else { SMALL_BYTES };
+        let max = config.bytes_max().filter(|max| *max <= doubtful && config.retention == RetentionPolicy::Limits)?;
         format!("its max_bytes is {}", bytes(max))
     };
-    let summary = format!("stream {} keeps none of its {}: {cause}", stream.title(), counted(received, "message"));
+    let summary =
+        format!("stream {} has received {} and keeps none: {cause}", stream.title(), counted(received, "message"));
     let advice =
         "Its publishers still receive acknowledgements. Unless that is intended, add a consumer or change the stream.";
     Some(notice("keeps_nothing", &summary).advise(advice))

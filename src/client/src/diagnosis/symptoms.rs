@@ -104,6 +104,8 @@ fn judge(now: &Observation, report: &SymptomReport, accounts: &BTreeMap<&str, Jo
     sort::by_key(&mut affected, |(severity, _, joined, _)| (*severity, std::cmp::Reverse(joined.recent.count)));
     let (severity, first_account, ..) = *affected.first()?;
     let only_account = if affected.len() == 1 { now.account_name(first_account) } else { "" };
+    let servers = affected.iter().flat_map(|(_, _, joined, _)| joined.servers.iter().copied());
+    let only_server = servers.reduce(|one, other| if one == other { one } else { "" }).unwrap_or_default();
     let mut evidence = Vec::new();
     let mut names = Vec::new();
     for (_, account, joined, latest) in affected {
@@ -126,6 +128,7 @@ fn judge(now: &Observation, report: &SymptomReport, accounts: &BTreeMap<&str, Jo
         _ => format!("{} (accounts {})", report.summary, listed(names)),
     };
     let finding = Finding::new(severity, Rule::Symptom, one_line(&summary))
+        .on_server(only_server)
         .in_account(only_account)
         .with_cause(&report.reason)
         .because(evidence.iter().map(|fact| one_line(fact)))

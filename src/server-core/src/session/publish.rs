@@ -96,7 +96,8 @@ impl ClientSession {
         if !batch.run.is_empty() {
             deliver_run(batch, &publisher(account, &self.connection, &self.options, &self.view, None), input);
         }
-        if publish.reply.is_empty() && publish.subject.starts_with(b"_INBOX") {
+        if publish.reply.is_empty() && publish.subject.starts_with(b"_") {
+            // As in `_INBOX`, and in the subjects for responses through imports and gateways.
             self.connection.counters.has_responded.store(true, std::sync::atomic::Ordering::Relaxed);
         }
         let mut publish = *publish;
