@@ -21,13 +21,16 @@ use std::time::Duration;
 use clock::Moment;
 use jetstream::Input;
 use jetstream_replica::{HandOverMessage, HandOverStep, ReplicaRole, StreamReplica};
-use raft_group::{Bug, GroupId, HostEffect, Lane, RaftGroup, ServerId, Term};
+use raft_group::{Bug, GroupId, HostEffect, Lane, LogIndex, RaftGroup, ServerId, Term};
 
 use crate::host::{Effect, Host, Sharing};
 use crate::request::HOLD_TIMEOUT;
 
 /// What a leader passes on at most, which also bounds what waits on its successor. It turns away the rest.
 const PASSED_BYTES_MAX: usize = 64 << 20;
+
+/// An election takes several syncs, and slow disks are a cause of hand-overs. So it gets more time than the other steps.
+const ELECTION_WAIT_MAX: Duration = Duration::from_secs(30);
 
 /// How long a step waits for a server that does not confirm a change of the queue group.
 const CONFIRMATION_WAIT_MAX: Duration = Duration::from_millis(1500);
@@ -43,11 +46,16 @@ pub(crate) struct HandOver {
     of: (GroupId, Term),
     /// The term of the first entry after that leadership, once the log has one.
     next_term: Option<Term>,
+    /// The end of the log at that moment.
+    next_entry: Option<LogIndex>,
+    was_electing: bool,
     is_requested: bool,
     /// The old leader; on that one, the successor once it leads.
     partner: Option<ServerId>,
     stage: Stage,
     since: Moment,
+    /// When this stage has taken too long.
+    until: Moment,
     /// When the other servers had confirmed what this stage has changed.
     confirmed: Option<Moment>,
     passed_bytes: usize,
@@ -96,10 +104,13 @@ impl HandOver {
             token,
             of,
             next_term: None,
+            next_entry: None,
+            was_electing: false,
             is_requested,
             partner,
             stage,
             since,
+            until: since + HOLD_TIMEOUT,
             confirmed: None,
             passed_bytes: 0,
             passed,
@@ -216,8 +227,13 @@ impl HandOver {
     pub(crate) fn review(&mut self, replica: &StreamReplica, host: &mut impl Host) {
         let now = host.context().now.mono;
         self.next_term = self.next_term.or_else(|| replica.group()?.term_after(self.of.1));
+        self.next_entry = self.next_entry.or(self.next_term.and(replica.group()).map(RaftGroup::last_index));
+        let is_electing = self.is_electing(replica, host);
+        if std::mem::replace(&mut self.was_electing, is_electing) || is_electing {
+            self.until = (now + HOLD_TIMEOUT).min(self.since + ELECTION_WAIT_MAX);
+        }
         let is_alone = self.partner.is_some_and(|partner| !host.servers().is_live(partner, now));
-        if is_alone || now >= self.since + HOLD_TIMEOUT || !self.fits(replica, host) {
+        if is_alone || now >= self.until || !self.fits(replica, host) {
             return self.end(replica, host);
         }
         if self.awaits_confirmation() && (host.is_sharing_known() || now >= self.since + CONFIRMATION_WAIT_MAX) {
@@ -260,7 +276,19 @@ impl HandOver {
             return Some(now + CONFIRMATION_POLL_MIN.max(now.since(self.since) / 2));
         }
         let quiet = self.confirmed.map(|confirmed| confirmed + GRACE).filter(|quiet| *quiet > now);
-        (self.stage != Stage::Ended).then(|| quiet.unwrap_or(self.since + HOLD_TIMEOUT))
+        (self.stage != Stage::Ended).then(|| quiet.unwrap_or(self.until))
+    }
+
+    /// Whether this stage waits for a successor that can be elected, and does not serve yet.
+    fn is_electing(&self, replica: &StreamReplica, host: &mut impl Host) -> bool {
+        let lacks_successor = self.stage == Stage::Expecting || (self.stage == Stage::Giving && self.partner.is_none());
+        let Some(group) = replica.group().filter(|_| lacks_successor) else { return false };
+        let now = host.context().now.mono;
+        let servers = host.servers();
+        let has_old_leader = group.term() == self.of.1 && group.leader().is_some();
+        !has_old_leader
+            && self.next_entry.is_none_or(|index| group.applied_index() < index)
+            && group.membership().has_quorum(|it| it.server == servers.server() || servers.is_live(it.server, now))
     }
 
     fn awaits_confirmation(&self) -> bool {
@@ -301,6 +329,7 @@ impl HandOver {
     fn enter(&mut self, stage: Stage, host: &mut impl Host) {
         self.stage = stage;
         self.since = host.context().now.mono;
+        self.until = self.since + HOLD_TIMEOUT;
         self.confirmed = None;
     }
 

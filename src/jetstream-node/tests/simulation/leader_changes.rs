@@ -81,7 +81,7 @@ impl World {
         self.pull_silently(&record, consumer);
         self.run_for(50 * MS);
         if is_planned {
-            self.step_down_under_load(&record, leader);
+            self.step_down_under_load(&record, leader, 0);
         } else {
             self.kill(leader);
         }
@@ -101,20 +101,37 @@ impl World {
         Some(())
     }
 
+    /// Lets all disks stall during the election that follows a step-down.
+    pub(crate) fn step_down_slowly(&mut self) -> Option<()> {
+        let record = self.pick(self.records()).filter(|record| record.assignment.voters.len() >= 3)?;
+        self.run_for(3 * SECOND);
+        let leader = self.pick(self.leaders_of(record.id))?;
+        self.oracle.healthy_since = None;
+        self.step_down_under_load(&record, leader, 3 * SECOND);
+        Some(())
+    }
+
     /// The messages have no IDs, so the history finds one that is stored twice.
-    fn step_down_under_load(&mut self, record: &StreamRecord, leader: usize) {
+    fn step_down_under_load(&mut self, record: &StreamRecord, leader: usize, stall: u64) {
+        let mut has_stalled = false;
         let (stream, entry, start, mut sent) = (record.id, self.any_server(), self.now, Vec::new());
         self.request(record, Command::StepDown);
-        while self.leaders_of(stream) == [leader] || !self.sharers_of(stream).is_empty() {
-            assert!(self.now < start + SECOND, "too late: a step-down");
+        // After a stall, the old leader may win the election.
+        while (self.leaders_of(stream) == [leader] && !has_stalled) || !self.sharers_of(stream).is_empty() {
+            assert!(self.now < start + SECOND + 3 * stall, "too late: a step-down");
+            if stall > 0 && !has_stalled && self.leaders_of(stream).is_empty() {
+                has_stalled = true;
+                self.count("stalled elections");
+                self.slots().for_each(|slot| self.hang_disk(slot, stall, false));
+            }
             let number = self.history(stream).add_publish(stream, 0, Condition::None);
             let message = ClientMessage { headers: String::new(), ..self.encode_publish(record, number, "p", "") };
             self.send_copies(stream, (Some(entry), self.leaders_of(stream)), &[message]);
             sent.push(number);
-            let gap = self.between(MS / 2, 3 * MS);
+            let gap = if has_stalled { 100 * MS } else { self.between(MS / 2, 3 * MS) };
             self.run_for(gap);
         }
-        self.expect("all acknowledgements after a step-down", SECOND, |world| {
+        self.expect("all acknowledgements after a step-down", SECOND + stall, |world| {
             sent.iter().find(|number| !world.history(stream).is_acknowledged(**number)).map(usize::to_string)
         });
         let history = self.history(stream);

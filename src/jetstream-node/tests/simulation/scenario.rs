@@ -140,6 +140,10 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
     if seed % 5 < 2 && world.change_leader(seed.is_multiple_of(5)).is_some() {
         world.examine();
     }
+    if seed % 10 == 5 && world.step_down_slowly().is_some() {
+        world.heal();
+        world.examine();
+    }
     let hang_interval = if profile.is_short { 10 } else { 5 };
     if seed % hang_interval == 2 && !profile.loses_resignations && world.outlast_hang().is_some() {
         world.heal();
