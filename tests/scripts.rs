@@ -84,6 +84,11 @@ fn long_requests_have_the_results_of_short_ones() {
 }
 
 #[test]
+fn stops_and_long_requests_misreport_nothing() {
+    succeed(&mut script("restarts.py"));
+}
+
+#[test]
 fn a_busy_cluster_is_restored_after_the_loss_of_all_disks() {
     succeed(&mut script("backups/drill.py"));
 }

@@ -266,7 +266,23 @@ fn stored_bytes(store_dir: &Path) -> u64 {
 
 #[cfg(test)]
 mod tests {
-    use super::go_memory_limit;
+    use super::*;
+
+    #[test]
+    fn stored_blocks_count_as_free_only_for_the_default_limit() {
+        let store = tempfile::tempdir().unwrap();
+        let blocks = store.path().join("jetstream/A/streams/S/msgs");
+        std::fs::create_dir_all(&blocks).unwrap();
+        std::fs::write(blocks.join("1.blk"), [0; 4000]).unwrap();
+        let mut options = Options::default();
+        options.jetstream.store_dir = store.path().to_str().map(str::to_owned);
+        for (limit, added) in [(None, 3000), (Some(9000), 0)] {
+            options.jetstream.store_bytes_max = limit;
+            let settings = Settings::new(&options);
+            let free = settings.room.store_bytes;
+            assert_eq!(settings.with_room_of_store().room.store_bytes, free + added);
+        }
+    }
 
     #[test]
     fn a_memory_limit_has_the_units_of_go() {
