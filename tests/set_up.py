@@ -3,6 +3,7 @@
 import shutil
 import subprocess
 import tempfile
+import textwrap
 from pathlib import Path
 
 PACKAGES = "chromium mosquitto-clients restic"
@@ -27,7 +28,8 @@ def run(programs: dict[str, str], *stages: str, **variables: str) -> tuple[int, 
         script = shutil.copy(Path(__file__).with_name("run"), root / "tests")
         environment = {"PATH": str(root / "bin"), **variables}
         result = subprocess.run([script, *stages], env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-    print(result.stdout.decode())
+    # The real run would take a line that starts with SKIPPED for one of its own.
+    print(textwrap.indent(result.stdout.decode(), "  "))
     return result.returncode, result.stdout.decode()
 
 
