@@ -59,7 +59,9 @@ impl OrderedReader {
         stream: &StreamInfo,
         mut options: ReadOptions,
     ) -> Result<Self, Error> {
-        let (consumer, inbox) = start(jetstream, &stream.config.name, &options).await?;
+        // A cluster of nats-servers delivers before it responds, so a break amid the messages can take the response.
+        let name = &stream.config.name;
+        let (consumer, inbox) = across_outage(jetstream, name, || start(jetstream, name, &options)).await?;
         if options.start == ReadStart::New {
             // A later consumer must also deliver what has arrived during the interruption.
             options.start = ReadStart::Sequence(stream.state.last_seq.saturating_add(1));
