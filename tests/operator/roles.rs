@@ -136,6 +136,8 @@ fn a_reload_changes_the_roles_of_clients_and_leafnodes() -> Result<()> {
     hub.wait_for_log("invalid role \"$ROLE.kv-wirte.NEW\"")?;
     assert!(client.may_publish("$KV.OLD.key")? && !client.may_publish("$KV.NEW.key")?);
     reload("kv-write.NEW")?;
+    // Clients get the change a moment before leafnodes.
+    hub.wait_for_log("Reloaded server configuration")?;
     eventually("the new role", || client.may_publish("$KV.NEW.key"))?;
     assert!(!client.may_publish("$KV.OLD.key")? && sent_to_leafnode()?.contains("\"$KV.NEW.>\""));
     Ok(())
