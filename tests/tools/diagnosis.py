@@ -65,6 +65,19 @@ def doubtful_set_ups_are_notices() -> None:
         run_suggestions(scene)
 
 
+def the_probes_of_a_restricted_user_are_no_symptom() -> None:
+    with Scene() as scene:
+        [server] = scene.members
+        restricted = 'password: app, permissions { publish: ["$JS.>", "$O.>"] }'
+        server.config_file.write_text(server.config_file.read_text().replace("password: app", restricted))
+        server.process.send_signal(signal.SIGHUP)
+        wait_until("the reload has ended", lambda: "Reloaded server configuration" in server.log())
+        scene.ok("object add O")
+        for _ in range(4):
+            scene.ok("object put O notes.txt --force")
+        assert not findings(scene), findings(scene)
+
+
 def an_invalid_file_is_named_until_it_is_repaired() -> None:
     with Scene() as scene:
         [server] = scene.members
@@ -163,6 +176,7 @@ def a_rolling_restart_of_the_busy_site_causes_no_false_warning() -> None:
 def main() -> None:
     tests = [
         doubtful_set_ups_are_notices,
+        the_probes_of_a_restricted_user_are_no_symptom,
         an_invalid_file_is_named_until_it_is_repaired,
         a_system_user_sees_the_consumers_and_clients_of_a_cluster,
     ]

@@ -27,6 +27,12 @@ const RESERVED_SUBJECTS: [&[u8]; 2] = [GATEWAY_REPLIES, b"$GR."];
 
 pub(super) const RAFT_SUBJECTS: &[u8] = b"$NRG.";
 
+pub(super) fn log_violation(session: &mut ClientSession, subject: &[u8]) -> ServerError {
+    let subject = String::from_utf8_lossy(subject).into_owned();
+    session.log(super::LogLine::Error(format!("Publish Violation - Subject {subject:?}")));
+    ServerError::PublishViolation(subject)
+}
+
 impl ClientSession {
     #[inline]
     pub(super) fn handle_publish(&mut self, batch: &mut Batch, publish: &Publish<'_>, input: &[u8], end: usize) {
@@ -271,9 +277,7 @@ impl ClientSession {
     }
 
     pub(super) fn refuse_publish(&mut self, batch: &mut Batch, subject: &[u8], trace: Option<&Trace>) {
-        let subject = String::from_utf8_lossy(subject).into_owned();
-        self.log(super::LogLine::Error(format!("Publish Violation - Subject {subject:?}")));
-        let error = ServerError::PublishViolation(subject);
+        let error = log_violation(self, subject);
         Self::record_refusal(trace, &error);
         self.send_error(batch, &error);
     }

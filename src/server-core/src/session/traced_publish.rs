@@ -5,7 +5,7 @@ use std::sync::Arc;
 use monitor_api::message_trace::{TRACE_DESTINATION, TRACE_ORIGIN_ACCOUNT, TraceConnectionKind, TraceIngress};
 use protocol::{Publish, ServerError};
 
-use super::publish::RAFT_SUBJECTS;
+use super::publish::{RAFT_SUBJECTS, log_violation};
 use super::{ClientSession, LogLine};
 use crate::account_state::AccountState;
 use crate::batch::Batch;
@@ -115,7 +115,13 @@ impl ClientSession {
             return untraced;
         }
         if !self.may_trace_to(destination.as_bytes(), account) {
-            self.refuse_publish(batch, destination.as_bytes(), None);
+            if is_only {
+                // No message is lost, so this is no symptom. The tools probe in this way whatever their permissions.
+                let error = log_violation(self, destination.as_bytes());
+                self.write_error(batch, &error);
+            } else {
+                self.refuse_publish(batch, destination.as_bytes(), None);
+            }
             return Asked::Dropped;
         }
         let ingress = self.ingress(batch, message, account);
