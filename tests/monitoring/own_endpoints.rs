@@ -25,6 +25,10 @@ fn metrics_have_the_names_of_dashboards() {
     peer.handshake(r#"{"user":"a","pass":"pa"}"#).expect("connected");
     peer.send("SUB x 1\r\nPUB x 3\r\nabc\r\n").expect("sent");
     peer.ping().expect("dealt with");
+    support::wait_until("the end of the launcher's connection", std::time::Duration::from_secs(60), || {
+        Ok((server.monitor("/varz")?.json()?["connections"] == 1).then_some(()))
+    })
+    .expect("it ends");
     let answer = server.monitor("/metrics").expect("answered");
     assert_eq!((answer.status, answer.header("content-type")), (200, Some("text/plain; version=0.0.4; charset=utf-8")));
     let text = answer.text();
