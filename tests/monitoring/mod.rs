@@ -21,3 +21,4 @@ mod secure;
 mod shipped;
 mod sides;
 mod troubled;
+mod urls;

@@ -30,7 +30,7 @@ fn monitoring_over_tls_answers_alike() {
         let address = (Ipv4Addr::LOCALHOST, server.http_port()).into();
         let plain = http_get(address, "/varz");
         assert!(plain.map_or(true, |answer| answer.status == 400), "plain text is no TLS");
-        let answer = http_get_tls(address, "/varz", &client).expect("answered");
+        let answer = http_get_tls(address, "/varz?unused=a.>", &client).expect("answered");
         assert_eq!(answer.status, 200);
         comparable(answer.json().expect("JSON"), 0)
     };

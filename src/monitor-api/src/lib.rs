@@ -39,6 +39,7 @@ pub mod server_subject;
 mod service_latency;
 mod subsz;
 mod symptom;
+mod target_escaper;
 mod traffic;
 mod uptime;
 mod varz;
@@ -97,6 +98,7 @@ pub use symptom::{
     NextReport, RecentCount, Symptom, SymptomCount, SymptomHistory, SymptomReport, Threshold, VarzOptions,
     shown_subject, without_quoted,
 };
+pub use target_escaper::{TargetEscaper, unescape_path};
 pub use traffic::{ConnectionKindCounts, DataStats, MessageCount};
 pub use uptime::{parse_uptime, rtt_text, uptime_text};
 pub use varz::{

@@ -13,6 +13,7 @@ mod connect;
 mod documents;
 mod frames;
 mod headers;
+mod http_target;
 mod json;
 mod mqtt_packets;
 mod nkeys;
@@ -54,6 +55,7 @@ pub const TARGETS: &[Target] = &[
     Target { name: "subjects", run: subjects::run, words: subjects::WORDS },
     Target { name: "transform", run: transform::run, words: transform::WORDS },
     Target { name: "proxy", run: proxy::run, words: proxy::WORDS },
+    Target { name: "http_target", run: http_target::run, words: http_target::WORDS },
     Target { name: "mqtt", run: mqtt_packets::run, words: mqtt_packets::WORDS },
     Target { name: "nkeys", run: nkeys::run, words: nkeys::WORDS },
     Target { name: "jwt", run: tokens::run, words: tokens::WORDS },

@@ -7,7 +7,7 @@ use monitor_api::{
     AccountzOptions, AccstatzOptions, BodyKind, ConnzOptions, Endpoint, Error, GatewayzOptions, HealthScope,
     HealthzOptions, IpqueueszOptions, JszOptions, LeafzOptions, NO_GROUPS_REGISTERED, NOT_FOUND, Probe, Query,
     REFUSAL_CONTENT_TYPE, RaftzOptions, RoutezOptions, SubszOptions, index_page, to_compact_json, to_pretty_json,
-    to_wide_json,
+    to_wide_json, unescape_path,
 };
 use serde::Serialize;
 
@@ -48,7 +48,9 @@ impl Answer {
 
 /// Answers a request for `path` under the configured base path.
 pub(super) async fn answer(reports: &Arc<Reports>, base_path: &str, path: &str, query: &str) -> Answer {
-    let Some(endpoint) = Endpoint::from_path(base_path, path) else { return Answer::refused(404, NOT_FOUND) };
+    let endpoint =
+        Endpoint::from_path(base_path, path).or_else(|| Endpoint::from_path(base_path, &unescape_path(path)));
+    let Some(endpoint) = endpoint else { return Answer::refused(404, NOT_FOUND) };
     if endpoint.is_counted() {
         reports.count_request(endpoint.path());
     }

@@ -4,6 +4,7 @@
 //! [`Reports::make_aside`].
 
 mod answer;
+mod escaped_stream;
 mod write_deadline;
 
 use std::convert::Infallible;
@@ -15,7 +16,10 @@ use std::time::Duration;
 use arc_swap::ArcSwapOption;
 use http_body_util::Full;
 use hyper::body::{Bytes, Incoming};
-use hyper::header::{ACCESS_CONTROL_ALLOW_ORIGIN, CONTENT_TYPE, HeaderValue, LOCATION, X_CONTENT_TYPE_OPTIONS};
+use hyper::header::{
+    ACCESS_CONTROL_ALLOW_ORIGIN, CONNECTION, CONTENT_TYPE, HeaderValue, LOCATION, TRANSFER_ENCODING,
+    X_CONTENT_TYPE_OPTIONS,
+};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Request, Response, StatusCode};
@@ -30,6 +34,7 @@ use tokio_rustls::TlsAcceptor;
 
 use crate::report::Reports;
 use answer::{Answer, answer};
+use escaped_stream::EscapedStream;
 use write_deadline::WriteDeadline;
 
 /// Connections at the same time; more wait in the kernel's queue.
@@ -199,8 +204,17 @@ async fn serve_socket(socket: TcpStream, pages: Rc<Pages>, tls: Option<MonitorTl
 async fn serve_stream(stream: impl AsyncRead + AsyncWrite + Unpin + 'static, pages: Rc<Pages>) {
     let service = service_fn(move |request: Request<Incoming>| {
         let pages = Rc::clone(&pages);
-        async move { Ok::<_, Infallible>(respond(&pages, &request).await) }
+        async move {
+            let mut response = respond(&pages, &request).await;
+            // The escaper does not look for the end of such a body, so the next request needs a new connection.
+            if request.headers().contains_key(TRANSFER_ENCODING) {
+                response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
+            }
+            Ok::<_, Infallible>(response)
+        }
     });
+    let (reader, writer) = tokio::io::split(stream);
+    let stream = tokio::io::join(EscapedStream::new(reader), writer);
     let served = http1::Builder::new()
         .timer(TokioTimer::new())
         .title_case_headers(true)
