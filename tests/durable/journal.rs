@@ -7,31 +7,43 @@ use std::sync::Arc;
 use clock::Clock;
 use disk::{Disk, OpenMode, RealDisk};
 use serde_json::{Value, json};
-use store::{FileStore, JOURNAL_DIRECTORY, MessageJournal, NewMessage, StoreConfig, StoreDirectory};
+use store::{DirectoryKeys, FileStore, JOURNAL_DIRECTORY, MessageJournal, NewMessage, StoreConfig, StoreDirectory};
+use store_format::cipher::{Cipher, ServerKey};
 use support::{Implementation, Launch, Server};
 use tempfile::TempDir;
 
 use crate::durable::client::Client;
 
 fn start(implementation: Implementation, store_dir: &Path) -> Server {
-    let config = format!("http: 127.0.0.1:@HTTP_PORT@\njetstream {{ store_dir: \"{}\" }}", store_dir.display());
+    start_with_key(implementation, store_dir, None)
+}
+
+fn start_with_key(implementation: Implementation, store_dir: &Path, key: Option<&str>) -> Server {
+    let key = key.map(|key| format!(", cipher: aes, key: {key}")).unwrap_or_default();
+    let config = format!("http: 127.0.0.1:@HTTP_PORT@\njetstream {{ store_dir: \"{}\"{key} }}", store_dir.display());
     Launch::new(implementation).config(config).start().expect("the server starts")
 }
 
 /// Returns a store whose stream `S` has the message 1 in its block, and 2 in the journal.
 fn after_power_failure() -> TempDir {
+    with_journal(None, &["in the block", "in the journal"])
+}
+
+/// Returns a store whose block has lost all messages but the first.
+fn with_journal(key: Option<&str>, payloads: &[&str]) -> TempDir {
     let folder = tempfile::tempdir().expect("a temporary folder");
-    let mut server = start(Implementation::NatsRs, folder.path());
+    let mut server = start_with_key(Implementation::NatsRs, folder.path(), key);
     Client::connect(&server).api("STREAM.CREATE.S", &json!({ "name": "S" }));
     server.stop().expect("it stops");
 
     let (journal, _) = MessageJournal::open(Arc::new(RealDisk), folder.path()).expect("there is none");
-    let location = StoreDirectory::new(journal.clone(), folder.path(), None).stream_location("$G", "S");
+    let keys = key.map(|key| DirectoryKeys { cipher: Cipher::Aes, current: ServerKey::new(key), previous: None });
+    let location = StoreDirectory::new(journal.clone(), folder.path(), keys).stream_location("$G", "S");
     let block = location.dir.join("msgs/1.blk");
     let now = Clock::real().wall();
     let mut store = FileStore::open(location, StoreConfig::new("S"), now).expect("it opens");
     let mut lengths = Vec::new();
-    for payload in ["in the block", "in the journal"] {
+    for payload in payloads {
         store.append(NewMessage { subject: b"S", headers: b"", payload: payload.as_bytes() }, now).expect("it fits");
         let mut request = store.start_sync().expect("it fits").expect("it has to be synced");
         journal.commit(&mut [&mut request]);
@@ -138,4 +150,61 @@ fn what_nats_server_has_written_in_the_place_of_an_entry_stays_and_is_reported()
     assert!(String::from_utf8_lossy(&health.body).contains("was changed by another program"), "{health:?}");
     let kept = std::fs::read(store.path().join("nats-rs/$G/streams/S/quarantine/1-journal1.blk")).expect("it is kept");
     assert!(String::from_utf8_lossy(&kept).contains("in the journal"));
+
+    let warning = String::from_utf8_lossy(&health.body);
+    let arguments =
+        warning.split_once("nats-rs store export").and_then(|(_, rest)| rest.split_once(';')).expect("it is named").0;
+    let script = format!(
+        "\"$0\" store export {arguments} && \"$0\" stream import S set-aside.jsonl --yes -s {}",
+        server.address()
+    );
+    let run = Command::new("sh")
+        .args(["-c", &script])
+        .arg(support::nats_rs())
+        .current_dir(store.path())
+        .output()
+        .expect("it runs");
+    assert!(run.status.success(), "{run:?}");
+    assert_eq!(
+        Client::connect(&server).api("STREAM.MSG.GET.S", &json!({ "seq": 3 }))["message"]["data"],
+        "aW4gdGhlIGpvdXJuYWw="
+    );
+}
+
+#[test]
+fn messages_that_were_set_aside_are_exported_once_and_despite_gaps_and_damage() {
+    for key in [None, Some("secret")] {
+        // The journal does not take the large message, and those after the gap do not fit the block.
+        let large = "x".repeat(40_000);
+        let store = with_journal(key, &["kept", &large, "a", "b", &large, "c"]);
+        let export = |key: &str| {
+            let run = tool("export", store.path(), &["S", "--set-aside", "--to-file", "-", "--key", key]);
+            let lines = serde_json::Deserializer::from_slice(&run.stdout).into_iter::<Value>();
+            let data: String =
+                lines.map(|line| line.expect("JSON")["data"].as_str().expect("text").to_owned()).collect();
+            (run.status.code().expect("it exits"), data)
+        };
+        let file = |name: &str| store.path().join("nats-rs/$G/streams/S/quarantine").join(name);
+        assert_eq!(export("secret"), (0, "abc".into()), "before the replay");
+        assert!(!file("1-journal1.blk").exists());
+        MessageJournal::open(Arc::new(RealDisk), store.path()).expect("it is replayed");
+        assert_eq!(export("wrong").0 == 0, key.is_none());
+
+        for ending in ["blk", "json"].into_iter().chain(key.map(|_| "key")) {
+            std::fs::copy(file(&format!("1-journal1.{ending}")), file(&format!("1-journal2.{ending}")))
+                .expect("it exists");
+        }
+        assert_eq!(export("secret"), (0, "abc".into()));
+        std::fs::remove_file(file("1-journal2.blk")).expect("it exists");
+
+        let mut bytes = std::fs::read(file("1-journal1.blk")).expect("it exists");
+        let record_len = bytes.len() / 3;
+        std::fs::write(file("1-journal1.blk"), &bytes[..2 * record_len]).expect("the disk works");
+        assert_eq!(export("secret"), (4, "ab".into()));
+        bytes[2 * record_len - 1] ^= 1;
+        std::fs::write(file("1-journal1.blk"), &bytes).expect("the disk works");
+        assert_eq!(export("secret"), (4, "ac".into()));
+        std::fs::remove_file(file("1-journal1.json")).expect("it exists");
+        assert_eq!(export("secret"), (4, if key.is_some() { "" } else { "ac" }.into()));
+    }
 }

@@ -22,8 +22,18 @@ pub(crate) struct JournalFlusher {
     /// Whether the streams are on another file system than the journal. A container keeps only its volume, so the journal
     /// must then hold nothing that was acknowledged.
     pub(crate) is_apart: bool,
-    /// What the start could not replay.
-    set_aside: Vec<SetAside>,
+    /// A warning for each file that the replay has set aside.
+    set_aside: Vec<String>,
+}
+
+fn set_aside_warning(set_aside: &SetAside, store_dir: &Path) -> String {
+    let [account, dir, stream] = [&*set_aside.account, &*store_dir.to_string_lossy(), &*set_aside.stream]
+        .map(|word| format!("'{}'", word.replace('\'', r"'\''")));
+    format!(
+        "JetStream {set_aside}; export them, adding --key-file if the store is encrypted: nats-rs store export --set-aside \
+         --to-file set-aside.jsonl --account={account} -- {dir} {stream}; publish them with 'nats-rs stream import', then remove \
+         the file, which can also have erased messages, with 'nats-rs server orphans rm --damaged'"
+    )
 }
 
 impl JournalFlusher {
@@ -38,7 +48,8 @@ impl JournalFlusher {
         }
         let device = |part: &str| store_dir.join(part).ancestors().find_map(|path| Some(path.metadata().ok()?.dev()));
         let is_apart = device("jetstream") != device(store::JOURNAL_DIRECTORY);
-        Ok(Arc::new(Self { journal, is_apart, signal: StopSignal::default(), set_aside: replay.set_aside }))
+        let set_aside = replay.set_aside.iter().map(|it| set_aside_warning(it, store_dir)).collect();
+        Ok(Arc::new(Self { journal, is_apart, signal: StopSignal::default(), set_aside }))
     }
 
     pub(crate) fn start(self: &Arc<Self>) -> std::io::Result<Threads> {
@@ -76,9 +87,7 @@ impl JournalFlusher {
 
     /// Returns what is wrong with the journal, as sentences. It does not wait for the disk.
     pub(crate) fn warnings(&self) -> Vec<String> {
-        let next = "no command restores them: publish what is missing again, then remove the file, which can also have erased \
-                    messages, with 'nats-rs server orphans rm --damaged'";
-        let mut warnings = Vec::from_iter(self.set_aside.iter().map(|it| format!("JetStream {it}; {next}")));
+        let mut warnings = Vec::from_iter(self.set_aside.iter().cloned());
         warnings.extend(self.journal.failed_blocks().iter().map(|error| format!("JetStream {error}")));
         if self.is_apart {
             let text = "JetStream has its streams on another file system than the directory nats-rs beside them, which has the \

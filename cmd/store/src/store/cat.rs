@@ -18,7 +18,9 @@ use store_inspect::contents::StreamContents;
 use store_inspect::messages::{FoundMessage, Selection, for_each};
 use store_inspect::stream::StreamReader;
 
+use super::journal;
 use super::place::{StoreArgs, inspect_error};
+use super::set_aside::{SetAsideRecords, remove_stored};
 
 /// Which messages.
 #[derive(Clone, Debug, clap::Args)]
@@ -103,6 +105,9 @@ pub struct ExportArgs {
     /// File to write; it must not exist; -: standard output
     #[arg(long, value_name = "FILE")]
     to_file: PathBuf,
+    /// Export the messages that a replay of the journal has set aside, and that the stream lacks
+    #[arg(long)]
+    set_aside: bool,
 }
 
 /// A message, with its headers as they are stored.
@@ -231,12 +236,63 @@ fn create(path: &Path) -> Result<LocalFile, CommandError> {
 
 /// Writes messages to a file.
 pub(super) fn export(args: &ExportArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
+    if args.set_aside {
+        return export_set_aside(args, invocation);
+    }
     let place = args.store.open_replayed(args.stream.as_slice(), invocation)?;
     let entry = place.stream(args.stream.as_ref())?;
     let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;
     let contents = StreamContents::load(&reader).map_err(inspect_error)?;
+    write_export(args, contents.totals.msgs, invocation, |write| {
+        for_each(&reader, &contents, &args.selection.selection(), write)
+    })
+}
+
+fn export_set_aside(args: &ExportArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let mut place = args.store.find()?;
+    place.root = journal::with_set_aside(place.root, invocation);
+    let entry = place.stream(args.stream.as_ref())?;
+    let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;
+    let Some(records) = SetAsideRecords::read(&reader).map_err(inspect_error)? else {
+        let message = format!("no messages of the stream '{}' were set aside", quantity::one_line(&entry.name));
+        return Err(CommandError::message(CommandErrorKind::NotFound, message));
+    };
+    let mut messages = records.messages(&reader, &args.selection.selection());
+    match remove_stored(&reader, &mut messages) {
+        Ok(0) => {}
+        Ok(count) => {
+            invocation.remark(&format!("Skipped {} that the stream has.", quantity::counted(count, "message")))
+        }
+        Err(error) => {
+            invocation.remark(&format!("warning: cannot check whether the stream has these messages: {error}"))
+        }
+    }
+    write_export(args, messages.len() as u64, invocation, |write| {
+        for found in messages {
+            if write(found)?.is_break() {
+                break;
+            }
+        }
+        Ok(())
+    })?;
+    if records.problems.is_empty() {
+        return Ok(());
+    }
+    let error = CommandError::message(CommandErrorKind::Findings, records.problems.join("; "));
+    Err(error.hint("the messages that could be read were exported"))
+}
+
+type WriteMessage<'a> = &'a mut dyn FnMut(FoundMessage<'_>) -> Result<ControlFlow<()>, ReadError>;
+
+/// Writes the messages that `read` finds, which are at most `total`.
+fn write_export(
+    args: &ExportArgs,
+    total: u64,
+    invocation: &mut Invocation,
+    read: impl FnOnce(WriteMessage<'_>) -> Result<(), ReadError>,
+) -> Result<(), CommandError> {
     let progress = invocation.progress(true);
-    let bar = progress.bar("messages", contents.totals.msgs);
+    let bar = progress.bar("messages", total);
     let mut file = if args.to_file.as_os_str() == "-" { None } else { Some(create(&args.to_file)?) };
     let target: Box<dyn Write> = match &mut file {
         None => Box::new(std::io::stdout()),
@@ -246,7 +302,7 @@ pub(super) fn export(args: &ExportArgs, invocation: &mut Invocation) -> Result<(
     let mut left = args.selection.count_max();
     let mut messages = 0;
     let mut last_seq = 0;
-    let outcome: Result<(), ReadError> = for_each(&reader, &contents, &args.selection.selection(), |found| {
+    let outcome = read(&mut |found| {
         if left == 0 {
             return Ok(ControlFlow::Break(()));
         }

@@ -11,6 +11,7 @@ use store::{JOURNAL_DIRECTORY, JournalError, MessageJournal, SetAside};
 use store_inspect::finding::{Finding, FindingKind, FindingPlace, Severity};
 use store_inspect::layout::StoreRoot;
 
+use super::in_use;
 use crate::cluster::Overlay;
 
 /// Returns the store as a replay would leave it, and what a replay could not do. It warns if that store differs from the files.
@@ -43,7 +44,7 @@ pub(super) fn replayed_view(root: StoreRoot, invocation: &Invocation) -> (StoreR
         findings.push(
             finding(account, stream, message)
                 .effect("after a power failure, it may lack acknowledged messages")
-                .next("the next start keeps their records in the stream's quarantine; publish what is missing again"),
+                .next("export them with 'nats-rs store export DIR STREAM --set-aside --to-file FILE'"),
         );
     }
     if replay.writes == 0 {
@@ -55,6 +56,18 @@ pub(super) fn replayed_view(root: StoreRoot, invocation: &Invocation) -> (StoreR
         prepare_command(&root.store_dir)
     ));
     (StoreRoot { disk: view, ..root }, findings)
+}
+
+/// Returns the store with the files that the next replay would set aside. A running server has replayed its journal already.
+pub(super) fn with_set_aside(root: StoreRoot, invocation: &Invocation) -> StoreRoot {
+    if !in_use::survey(&root).holders.is_empty() {
+        return root;
+    }
+    let view = Arc::new(Overlay::default());
+    if let Err(error) = MessageJournal::open(view.clone(), &root.store_dir) {
+        invocation.remark(&format!("warning: {error}"));
+    }
+    StoreRoot { disk: view, ..root }
 }
 
 /// Returns how many writes the blocks lack. It changes nothing.
@@ -89,8 +102,9 @@ pub(super) fn replay(store_dir: &Path, mut remark: impl FnMut(&str)) -> Result<(
         return Ok(());
     }
     let (kind, hint) = if failed.is_empty() {
-        let hint = "the rest of the journal was replayed; repeat the command to continue. No command restores these records: \
-                    publish what is missing again, then remove the files with 'nats-rs store orphans rm'";
+        let hint = "the rest of the journal was replayed; repeat the command to continue. Export these records with \
+                    'nats-rs store export DIR STREAM --set-aside --to-file FILE', publish them with 'nats-rs stream import', \
+                    then remove the files with 'nats-rs store orphans rm'";
         (CommandErrorKind::Findings, hint)
     } else {
         (CommandErrorKind::Failed, "remove the cause, and repeat the command")

@@ -25,6 +25,7 @@ mod orphans;
 mod own_settings;
 mod place;
 mod repair;
+mod set_aside;
 mod verify;
 mod watch;
 
