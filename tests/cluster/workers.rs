@@ -1,7 +1,7 @@
 //! Pull requests that wait while their leader is lost.
 
 use serde_json::{Value, json};
-use support::{Client, Cluster, Implementation, retry};
+use support::{Client, Cluster, Implementation, Launch, ReservedPort, retry};
 
 const PULL: &str = "$JS.API.CONSUMER.MSG.NEXT.S.C";
 
@@ -73,6 +73,79 @@ fn requests_that_reached_the_leader_through_a_server_without_jetstream_end_too()
     cluster.kill(leader).unwrap();
     for reply in &replies {
         expect_status(&mut client, reply, "409 Leadership Change");
+    }
+}
+
+#[test]
+fn only_requests_that_still_wait_get_a_status_whichever_way_they_took() {
+    let ports = [(); 3].map(|()| ReservedPort::new().unwrap());
+    let mut launch = Cluster::launch(Implementation::NatsRs, 4).jetstream("domain: hub").without_jetstream(3);
+    for (index, port) in ports.iter().enumerate() {
+        launch = launch.config_of(index, format!("leafnodes {{ listen: \"{}\" }}", port.address()));
+    }
+    let mut cluster = launch.start().unwrap();
+    let leader = create(&cluster, 3);
+    let follower = (leader + 1) % 3;
+    let remote = format!("leafnodes {{ remotes: [{{ url: \"nats://app:app@{}\" }}] }}", ports[follower].address());
+    let leaf = Launch::new(Implementation::NatsRs).config(remote).start().unwrap();
+    let mut clients =
+        [cluster.client(follower), cluster.client(3), Client::connect(leaf.address(), "")].map(Result::unwrap);
+    let mut publisher = cluster.client(leader).unwrap();
+    let mut serve = |client: &mut Client, sid: &str| {
+        publisher.ask("S", b"job").unwrap();
+        client.next(sid).unwrap()
+    };
+    let mut inboxes = Vec::new();
+    for (index, client) in clients.iter_mut().enumerate() {
+        let api = ["$JS.API", "$JS.API", "$JS.hub.API"][index];
+        retry("the interest of JetStream", || {
+            Ok(serde_json::from_slice::<Value>(&client.request(&format!("{api}.INFO"), &[], b"")?.payload)?)
+        })
+        .unwrap();
+        // The limit keeps its last request waiting while the next client is served.
+        let name = format!("C{index}");
+        let config = json!({
+            "durable_name": name, "deliver_policy": "new", "ack_policy": "explicit", "max_ack_pending": 20, "ack_wait": 1_u64 << 42
+        });
+        cluster.api(&format!("CONSUMER.CREATE.S.{name}"), &json!({"stream_name": "S", "config": config})).unwrap();
+        let sid = client.subscribe(&format!("{name}.>")).unwrap();
+        let send = |client: &mut Client, reply: &str, body: &str| {
+            client
+                .publish(&format!("{api}.CONSUMER.MSG.NEXT.S.{name}"), &format!("{name}.{reply}"), &[], body.as_bytes())
+                .unwrap();
+        };
+        send(client, "ended.first", "1");
+        let first = serve(client, &sid);
+        let size = first.subject.len() + first.reply.len() + first.payload.len();
+        send(client, "ended.bytes", &json!({"batch": 9, "max_bytes": size}).to_string());
+        assert_eq!(serve(client, &sid).payload, b"job");
+        send(client, "ended.status", r#"{"batch":9,"max_bytes":1}"#);
+        assert!(serve(client, &sid).headers.contains("Exceeds MaxBytes"));
+        // A server without JetStream sends each to a random server.
+        for number in 0..8 {
+            for _ in 0..2 {
+                send(client, &format!("ended.{number}"), "1");
+            }
+            for _ in 0..2 {
+                serve(client, &sid);
+            }
+        }
+        for batch in ["1", "2"] {
+            send(client, "waits", batch);
+            serve(client, &sid);
+        }
+        inboxes.push(format!("{name}.waits"));
+    }
+    // The responses follow the leader's copies and notices.
+    for index in 0..3 {
+        cluster.client(index).unwrap().api("CONSUMER.INFO.S.C", &Value::Null).unwrap();
+    }
+    cluster.kill(leader).unwrap();
+    for (client, inbox) in clients.iter_mut().zip(inboxes) {
+        client.set_patience(std::time::Duration::from_mins(1));
+        // A server sends them in the order of their subjects.
+        let first = client.wait_for("a status", |it| it.headers.contains("409 Leadership Change")).unwrap();
+        assert_eq!(first.subject, inbox);
     }
 }
 

@@ -37,7 +37,9 @@ pub use generation::Generation;
 pub use host::{Availability, Effect, Event, Host, Sharing, SyncTarget};
 pub use intake::Intake;
 pub use losses::describe_loss;
-pub use open_pulls::{Holder, OpenPulls, Pull, Puller, end_lost_pulls};
+pub use open_pulls::{
+    EndedBy, Holder, OpenPulls, Pull, PullPath, PullResponse, ReplyFilter, StreamLeaders, Witness, stream_leaders,
+};
 pub use quorum_watch::QuorumWatch;
 pub use reconciler::{
     Action, AnnouncedRevision, COMMIT_DELAY, ChosenConsumers, Idle, LocalState, MemoryStream, ReconcileRound,

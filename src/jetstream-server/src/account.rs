@@ -10,7 +10,6 @@ use arc_swap::ArcSwap;
 use clock::Timestamp;
 use jetstream_api::{AccountLimits, ApiError, ErrorCode, StorageType, StreamConfig};
 pub(crate) use jetstream_node::OfflineStream;
-use jetstream_node::OpenPulls;
 use parking_lot::{Mutex, MutexGuard, RwLock};
 use server_core::{AccountState, InternalReceiver, Receiver, Subscription, SubscriptionRef};
 use subject::overlap::filters_overlap;
@@ -61,8 +60,6 @@ pub(crate) struct JsAccount {
     restoring: Mutex<()>,
     subscriptions: Mutex<Vec<SubscriptionRef>>,
     mirrors: Mirrors,
-    /// Its holder may look up interest.
-    pub(crate) open_pulls: Mutex<OpenPulls>,
     /// When the server last logged that nothing more can be stored, and that messages were dropped.
     full_reported_at: AtomicI64,
     drops_reported_at: AtomicI64,
@@ -99,7 +96,6 @@ impl JsAccount {
             restoring: Mutex::default(),
             subscriptions: Mutex::default(),
             mirrors: Mirrors::default(),
-            open_pulls: Mutex::default(),
             full_reported_at: AtomicI64::new(i64::MIN),
             drops_reported_at: AtomicI64::new(i64::MIN),
         })

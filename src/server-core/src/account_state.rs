@@ -10,6 +10,7 @@ use protocol::{Word, WordBuf};
 use crate::batch::OutCount;
 use crate::imports::{ReplyRoutes, secret_name};
 use crate::interest::{Interest, Matches, Scope};
+use crate::internal::ResponseWatcher;
 use crate::latency::AwaitedReplies;
 use crate::peer::{LOOP_DETECTION_PREFIX, PeerTraffic, Withheld};
 use crate::subscription::SubscriptionRef;
@@ -86,6 +87,8 @@ pub struct AccountState {
     pub has_only_other_remotes: AtomicBool,
     /// Where answers to requests from other accounts go.
     pub reply_routes: ReplyRoutes,
+    /// Set by JetStream in a cluster.
+    pub response_watcher: OnceLock<Box<dyn ResponseWatcher>>,
     /// Answers of measured services that its own clients wait for; the lock is a leaf.
     pub(crate) awaited_replies: AwaitedReplies,
     pub(crate) remote_latencies: crate::remote_latency::RemoteLatencies,
@@ -118,6 +121,7 @@ impl AccountState {
             counters: counters.continued(),
             throttle: AccountThrottle::default(),
             reply_routes: ReplyRoutes::default(),
+            response_watcher: OnceLock::new(),
             awaited_replies: AwaitedReplies::default(),
             remote_latencies: Default::default(),
             services: Mutex::new(Vec::new()),

@@ -1,14 +1,17 @@
 //! Parts of this server that subscribe like clients do.
 
+use std::any::Any;
 use std::sync::Arc;
 
 use clock::Timestamp;
+use jetstream_api::api_subjects::ACK_PREFIX;
 use monitor_api::message_trace::TraceEvent;
 
 use crate::account_state::AccountState;
 use crate::batch::Batch;
 use crate::connection::Connection;
-use crate::peer::{Arrival, Copies};
+use crate::deliver::{Message, Publisher};
+use crate::peer::{Arrival, Copies, without_prefix};
 use crate::trace::Trace;
 
 /// Who may answer a request besides the part of this server that has received it.
@@ -171,4 +174,37 @@ pub trait InternalReceiver: Send + Sync {
 pub trait Owner: Send + Sync {
     /// Handles what waits, unless somebody else is doing so already. What it publishes is still to be flushed.
     fn run(&self, batch: &mut Batch);
+}
+
+/// Sees the deliveries of consumers and the status messages in one account, without a subscription that would count as interest.
+/// It never waits.
+pub trait ResponseWatcher: Any + Send + Sync + std::fmt::Debug {
+    /// Takes a message to `inbox` that another server has sent, before it is delivered.
+    fn handle_received(&self, inbox: &[u8], message: &Message<'_>);
+
+    /// Takes a message of this server, after it was delivered.
+    fn handle_published(&self, batch: &mut Batch, from: &Publisher<'_>, message: &Message<'_>);
+}
+
+#[inline]
+pub(crate) fn show_received(account: &AccountState, message: &Message<'_>) {
+    if let Some(watcher) = account.response_watcher.get().filter(|_| is_response(message)) {
+        watcher.handle_received(without_prefix(message.subject), message);
+    }
+}
+
+#[inline]
+pub(crate) fn show_published(batch: &mut Batch, from: &Publisher<'_>, message: &Message<'_>) {
+    if let Some(watcher) = from.account.response_watcher.get().filter(|_| is_response(message)) {
+        watcher.handle_published(batch, from, message);
+    }
+}
+
+#[inline]
+fn is_response(message: &Message<'_>) -> bool {
+    if message.reply.is_empty() {
+        message.header_length.is_some() && message.body.starts_with(b"NATS/1.0 ")
+    } else {
+        message.reply.starts_with(ACK_PREFIX.as_bytes())
+    }
 }

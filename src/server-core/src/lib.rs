@@ -54,14 +54,16 @@ pub use imports::{
 };
 pub use interest::{Interest, InterestKey, Matches, RemoteEntry, Scope};
 pub use interest_watch::InterestWatch;
-pub use internal::{InternalDelivery, InternalMessage, InternalReceiver, OtherReceivers, Owner, Traced};
+pub use internal::{
+    InternalDelivery, InternalMessage, InternalReceiver, OtherReceivers, Owner, ResponseWatcher, Traced,
+};
 pub use outbound::{
     Appended, BufferPool, CHUNK_BYTES, Flushed, Line, Link, Outbound, OutboundTotals, QueueEnd, SHARED_BODY_MIN,
 };
 pub use peer::{
     Arrival, Copies, Destination, Fence, Gateways, HandOverMember, HandOverQueue, Ingress, MQTT_STORED_IN, NameHash,
     OriginSupport, Peer, PeerContext, PeerKind, PeerPublisher, PeerTraffic, PeerTraits, Ping, PublishDenied,
-    SERVER_QUEUE, Withheld, is_link_subject, is_stored_in, name_hash, relay,
+    SERVER_QUEUE, Withheld, is_link_subject, is_stored_in, name_hash, relay, relay_back,
 };
 pub use publish_internal::{publish_all, publish_internal};
 pub use remote_latency::join_remote_latency;

@@ -8,6 +8,7 @@ use crate::account_state::AccountState;
 use crate::batch::Batch;
 use crate::deliver::{Message, Publisher, deliver};
 use crate::imports::{REPLY_PREFIX, deliver_matching, send_answer};
+use crate::internal::show_published;
 use crate::view::{ServerCounters, ServerView};
 
 /// Publishes a message of the server in an account. Returns whether anyone received it.
@@ -21,7 +22,11 @@ pub fn publish_internal(
     message: &Message<'_>,
 ) -> bool {
     let publisher = Publisher::server(account, view);
-    count_at_once(batch, counters, |batch| deliver_matching(batch, &publisher, message))
+    count_at_once(batch, counters, |batch| {
+        let is_delivered = deliver_matching(batch, &publisher, message);
+        batch.count_in(account, |batch| show_published(batch, &publisher, message));
+        is_delivered
+    })
 }
 
 /// Publishes messages of the server one after the other, each with whether it is a request of the server's own; see
@@ -51,6 +56,7 @@ pub fn publish_all<'a>(
                 if message.subject.starts_with(REPLY_PREFIX) {
                     send_answer(batch, &publisher, &message);
                 }
+                show_published(batch, &publisher, &message);
             }
         });
     });

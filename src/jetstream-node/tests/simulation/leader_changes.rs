@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use jetstream::InputKind;
 use jetstream_meta::StreamRecord;
-use jetstream_node::{ClusterView, Holder, KnownServer, OpenPulls, Pull, Puller, end_lost_pulls};
+use jetstream_node::{ClusterView, EndedBy, Holder, KnownServer, OpenPulls, Pull, PullPath, stream_leaders};
 use raft_group::{ServerId, ServerState};
 
 use crate::api::Command;
@@ -147,19 +147,21 @@ impl World {
         let entry = self.worker.entry;
         let holder = self.view(entry).0.leader_of(record).and_then(|leader| self.process_of(leader));
         let now = self.servers[entry].clock(self.now).mono;
-        if let Some(pull) = Pull::read(request.reply.as_bytes(), body.as_bytes(), record.id, holder, now) {
-            let puller = Puller { connection: 1, is_peer: false, subject_hash: 0 };
-            self.worker.open_pulls.insert(puller, pull, now, |_| true);
+        let consumer = format!("{}.{BUSY}", record.name());
+        let ended_by = EndedBy::ReceivedResponses;
+        let path = PullPath { connection: 1, stream: record.id, consumer: consumer.as_bytes(), holder, ended_by };
+        if let Some(pull) = Pull::read(path, body.as_bytes(), now) {
+            self.worker.open_pulls.insert(request.reply.as_bytes(), pull, now);
         }
         self.request_through(entry, 0, record, Command::Traffic(request));
     }
 
     fn review_open_pulls(&mut self) {
         let (entry, mut pulls) = (self.worker.entry, std::mem::take(&mut self.worker.open_pulls));
-        let mut lost = pulls.take_lost(|holder| self.process_of(holder.0) == Some(holder));
+        let streams = pulls.find_lost(|holder| self.process_of(holder.0) == Some(holder));
         let ((view, metadata), now) = (self.view(entry), self.servers[entry].clock(self.now).mono);
-        let ended = end_lost_pulls(&mut lost, (&view, &metadata), now, |it| self.process_of(it), |_| true);
-        pulls.keep_lost(lost);
+        let leaders = stream_leaders(&streams, &view, &metadata, |it| self.process_of(it));
+        let ended = pulls.end_lost(&streams, &leaders, now, |_| true);
         self.worker.has_status |= !ended.is_empty();
         self.worker.open_pulls = pulls;
     }

@@ -33,7 +33,7 @@ pub use ingress::Ingress;
 pub use mqtt_topics::{MQTT_STORED_IN, is_stored_in};
 pub use publisher::{PeerContext, PeerPublisher, PublishDenied};
 pub use response_mark::Withheld;
-pub use server_queue::{Arrival, SERVER_QUEUE, relay};
+pub use server_queue::{Arrival, SERVER_QUEUE, relay, relay_back};
 
 /// What the subjects start with by which servers detect loops of leafnode connections.
 pub(crate) const LOOP_DETECTION_PREFIX: &str = "$LDS.";

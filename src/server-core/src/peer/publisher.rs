@@ -17,6 +17,7 @@ use crate::account_state::AccountState;
 use crate::batch::{Batch, MessageCount};
 use crate::deliver::{Message, Publisher, deliver};
 use crate::imports::{REPLY_PREFIX, send_answer, with_true_info};
+use crate::internal::show_received;
 use crate::match_cache::{Known, MatchCache};
 use crate::run::{Receivers, Run, deliver_run};
 use crate::trace::{Trace, TraceHeaders, connection_kind, is_destination, may_ask};
@@ -172,6 +173,7 @@ impl PeerPublisher {
             message = Message { body, header_length: Some(*header_length), ..message };
         }
         if mapped != Mapped::Dropped {
+            show_received(&self.account, &message);
             let is_mapped = || mappings.is_some_and(|mappings| mappings.concern(message.subject));
             deliver_cached(batch, context, &mut self.cache, &from, &message, is_mapped);
         }

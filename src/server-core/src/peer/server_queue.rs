@@ -3,12 +3,11 @@
 //! A member on this server always receives the message. If another server is responsible, that member passes the message on
 //! with [`relay`]. A server without a member chooses another server, as for any queue group.
 
-use std::sync::Arc;
-
 use protocol::{QueuesBuf, Word, queue_names};
 
 use super::{Ingress, Peer, PeerKind, name_hash, to_peer};
 use crate::batch::Batch;
+use crate::connection::ConnectionId;
 use crate::deliver::{Message, Publisher};
 use crate::interest::Matches;
 use crate::internal::InternalDelivery;
@@ -62,17 +61,30 @@ pub fn relay(
     server: &str,
     cluster: &str,
 ) -> bool {
+    relay_to(batch, view, message, |peer| match peer.kind {
+        PeerKind::Route => peer.traits.name == server,
+        PeerKind::Gateway => peer.traits.hash == name_hash(cluster),
+        PeerKind::Spoke | PeerKind::Hub => false,
+    })
+}
+
+/// As [`relay`], to the server at the other end of a route connection that has brought a message of the same account.
+pub fn relay_back(batch: &mut Batch, view: &ServerView, message: &InternalDelivery<'_>, route: ConnectionId) -> bool {
+    relay_to(batch, view, message, |peer| peer.kind == PeerKind::Route && peer.connection.id == route)
+}
+
+fn relay_to(
+    batch: &mut Batch,
+    view: &ServerView,
+    message: &InternalDelivery<'_>,
+    leads_there: impl Fn(&Peer) -> bool,
+) -> bool {
     let interest = &message.account.interest;
     let mut matches = Matches::default();
     interest.matches(message.subject, &mut matches);
     let members = matches.remote.iter().filter(|found| found.is_permitted && found.is_in_server_queue());
     let mut peers = members.map(|member| &member.destination.peer).filter(|peer| !peer.is_closed());
-    let leads_there = |peer: &&Arc<Peer>| match peer.kind {
-        PeerKind::Route => peer.traits.name == server,
-        PeerKind::Gateway => peer.traits.hash == name_hash(cluster),
-        PeerKind::Spoke | PeerKind::Hub => false,
-    };
-    let Some(peer) = peers.find(leads_there) else { return false };
+    let Some(peer) = peers.find(|peer| leads_there(peer)) else { return false };
     // This server has published the trace.
     let untraced = trace::may_ask(message.headers, false).then(|| trace::disable(message.headers));
     let headers = untraced.as_deref().unwrap_or(message.headers);

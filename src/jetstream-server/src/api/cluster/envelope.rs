@@ -28,7 +28,7 @@ pub(in crate::api) struct Envelope {
     /// not know this field passes it back to the leader, which ignores it.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(in crate::api) waiting: String,
-    /// Set once the request has crossed a leafnode connection.
+    /// Set once the request has crossed a leafnode connection, or a pull request a gateway.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(in crate::api) entrance: Option<Entrance>,
 }
@@ -56,6 +56,12 @@ impl Envelope {
                 .then(|| describe_client(context, message));
             Self { client: client.flatten(), cluster: context.published.view().info.cluster.clone(), ..Self::default() }
         })
+    }
+
+    /// A leader's copy of a pull request, see [`Self::waiting`].
+    pub(super) fn copy_of_pull(request: &InternalDelivery<'_>) -> InternalMessage {
+        let envelope = Self { waiting: String::from_utf8_lossy(request.reply).into_owned(), ..Self::default() };
+        envelope.around(&InternalDelivery { reply: b"", headers: b"", ..*request })
     }
 
     /// A copy of the request with this envelope.

@@ -52,10 +52,10 @@ pub(super) struct Carried {
     others: (bool, bool),
 }
 
-/// The server on which a request was before it first crossed a leafnode connection.
+/// The server on which a request was before it first crossed a leafnode connection, or a pull request a gateway.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(in crate::api) struct Entrance {
-    server: u64,
+    pub(super) server: u64,
     /// Whether that is a leafnode on which the account has no connection to the hub.
     is_cut_off: bool,
 }

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use clock::Moment;
 use jetstream_api::api_subjects::{ApiRequest, ConsumerVerb, SystemVerb};
-use jetstream_node::{ClusterView, Responder, Routing, pause_for_interest};
+use jetstream_node::{Responder, Routing, pause_for_interest};
 use raft_group::LinkKind;
 use server_core::{Arrival, Batch, InternalDelivery, InternalMessage, relay};
 
@@ -22,7 +22,6 @@ use crate::api::context::ApiContext;
 use crate::api::dropped::DropCause;
 use crate::api::for_account::request_of;
 use crate::api::queue::Held;
-use crate::cluster::Cluster;
 
 /// Returns whether this server responds to a request. If not, the request has been relayed or is held. Never waits.
 ///
@@ -62,18 +61,14 @@ pub(crate) fn route(
     if routing.is_copy && routing.keeper_of_copy(responder) != own {
         return false;
     }
-    let is_pull = matches!(request, Some(ApiRequest::Consumer(ConsumerVerb::MsgNext, ..)));
+    let is_pull = account.is_some() && matches!(request, Some(ApiRequest::Consumer(ConsumerVerb::MsgNext, ..)));
     let server = match responder {
         Responder::Server(server) if server != own => cluster.node().server(server),
         Responder::Server(_) | Responder::Anyone | Responder::Nobody => None,
     };
-    let remember = |message: &InternalDelivery<'_>| {
-        if let Some(account) = account.filter(|_| is_pull) {
-            pulls::remember(context, account, message, server.as_ref().map(|it| (it.id, it.incarnation)));
-        }
-    };
+    let holder = server.as_ref().map(|it| (it.id, it.incarnation));
     if let Some(copy) = envelope.as_ref().filter(|envelope| !envelope.waiting.is_empty()) {
-        remember(&InternalDelivery { reply: copy.waiting.as_bytes(), ..*message });
+        pulls::take_copy(context, &InternalDelivery { reply: copy.waiting.as_bytes(), ..*message }, holder);
         return false;
     }
     let crosses_leafnode = server.as_ref().is_some_and(|server| server.link_kind != LinkKind::Direct);
@@ -92,28 +87,33 @@ pub(crate) fn route(
             });
             return false;
         }
-        // A request that was relayed is remembered by the server that it came from, but one that was held may have come from none.
-        if is_pull && (message.arrival != Arrival::Relayed || envelope.is_some_and(|it| it.state.was_held())) {
-            copy_pull(context, cluster, batch, message);
+        if is_pull {
+            pulls::find_witnesses(context, batch, message, envelope.as_ref());
         }
         return true;
     }
     let send = |batch: &mut Batch, message: &InternalDelivery<'_>| {
-        let is_sent = server.as_ref().is_some_and(|to| {
-            if crosses_leafnode {
-                leafnodes::send_request(cluster, to.id, message, is_system, batch)
-            } else {
-                relay(batch, &context.published.view(), message, &to.name, &to.cluster)
-            }
-        });
-        if is_sent {
-            remember(message);
+        let Some(to) = &server else { return false };
+        // Another thread may receive the response before this one continues.
+        if is_pull {
+            pulls::remember(context, message, holder);
+        }
+        let is_sent = if crosses_leafnode {
+            leafnodes::send_request(cluster, to.id, message, is_system, batch)
+        } else {
+            relay(batch, &context.published.view(), message, &to.name, &to.cluster)
+        };
+        if is_pull && !is_sent {
+            pulls::withdraw(context, message, holder);
         }
         is_sent
     };
     // Most pull requests and direct gets take one hop, and need no envelope for it.
-    if is_traffic && message.arrival != Arrival::Relayed && !Envelope::is_in(message) && send(batch, message) {
-        return false;
+    if is_traffic && message.arrival != Arrival::Relayed && !Envelope::is_in(message) {
+        let wrapped = server.as_ref().filter(|_| is_pull).and_then(|to| pulls::ask_for_notice(context, message, to));
+        if send(batch, &wrapped.as_ref().map_or(*message, InternalMessage::as_delivery)) {
+            return false;
+        }
     }
     let mut envelope = envelope.unwrap_or_else(|| Envelope::of(context, message));
     if crosses_leafnode {
@@ -132,25 +132,6 @@ pub(crate) fn route(
         hold(context, account, message, envelope);
     }
     false
-}
-
-/// Has another server remember a pull request that this one takes, if its client would not notice the loss of this server: it is
-/// connected to a leafnode, or to a server without JetStream.
-fn copy_pull(context: &ApiContext, cluster: &Cluster, batch: &mut Batch, message: &InternalDelivery<'_>) {
-    if message.reply.is_empty() || message.from.is_none_or(|from| from.kind.peer_index().is_none()) {
-        return;
-    }
-    let envelope = Envelope { waiting: String::from_utf8_lossy(message.reply).into_owned(), ..Envelope::default() };
-    let copy = envelope.around(&InternalDelivery { reply: b"", headers: b"", ..*message });
-    let metadata = cluster.metadata();
-    let view = context.published.view();
-    for server in metadata.servers().filter(|it| it.id != cluster.id() && it.info.cluster == view.info.cluster) {
-        if cluster.is_live(server.id)
-            && relay(batch, &view, &copy.as_delivery(), &server.info.name, &server.info.cluster)
-        {
-            return;
-        }
-    }
 }
 
 /// Routes a request that has reached another stage, or has waited. If this server responds, it joins the queue of requests.
@@ -195,8 +176,8 @@ fn give_up(
     mut envelope: Envelope,
 ) {
     envelope.state.give_up();
-    if let Some(account) = account {
-        pulls::remember(context, account, message, None);
+    if account.is_some() {
+        pulls::remember(context, message, None);
     }
     context.enqueue(account, &envelope.around(message).as_delivery());
 }
