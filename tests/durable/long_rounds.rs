@@ -1,21 +1,25 @@
 //! Messages that cause much work in a stream in memory. A worker does it, so that it delays no connection.
 
+use std::collections::BTreeMap;
 use std::fs;
+use std::path::PathBuf;
 
 use serde_json::json;
 use support::{Client, Implementation, Server};
 
 use crate::durable::start;
 
-/// Returns the nanoseconds for which the workers have run, and those of all threads.
-fn cpu_nanos(server: &Server) -> [u64; 2] {
-    let mut sums = [0, 0];
-    for thread in fs::read_dir(format!("/proc/{}/task", server.process().id())).unwrap() {
-        let read = |name| fs::read_to_string(thread.as_ref().unwrap().path().join(name)).unwrap_or_default();
-        let nanos = read("schedstat").split(' ').next().and_then(|it| it.parse().ok()).unwrap_or(0);
-        sums = [sums[0] + if read("comm").starts_with("stream-") { nanos } else { 0 }, sums[1] + nanos];
-    }
-    sums
+/// Returns the nanoseconds for which each thread has run, by its ID and name.
+fn cpu_nanos(server: &Server) -> BTreeMap<(PathBuf, String), u64> {
+    let threads = fs::read_dir(format!("/proc/{}/task", server.process().id())).unwrap();
+    let measure = |thread: PathBuf| {
+        let read = |name| fs::read_to_string(thread.join(name)).unwrap_or_default();
+        (
+            (thread.clone(), read("comm")),
+            read("schedstat").split(' ').next().and_then(|it| it.parse().ok()).unwrap_or(0),
+        )
+    };
+    threads.map(|thread| measure(thread.unwrap().path())).collect()
 }
 
 #[test]
@@ -29,9 +33,13 @@ fn a_worker_stores_a_large_batch_and_makes_a_large_rollup() {
         assert_eq!(client.request("M", headers, b"").unwrap().json()["seq"], seq);
         // A request waits for the claim, so the round has ended and its time is counted.
         client.api("STREAM.INFO.M", &json!({})).unwrap();
-        let after = cpu_nanos(&server);
-        let [workers, all] = [0, 1].map(|at| after[at].saturating_sub(before[at]));
-        assert!(workers > all / 2, "{headers:?}: {workers} of {all} ns");
+        let mut spent = cpu_nanos(&server);
+        spent.iter_mut().for_each(|(thread, nanos)| *nanos = nanos.saturating_sub(*before.get(thread).unwrap_or(&0)));
+        // Maintenance takes the message along if it has the claim at that moment. It delays no connection either.
+        let is_shared = |name: &str| name.starts_with("network-") || name.starts_with("timers");
+        let shared: u64 = spent.iter().filter(|((_, name), _)| is_shared(name)).map(|(_, nanos)| nanos).sum();
+        assert!(spent.keys().any(|(_, name)| name.starts_with("network-")));
+        assert!(shared < spent.values().sum::<u64>() / 2, "{headers:?}: {spent:?}");
     };
 
     for number in 1..1000 {
