@@ -14,6 +14,9 @@ const SILENCE_MAX: Duration = Duration::from_secs(30);
 /// A new stream, or a new leader, needs a moment to reach its upstreams.
 const CONNECTING_MAX: Duration = Duration::from_secs(2);
 
+/// Leaders whose clocks differ by less are normal.
+const FUTURE_MAX: Duration = Duration::from_secs(30);
+
 pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
     for stream in &now.streams {
         let config = &stream.info.config;
@@ -32,6 +35,14 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
             let finding = Finding::new(Severity::Warning, Rule::LostMessages, summary).because(others.to_vec());
             let advice = "Check the disk and the log of its server.";
             add(finding.advise(advice));
+        }
+        let latest = state.first_ts.max(state.last_ts).filter(|_| state.messages > 0);
+        let ahead = latest.map(|latest| latest.since(stream.now));
+        if let Some(ahead) = ahead.filter(|ahead| *ahead > FUTURE_MAX) {
+            let summary = format!("stream {} has messages from {} in the future", stream.title(), span(ahead));
+            let advice = "A clock is or was wrong, so reads by time are too. Check the clocks. \
+                          The stream returns to the right time once it is empty, for example after a purge.";
+            add(Finding::new(Severity::Warning, Rule::Clock, summary).advise(advice));
         }
         // Other streams drop their oldest messages when they are full, as they are meant to.
         let rejects = config.discard == DiscardPolicy::New && !config.sealed;

@@ -178,6 +178,7 @@ fn each_fault_gives_one_finding() {
         (("abc", "$/cluster", json!({"leader": ""})), Rule::NoLeader, "A > S has no leader"),
         (("a", "$/state", json!({"lost": {"msgs": [4]}})), Rule::LostMessages, "1 message"),
         (("a", "$/state", json!({"lost": {"faults": ["cannot read"]}})), Rule::LostMessages, "S cannot read"),
+        (("a", "$/state", json!({"last_ts": "2027-01-01T00:00:00Z"})), Rule::Clock, "in the future"),
         (("a", "$/config", json!({"discard": "new", "max_msgs": 10})), Rule::Limit, "100% full"),
         (("a", "$", json!({"mirror": {"name": "M", "active": -1}})), Rule::Upstream, "M"),
         (("a", "$c", json!({"num_pending": 3})), Rule::Consumer, "no client pulls"),
