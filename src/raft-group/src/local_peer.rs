@@ -410,7 +410,7 @@ impl LocalPeer {
         if is_released {
             if !self.must_keep_store() {
                 self.remove_old_logs();
-                debug_assert!(self.group.is_none(), "the store of a running peer is not deleted");
+                assert!(self.group.is_none(), "the store of a running peer is not deleted");
                 self.outputs.extend(self.retired.take().map(|_| Output::Delete));
             }
         } else if is_open && assignment.bootstrap_server == self.own && !has_bootstrapped {
@@ -422,7 +422,7 @@ impl LocalPeer {
     }
 
     fn bootstrap(&mut self, group: GroupId) {
-        debug_assert!(group > self.bootstrapped, "a second bootstrap would give the group two histories");
+        assert!(group > self.bootstrapped, "a second bootstrap would give the group two histories");
         self.bootstrapped = group;
         let membership = Membership::initial(group, self.own.server);
         if self.retired.is_none() {
@@ -476,7 +476,7 @@ impl LocalPeer {
     }
 
     fn start_peer(&mut self, peer: PeerId, base: (LogPoint, Membership)) {
-        debug_assert!(self.assignment.group > self.closed, "a closed group gets no new peer");
+        assert!(self.assignment.group > self.closed, "a closed group gets no new peer");
         let identity = LogIdentity {
             stream: self.assignment.stream,
             group: self.assignment.group,

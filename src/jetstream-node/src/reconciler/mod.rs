@@ -294,7 +294,7 @@ impl Reconciler {
         running: impl Fn(StreamId) -> Option<StreamName>,
         found: Vec<StreamName>,
     ) -> ReconcileRound {
-        debug_assert!(self.has_metadata, "without metadata, all files would look unknown");
+        assert!(self.has_metadata, "without metadata, all files would look unknown");
         let work = std::mem::take(&mut self.work);
         let last = std::mem::replace(&mut self.metadata, metadata);
         let metadata = &self.metadata;

@@ -267,12 +267,12 @@ impl Driver {
             return;
         }
         debug_assert!(entries.is_sorted_by(|a, b| a.point.index + 1 == b.point.index), "a write has no gaps");
-        debug_assert!(entries.first().is_none_or(|it| it.point.index > self.applied()), "applied entries are final");
+        assert!(entries.first().is_none_or(|it| it.point.index > self.applied()), "applied entries are final");
         self.node.mut_store().append(&entries);
         debug_assert!(self.node.store().last() == self.last(), "the window has all entries of the raft crate");
         let raft = &self.node.raft;
-        debug_assert!(raft.term >= self.stored.term, "the term never falls");
-        debug_assert!(
+        assert!(raft.term >= self.stored.term, "the term never falls");
+        assert!(
             raft.term > self.stored.term || self.stored.vote.is_none_or(|vote| [0, raft.vote].contains(&vote.0)),
             "a peer votes once in a term"
         );
@@ -313,8 +313,8 @@ impl Driver {
     fn apply(&mut self, entries: Vec<Entry>) {
         let mut applied = None;
         for Entry { point, payload } in entries {
-            debug_assert!(point.index > self.applied(), "no entry is applied twice");
-            debug_assert!(point.index <= self.committed(), "only committed entries are applied");
+            assert!(point.index > self.applied(), "no entry is applied twice");
+            assert!(point.index <= self.committed(), "only committed entries are applied");
             match payload {
                 Payload::Data(data) if data.is_empty() => {}
                 Payload::Data(data) => self.outputs.push_back(Output::Apply(point, data)),
@@ -348,7 +348,7 @@ impl Driver {
 
     /// Drops the entries up to `index`, which a durable snapshot includes. Nothing waits for this write.
     pub(super) fn compact(&mut self, index: LogIndex) {
-        debug_assert!(index <= self.applied(), "only applied entries are compacted");
+        assert!(index <= self.applied(), "only applied entries are compacted");
         let window = self.node.mut_store();
         if let Some(start) = window.point(index).filter(|_| index > window.start().index) {
             window.compact(start);

@@ -136,7 +136,7 @@ impl<B: Backing> BlockStore<B> {
     /// message 1 would be back.
     pub(super) fn write_limit_tombstones(&mut self) -> Result<()> {
         for seq in std::mem::take(&mut self.pending.removed_by_limits).iter() {
-            debug_assert!(!self.catalog.is_live(seq), "the tombstone would delete a live message at the next start");
+            assert!(!self.catalog.is_live(seq), "the tombstone would delete a live message at the next start");
             self.write_tombstone(seq, self.catalog.last().time)?;
         }
         Ok(())
@@ -248,7 +248,7 @@ impl<B: Backing> BlockStore<B> {
         self.message_holds.keep(self.catalog.blocks(), index, &self.backing);
         self.save_for_holds(index);
         if let Some(block) = self.catalog.remove_block(index) {
-            debug_assert!(block.is_empty() || self.is_applying());
+            assert!(block.is_empty() || self.is_applying(), "the file has no live message");
             if self.high_water.first_block() == Some(block.number) {
                 // The next start would report the block as lost.
                 self.record_high_water(false);

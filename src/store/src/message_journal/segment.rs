@@ -130,7 +130,7 @@ impl Segment {
 
     /// Appends the bytes of these entries durably. After an error they count as held too, because the file may have them.
     pub(super) fn append(&mut self, disk: &dyn Disk, bytes: &[u8], held: Vec<Held>) -> Result<()> {
-        debug_assert!(!self.is_closed && bytes.len() <= self.room());
+        assert!(!self.is_closed && bytes.len() <= self.room(), "a replay finds the entries");
         let start = self.end;
         self.end += bytes.len();
         self.held.extend(held);
