@@ -145,7 +145,10 @@ impl Storage {
         let offline = |config, reason| Box::new(OfflineStream { config, reason });
         let name = &found.name;
         // Its blocks may lack what the log has, and its consumers are in its snapshot. In a cluster, the reconciler knows more.
-        if let Some(replica) = (!self.is_clustered).then(|| self.find_replica(account, name)).flatten() {
+        let unknown = |error| offline(None, format!("it may be a replica of a cluster: {error}"));
+        if !self.is_clustered
+            && let Some(replica) = self.find_replica(account, name).map_err(unknown)?
+        {
             let reason = "it is a replica of a cluster; start the server with its cluster block, or convert the store with 'nats-rs store adopt'";
             return Err(offline(replica.meta.ok().map(|(config, _)| config), reason.to_owned()));
         }
@@ -239,11 +242,12 @@ impl Storage {
     }
 
     /// Returns the files of a stream if one of our own clusters has written them as a replica.
-    fn find_replica(&self, account: &str, name: &str) -> Option<StoredStream> {
+    fn find_replica(&self, account: &str, name: &str) -> store::Result<Option<StoredStream>> {
         let directory = &self.directory;
-        let has_snapshot = directory.disk().exists(&directory.snapshot_path(account, name)).unwrap_or(false);
-        let read = (has_snapshot || directory.is_clustered()).then(|| StoredStream::read(directory, account, name))?;
-        read.ok()?.filter(StoredStream::is_replica)
+        if !directory.disk().exists(&directory.snapshot_path(account, name))? && !directory.is_clustered()? {
+            return Ok(None);
+        }
+        Ok(StoredStream::read(directory, account, name)?.filter(StoredStream::is_replica))
     }
 
     /// Reads the last sequence of a stream that does not run. No message expires.
@@ -276,7 +280,12 @@ impl Storage {
         if brings_streams && let Err(error) = self.directory.set_adopting(true) {
             tracing::warn!("JetStream cannot record that the cluster adopts its streams: {error}");
         }
-        brings_streams || self.directory.is_adopting()
+        // To offer them in doubt could bring deleted streams back. As orphans, they keep their files.
+        let unknown = |error| {
+            tracing::error!("JetStream keeps streams that the cluster has not adopted yet as orphans: {error}");
+            false
+        };
+        brings_streams || self.directory.is_adopting().unwrap_or_else(unknown)
     }
 
     /// Returns the streams on disk that a cluster without streams would be offered, for

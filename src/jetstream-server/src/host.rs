@@ -263,7 +263,7 @@ impl JetStream {
         }
         if let Some(cluster) = self.cluster() {
             cluster.start(options, &self.context, &self.accounts).map_err(JetStreamError::Thread)?;
-        } else if self.context.directory.is_clustered() {
+        } else if self.context.directory.is_clustered().is_ok_and(|is_clustered| is_clustered) {
             tracing::warn!("This store belongs to a server of a cluster, but the configuration has no cluster block");
         }
         self.context.set_recovered();

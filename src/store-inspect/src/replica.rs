@@ -35,7 +35,7 @@ pub fn is_replicated(root: &StoreRoot, entry: &StreamEntry, keys: &KeyRing) -> R
 /// Whether a stream follows the metadata of a cluster of nats-rs: it is neither an orphan, nor waits to be adopted.
 fn is_in_cluster(root: &StoreRoot, entry: &StreamEntry) -> Result<bool> {
     let has = |label: Label| root.disk.exists(&label.path(&root.store_dir, &entry.account, &entry.name));
-    Ok(directory(root).is_clustered() && !has(Label::Orphan)? && !has(Label::Adopt)?)
+    Ok(directory(root).is_clustered()? && !has(Label::Orphan)? && !has(Label::Adopt)?)
 }
 
 /// Refuses a configuration for a stream, or for one of its consumers, that the server would replace by the cluster's.
@@ -79,7 +79,7 @@ pub(crate) fn directory(root: &StoreRoot) -> StoreDirectory {
 /// # Errors
 /// It does, or the disk fails.
 pub fn refuse_cluster_for_go(root: &StoreRoot) -> Result<()> {
-    let mut is_clustered = directory(root).is_clustered() || !guards(root)?.is_empty();
+    let mut is_clustered = directory(root).is_clustered()? || !guards(root)?.is_empty();
     for entry in root.accounts()?.iter().flat_map(|account| &account.streams) {
         let is_offered = root.disk.exists(&Label::Adopt.path(&root.store_dir, &entry.account, &entry.name))?;
         is_clustered |= is_offered || is_replica(root, entry)?;
@@ -102,7 +102,7 @@ pub(crate) fn guards(root: &StoreRoot) -> Result<Vec<PathBuf>> {
 /// # Errors
 /// The store is that of a server in a cluster of nats-rs.
 pub fn refuse_if_clustered(root: &StoreRoot) -> Result<()> {
-    if !directory(root).is_clustered() {
+    if !directory(root).is_clustered()? {
         return Ok(());
     }
     Err(InspectError::refused(

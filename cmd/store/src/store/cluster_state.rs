@@ -26,7 +26,8 @@ type Outcome<T> = Result<T, Box<dyn Error>>;
 pub(super) fn read(root: &StoreRoot, streams: &[StreamEntry], keys: &KeyRing) -> Result<ClusterState, InspectError> {
     let directory = StoreDirectory::new(Arc::clone(&root.disk), &root.store_dir, None);
     let scratch = Scratch(std::env::temp_dir().join(format!("nats-rs-{}", clock::Rng::from_system().alphanumeric(12))));
-    let logs = if directory.is_clustered() { open_copy(root, keys, &scratch.0) } else { Ok(None) };
+    let is_clustered = directory.is_clustered()?;
+    let logs = if is_clustered { open_copy(root, keys, &scratch.0) } else { Ok(None) };
     let mut state = ClusterState::default();
     let opened = logs.as_ref().ok().and_then(Option::as_ref);
     for entry in streams {
@@ -37,8 +38,7 @@ pub(super) fn read(root: &StoreRoot, streams: &[StreamEntry], keys: &KeyRing) ->
         let log = opened.zip(record).map(|((log, _), record)| (log as &dyn RaftLog, record.id));
         let snapshot = read_or_none(&*root.disk, &directory.snapshot_path(&entry.account, &entry.name), u64::MAX)?;
         let config = stored.map(|stored| stored.config).unwrap_or_default();
-        let is_replicated =
-            record.map_or(directory.is_clustered() && config.num_replicas > 1, |record| !record.is_standalone);
+        let is_replicated = record.map_or(is_clustered && config.num_replicas > 1, |record| !record.is_standalone);
         if snapshot.is_none() && !is_replicated {
             continue;
         }

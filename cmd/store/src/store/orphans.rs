@@ -232,7 +232,10 @@ fn orphans(place: &Place) -> Result<Option<Vec<(StreamEntry, String)>>, CommandE
             streams.into_iter().map(|entry| (entry, "the cluster does not assign it".to_owned())).collect(),
         ));
     }
-    if !StoreDirectory::new(place.root.disk.clone(), &place.root.store_dir, None).is_clustered() {
+    if !StoreDirectory::new(place.root.disk.clone(), &place.root.store_dir, None)
+        .is_clustered()
+        .map_err(|error| inspect_error(error.into()))?
+    {
         return Ok(None);
     }
     let mut orphans = Vec::new();

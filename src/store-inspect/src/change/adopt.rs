@@ -103,7 +103,7 @@ pub fn plan_leave_cluster(root: &StoreRoot, cluster: &ClusterState, keys: &KeyRi
     let mut plan = Plan::new("adopt", root, now);
     let mut has_snapshots = false;
     let mut has_offers = false;
-    let is_clustered = directory(root).is_clustered();
+    let is_clustered = directory(root).is_clustered()?;
     for account in root.accounts()? {
         for entry in &account.streams {
             let reader = StreamReader::open(root, entry, keys)?;

@@ -82,7 +82,10 @@ mod tests {
             let _fails_at_the_crash = open(&disk).finish_fresh_start();
             let directory = open(&disk.after_crash(CrashOutcome::Kept));
             directory.finish_fresh_start().unwrap();
-            assert!(directory.accounts().unwrap().is_empty() && !directory.is_adopting(), "after {steps} steps");
+            assert!(
+                directory.accounts().unwrap().is_empty() && !directory.is_adopting().unwrap(),
+                "after {steps} steps"
+            );
             let places: Vec<_> = directory.streams_set_aside().unwrap().into_iter().map(|(dir, ..)| dir).collect();
             assert_eq!(places, [Path::new("/data/nats-rs/set-aside/1"); 2], "after {steps} steps");
         }

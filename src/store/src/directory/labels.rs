@@ -43,13 +43,13 @@ impl Label {
 
 impl StoreDirectory {
     /// Whether a server has used the directory as a member of a cluster. Its first start as one writes this file.
-    pub fn is_clustered(&self) -> bool {
-        self.disk.exists(&self.root.join(CLUSTER_DIRECTORIES[0]).join("doubt")).unwrap_or(false)
+    pub fn is_clustered(&self) -> disk::Result<bool> {
+        self.disk.exists(&self.root.join(CLUSTER_DIRECTORIES[0]).join("doubt"))
     }
 
     /// Whether a run has begun to enter the directory's streams into a cluster, and has not finished.
-    pub fn is_adopting(&self) -> bool {
-        self.disk.exists(&self.root.join(ENTERING)).unwrap_or(false)
+    pub fn is_adopting(&self) -> disk::Result<bool> {
+        self.disk.exists(&self.root.join(ENTERING))
     }
 
     /// Sets what [`StoreDirectory::is_adopting`] returns. Durable on return.

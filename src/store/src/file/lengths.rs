@@ -30,10 +30,13 @@ impl LengthFiles<'_> {
     pub(super) fn restore_durably(&self, number: u64, plain: &mut [u8]) -> bool {
         let is_restored = self.files.restore_lengths(number, self.key.as_ref(), plain);
         if is_restored && let Some(path) = self.files.lengths_path(number) {
-            let _ = self.files.disk.open(&path, OpenMode::Read).and_then(|file| file.sync_all());
-            for dir in path.ancestors().skip(1).take(2) {
-                let _ = self.files.disk.sync_dir(dir);
-            }
+            let disk = &self.files.disk;
+            // A failed sync may have dropped the bytes from the cache, so a second one would prove nothing.
+            let rewrite = |_| disk.replace(&path, &disk.read(&path, store_scan::files::FILE_LEN_MAX)?);
+            let synced = disk.open(&path, OpenMode::Read).and_then(|file| file.sync_all()).or_else(rewrite);
+            // The read must not fail for this. Its caller reports the block as damaged, and maintenance repeats the rewrite of the
+            // block until that is durable.
+            let _ = synced.and_then(|()| path.ancestors().skip(1).take(2).try_for_each(|dir| disk.sync_dir(dir)));
         }
         is_restored
     }
