@@ -3,6 +3,9 @@
 //! The time of a stream's log never goes back, and messages expire by it. So a clock that is an hour ahead for a moment would
 //! remove messages an hour early, and leave its time in the log for an hour. A server therefore follows a jump of its wall clock
 //! only when most servers confirm it. Until then, it adds monotonic time to the last time that it has trusted.
+//!
+//! A clock that was wrong before the start shows no jump. So the time is *in doubt* until most servers have agreed on it. A server
+//! then runs by the earliest clock that it knows, with which nothing is due too soon.
 
 use std::time::Duration;
 
@@ -51,16 +54,44 @@ pub(crate) struct ClusterClock {
     is_compared: bool,
     /// Since when the wall clock differs from it while no other server is live.
     alone_since: Option<Moment>,
+    /// How many servers the cluster has by the configuration, which may name too few or too many.
+    members: usize,
+    /// How many it has by its metadata; 0 if that is unknown, and on a leafnode, which may stay alone.
+    pub(crate) voters: usize,
+    /// Until when it waits for another server. `None` once most of the members have confirmed the time.
+    unconfirmed: Option<Moment>,
+    /// The earliest clock, and how far the latest is ahead of it.
+    doubt: Option<(ClockOrigin, Duration)>,
 }
 
 impl ClusterClock {
-    /// Trusts the wall clock as it is at the start.
+    /// Begins with the wall clock, in doubt.
     pub(crate) fn new(now: Now) -> Self {
-        Self { trusted: ClockOrigin::of(now), is_compared: false, alone_since: None }
+        let trusted = ClockOrigin::of(now);
+        Self {
+            trusted,
+            is_compared: false,
+            alone_since: None,
+            members: 1,
+            voters: 0,
+            unconfirmed: Some(now.mono + ALONE_WAIT),
+            doubt: Some((trusted, Duration::ZERO)),
+        }
+    }
+
+    /// Begins the wait for so many other servers.
+    pub(crate) fn expect(&mut self, others: usize, now: Moment) {
+        self.members = others + 1;
+        self.unconfirmed = Some(now + ALONE_WAIT);
     }
 
     pub(crate) fn trusted(&self) -> ClockOrigin {
-        self.trusted
+        self.doubt.map_or(self.trusted, |(earliest, _)| earliest)
+    }
+
+    /// While the time is in doubt, returns how far the latest clock is ahead of it.
+    pub(crate) fn doubt(&self) -> Option<Duration> {
+        self.doubt.map(|(_, spread)| spread)
     }
 
     /// Takes the system's clocks, and the origins of the other live servers' system clocks.
@@ -77,16 +108,35 @@ impl ClusterClock {
             self.trusted = own;
             self.is_compared = false;
         }
-        // A clock that was wrong at the start shows no jump, so it is compared once with the median of all.
-        if !self.is_compared && others.len() > 1 {
-            let mut all = [others, &[own]].concat();
-            all.sort_unstable();
-            let median = all[all.len() / 2];
-            self.is_compared = is_majority(all.iter().filter(|it| it.distance(median) <= CLOCK_OFFSET_MAX).count());
-            if self.is_compared && self.trusted.distance(median) > CLOCK_OFFSET_MAX {
+        if !self.is_compared {
+            self.compare(now, others);
+        }
+    }
+
+    /// Compares the clock with the median of all.
+    fn compare(&mut self, now: Now, others: &[ClockOrigin]) {
+        let mut all = [others, &[ClockOrigin::of(now)]].concat();
+        all.sort_unstable();
+        let median = all[all.len() / 2];
+        let agreeing = all.iter().filter(|it| it.distance(median) <= CLOCK_OFFSET_MAX).count();
+        let members = if self.voters > 1 { self.voters } else { self.members };
+        if agreeing > 1 && agreeing * 2 > all.len().max(members) {
+            // The configuration may not name all servers, so two can still be outvoted.
+            self.is_compared = all.len() > 2;
+            self.unconfirmed = None;
+            if self.trusted.distance(median) > CLOCK_OFFSET_MAX {
                 self.trusted = median;
             }
         }
+        self.doubt = match self.unconfirmed {
+            Some(_) if agreeing < all.len() => Some((all[0], all[0].distance(all[all.len() - 1]))),
+            // A server that has contradicted this one is no less right when it is gone.
+            Some(until) if others.is_empty() => {
+                self.doubt.filter(|(_, spread)| self.voters > 1 || now.mono < until || !spread.is_zero())
+            }
+            Some(_) if self.voters > 1 => Some((self.trusted, Duration::ZERO)),
+            Some(_) | None => None,
+        };
     }
 }
 
@@ -123,8 +173,10 @@ mod tests {
     #[test]
     fn a_server_that_starts_with_a_wrong_clock_takes_the_time_of_the_others() {
         let clock = &mut ClusterClock::new(at(0, 3600));
-        assert_eq!(time(clock, at(1, 3600), &[0]), at(1, 3600), "either of two may be wrong");
-        assert_eq!(time(clock, at(2, 3600), &[0, 0]), at(2, 0));
+        assert_eq!((time(clock, at(0, 3600), &[]), clock.doubt()), (at(0, 3600), Some(Duration::ZERO)));
+        assert_eq!(time(clock, at(1, 3600), &[0]), at(1, 0));
+        assert_eq!(clock.doubt(), Some(Duration::from_secs(3600)), "either of two may be wrong");
+        assert_eq!((time(clock, at(2, 3600), &[0, 0]), clock.doubt()), (at(2, 0), None));
         assert_eq!(time(clock, at(3, 3600), &[-20, -20]), at(3, 0), "server heartbeats have waited");
     }
 
@@ -135,5 +187,28 @@ mod tests {
         assert_eq!(time(clock, at(2, 3600), &[]), at(2, 0));
         assert_eq!(time(clock, at(62, 3600), &[]), at(62, 3600));
         assert_eq!(time(clock, at(63, 3600), &[0, 0]), at(63, 0));
+    }
+
+    #[test]
+    fn only_a_majority_of_the_members_ends_a_doubt() {
+        let clock = &mut ClusterClock::new(at(0, -3600));
+        clock.expect(4, Moment::default());
+        for others in [&[-3600, 0][..], &[], &[-3600, 0, 0]] {
+            assert_eq!(time(clock, at(100, -3600), others), at(100, -3600));
+            assert_eq!(clock.doubt(), Some(Duration::from_secs(3600)));
+        }
+        assert_eq!((time(clock, at(101, -3600), &[-3600, 0, 0, 0]), clock.doubt()), (at(101, 0), None));
+    }
+
+    #[test]
+    fn a_minority_of_the_voters_stays_in_doubt_although_it_agrees() {
+        let clock = &mut ClusterClock::new(at(0, 3600));
+        clock.expect(1, Moment::default());
+        clock.voters = 5;
+        for others in [&[][..], &[3600]] {
+            time(clock, at(100, 3600), others);
+            assert_eq!(clock.doubt(), Some(Duration::ZERO));
+        }
+        assert_eq!((time(clock, at(101, 3600), &[3600, 0, 0, 0]), clock.doubt()), (at(101, 0), None));
     }
 }

@@ -73,6 +73,26 @@ impl DiskSpace {
         self.free_bytes < self.reserve_bytes() / 4
     }
 
+    /// Counts the space of a log as free, up to half of the reserve. Publishers must not be rejected for what a purge is about to free.
+    #[must_use]
+    pub fn after_purge(self, log_bytes: u64) -> Self {
+        let freed = log_bytes.saturating_sub(self.engine_settings(None).file_bytes).min(self.reserve_bytes() / 2);
+        Self {
+            free_bytes: if self.free_bytes < 2 * self.reserve_bytes() {
+                self.free_bytes + freed
+            } else {
+                self.free_bytes
+            },
+            ..self
+        }
+    }
+
+    /// Returns the size above which a log that has `log_bytes` now must make room: a quarter of the space that the streams and the
+    /// reserve leave. The dead blocks that wait for the same snapshots can take as much again.
+    pub fn log_room(self, log_bytes: u64) -> u64 {
+        self.free_bytes.saturating_add(log_bytes).saturating_sub(self.reserve_bytes()) / 4
+    }
+
     /// Whether a log of this size may grow for members that catch up: up to `bytes_max` and a tenth of the disk, and not into the reserve.
     /// On a small disk, where it takes that tenth anyway, it may double.
     pub fn may_keep_log(self, log_bytes: u64, bytes_max: u64) -> bool {

@@ -182,8 +182,8 @@ impl LogWriter {
         self.end_turn(queue);
         if self.unmeasured_bytes.fetch_add(bytes, Ordering::Relaxed) + bytes >= self.space_step_bytes {
             self.unmeasured_bytes.store(0, Ordering::Relaxed);
-            node.measure_space();
-            if self.log.needs_purge() {
+            let space = node.measure_space();
+            if self.log.needs_purge() || self.log.exceeds(space.log_room(self.log.used_bytes())) {
                 node.workers.maintain_now();
             }
         }

@@ -101,6 +101,8 @@ pub struct Node {
     pub(crate) liveness: ArcSwap<Liveness>,
     pub(crate) links: ArcSwap<Links<Link>>,
     pub(crate) clock_origin: AtomicI64,
+    /// [`NodeCore::clock_doubt`] in nanoseconds; negative for none.
+    pub(crate) clock_doubt: AtomicI64,
     /// `None` until the task that connects to other servers has begun.
     pub(crate) neighbours: Mutex<Option<Neighbours>>,
     pub(crate) relay: Relay,
@@ -210,6 +212,7 @@ impl Node {
             owners: Owners::default(),
             liveness: ArcSwap::from_pointee(core.liveness().clone()),
             links: ArcSwap::new(Arc::clone(core.links())),
+            clock_doubt: AtomicI64::new(0),
             clock_origin: AtomicI64::new(core.clock_origin().0.nanos()),
             core: Mutex::new(core),
             neighbours: Mutex::new(None),
@@ -465,7 +468,7 @@ impl Node {
         let space = disk_space(&self.logs.directory);
         self.logs.is_exhausted.store(space.is_exhausted(), Ordering::Relaxed);
         let free_inodes = free_inodes(&self.logs.directory);
-        self.with_core(|core, _| core.handle_space(space, free_inodes));
+        self.with_core(|core, _| core.handle_space(space.after_purge(self.logs.disk.log().used_bytes()), free_inodes));
         space
     }
 }

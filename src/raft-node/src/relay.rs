@@ -100,6 +100,11 @@ impl State {
 impl Node {
     /// Takes the metadata that this server follows. It decides what is relayed for leafnodes.
     pub fn set_metadata(&self, metadata: Arc<ClusterMetadata>) {
+        let voters = metadata.servers().filter(|server| server.is_voter).count();
+        let mut core = self.core.lock();
+        let is_leafnode = metadata.is_leafnode(core.own_state().id);
+        core.set_voters(if is_leafnode { 0 } else { voters });
+        drop(core);
         self.relay.metadata.store(Some(metadata));
         self.review_relay();
     }

@@ -89,12 +89,25 @@ impl Node {
         ClockOrigin(Timestamp::from_nanos(self.clock_origin.load(Ordering::Relaxed))).correct(now)
     }
 
+    /// See [`NodeCore::clock_doubt`]. Callers read it before [`Self::correct_time`], or a time from the doubt could pass for confirmed.
+    #[inline]
+    pub fn clock_doubt(&self) -> Option<Duration> {
+        u64::try_from(self.clock_doubt.load(Ordering::Acquire)).ok().map(Duration::from_nanos)
+    }
+
+    /// See [`NodeCore::clock_warning`].
+    pub fn clock_warning(&self) -> Option<String> {
+        self.core.lock().clock_warning()
+    }
+
     /// Calls the core. Its effects happen under the lock, so that links and groups get those of two threads in order.
     pub(crate) fn with_core<R>(&self, call: impl FnOnce(&mut NodeCore<Link>, NodeContext<'_>) -> R) -> R {
         let core = &mut *self.core.lock();
         let result = call(core, NodeContext { now: self.clock.now(), observations: self });
-        self.liveness.store(Arc::new(core.liveness().clone()));
         self.clock_origin.store(core.clock_origin().0.nanos(), Ordering::Relaxed);
+        let doubt = core.clock_doubt().map_or(-1, |spread| i64::try_from(spread.as_nanos()).unwrap_or(i64::MAX));
+        self.clock_doubt.store(doubt, Ordering::Release);
+        self.liveness.store(Arc::new(core.liveness().clone()));
         if !Arc::ptr_eq(&self.links.load(), core.links()) {
             self.links.store(Arc::clone(core.links()));
         }

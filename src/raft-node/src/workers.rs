@@ -248,6 +248,7 @@ impl Node {
         let context = PurgeContext {
             now,
             free_bytes: space.free_bytes,
+            room_bytes: space.log_room(writer.log().used_bytes()),
             has_claims: settings.claims.exist(),
             may_grow: space.may_keep_log(writer.log().used_bytes(), settings.catch_up_bytes_max),
         };

@@ -93,6 +93,7 @@ fn cluster_warnings(cluster: &Cluster, status: &MetaStatus, asked: &HealthzOptio
     let texts = health_problem
         .map(|health_problem| health_problem.to_string())
         .into_iter()
+        .chain(node.clock_warning())
         .chain(status.refused.clone())
         .chain(offline);
     let mut warnings: Vec<_> = texts.map(|text| HealthFinding::new(HealthFindingKind::JetStream, text)).collect();

@@ -178,6 +178,11 @@ impl EngineLog {
         self.shared.bytes(0) > self.settings.purge_bytes
     }
 
+    /// Whether new writes take more than this, and more than the one file that no purge drops.
+    pub fn exceeds(&self, room_bytes: u64) -> bool {
+        self.shared.bytes(0) > room_bytes.max(self.settings.file_bytes)
+    }
+
     /// Whether a write of this size fits into the current file. Beginning the next one takes syncs.
     pub fn has_room_for(&self, bytes: u64) -> bool {
         self.shared.active_bytes.load(Ordering::Relaxed).saturating_add(bytes) < self.settings.file_bytes

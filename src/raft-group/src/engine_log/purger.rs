@@ -73,6 +73,8 @@ pub struct PurgeContext {
     pub now: Moment,
     /// The free space of the disk.
     pub free_bytes: u64,
+    /// See [`DiskSpace::log_room`](crate::DiskSpace::log_room).
+    pub room_bytes: u64,
     /// Whether members catch up from leaders on this server, so that [`Retention::Nothing`] could restart a transfer.
     pub has_claims: bool,
     /// Whether the log may exceed its size for them.
@@ -100,6 +102,8 @@ pub struct Purger {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Cause {
     Size,
+    /// The streams need the space.
+    Room,
     Erasure,
     Idleness,
 }
@@ -167,6 +171,7 @@ impl Purger {
         log.shared.check()?;
         let now = context.now;
         let is_large = log.needs_purge();
+        let lacks_room = log.exceeds(context.room_bytes) && !context.has_claims;
         if self.free_space(log, context) || now < self.paused_until {
             return Ok(Vec::new());
         }
@@ -181,10 +186,12 @@ impl Purger {
         let places = purge.places();
         let requests = purge.requests.get_or_insert_with(|| {
             let unasked = log.peers();
-            let round_len = if is_large { SNAPSHOTS_MAX } else { (unasked.len() / ROUNDS).max(2) };
+            let round_len = if is_large || lacks_room { SNAPSHOTS_MAX } else { (unasked.len() / ROUNDS).max(2) };
             Requests { began: now, round_len, unasked, asked: Vec::new() }
         });
-        let wanted = requests.advance(now, |peer| log.has_entries_in(peer, &places));
+        // A leader that keeps entries for a member can mostly drop them a moment later.
+        let pause = if lacks_room { Duration::ZERO } else { REPEAT_PAUSE };
+        let wanted = requests.advance(now, pause, |peer| log.has_entries_in(peer, &places));
         if requests.asked.is_empty() && requests.unasked.is_empty() {
             self.drop_next(log, context, between_writes)?;
         }
@@ -247,6 +254,13 @@ impl Purger {
             self.erased_at = Some(now);
             log.begin_file(between_writes)?;
             return purge(Cause::Erasure, log.last_closed_file(), true);
+        }
+        if log.exceeds(context.room_bytes) && !context.has_claims && !closed.is_empty() {
+            return purge(
+                Cause::Room,
+                log.last_closed_file(),
+                moved_bytes > settings.file_bytes.max(2 * self.moved_bytes),
+            );
         }
         if log.needs_purge() {
             // Only the oldest quarter, so that busy streams have made their snapshots by themselves.
@@ -336,13 +350,18 @@ impl Purge {
 }
 
 impl Requests {
-    /// Returns the peers to ask now, each with whether it was asked before.
-    fn advance(&mut self, now: Moment, has_old_entries: impl Fn(PeerId) -> bool) -> Vec<(PeerId, bool)> {
+    /// Returns the peers to ask now, each with whether it was first asked a [`REPEAT_PAUSE`] ago.
+    fn advance(
+        &mut self,
+        now: Moment,
+        pause: Duration,
+        has_old_entries: impl Fn(PeerId) -> bool,
+    ) -> Vec<(PeerId, bool)> {
         let mut wanted = Vec::new();
         self.asked.retain(|&(peer, first, _)| now < first + SNAPSHOT_WAIT && has_old_entries(peer));
-        for (peer, _, last) in self.asked.iter_mut().filter(|(_, _, last)| now >= *last + REPEAT_PAUSE) {
+        for (peer, first, last) in self.asked.iter_mut().filter(|(_, _, last)| now >= *last + pause) {
             *last = now;
-            wanted.push((*peer, true));
+            wanted.push((*peer, now >= *first + REPEAT_PAUSE));
         }
         if now >= self.began + ASKING_MAX {
             self.unasked.clear();

@@ -173,3 +173,12 @@ pub(super) fn skip_forgotten_terms(driver: &mut Driver, own: Incarnation) {
 fn contradicts(driver: &Driver, point: LogPoint) -> bool {
     point.term > 0 && driver.node.raft.raft_log.term(point.index).is_ok_and(|term| term > 0 && term != point.term)
 }
+
+impl RaftGroup {
+    /// Returns whether an entry is known to be committed; `None` while that may still happen.
+    pub fn is_committed(&self, point: crate::ids::LogPoint) -> Option<bool> {
+        let log = &self.driver.node.raft.raft_log;
+        let term = log.term(point.index.min(log.committed)).unwrap_or(0);
+        (point.index <= log.committed || term > point.term).then_some(term == point.term)
+    }
+}

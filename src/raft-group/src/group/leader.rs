@@ -32,6 +32,9 @@ const COMMIT_DELAY: Duration = Duration::from_millis(20);
 /// A transfer of the leadership that takes longer is abandoned.
 const HAND_OVER_MAX: Duration = Duration::from_secs(1);
 
+/// How long a transfer waits for the leader's own disk, if its followers have committed everything.
+const OWN_LOG_WAIT: Duration = Duration::from_millis(200);
+
 /// How long a new group waits for all its live servers, so that one change adds them and its first report has them all.
 const GATHERING_MAX: Duration = Duration::from_millis(500);
 
@@ -338,14 +341,17 @@ impl RaftLeader {
         let raft = &driver.node.raft;
         // A voter campaigns only once it knows that it is one.
         let is_ready = raft.prs().get(successor.0).is_some_and(|it| it.committed_index >= driver.membership.index);
-        if context.now >= end && context.servers.avoids_leadership(context.servers.server()) && !driver.is_log_written()
-        {
-            // Its disk hangs, so it cannot finish what is in flight. The others can.
+        // Its disk hangs, so it cannot apply what is in flight. But none of that can be lost any more.
+        let is_stuck = context.servers.avoids_leadership(context.servers.server())
+            && !driver.is_log_written()
+            && driver.committed() == driver.last()
+            && context.now + HAND_OVER_MAX >= end + OWN_LOG_WAIT;
+        if context.now >= end && is_stuck {
             driver.forget_leader();
         } else if context.now >= end {
             driver.node.raft.abort_leader_transfer();
             self.hand_over = None;
-        } else if is_ready && raft.lead_transferee.is_none() && driver.applied() == driver.last() {
+        } else if is_ready && raft.lead_transferee.is_none() && (driver.applied() == driver.last() || is_stuck) {
             driver.node.transfer_leader(successor.0);
         }
     }

@@ -321,7 +321,7 @@ impl RaftGroup {
     /// Hands the leadership to the most up-to-date voter whose server qualifies, and returns that server.
     ///
     /// The leader stops accepting messages and first finishes those in flight. After a second it continues to lead,
-    /// unless its server avoids leadership and its own log is still not written: then it resigns.
+    /// unless its server avoids leadership and only its own log is not written: then it resigns.
     ///
     /// # Errors
     /// [`Refusal::NotLeader`], [`Refusal::Transferring`], [`Refusal::NoSuccessor`].

@@ -19,6 +19,7 @@ mod tests;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use clock::{Moment, Now};
@@ -118,7 +119,7 @@ pub struct NodeCore<L> {
 }
 
 impl<L: Link> NodeCore<L> {
-    /// Begins without other servers, and trusts the wall clock.
+    /// Begins without other servers.
     pub fn new(hello: Hello, now: Now) -> Self {
         Self {
             liveness: Liveness::new(hello.server, hello.incarnation, now.mono),
@@ -141,6 +142,12 @@ impl<L: Link> NodeCore<L> {
     pub fn start(&mut self, expected: usize, now: Moment) {
         self.liveness = Liveness::new(self.hello.server, self.hello.incarnation, now);
         self.expected = Some(expected);
+        self.clock.expect(expected, now);
+    }
+
+    /// Sets how many servers vote in the meta group; 0 on a leafnode. Most of them must confirm the time.
+    pub fn set_voters(&mut self, voters: usize) {
+        self.clock.voters = voters;
     }
 
     /// Accepts no more links. Returns those that the caller closes.
@@ -171,6 +178,20 @@ impl<L: Link> NodeCore<L> {
     /// Returns the origin of the wall clock by which streams run.
     pub fn clock_origin(&self) -> ClockOrigin {
         self.clock.trusted()
+    }
+
+    /// While no majority confirms that clock, returns how far the latest one of the live servers is ahead of it.
+    pub fn clock_doubt(&self) -> Option<Duration> {
+        self.clock.doubt()
+    }
+
+    /// Describes a disagreement of the clocks that no majority decides.
+    pub fn clock_warning(&self) -> Option<String> {
+        let seconds = self.clock.doubt().filter(|spread| !spread.is_zero())?.as_secs();
+        Some(format!(
+            "the clocks of the JetStream servers differ by {seconds}s without a majority, so messages age only while their streams run; \
+             synchronize the clocks, or start the other servers"
+        ))
     }
 
     /// Returns the worst problem of the disk or the clock.
@@ -290,6 +311,12 @@ impl<L: Link> NodeCore<L> {
         let voters =
             self.others.values().filter(|it| it.state.votes_on_time() && self.liveness.is_live(it.state.id, now.mono));
         let origins: Vec<_> = voters.map(|other| other.clock_origin).collect();
+        let had_warning = self.clock_warning().is_some();
         self.clock.review(now, &origins);
+        match self.clock_warning() {
+            Some(warning) if !had_warning => tracing::warn!("JetStream doubts the time: {warning}"),
+            None if had_warning => tracing::info!("JetStream trusts the time again"),
+            Some(_) | None => {}
+        }
     }
 }

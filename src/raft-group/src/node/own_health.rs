@@ -14,6 +14,9 @@ use crate::liveness::HEARTBEAT_INTERVAL;
 /// How often the leaders on a server that avoids leadership try to hand over. While it drains, they try in each round.
 const STEP_DOWN_INTERVAL: Duration = Duration::from_secs(1);
 
+/// The leaders that can still step down get this much time for it, because only a step-down loses no message.
+const WITHDRAWAL_DELAY: Duration = Duration::from_millis(800);
+
 /// An older sync says nothing about the disk as it is now.
 const RECENT_MAX: Duration = Duration::from_secs(1);
 
@@ -140,7 +143,9 @@ impl OwnHealth {
     /// would gain nothing. What this server still leads when the disk responds is announced again.
     fn review_claims(&mut self, hang: Duration, members: &[&ServerState], steps_down: bool) -> Option<Claims> {
         let has_successor = members.iter().any(|member| !member.avoids_leadership);
-        let withdraws = self.monitor.is_slow(hang) && has_successor && !Bug::HangingLeaderKeepsClaims.is_on();
+        let withdraws = self.monitor.is_slow(hang.saturating_sub(WITHDRAWAL_DELAY))
+            && has_successor
+            && !Bug::HangingLeaderKeepsClaims.is_on();
         let had_withdrawn = std::mem::replace(&mut self.has_withdrawn, withdraws);
         if withdraws {
             (steps_down || !had_withdrawn).then_some(Claims::Withdrawn)

@@ -11,7 +11,7 @@ use crate::files::{Place, append, change, entry, load};
 
 fn at(second: u64) -> PurgeContext {
     let now = Moment::from_nanos(second * 1_000_000_000);
-    PurgeContext { now, free_bytes: 1 << 40, has_claims: false, may_grow: true }
+    PurgeContext { now, free_bytes: 1 << 40, room_bytes: 1 << 38, has_claims: false, may_grow: true }
 }
 
 fn step(purger: &mut Purger, log: &EngineLog, context: PurgeContext) -> Vec<(PeerId, Retention)> {
@@ -296,4 +296,18 @@ fn no_write_waits_for_a_move_because_of_a_removal_or_a_compaction() {
         erase(&log).unwrap();
         assert!(!holds(&place, &secret) && load(&log) == load(&model), "killed: {is_killed}");
     }
+}
+
+#[test]
+fn a_log_within_its_size_makes_room_for_the_streams() {
+    let (place, mut purger) = (Place::new(), Purger::default());
+    let log = place.open_with(raft_group::EngineSettings { file_bytes: 4096, purge_bytes: 1 << 30 });
+    interleave(&log, 1, 100);
+    assert_eq!(settle(&mut purger, &log, at(0)), []);
+    let (tight, before) = (PurgeContext { room_bytes: 0, ..at(0) }, log.used_bytes());
+    let wanted = step(&mut purger, &log, tight);
+    assert_eq!(wanted, [(PeerId(1), Retention::ForMembers)], "a member that is a moment behind needs no transfer");
+    compact(&log, &wanted, 100);
+    settle(&mut purger, &log, tight);
+    assert!(log.used_bytes() < before / 3);
 }
