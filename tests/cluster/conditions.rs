@@ -339,3 +339,63 @@ fn a_server_that_is_restored_from_an_old_image_is_in_doubt_and_heals() {
     store(cluster.server(0), "S", 10..=12);
     expect_messages(&cluster, "S", 12);
 }
+
+#[test]
+fn a_wrong_clock_at_a_start_without_the_third_server_is_reported_and_expires_nothing() {
+    let (faults, mut cluster) = start_with_faults();
+    cluster.create_stream(&json!({"name": "S", "num_replicas": 3, "max_age": 900_000_000_000_u64})).unwrap();
+    store(cluster.server(0), "S", 1..=2);
+    // The server with the longer log wins the election.
+    cluster.stop(1).unwrap();
+    store(cluster.server(0), "S", 3..=3);
+    [2, 0].into_iter().for_each(|index| cluster.kill(index).unwrap());
+    faults.set(0, "ahead", true);
+    (0..2).for_each(|index| cluster.restart(index).unwrap());
+    store(cluster.server(0), "S", 4..=4);
+    wait_for_health(&cluster, 0, "without a majority");
+    faults.set(0, "ahead", false);
+    cluster.restart(2).unwrap();
+    expect_messages(&cluster, "S", 4);
+}
+
+/// Publishes without waiting, and expects that the messages get these sequences.
+fn flood(client: &mut Client, sequences: RangeInclusive<u64>) {
+    let replies = Vec::from_iter(sequences.map(|seq| (seq, client.send_request("S", &[], &[7; 128 << 10]).unwrap())));
+    for (seq, reply) in replies {
+        let ack = client.response(&reply).unwrap().json();
+        assert_eq!(ack["seq"], seq, "{ack}");
+    }
+}
+
+#[test]
+fn a_flood_of_110_mib_passes_from_a_leader_with_a_slow_disk_to_the_next() {
+    let (faults, cluster) = start_with_faults();
+    let leader = create(&cluster, "S");
+    store(cluster.server(leader), "S", 1..=1);
+    expect_messages(&cluster, "S", 1);
+    faults.set(leader, "slow", true);
+    flood(&mut cluster.client(leader).unwrap(), 2..=880);
+    faults.set(leader, "slow", false);
+    expect_messages(&cluster, "S", 880);
+}
+
+#[test]
+fn a_flood_of_a_stream_that_may_take_88_percent_of_its_volume_is_not_rejected() {
+    let folders = [(); 3].map(|()| TempDir::new().unwrap());
+    let disks = folders.iter().map(|folder| MountedImage::new(folder.path(), 512 << 20).unwrap());
+    let Some(disks) = disks.collect::<Option<Vec<_>>>() else { return };
+    let stat = rustix::fs::statvfs(disks[0].place()).unwrap();
+    let bytes = stat.f_bavail * stat.f_frsize;
+    let mut launch = Cluster::launch(Implementation::NatsRs, 3);
+    for (index, disk) in disks.iter().enumerate() {
+        launch = launch.config_of(
+            index,
+            format!("jetstream {{ store_dir: {:?}, max_file: {bytes} }}", disk.place().join("store")),
+        );
+    }
+    let cluster = launch.start().unwrap();
+    let leader =
+        cluster.create_stream(&json!({"name": "S", "num_replicas": 3, "max_bytes": bytes / 100 * 88})).unwrap();
+    let mut client = cluster.client(leader).unwrap();
+    (0..700).for_each(|mib| flood(&mut client, mib * 8 + 1..=mib * 8 + 8));
+}

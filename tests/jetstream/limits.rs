@@ -66,13 +66,13 @@ fn a_restore_needs_room_for_what_it_unpacks() -> Result<()> {
     let server = single();
     let (mut tenant, mut unlimited) =
         (Client::connect(server.address(), "t")?, Client::connect(server.address(), "u")?);
-    for (storage, no_room) in [("memory", 10028), ("file", 10047)] {
+    for (storage, no_room, overhead) in [("memory", 10028, 17), ("file", 10047, 31)] {
         assert_eq!(restore(&mut tenant, (storage, 1), &backup(11, 0))?, Some(no_room));
         assert_eq!(restore(&mut unlimited, (storage, 1), &backup(50, 0))?, Some(no_room));
         assert_eq!(restore(&mut tenant, (storage, 1), &backup(1, 3))?, Some(10026));
         assert_eq!(used(&mut tenant)?, 0);
         assert_eq!(restore(&mut tenant, (storage, 1), &backup(10, 2))?, None);
-        assert_eq!(used(&mut tenant)?, 10 * (MESSAGE_BYTES as u64 + 31));
+        assert_eq!(used(&mut tenant)?, 10 * (MESSAGE_BYTES as u64 + overhead));
         tenant.api("STREAM.DELETE.S", &Value::Null)?;
     }
     Ok(())
@@ -132,6 +132,19 @@ fn new_replicas_need_room_in_the_account_and_on_their_servers() -> Result<()> {
         assert_eq!(code(&unlimited.request("S", &[], &vec![0; MESSAGE_BYTES])?.json()), None);
     }
     assert_eq!(code(&scale(&mut unlimited, 3)?), Some(10005));
+    Ok(())
+}
+
+#[test]
+fn a_full_stream_in_memory_is_restored_whole_with_three_replicas() -> Result<()> {
+    let cluster = Cluster::launch(Implementation::NatsRs, 3).start()?;
+    let mut client = cluster.client(0)?;
+    let config = json!({ "name": "S", "storage": "memory", "num_replicas": 3, "max_bytes": 3 * (MESSAGE_BYTES + 17) });
+    let started = client.api("STREAM.RESTORE.S", &json!({ "config": config, "state": {} }))?;
+    let subject = started["deliver_subject"].as_str().unwrap_or_else(|| panic!("{started}"));
+    client.request(subject, &[], &backup(3, 0))?;
+    assert_eq!(code(&client.request(subject, &[], b"")?.json()), None);
+    assert_eq!(client.api("STREAM.INFO.S", &Value::Null)?["state"]["messages"], 3);
     Ok(())
 }
 

@@ -11,6 +11,9 @@
 //! | `Leaving` the group | ← `Joined` | `Joined`, when all servers know that |
 //! | unsubscribes, when all servers know that | `End` → | `Ended`: stores what was passed on, then its own copies |
 //!
+//! The successor reports with `Taken` what it has accepted, and the old leader stays a few megabytes ahead of that. So any backlog
+//! passes at the speed of the successor's disk, without filling the link.
+//!
 //! Only the next leader accepts passed messages, and only until it takes all copies. Any other leader may have
 //! stored its own copies of them. Either side ends the hand-over if the other is offline or a step takes too long. The rest is
 //! then as after any election: the old leader turns away what it still has.
@@ -26,8 +29,14 @@ use raft_group::{Bug, GroupId, HostEffect, Lane, LogIndex, RaftGroup, ServerId, 
 use crate::host::{Effect, Host, Sharing};
 use crate::request::HOLD_TIMEOUT;
 
-/// What a leader passes on at most, which also bounds what waits on its successor. It turns away the rest.
-const PASSED_BYTES_MAX: usize = 64 << 20;
+/// While so much waits to be passed on, further messages stay in the inbox. Without flow control, it is all that a leader passes on.
+const WAITING_BYTES_MAX: u64 = 64 << 20;
+
+/// How far a leader is ahead of what its successor has taken.
+const WINDOW_BYTES: u64 = 4 << 20;
+
+/// How long a successor may take nothing of a backlog.
+const BACKLOG_WAIT_MAX: Duration = Duration::from_secs(30);
 
 /// An election takes several syncs, and slow disks are a cause of hand-overs. So it gets more time than the other steps.
 const ELECTION_WAIT_MAX: Duration = Duration::from_secs(30);
@@ -58,9 +67,49 @@ pub(crate) struct HandOver {
     until: Moment,
     /// When the other servers had confirmed what this stage has changed.
     confirmed: Option<Moment>,
-    passed_bytes: usize,
-    /// Encoded messages that wait until the successor accepts them.
-    passed: VecDeque<Box<[u8]>>,
+    backlog: Backlog,
+}
+
+/// Encoded messages of clients that wait: on the old leader until they are sent, on the successor until it accepts them.
+#[derive(Default)]
+struct Backlog {
+    messages: VecDeque<Box<[u8]>>,
+    waiting_bytes: u64,
+    /// The bytes that have left the queue.
+    done_bytes: u64,
+    /// The last [`HandOverStep::Taken`]; `None` without flow control.
+    taken_bytes: Option<u64>,
+    /// When the last message or `Taken` has arrived.
+    moved_at: Moment,
+    /// Whether the old leader has reached its limit without flow control.
+    is_cut: bool,
+}
+
+impl Backlog {
+    fn push(&mut self, message: Box<[u8]>) {
+        self.waiting_bytes += message.len() as u64;
+        self.messages.push_back(message);
+    }
+
+    fn pop(&mut self) -> Option<Box<[u8]>> {
+        let message = self.messages.pop_front()?;
+        self.waiting_bytes -= message.len() as u64;
+        self.done_bytes += message.len() as u64;
+        Some(message)
+    }
+
+    fn is_empty(&self) -> bool {
+        self.messages.is_empty()
+    }
+
+    /// Sends what fits into the window.
+    fn send(&mut self, successor: ServerId, host: &mut impl Host) {
+        while self.taken_bytes.is_none_or(|taken| self.done_bytes.saturating_sub(taken) < WINDOW_BYTES)
+            && let Some(message) = self.pop()
+        {
+            host.perform(Effect::Raft(HostEffect::Control(successor, Lane::Log, message.into())));
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -99,7 +148,6 @@ impl HandOver {
 
     fn new(token: u64, of: (GroupId, Term), is_requested: bool, partner: Option<ServerId>, since: Moment) -> Box<Self> {
         let stage = if partner.is_some() { Stage::Expecting } else { Stage::Giving };
-        let passed = VecDeque::new();
         Box::new(Self {
             token,
             of,
@@ -112,8 +160,7 @@ impl HandOver {
             since,
             until: since + HOLD_TIMEOUT,
             confirmed: None,
-            passed_bytes: 0,
-            passed,
+            backlog: Backlog::default(),
         })
     }
 
@@ -138,8 +185,15 @@ impl HandOver {
             match (step, it.stage) {
                 (HandOverStep::Leading, Stage::Giving) => it.partner = Some(from),
                 (HandOverStep::Passed(_), Stage::Closed | Stage::Joining | Stage::Joined) => {
-                    it.passed_bytes += control.len();
-                    it.passed.extend((it.passed_bytes <= PASSED_BYTES_MAX).then(|| control.into()));
+                    if it.backlog.waiting_bytes < WAITING_BYTES_MAX {
+                        it.backlog.push(control.into());
+                    }
+                    it.backlog.moved_at = host.context().now.mono;
+                }
+                (HandOverStep::Taken(bytes), Stage::Giving | Stage::Restricted | Stage::Leaving) => {
+                    it.backlog.taken_bytes = Some(bytes);
+                    it.backlog.moved_at = host.context().now.mono;
+                    it.backlog.send(from, host);
                 }
                 (HandOverStep::Restricted, Stage::Closed) => {
                     host.perform(Effect::Share(Sharing::TakeChosen(token)));
@@ -172,7 +226,7 @@ impl HandOver {
 
     /// Whether nothing is left to do.
     pub(crate) fn is_over(&self) -> bool {
-        self.stage == Stage::Ended && self.passed.is_empty()
+        self.stage == Stage::Ended && self.backlog.is_empty()
     }
 
     /// Whether this replica has just become the leader because a client asked for a change.
@@ -186,10 +240,12 @@ impl HandOver {
     /// first would change their order.
     pub(crate) fn holds_messages(&self) -> bool {
         match self.stage {
-            Stage::Giving => self.partner.is_none(),
-            Stage::Restricted | Stage::Leaving | Stage::Expecting | Stage::Closed => false,
+            Stage::Giving | Stage::Restricted | Stage::Leaving => {
+                self.partner.is_none() || self.backlog.waiting_bytes >= WAITING_BYTES_MAX
+            }
+            Stage::Expecting | Stage::Closed => false,
             Stage::Joining | Stage::Joined => !Bug::SuccessorOvertakes.is_on(),
-            Stage::Ended => !self.passed.is_empty(),
+            Stage::Ended => !self.backlog.is_empty(),
         }
     }
 
@@ -198,28 +254,43 @@ impl HandOver {
         let Some(successor) = self.partner.filter(|_| self.is_giving()) else { return false };
         let message = HandOverMessage { token: self.token, step: HandOverStep::Passed(*input) };
         let Some(bytes) = message.encode() else { return false };
-        self.passed_bytes += bytes.len();
-        let fits = self.passed_bytes <= PASSED_BYTES_MAX;
-        if fits {
-            host.perform(Effect::Raft(HostEffect::Control(successor, Lane::Log, bytes.into())));
+        let backlog = &mut self.backlog;
+        backlog.is_cut |= backlog.taken_bytes.is_none() && backlog.done_bytes + bytes.len() as u64 > WAITING_BYTES_MAX;
+        if backlog.is_cut {
+            return false;
         }
-        fits
+        backlog.push(bytes.into());
+        backlog.send(successor, host);
+        true
     }
 
     /// Whether [`Self::feed`] would do anything.
     pub(crate) fn can_feed(&self, replica: &mut StreamReplica, host: &mut impl Host) -> bool {
-        !self.passed.is_empty() && replica.is_accepting(&host.servers(), host.context().now.mono)
+        !self.backlog.is_empty() && !self.is_giving() && replica.is_accepting(&host.servers(), host.context().now.mono)
     }
 
     /// Gives the replica the messages that were passed to it, if it accepts them.
     pub(crate) fn feed(&mut self, replica: &mut StreamReplica, host: &mut impl Host) {
         if self.can_feed(replica, host) {
-            for bytes in self.passed.drain(..) {
+            while let Some(bytes) = self.backlog.pop() {
                 if let Some(HandOverMessage { step: HandOverStep::Passed(input), .. }) = HandOverMessage::decode(&bytes)
                 {
                     replica.handle(&input, &mut host.context());
                 }
             }
+            self.report_taken(host);
+        }
+    }
+
+    fn report_taken(&mut self, host: &mut impl Host) {
+        let has_flow_control = host.metadata().is_some_and(|it| it.level() >= HandOverMessage::FLOW_CONTROL_LEVEL);
+        if let Some(partner) = self.partner.filter(|_| has_flow_control && self.stage != Stage::Ended) {
+            self.until = self.until.max(host.context().now.mono + HOLD_TIMEOUT);
+            send(
+                partner,
+                HandOverMessage { token: self.token, step: HandOverStep::Taken(self.backlog.done_bytes) },
+                host,
+            );
         }
     }
 
@@ -232,6 +303,15 @@ impl HandOver {
         if std::mem::replace(&mut self.was_electing, is_electing) || is_electing {
             self.until = (now + HOLD_TIMEOUT).min(self.since + ELECTION_WAIT_MAX);
         }
+        // A step may wait behind passed messages on the link.
+        let is_passing =
+            !self.backlog.is_empty() || self.backlog.taken_bytes.is_some_and(|it| it < self.backlog.done_bytes);
+        let until = if is_passing {
+            (now + HOLD_TIMEOUT).min(self.backlog.moved_at + BACKLOG_WAIT_MAX)
+        } else {
+            self.backlog.moved_at + HOLD_TIMEOUT
+        };
+        self.until = self.until.max(until);
         let is_alone = self.partner.is_some_and(|partner| !host.servers().is_live(partner, now));
         if is_alone || now >= self.until || !self.fits(replica, host) {
             return self.end(replica, host);
@@ -248,6 +328,7 @@ impl HandOver {
                 if !Bug::SuccessorTakesAllCopies.is_on() {
                     host.perform(Effect::Share(Sharing::TakeNone));
                 }
+                self.report_taken(host);
                 (Stage::Closed, HandOverStep::Leading)
             }
             Stage::Giving if is_quiet => {
@@ -256,7 +337,9 @@ impl HandOver {
             }
             Stage::Joining if self.confirmed.is_some() => (Stage::Joined, HandOverStep::Joined),
             // Until all senders know that it has left, some still choose the old leader, and no other server takes their copy.
-            Stage::Leaving if is_quiet || Bug::HandOverEndsEarly.is_on() => return self.end(replica, host),
+            Stage::Leaving if (is_quiet && self.backlog.is_empty()) || Bug::HandOverEndsEarly.is_on() => {
+                return self.end(replica, host);
+            }
             Stage::Giving
             | Stage::Restricted
             | Stage::Leaving
@@ -320,6 +403,12 @@ impl HandOver {
         }
         if !leads(replica) {
             host.perform(Effect::Unsubscribe);
+            if self.backlog.is_cut || !self.backlog.is_empty() || (self.is_giving() && self.stage != Stage::Leaving) {
+                tracing::warn!(
+                    "JetStream stream '{}' could not finish a change of leader, and turns away the messages that still wait",
+                    replica.label()
+                );
+            }
         }
         host.perform(Effect::Share(Sharing::End));
         self.send_to_members(replica, HandOverStep::End, host);

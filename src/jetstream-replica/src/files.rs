@@ -200,6 +200,7 @@ impl ReplicaFiles {
             None => {
                 let mut store = applied.into_store();
                 store.end_applying();
+                store.set_memory_sizes(true);
                 let created = self.created;
                 let account = self.account.clone();
                 let mut stream =

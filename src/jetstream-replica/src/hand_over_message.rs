@@ -4,7 +4,8 @@
 //! |---|---|---|
 //! | 0 | 1 | `0x90` |
 //! | 1 | 8 | token |
-//! | 9 | 1 | step: 0 `Begin`, 1 `Leading`, 2 `Restricted`, 3 `Joined`, 4 `End`; 5, 6, 7 `Passed` publish, acknowledgement, flow control |
+//! | 9 | 1 | step: 0 `Begin`, 1 `Leading`, 2 `Restricted`, 3 `Joined`, 4 `End`; 5, 6, 7 `Passed` publish, acknowledgement, flow control; 8 `Taken` |
+//! | 10 | 8 | `Taken`: bytes |
 //! | 10 | 8, 8, 1 | `Begin`: group, term, whether it was requested |
 //! | 10 | | `Passed`: subject, reply subject, headers and payload, each after its length in 8 bytes |
 //!
@@ -41,6 +42,8 @@ pub enum HandOverStep<'a> {
     Leading,
     /// A message that the old leader has not proposed.
     Passed(Input<'a>),
+    /// The successor has taken so many bytes of `Passed` in all. From level 4 on, the first one precedes `Leading`.
+    Taken(u64),
     /// The old leader takes only the copies for which it was chosen.
     Restricted,
     /// All servers know that they can choose the successor.
@@ -52,6 +55,9 @@ pub enum HandOverStep<'a> {
 impl<'a> HandOverMessage<'a> {
     /// The level from which a cluster has these messages.
     pub const LEVEL: Level = Level::SECOND;
+
+    /// The same for [`HandOverStep::Taken`].
+    pub const FLOW_CONTROL_LEVEL: Level = Level::FOURTH;
 
     /// Returns the bytes; `None` for a kind of input that is not passed on.
     pub fn encode(&self) -> Option<Vec<u8>> {
@@ -67,6 +73,7 @@ impl<'a> HandOverMessage<'a> {
             HandOverStep::Restricted => out.push(2),
             HandOverStep::Joined => out.push(3),
             HandOverStep::End => out.push(4),
+            HandOverStep::Taken(bytes) => out.extend([8].into_iter().chain(bytes.to_le_bytes())),
             HandOverStep::Passed(input) => {
                 out.push(PASSED_KINDS.iter().zip(FIRST_PASSED..).find(|(kind, _)| **kind == input.kind)?.1);
                 for part in [input.subject, input.reply, input.headers, input.payload] {
@@ -92,6 +99,7 @@ impl<'a> HandOverMessage<'a> {
             2 => HandOverStep::Restricted,
             3 => HandOverStep::Joined,
             4 => HandOverStep::End,
+            8 => HandOverStep::Taken(take_number(rest)?),
             passed => HandOverStep::Passed(Input {
                 kind: *PASSED_KINDS.get(usize::from(passed - FIRST_PASSED))?,
                 subject: take_part(rest)?,

@@ -5,8 +5,7 @@ use std::hash::BuildHasher;
 
 use hashbrown::hash_map::Entry;
 use hashbrown::{DefaultHashBuilder, HashMap};
-use store::{Ahead, Filter, NewMessage, Position, Purge};
-use store_format::record::encoded_len;
+use store::{Ahead, Filter, Occupancy, Position, Purge};
 use subject::overlap::filters_overlap;
 
 /// What a message takes under the limits.
@@ -82,21 +81,20 @@ impl Totals {
 }
 
 impl InFlight {
-    fn share(&self, message: NewMessage<'_>) -> Share {
-        let len = encoded_len(message.subject.len(), message.headers.len(), message.payload.len());
-        Share { subject: self.hasher.hash_one(message.subject), len: (len as u64).cast_signed() }
+    fn share(&self, subject: &[u8], len: u64) -> Share {
+        Share { subject: self.hasher.hash_one(subject), len: len.cast_signed() }
     }
 
-    pub(crate) fn add_message(&mut self, position: Position, message: NewMessage<'_>) {
-        let share = self.share(message);
+    pub(crate) fn add_message(&mut self, position: Position, subject: &[u8], len: u64) {
+        let share = self.share(subject, len);
         self.added.add(share);
         debug_assert!(self.messages.back().is_none_or(|(last, _)| *last < position), "messages are in order");
         self.messages.push_back((position, share));
     }
 
-    /// Records a removal; with the message, if the room that it frees is to be counted.
-    pub(crate) fn add_removal(&mut self, position: Position, seq: u64, message: Option<NewMessage<'_>>) {
-        let share = message.map(|message| self.share(message));
+    /// Records a removal; with the message's subject and length, if the room that it frees is to be counted.
+    pub(crate) fn add_removal(&mut self, position: Position, seq: u64, message: Option<(&[u8], u64)>) {
+        let share = message.map(|(subject, len)| self.share(subject, len));
         if let Some(share) = share {
             self.freed.add(share);
         }
@@ -127,6 +125,21 @@ impl InFlight {
         let subject = self.hasher.hash_one(subject);
         let on_subject = added.on(subject) - freed.on(subject);
         Ahead { msgs: added.msgs - freed.msgs, bytes: added.bytes - freed.bytes, on_subject }
+    }
+
+    /// Adds the messages in flight to those that are `applied`.
+    pub(crate) fn occupancy(&self, applied: Occupancy, subject: &[u8]) -> Occupancy {
+        Occupancy {
+            msgs: applied.msgs + self.added.msgs.cast_unsigned(),
+            bytes: applied.bytes + self.added_bytes(),
+            on_subject: applied.on_subject + self.added.on(self.hasher.hash_one(subject)).cast_unsigned(),
+        }
+    }
+
+    /// See [`store::StreamStore::removals_after`].
+    pub(crate) fn removals_after(&self, position: Position) -> Vec<(Position, u64)> {
+        let start = self.removals.partition_point(|removal| removal.position <= position);
+        self.removals.range(start..).map(|removal| (removal.position, removal.seq)).collect()
     }
 
     pub(crate) fn added_bytes(&self) -> u64 {

@@ -95,6 +95,11 @@ impl LastState {
             Change::Config(json) if !std::mem::replace(&mut self.is_configured, true) => {
                 self.last_seq = read_stream_config(json).map_or(0, |(config, _)| config.first_seq.saturating_sub(1));
             }
+            Change::AppendLater(message) => {
+                self.time = crate::change::later(self.time);
+                self.record(&Change::Append { message: *message, place: None }, hasher);
+            }
+            Change::TimeBack(time) => self.time = *time,
             Change::Time(time) => self.time = self.time.max(*time),
             Change::Skip { count, time } => {
                 self.advance(&Record::skip(self.last_seq.saturating_add(*count), *time), hasher)
@@ -128,6 +133,8 @@ impl LastState {
             | Change::ConfigVersion(_)
             | Change::FastBatch { .. }
             | Change::FastBatchEnd(_)
+            | Change::MemorySizes
+            | Change::Reprieve(_)
             | Change::Check => {}
         }
     }

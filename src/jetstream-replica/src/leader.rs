@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use clock::Timestamp;
-use jetstream::{FastBatchProgress, Stream, StreamContext, StreamParts, SubscriptionChange};
+use jetstream::{FastBatchProgress, LateResponses, Stream, StreamContext, StreamParts, SubscriptionChange};
 use jetstream_api::{ApiError, ConsumerConfig, StreamConfig};
 use store::Position;
 
@@ -199,13 +199,14 @@ impl StreamLeader {
     pub fn rest(&mut self) {
         self.stream.rest_if_idle(Some(self.stream.store().assigned()));
         self.store().shrink();
+        self.proposals.rounds.shrink_to_fit();
     }
 
-    /// Ends the leadership, as [`Stream::resign`]. Returns the replica, and the subscriptions of mirrors and sources that end.
-    pub fn resign(mut self, context: &mut StreamContext<'_>) -> (Applied, Vec<SubscriptionChange>) {
-        self.stream.resign(context);
+    /// Ends the leadership, as [`Stream::resign`]. Also returns the replica, and the subscriptions of mirrors and sources that end.
+    pub fn resign(mut self, context: &mut StreamContext<'_>) -> (Applied, Vec<SubscriptionChange>, LateResponses) {
+        let late = self.stream.resign(context);
         let changes = std::iter::from_fn(|| self.stream.next_subscription_change()).collect();
-        (self.stream.into_store::<LeaderStore>().expect(ITS_STORE).into_applied(), changes)
+        (self.stream.into_store::<LeaderStore>().expect(ITS_STORE).into_applied(), changes, late)
     }
 
     pub(crate) fn store(&mut self) -> &mut LeaderStore {

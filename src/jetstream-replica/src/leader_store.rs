@@ -3,14 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use clock::{Moment, Timestamp};
-use jetstream::LogClock;
+use clock::Timestamp;
 use jetstream::{ConsumerParts, consumer_store_config};
-use jetstream_api::{ConsumerConfig, json};
+use jetstream_api::{ConsumerConfig, StorageType, json};
 use store::{
     Ahead, Appended, ConsumerStore, CountSteps, Durability, Error, Filter, FilteredState, HeldMessages, Limits, Lost,
-    NewMessage, Position, Purge, Purged, Removal, RemovedMessage, Result, ScrubStep, Searched, StoreConfig,
-    StoredMessage, StreamState, StreamStore, SubjectState, SyncOutcome, SyncRequest, UsageChange,
+    NewMessage, Occupancy, Placement, Position, Purge, Purged, Removal, RemovedMessage, Reprieve, Result, ScrubStep,
+    Searched, StoreConfig, StoredMessage, StreamState, StreamStore, SubjectState, SyncOutcome, SyncRequest,
+    UsageChange,
 };
 use store_format::SequenceSet;
 use store_format::message_ids::{KeptMessageIds, MessageId};
@@ -42,7 +42,8 @@ pub struct LeaderStore {
     in_flight: InFlight,
     /// The last sequence that was assigned, and its time.
     last: (u64, Timestamp),
-    clock: LogClock,
+    /// Whether the log needs no [`Change::MemorySizes`] any more.
+    has_right_sizes: bool,
     /// The limits after the changes in flight.
     limits: Limits,
     /// The newest configuration, and the newest expiry.
@@ -84,7 +85,7 @@ impl LeaderStore {
             rounds: VecDeque::new(),
             in_flight: InFlight::default(),
             last: (state.last_seq, state.last_time),
-            clock: LogClock::default(),
+            has_right_sizes: store.config().has_memory_sizes || applied.config().storage == StorageType::File,
             limits: store.config().limits,
             configured: Position::default(),
             expired: Position::default(),
@@ -174,7 +175,7 @@ impl LeaderStore {
             return Ok(false);
         }
         let position = self.rounds.pop_front().expect("checked above");
-        debug_assert!(position <= self.assigned(), "only recorded changes become durable");
+        assert!(position <= self.assigned(), "only recorded changes become durable");
         self.recorder.set_applied(position);
         let store = self.applied.store();
         self.in_flight.settle(position, |seq| store.contains(seq));
@@ -187,19 +188,16 @@ impl LeaderStore {
         Ok(true)
     }
 
-    /// Lets the time of the log continue, and returns its clock.
-    pub(crate) fn advance_clock(&mut self, now: Moment) -> &mut LogClock {
-        self.clock.advance(self.applied.time(), now);
-        &mut self.clock
-    }
-
     pub(crate) fn note_bytes(&self) -> usize {
         self.recorder.round().note_bytes()
     }
 
     /// Sets the format level of the cluster.
-    pub fn set_level(&self, allowed: level::Level) {
+    pub fn set_level(&mut self, allowed: level::Level) {
         self.recorder.round().allowed = allowed;
+        if allowed >= level::Level::FOURTH && !std::mem::replace(&mut self.has_right_sizes, true) {
+            self.record(&Change::MemorySizes);
+        }
     }
 
     /// Frees the room that is kept for the next round.
@@ -209,22 +207,6 @@ impl LeaderStore {
 
     pub(crate) fn record(&self, change: &Change<'_>) -> Position {
         self.recorder.round().record(change)
-    }
-
-    /// Checks that a message can be stored under `seq` after the changes in flight.
-    fn admit(&mut self, message: NewMessage<'_>, seq: u64) -> Result<()> {
-        if seq != self.last.0 + 1 || seq > SEQUENCE_MAX {
-            return Err(Error::OutOfOrder { got: seq, last: self.last.0 });
-        }
-        let ahead = if self.limits.refuses_new { self.in_flight.ahead(message.subject) } else { Ahead::default() };
-        self.applied.store_mut().admits(message, &self.limits, ahead)
-    }
-
-    fn record_appended(&mut self, message: NewMessage<'_>, appended: Appended) -> Appended {
-        debug_assert!(appended.seq == self.last.0 + 1, "sequences are assigned once and without gaps");
-        self.last = (appended.seq, appended.timestamp);
-        self.in_flight.add_message(appended.position, message);
-        appended
     }
 
     fn record_purge(&mut self, what: &Purge, is_requested: bool) -> Result<Purged> {
@@ -338,17 +320,64 @@ impl StreamStore for LeaderStore {
     }
 
     fn append(&mut self, message: NewMessage<'_>, now: Timestamp) -> Result<Appended> {
-        let seq = self.last.0 + 1;
-        let now = self.clock.time(now);
-        self.admit(message, seq)?;
-        let (position, time) = self.recorder.round().record_at(&Change::Append { message, place: None }, now);
-        Ok(self.record_appended(message, Appended { seq, timestamp: time.max(self.last.1), position }))
+        self.place(
+            message,
+            Placement { seq: None, time: now.max(self.last.1), is_time_trusted: true, is_admitted: false },
+        )
     }
 
-    fn append_at(&mut self, message: NewMessage<'_>, seq: u64, timestamp: Timestamp) -> Result<Appended> {
-        self.admit(message, seq)?;
-        let position = self.record(&Change::Append { message, place: Some((seq, timestamp)) });
-        Ok(self.record_appended(message, Appended { seq, timestamp, position }))
+    fn append_at(&mut self, message: NewMessage<'_>, seq: u64, time: Timestamp) -> Result<Appended> {
+        self.place(message, Placement { seq: Some(seq), time, is_time_trusted: false, is_admitted: false })
+    }
+
+    fn place(&mut self, message: NewMessage<'_>, placement: Placement) -> Result<Appended> {
+        let Placement { seq, time, is_time_trusted, is_admitted } = placement;
+        let seq = seq.unwrap_or(self.last.0 + 1);
+        if seq != self.last.0 + 1 || seq > SEQUENCE_MAX {
+            return Err(Error::OutOfOrder { got: seq, last: self.last.0 });
+        }
+        let limits = Limits { refuses_new: self.limits.refuses_new && !is_admitted, ..self.limits };
+        let ahead = if limits.refuses_new { self.in_flight.ahead(message.subject) } else { Ahead::default() };
+        self.applied.store_mut().admits(message, &limits, ahead)?;
+        let mut round = self.recorder.round();
+        let in_log_time =
+            if is_time_trusted && time >= self.last.1 { round.record_message(message, time) } else { None };
+        let position =
+            in_log_time.unwrap_or_else(|| round.record(&Change::Append { message, place: Some((seq, time)) }));
+        self.last = (seq, time);
+        self.in_flight.add_message(position, message.subject, self.applied.store().config().counted_len(message));
+        Ok(Appended { seq, timestamp: time, position })
+    }
+
+    fn occupancy(&self, subject: &[u8]) -> Occupancy {
+        self.in_flight.occupancy(self.applied.store().occupancy(subject), subject)
+    }
+
+    fn removals_after(&self, position: Position) -> Vec<(Position, u64)> {
+        self.in_flight.removals_after(position)
+    }
+
+    fn log_time(&self) -> Timestamp {
+        self.applied.time()
+    }
+
+    fn set_time_back(&mut self, time: Timestamp) -> Result<bool> {
+        assert!(self.held_bytes() == 0, "the change takes no message");
+        let mut round = self.recorder.round();
+        let is_possible = round.allowed >= level::Level::FOURTH && self.applied.is_exact();
+        if is_possible {
+            round.record_with_time(&Change::TimeBack(time), time);
+            self.last.1 = time;
+        }
+        Ok(is_possible)
+    }
+
+    fn reprieve(&self) -> Option<Reprieve> {
+        self.applied.reprieve.as_deref().copied()
+    }
+
+    fn record_reprieve(&mut self, reprieve: Option<Reprieve>) {
+        self.recorder.round().record_note(&Change::Reprieve(reprieve));
     }
 
     fn skip(&mut self, count: u64, now: Timestamp) -> Result<Position> {
@@ -374,8 +403,8 @@ impl StreamStore for LeaderStore {
             self.limits.refuses_new && !is_missing && store.load_seq_into(seq, self.loaded.get_or_insert_default())?;
         let position = self.record(&Change::Remove(seq, how));
         let loaded = self.loaded.as_deref().filter(|_| is_counted);
-        let counted =
-            loaded.map(|StoredMessage { subject, headers, payload, .. }| NewMessage { subject, headers, payload });
+        let config = self.applied.store().config();
+        let counted = loaded.map(|message| (message.subject.as_slice(), config.counted_len(message.contents())));
         self.in_flight.add_removal(position, seq, counted);
         Ok(Some(position))
     }
@@ -418,7 +447,6 @@ impl StreamStore for LeaderStore {
     }
 
     fn expire_some(&mut self, now: Timestamp, msgs_max: u64) -> Result<u64> {
-        let now = self.clock.time(now);
         if !self.is_expiry_unknown() && self.applied.store().next_deadline().is_some_and(|(due_at, _)| due_at <= now) {
             let change = Change::Expire { time: now, msgs_max, last_seq: self.applied.store().last_seq() };
             let (position, _) = self.recorder.round().record_at(&change, now);
@@ -428,12 +456,11 @@ impl StreamStore for LeaderStore {
     }
 
     fn expired(&mut self, now: Timestamp) -> Result<Vec<u64>> {
-        if self.is_expiry_unknown() { Ok(Vec::new()) } else { self.applied.store_mut().expired(self.clock.time(now)) }
+        if self.is_expiry_unknown() { Ok(Vec::new()) } else { self.applied.store_mut().expired(now) }
     }
 
     fn next_deadline(&self) -> Option<(Timestamp, &'static str)> {
-        let due = if self.is_expiry_unknown() { None } else { self.applied.store().next_deadline() };
-        due.map(|(due_at, reason)| (self.clock.to_wall(due_at), reason))
+        if self.is_expiry_unknown() { None } else { self.applied.store().next_deadline() }
     }
 
     /// A log never takes sequences back.
@@ -503,8 +530,11 @@ impl StreamStore for LeaderStore {
 
     fn set_source(&mut self, name: &[u8], seq: u64, identity: &[u8]) {
         let SourcePositions { by_name, changed, .. } = &mut self.sources;
-        match by_name.get_mut(name).filter(|source| source.identity == identity) {
-            Some(source) => source.seq = seq,
+        match by_name.get_mut(name) {
+            Some(source) => {
+                source.seq = seq;
+                identity.clone_into(&mut source.identity);
+            }
             None => {
                 _ = by_name.insert(name.to_vec(), SourceEntry { name: name.to_vec(), seq, identity: identity.to_vec() })
             }

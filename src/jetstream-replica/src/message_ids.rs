@@ -41,6 +41,13 @@ impl MessageIds {
         }
     }
 
+    /// Lets IDs from the future begin their window now.
+    pub(crate) fn set_time_back(&mut self, now: Timestamp) {
+        for (_, time, _) in &mut self.heads {
+            *time = now.min(*time);
+        }
+    }
+
     /// Forgets the IDs from a sequence on.
     pub(crate) fn revoke_from(&mut self, from: u64) {
         while let Some((_, _, len)) = self.heads.pop_back_if(|(seq, _, _)| *seq >= from) {

@@ -5,10 +5,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use clock::Timestamp;
 use level::Level;
 use parking_lot::{Mutex, MutexGuard};
-use store::{Delivery, Position};
+use store::{Delivery, NewMessage, Position};
 
 use crate::change::{
-    Change, ConsumerChange, ENTRY_LEN_MAX, HEAD_LEN, RUN_LEN_MAX, head, level_of, raise_level, set_continued,
+    Change, ConsumerChange, ENTRY_LEN_MAX, HEAD_LEN, RUN_LEN_MAX, head, later, level_of, raise_level, set_continued,
 };
 
 /// Shared by the stores of a leader, which count their positions together.
@@ -118,6 +118,25 @@ impl Round {
         self.advance(now);
         self.is_time_used = true;
         (self.record(change), self.time)
+    }
+
+    /// Records a message, whose time becomes that of the log; `None` if the log is later.
+    #[inline]
+    pub(crate) fn record_message(&mut self, message: NewMessage<'_>, time: Timestamp) -> Option<Position> {
+        if time == later(self.time) && self.allowed >= Level::FOURTH {
+            return Some(self.record_with_time(&Change::AppendLater(message), time));
+        }
+        (time >= self.time).then(|| self.record_at(&Change::Append { message, place: None }, time).0)
+    }
+
+    /// Records a change that sets the entry's time to `time`.
+    #[inline]
+    pub(crate) fn record_with_time(&mut self, change: &Change<'_>, time: Timestamp) -> Position {
+        // If the change begins another entry, its head must have the time from before.
+        let position = self.record(change);
+        self.time = time;
+        self.is_time_used = true;
+        position
     }
 
     pub(crate) fn record_delivery(&mut self, slot: u64, delivery: Delivery) -> Position {

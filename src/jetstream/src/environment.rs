@@ -26,6 +26,11 @@ pub trait Environment {
         false
     }
 
+    /// While no majority of the servers confirms the time: by how much the latest of their clocks is ahead of the stream's.
+    fn clock_doubt(&self) -> Option<Duration> {
+        None
+    }
+
     /// Whether a stream of this JetStream stores what the account publishes on subjects of `filter`, even without a leader.
     fn has_stream_on(&self, _filter: &str) -> bool {
         false

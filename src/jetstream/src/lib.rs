@@ -13,7 +13,7 @@ mod header_block;
 mod input;
 #[cfg(test)]
 mod instant_log;
-mod log_clock;
+mod late_responses;
 mod mistake;
 mod occurrence;
 mod outputs;
@@ -26,12 +26,13 @@ pub use consumer::{
 };
 pub use environment::{BatchKind, Environment, Footprint, InterestWatch, PublishLimits, StreamContext};
 pub use input::{Input, InputKind};
-pub use log_clock::LogClock;
+pub use late_responses::LateResponses;
 pub use occurrence::{Content, Occurrence};
 pub use outputs::{OutputMessage, Outputs};
 pub use step_pace::STEP_PAUSE;
 pub use stream::count_ahead::{CountAhead, Counted};
 pub use stream::from_memory::{FromMemory, Need};
+pub use stream::leader::round_time;
 pub use stream::maintenance::take_stepped;
 pub use stream::purge_steps::PurgeSteps;
 pub use stream::{

@@ -17,8 +17,11 @@ impl Level {
     /// Adds the first time of creation of an undeleted stream.
     pub const THIRD: Self = Self(3);
 
+    /// Adds the sizes that nats-server counts in memory, the recovery from wrong clocks, and flow control for a change of leader.
+    pub const FOURTH: Self = Self(4);
+
     /// The highest level that this build reads and writes.
-    pub const SUPPORTED: Self = Self::THIRD;
+    pub const SUPPORTED: Self = Self::FOURTH;
 
     /// Whether a build that supports this level reads bytes of the level `found`.
     pub fn reads(self, found: Self) -> bool {

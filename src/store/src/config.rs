@@ -2,8 +2,11 @@
 
 use std::time::Duration;
 
-use store_format::record::RECORD_LEN_MAX;
+use store_format::record::{RECORD_LEN_MAX, encoded_len};
 use store_scan::consumer::Durability;
+
+use crate::error::{Refusal, Result};
+use crate::message::{NewMessage, header_value};
 
 /// The configuration of one stream, as far as its store is concerned.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,6 +25,8 @@ pub struct StoreConfig {
     pub allows_schedules: bool,
     /// Whether messages may belong to atomic batches, of which a crash must leave all or nothing.
     pub allows_batches: bool,
+    /// Whether a store in memory counts its messages as nats-server does there, see [`StoreConfig::counted_len`].
+    pub has_memory_sizes: bool,
     /// When a change counts as durable.
     pub durability: Durability,
     /// The longest record. Only a store in memory that never becomes a replica may exceed [`RECORD_LEN_MAX`]: files and
@@ -42,7 +47,7 @@ pub struct StoreConfig {
 pub struct Limits {
     /// Messages in the stream.
     pub msgs_max: Option<u64>,
-    /// Bytes in the stream, counted as record lengths.
+    /// Bytes in the stream, see [`StoreConfig::counted_len`].
     pub bytes_max: Option<u64>,
     /// Messages on one subject.
     pub msgs_per_subject_max: Option<u64>,
@@ -52,6 +57,57 @@ pub struct Limits {
     pub refuses_new: bool,
     /// With `refuses_new`: whether this goes for the limit per subject too.
     pub refuses_new_per_subject: bool,
+}
+
+/// What the [`Limits`] count.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Occupancy {
+    pub msgs: u64,
+    pub bytes: u64,
+    /// Messages on the subject in question.
+    pub on_subject: u64,
+}
+
+impl Limits {
+    /// Checks whether a message of `len` bytes fits, in a stream that refuses new messages at its limits.
+    ///
+    /// A subject that is at its own limit makes room by dropping its oldest message, whose length is `oldest_len`. So the totals
+    /// refuse it only if the bytes are at their limit and the new message is longer than that one.
+    #[inline]
+    pub fn check(
+        &self,
+        occupancy: Occupancy,
+        headers: &[u8],
+        len: u64,
+        oldest_len: impl FnOnce() -> Result<u64>,
+    ) -> Result<()> {
+        let is_subject_full = self.msgs_per_subject_max.is_some_and(|max| occupancy.on_subject >= max);
+        // A rollup takes the place of all that is there.
+        let is_rollup = || header_value(headers, "Nats-Rollup").is_some_and(|value| !value.is_empty());
+        if is_subject_full && self.refuses_new_per_subject && !is_rollup() {
+            return Err(Refusal::MaxMsgsPerSubject.into());
+        }
+        if !is_subject_full && self.msgs_max.is_some_and(|max| occupancy.msgs >= max) {
+            return Err(Refusal::MaxMsgs.into());
+        }
+        let is_over = self.bytes_max.is_some_and(|max| occupancy.bytes.saturating_add(len) > max);
+        if is_over && !(is_subject_full && oldest_len()? >= len) {
+            return Err(Refusal::MaxBytes.into());
+        }
+        Ok(())
+    }
+
+    /// Whether so many messages and bytes are above the totals.
+    #[inline]
+    pub fn are_exceeded_by(&self, msgs: u64, bytes: u64) -> bool {
+        self.msgs_max.is_some_and(|max| msgs > max) || self.bytes_max.is_some_and(|max| bytes > max)
+    }
+
+    /// The number of messages above which a subject drops its oldest.
+    #[inline]
+    pub fn kept_per_subject(&self) -> Option<u64> {
+        self.msgs_per_subject_max.filter(|_| !(self.refuses_new && self.refuses_new_per_subject))
+    }
 }
 
 /// The largest block.
@@ -81,12 +137,28 @@ impl StoreConfig {
             allows_ttl: false,
             allows_schedules: false,
             allows_batches: false,
+            has_memory_sizes: false,
             durability: Durability::Synced,
             record_len_max: RECORD_LEN_MAX,
             cache_len_max: CACHE_LEN_MAX,
             checkpoint_interval: Some(CHECKPOINT_INTERVAL),
             high_water_interval: HIGH_WATER_INTERVAL,
         }
+    }
+
+    /// The bytes that a message counts for in the state and under the limits.
+    #[inline]
+    pub fn counted_len(&self, NewMessage { subject, headers, payload }: NewMessage<'_>) -> u64 {
+        let len = encoded_len(subject.len(), headers.len(), payload.len()) as u64;
+        self.counted_bytes(len, 1, u64::from(!headers.is_empty()))
+    }
+
+    /// The same for `msgs` records with `record_bytes` in all, of which `with_headers` have headers.
+    ///
+    /// A record has 30 bytes beside its contents, and 4 more with headers. In memory, nats-server 2.15 counts 16.
+    #[inline]
+    pub(crate) fn counted_bytes(&self, record_bytes: u64, msgs: u64, with_headers: u64) -> u64 {
+        if self.has_memory_sizes { record_bytes.saturating_sub(14 * msgs + 4 * with_headers) } else { record_bytes }
     }
 
     /// The block size that the Go server chooses too: a quarter of the byte limit within bounds, else by retention.

@@ -50,7 +50,7 @@ pub(crate) struct Ledger {
     in_flight: VecDeque<InFlight>,
     in_flight_msgs: u64,
     in_flight_bytes: u64,
-    poison: Option<String>,
+    poison: Option<Box<str>>,
     /// Whether a sync is under way; there is one at a time, so that positions become durable in order.
     is_syncing: bool,
 }
@@ -67,13 +67,13 @@ impl Ledger {
     pub(crate) fn check_healthy(&self) -> Result<()> {
         match &self.poison {
             None => Ok(()),
-            Some(reason) => Err(Error::Poisoned { reason: reason.clone() }),
+            Some(reason) => Err(Error::Poisoned { reason: reason.to_string() }),
         }
     }
 
     /// Why every change is refused, if it is.
     pub(crate) fn failure(&self) -> Option<String> {
-        self.poison.clone()
+        self.poison.as_deref().map(str::to_owned)
     }
 
     pub(crate) fn is_syncing(&self) -> bool {
@@ -86,7 +86,7 @@ impl Ledger {
 
     /// Refuses every later change; the first reason stays.
     pub(crate) fn poison(&mut self, reason: String) {
-        self.poison.get_or_insert(reason);
+        self.poison.get_or_insert(reason.into());
     }
 
     /// Counts a change.

@@ -46,6 +46,7 @@ mod meta_pair;
 mod model_tests;
 mod per_subject;
 mod permit;
+mod placement;
 mod replica_store;
 mod scrub_pace;
 mod snapshot_write;
@@ -63,7 +64,7 @@ pub use blocks::held_messages::{HeldMessages, StoreAccess};
 pub use blocks::{
     Backing, BlockStore, CountSteps, Hold, MessageReader, NoBacking, ScrubStep, Searched, SideFiles, supersedes,
 };
-pub use config::{Limits, StoreConfig};
+pub use config::{Limits, Occupancy, StoreConfig};
 pub use consumer::{ConsumerLocation, FileConsumerStore, MemoryConsumerStore, StateWrite};
 pub use consumer_store::{ConsumerStore, LastActive};
 pub use directory::{
@@ -71,7 +72,7 @@ pub use directory::{
 };
 pub use error::{Error, Refusal, Result};
 pub use expiry::{is_listed_expiry_right, message_ttl, own_expiry};
-pub use file::{CATCH_UP, Evidence, FileBacking, FileStore, SOURCES_SINCE, before_damage};
+pub use file::{CATCH_UP, Evidence, FileBacking, FileStore, SOURCE_TIME_PREFIX, SOURCES_SINCE, before_damage};
 pub use held_snapshot::HeldSnapshot;
 pub use journal::CreationJournal;
 pub use ledger::Position;
@@ -79,6 +80,7 @@ pub use location::{StoreKeys, StoreLocation};
 pub use memory::MemoryStore;
 pub use message::{NewMessage, StoredMessage, header_value};
 pub use message_journal::{JOURNAL_DIRECTORY, JournalError, MessageJournal, Replay, SetAside};
+pub use placement::{Placement, Reprieve};
 pub use replica_store::{Ahead, ReplicaStore};
 pub use scrub_pace::ScrubPace;
 pub use snapshot_write::{SnapshotOutcome, SnapshotWrite};

@@ -27,6 +27,11 @@ pub struct StoredMessage {
 }
 
 impl StoredMessage {
+    /// Its subject, headers and payload.
+    pub fn contents(&self) -> NewMessage<'_> {
+        NewMessage { subject: &self.subject, headers: &self.headers, payload: &self.payload }
+    }
+
     /// Copies the message of a record.
     pub fn from_record(record: &Record<'_>) -> Self {
         Self {

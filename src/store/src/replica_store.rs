@@ -17,7 +17,7 @@ use crate::stream_store::StreamStore;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Ahead {
     pub msgs: i64,
-    /// The sum of their record lengths.
+    /// See [`crate::StoreConfig::counted_len`].
     pub bytes: i64,
     /// Messages on the subject in question.
     pub on_subject: i64,
@@ -35,6 +35,9 @@ pub trait ReplicaStore: StreamStore {
 
     /// See [`crate::BlockStore::admits`].
     fn admits(&mut self, message: NewMessage<'_>, limits: &Limits, ahead: Ahead) -> Result<()>;
+
+    /// Sets [`crate::StoreConfig::has_memory_sizes`] of a store in memory. The limits follow with the next change.
+    fn set_memory_sizes(&mut self, has_memory_sizes: bool);
 
     /// The highest sequence that was ever used.
     fn last_seq(&self) -> u64;

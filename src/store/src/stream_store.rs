@@ -9,10 +9,11 @@ use store_scan::filter::Filter;
 
 use crate::blocks::held_messages::HeldMessages;
 use crate::blocks::{Backing, BlockStore, CountSteps, ScrubStep, Searched};
-use crate::config::StoreConfig;
+use crate::config::{Occupancy, StoreConfig};
 use crate::error::Result;
 use crate::ledger::Position;
 use crate::message::{NewMessage, StoredMessage};
+use crate::placement::{Placement, Reprieve};
 use crate::state::{Appended, FilteredState, Lost, Purge, Purged, Removal, StreamState, SubjectState};
 use crate::sync_request::{SyncOutcome, SyncRequest};
 use crate::usage::{RemovedMessage, UsageChange};
@@ -58,6 +59,12 @@ macro_rules! stream_store {
             /// removes them as soon as that message is durable.
             fn mark_rollup(&mut self) {}
 
+            /// Counts all messages, also those in flight and those that they will replace.
+            fn occupancy(&self, subject: &[u8]) -> Occupancy;
+
+            /// Lets a store without messages forget that it had later times. Returns whether it can.
+            fn set_time_back(&mut self, time: Timestamp) -> Result<bool>;
+
             /// Opens or copies the block that [`HeldMessages::next_message`] needs.
             fn keep_next_block(&mut self, held: &HeldMessages);
 
@@ -82,6 +89,24 @@ macro_rules! stream_store {
             fn is_removing(&self, _seq: u64, _subject: &Filter) -> bool {
                 false
             }
+
+            /// The single messages that changes in flight remove after a position, in order.
+            fn removals_after(&self, _position: Position) -> Vec<(Position, u64)> {
+                Vec::new()
+            }
+
+            /// The latest time that a leader has trusted.
+            fn log_time(&self) -> Timestamp {
+                Timestamp::EPOCH
+            }
+
+            /// What [`StreamStore::record_reprieve`] has made durable.
+            fn reprieve(&self) -> Option<Reprieve> {
+                None
+            }
+
+            /// Keeps the reprieve of messages for later leaders.
+            fn record_reprieve(&mut self, _reprieve: Option<Reprieve>) {}
 
             /// How many messages a purge on request has removed, once its position is durable. It is returned once.
             fn take_purge_count(&mut self, _position: Position) -> Option<u64> {
@@ -113,6 +138,14 @@ macro_rules! stream_store {
 
             fn mark_rollup(&mut self) {
                 crate::blocks::mark_rollup(self);
+            }
+
+            fn occupancy(&self, subject: &[u8]) -> Occupancy {
+                crate::blocks::occupancy(self, subject)
+            }
+
+            fn set_time_back(&mut self, time: Timestamp) -> Result<bool> {
+                crate::blocks::set_time_back(self, time)
             }
 
             fn keep_next_block(&mut self, held: &HeldMessages) {
@@ -147,6 +180,7 @@ stream_store! {
     fn update_config(&mut self, config: StoreConfig) -> Result<Position>;
     fn append(&mut self, message: NewMessage<'_>, now: Timestamp) -> Result<Appended>;
     fn append_at(&mut self, message: NewMessage<'_>, seq: u64, timestamp: Timestamp) -> Result<Appended>;
+    fn place(&mut self, message: NewMessage<'_>, placement: Placement) -> Result<Appended>;
     fn skip(&mut self, count: u64, now: Timestamp) -> Result<Position>;
     fn remove(&mut self, seq: u64, how: Removal) -> Result<Option<Position>>;
     fn purge(&mut self, what: &Purge) -> Result<Purged>;

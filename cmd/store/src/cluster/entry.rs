@@ -64,6 +64,12 @@ impl<'a> EntryDecoder<'a> {
                 }
                 ("message", fields)
             }
+            Change::AppendLater(message) => self.change(&Change::Append { message: *message, place: None }),
+            Change::TimeBack(time) => ("time-back", json!({ "time": time.to_string() })),
+            Change::MemorySizes => ("memory-sizes", json!({})),
+            Change::Reprieve(reprieve) => {
+                ("delay-expiry", json!({ "seconds": reprieve.map_or(0, |it| it.delay.as_secs()) }))
+            }
             Change::Time(time) => ("time", json!({ "time": time.to_string() })),
             Change::Skip { count, .. } => ("skip", json!({ "count": count })),
             Change::Remove(seq, how) => ("delete", json!({ "seq": seq, "erase": *how == Removal::Erase })),

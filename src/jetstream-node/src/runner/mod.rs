@@ -191,7 +191,15 @@ impl StreamRunner {
             (RunnerInput::Synced(target, outcome), Role::Standalone(it)) => it.handle_synced(target, outcome, host),
             (RunnerInput::Host(input), Role::Replicated(it)) => it.handle_host(input, host),
             (RunnerInput::Deadline, _) => self.handle_deadline(host),
-            (RunnerInput::Done(done), Role::Replicated(it)) => it.replica.handle_done(*done, host.context().now.mono),
+            (RunnerInput::Done(done), Role::Replicated(it)) => {
+                let now = host.context().now;
+                let was_working = it.replica.is_working();
+                it.replica.handle_done(*done, now.mono);
+                if was_working && !it.replica.is_working() {
+                    // Dead blocks have waited for this snapshot, and a stream at its limit may need their space.
+                    host.perform(Effect::MaintainAt(now.wall));
+                }
+            }
             _ => {}
         }
     }

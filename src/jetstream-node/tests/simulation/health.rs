@@ -10,6 +10,9 @@ use crate::world::{MS, SECOND, World};
 /// Smaller errors of a clock may be followed: the clocks of the servers differ, and drift apart.
 const CLOCK_ERROR_MAX: Duration = Duration::from_secs(60);
 
+/// A `max_age` that only a wrong clock reaches.
+pub(crate) const LONG_AGE: Duration = Duration::from_secs(1800);
+
 impl Server {
     /// Whether its streams run by a time that is far from the right one.
     fn has_wrong_time(&self, now: u64) -> bool {
@@ -67,6 +70,39 @@ impl World {
         let start = self.now;
         self.expect("a write while the leader hangs", 3 * SECOND, |world| world.lacks_write(&record, start));
         self.load = Some(100 * MS);
+        Some(())
+    }
+
+    /// Restarts all servers, one with a wrong clock and another late. The history finds each message that expires because of that.
+    pub(crate) fn boot_with_wrong_clock(&mut self) -> Option<()> {
+        (self.servers.len() == 3 && self.profile.syncs_entries && self.oracle.memory_streams.is_empty())
+            .then_some(())?;
+        self.oracle.healthy_since = None;
+        let age = LONG_AGE.as_nanos();
+        self.create_stream(("DATED", &format!(r#""max_age":{age},"duplicate_window":{age}"#)), 3);
+        let find = |world: &mut Self| world.records().into_iter().find(|record| record.name() == "DATED");
+        self.expect("a stream", 5 * SECOND, |world| {
+            find(world).map_or(Some(String::new()), |it| world.lacks_replica(&it))
+        });
+        let record = find(self)?;
+        let write = |world: &mut Self| {
+            let start = world.now;
+            world.expect("a write", 10 * SECOND, |world| world.lacks_write(&record, start));
+        };
+        write(self);
+        let wrong = self.any_server();
+        self.count_fault("wrong clock at a boot", wrong);
+        let restarts = std::mem::replace(&mut self.restarts, false);
+        self.slots().for_each(|slot| self.kill(slot));
+        self.restarts = restarts;
+        self.run_for(100 * MS);
+        self.servers[wrong].clock_error = if self.one_in(3) { -7_200_000_000_000 } else { 7_200_000_000_000 };
+        self.servers[wrong].has_clock_jumped = true;
+        self.start(wrong);
+        self.start((wrong + 1) % 3);
+        write(self);
+        assert!(self.process(wrong).node.core.clock_warning().is_some(), "clocks disagree without a report");
+        self.start((wrong + 2) % 3);
         Some(())
     }
 }

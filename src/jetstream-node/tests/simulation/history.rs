@@ -85,7 +85,8 @@ impl History {
             *limit = u64::try_from(value).ok().filter(|value| *value > 0).into_iter().chain(*limit).min();
         }
         self.is_work_queue = config.retention != RetentionPolicy::Limits;
-        self.has_max_age |= !config.max_age.to_duration().is_zero();
+        // No run takes so long.
+        self.has_max_age |= config.max_age.positive().is_some_and(|age| age < crate::health::LONG_AGE);
     }
 
     /// Returns the history of a stream that starts with these messages and consumers of this one, and nothing else.

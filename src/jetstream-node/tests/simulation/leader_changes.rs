@@ -111,7 +111,23 @@ impl World {
         Some(())
     }
 
-    /// The messages have no IDs, so the history finds one that is stored twice.
+    /// Lets one sync of a leader's log take so long that it hands over with messages in flight.
+    pub(crate) fn step_down_for_slow_log(&mut self) -> Option<()> {
+        let record = self.pick(self.records()).filter(|record| record.assignment.voters.len() >= 3)?;
+        self.run_for(3 * SECOND);
+        let leader = self.pick(self.leaders_of(record.id))?;
+        self.oracle.healthy_since = None;
+        self.count_fault("slow log of a leader", leader);
+        self.hang_disk(leader, 4 * SECOND, false);
+        let (entry, mut sent) = (self.any_server(), Vec::new());
+        for _ in 0..50 {
+            sent.push(self.publish_once(&record, entry));
+            self.run_for(50 * MS);
+        }
+        self.expect_in_order(record.id, &sent, SECOND);
+        Some(())
+    }
+
     fn step_down_under_load(&mut self, record: &StreamRecord, leader: usize, stall: u64) {
         let mut has_stalled = false;
         let (stream, entry, start, mut sent) = (record.id, self.any_server(), self.now, Vec::new());
@@ -124,14 +140,23 @@ impl World {
                 self.count("stalled elections");
                 self.slots().for_each(|slot| self.hang_disk(slot, stall, false));
             }
-            let number = self.history(stream).add_publish(stream, 0, Condition::None);
-            let message = ClientMessage { headers: String::new(), ..self.encode_publish(record, number, "p", "") };
-            self.send_copies(stream, (Some(entry), self.leaders_of(stream)), &[message]);
-            sent.push(number);
+            sent.push(self.publish_once(record, entry));
             let gap = if has_stalled { 100 * MS } else { self.between(MS / 2, 3 * MS) };
             self.run_for(gap);
         }
-        self.expect("all acknowledgements after a step-down", SECOND + stall, |world| {
+        self.expect_in_order(stream, &sent, SECOND + stall);
+    }
+
+    /// The message has no ID, so the history finds it if it is stored twice.
+    fn publish_once(&mut self, record: &StreamRecord, entry: usize) -> usize {
+        let number = self.history(record.id).add_publish(record.id, 0, Condition::None);
+        let message = ClientMessage { headers: String::new(), ..self.encode_publish(record, number, "p", "") };
+        self.send_copies(record.id, (Some(entry), self.leaders_of(record.id)), &[message]);
+        number
+    }
+
+    fn expect_in_order(&mut self, stream: raft_group::StreamId, sent: &[usize], limit: u64) {
+        self.expect("all acknowledgements after a step-down", limit, |world| {
             sent.iter().find(|number| !world.history(stream).is_acknowledged(**number)).map(usize::to_string)
         });
         let history = self.history(stream);

@@ -509,7 +509,12 @@ impl World {
         let history = self.histories.get_mut(&stream)?;
         let applied = self.servers[slot].owner_mut(stream)?.runner.applied()?;
         let (mut sum, mut next) = (0, 1);
+        let mut time = Timestamp::EPOCH;
         while let Some(message) = applied.store_mut().load_next(&[], next).ok()? {
+            assert!(
+                std::mem::replace(&mut time, message.timestamp) < time,
+                "a message is no later than the one before"
+            );
             history.record_stored(message.seq, history.number_of(&message.payload));
             let place = [message.seq.to_le_bytes(), message.timestamp.nanos().to_le_bytes()].concat();
             sum = [&place, &message.subject, &message.headers, &message.payload]

@@ -144,6 +144,14 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
         world.heal();
         world.examine();
     }
+    if seed % 10 == 3 && world.step_down_for_slow_log().is_some() {
+        world.heal();
+        world.examine();
+    }
+    if seed % 10 == 4 && profile.trial.is_none() && profile.leafnodes == 0 && world.boot_with_wrong_clock().is_some() {
+        world.heal();
+        world.examine();
+    }
     let hang_interval = if profile.is_short { 10 } else { 5 };
     if seed % hang_interval == 2 && !profile.loses_resignations && world.outlast_hang().is_some() {
         world.heal();

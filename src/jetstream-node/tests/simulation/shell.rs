@@ -20,6 +20,7 @@ use crate::world::{MS, World};
 
 pub(crate) struct Shell<'a> {
     now: Now,
+    account: Everybody,
     rng: &'a mut Rng,
     name: &'a str,
     metadata: &'a Option<Arc<ClusterMetadata>>,
@@ -34,9 +35,15 @@ pub(crate) struct Shell<'a> {
     effects: Vec<(Effect, Option<Outputs>)>,
 }
 
-struct Everybody;
+struct Everybody {
+    clock_doubt: Option<Duration>,
+}
 
 impl Environment for Everybody {
+    fn clock_doubt(&self) -> Option<Duration> {
+        self.clock_doubt
+    }
+
     fn has_interest(&self, _subject: &[u8]) -> bool {
         true
     }
@@ -71,7 +78,7 @@ impl<'a> Host for Shell<'a> {
     type Servers = &'a Liveness;
 
     fn context(&mut self) -> StreamContext<'_> {
-        StreamContext { now: self.now, outputs: self.outputs, rng: self.rng, environment: &Everybody }
+        StreamContext { now: self.now, outputs: self.outputs, rng: self.rng, environment: &self.account }
     }
 
     fn perform(&mut self, effect: Effect) {
@@ -135,6 +142,7 @@ impl World {
         let owner = &mut owners[id.0];
         let mut shell = Shell {
             now,
+            account: Everybody { clock_doubt: node.core.clock_doubt() },
             rng: &mut self.rng,
             name: owner.record.name(),
             is_sharing_known: self.now > owner.shared.changed_at + WAY_MAX,

@@ -20,7 +20,7 @@ use store::{
 use store_format::consumer::ConsumerState;
 use store_format::message_ids::MessageId;
 
-use crate::change::{Change, ConsumerChange, StreamEntry};
+use crate::change::{Change, ConsumerChange, StreamEntry, later};
 use crate::error::LocalFault;
 use crate::fast_batches::OpenFastBatches;
 use crate::message_ids::MessageIds;
@@ -51,6 +51,7 @@ pub struct Applied {
     ids: MessageIds,
     pub(crate) fast_batches: Option<Box<OpenFastBatches>>,
     time: Timestamp,
+    pub(crate) reprieve: Option<Box<store::Reprieve>>,
     /// The last entry that was given.
     last: EntryId,
     /// The last entry that is not part of an incomplete round.
@@ -68,7 +69,7 @@ pub struct Applied {
     /// The last entry for whose limits messages were missing, until the other replicas have shown what it removes.
     inexact_index: Option<u64>,
     failure: Option<Box<Failure>>,
-    loaded: StoredMessage,
+    loaded: Option<Box<StoredMessage>>,
 }
 
 /// Why a replica has stopped.
@@ -195,6 +196,8 @@ impl Applied {
     /// A replica before the first entry of its log, without consumers and message IDs. The store must have the limits of `config`.
     pub fn new(config: StreamConfig, mut store: Box<dyn ReplicaStore>) -> Result<Self, LocalFault> {
         store.begin_applying()?;
+        // The sizes decide what the limits remove, so all replicas must change them at the same entry.
+        store.set_memory_sizes(false);
         Ok(Self {
             config: Arc::new(config),
             config_version: None,
@@ -204,6 +207,7 @@ impl Applied {
             ids: MessageIds::default(),
             fast_batches: None,
             time: Timestamp::EPOCH,
+            reprieve: None,
             last: EntryId::default(),
             settled: EntryId::default(),
             incomplete: Vec::new(),
@@ -214,8 +218,14 @@ impl Applied {
             purged_index: 0,
             inexact_index: None,
             failure: None,
-            loaded: StoredMessage::default(),
+            loaded: None,
         })
+    }
+
+    /// Lets an adopted stream in memory keep its sizes, if the cluster allows that. With those of earlier levels, a full one would
+    /// be above its limit. Its first snapshot tells the other replicas.
+    pub fn begin_at_level(&mut self, level: level::Level) {
+        self.store.set_memory_sizes(level >= level::Level::FOURTH);
     }
 
     /// Applies the next committed entry. Entries that the log has for itself are passed without bytes. Returns whether the entry
@@ -232,6 +242,9 @@ impl Applied {
 
     /// Returns the lowest level that can express the state.
     pub fn level(&self) -> level::Level {
+        if self.reprieve.is_some() || self.store.config().has_memory_sizes {
+            return level::Level::FOURTH;
+        }
         if self.lineage.last().is_some() || self.consumers.values().any(|consumer| consumer.skipped_to > 0) {
             return level::Level::THIRD;
         }
@@ -335,6 +348,17 @@ impl Applied {
         match change {
             Change::Append { message, place: None } => _ = store.append(*message, self.time)?,
             Change::Append { message, place: Some((seq, time)) } => _ = store.append_at(*message, *seq, *time)?,
+            Change::AppendLater(message) => {
+                self.time = later(self.time);
+                store.append(*message, self.time)?;
+            }
+            Change::TimeBack(time) => {
+                store.set_time_back(*time)?;
+                self.ids.set_time_back(*time);
+                self.time = *time;
+            }
+            Change::MemorySizes => store.set_memory_sizes(true),
+            Change::Reprieve(reprieve) => self.reprieve = reprieve.map(Box::new),
             Change::Time(time) => self.time = self.time.max(*time),
             Change::Skip { count, time } => _ = store.skip(*count, *time)?,
             Change::Remove(seq, how) => {
@@ -521,7 +545,8 @@ impl Applied {
     pub fn answer_direct_get(&mut self, input: &Input<'_>, context: &mut StreamContext<'_>) {
         if self.failure.is_none() && !input.reply.is_empty() {
             let store: &mut dyn StreamStore = self.store.as_mut();
-            DirectGets { config: &self.config, store, loaded: &mut self.loaded }.answer(input, context);
+            DirectGets { config: &self.config, store, loaded: self.loaded.get_or_insert_default() }
+                .answer(input, context);
         }
     }
 

@@ -13,6 +13,7 @@
 //! | the hash of all entries; how many erasures and purges there were | numbers |
 //! | consumers | count, then slot, name, creation time, JSON, ack policy, maximum deliveries, flags u8 (1: the state was set; 2: the next number exists, from level 3 on), how far the filters have skipped, state |
 //! | message IDs | count, then sequence, time, bytes |
+//! | from level 4 on: whether messages have the sizes of memory; the reprieve | u8; bytes, as in its change |
 //! | from level 3 on: the [`Lineage`] | up to the end: group, term, index |
 
 use std::collections::BTreeMap;
@@ -32,7 +33,9 @@ use store_format::snapshot::StoreSnapshot;
 use store_format::{FormatError, SequenceSet};
 
 use super::{Applied, AppliedConsumer, EntryId, Lineage, configured, read_config};
-use crate::change::{check_level, consumer_config, name, number, put_consumer_config, put_time, time};
+use crate::change::{
+    check_level, consumer_config, name, number, put_consumer_config, put_reprieve, put_time, reprieve, time,
+};
 use crate::error::LocalFault;
 use crate::message_ids::MessageIds;
 
@@ -225,6 +228,8 @@ impl Applied {
         applied.settled = entry;
         applied.time = rest.time;
         applied.ids = rest.ids;
+        applied.reprieve = rest.reprieve;
+        applied.store.set_memory_sizes(rest.has_memory_sizes);
         applied.config_version = rest.config_version;
         applied.digests.hash = rest.hash;
         applied.inexact_index = rest.inexact_index;
@@ -301,6 +306,12 @@ impl Applied {
         } else {
             self.ids.encode(out)
         }
+        if self.level() >= Level::FOURTH {
+            out.push(self.store.config().has_memory_sizes.into());
+            let mut reprieve = Vec::new();
+            put_reprieve(&mut reprieve, self.reprieve.as_deref().copied());
+            put_counted(out, &reprieve);
+        }
         self.lineage.encode(out);
         bytes
     }
@@ -333,6 +344,8 @@ struct Rest {
     time: Timestamp,
     consumers: Vec<(u64, AppliedConsumer)>,
     ids: MessageIds,
+    has_memory_sizes: bool,
+    reprieve: Option<Box<store::Reprieve>>,
     lineage: Lineage,
 }
 
@@ -448,6 +461,12 @@ fn decode(bytes: &[u8]) -> Result<(Group, EntryId, &[u8], Rest), FormatError> {
             time: last_time,
             consumers,
             ids: MessageIds::decode(cursor)?,
+            has_memory_sizes: level >= Level::FOURTH.0 && cursor.u8("the kind of sizes")? != 0,
+            reprieve: if level >= Level::FOURTH.0 {
+                reprieve(&mut Cursor::new(cursor.counted("the reprieve")?))?.map(Box::new)
+            } else {
+                None
+            },
             lineage: if level >= Level::THIRD.0 { Lineage::decode(cursor)? } else { Lineage::default() },
         },
     ))

@@ -21,6 +21,9 @@
 //! | 16, 17 | `PutConsumer`; `DropConsumer` | slot, creation time, name; slot |
 //! | 18 | `ConfigVersion` | version |
 //! | 19 | `Check` | nothing |
+//! | 20 | `AppendLater` (level 4) | as kind 1 |
+//! | 21, 22 | `TimeBack`; `MemorySizes` (level 4) | time; nothing |
+//! | 23 | `Reprieve` (level 4) | nothing, or first and last due time, delay in nanoseconds |
 //! | 28, 29 | `FastBatch`; `FastBatchEnd` (level 3) | last sequence in the batch, in the stream, ID, reply subject; ID |
 //! | 32 | `Consumer`: configuration | slot, ack policy u8, maximum deliveries (0 for none), JSON |
 //! | 33 | `Consumer`: deliveries | slot, first consumer sequence, first stream sequence, delivery count, time, length of the run |
@@ -32,7 +35,7 @@
 
 use clock::Timestamp;
 use level::Level;
-use store::{AckPolicy, ConsumerStoreConfig, Delivery, Filter, NewMessage, Purge, Removal, SwitchChange};
+use store::{AckPolicy, ConsumerStoreConfig, Delivery, Filter, NewMessage, Purge, Removal, Reprieve, SwitchChange};
 use store_format::FormatError;
 use store_format::consumer::ConsumerState;
 use store_format::cursor::{Cursor, put_counted, put_uvarint, put_varint};
@@ -55,7 +58,7 @@ const ACK_POLICIES: [AckPolicy; 4] = [AckPolicy::None, AckPolicy::Explicit, AckP
 pub struct StreamEntry<'a> {
     /// Whether the round continues in the next entry.
     pub is_continued: bool,
-    /// The leader's time, until a [`Change::Time`] sets another. It is never earlier than that of the entry before.
+    /// The leader's time, until a [`Change::Time`] sets another. Only [`Change::TimeBack`] makes it earlier.
     pub time: Timestamp,
     /// The changes, in order.
     pub changes: Vec<Change<'a>>,
@@ -72,6 +75,14 @@ pub enum Change<'a> {
     },
     /// Advances the entry's time.
     Time(Timestamp),
+    /// Advances the entry's time by a nanosecond, and stores a message.
+    AppendLater(NewMessage<'a>),
+    /// Sets the time of a stream without messages back from the future.
+    TimeBack(Timestamp),
+    /// Lets a stream in memory count its messages as nats-server does, from now on.
+    MemorySizes,
+    /// Sets by how much later leaders delay the expiry of messages.
+    Reprieve(Option<Reprieve>),
     /// Uses up sequences.
     Skip {
         count: u64,
@@ -240,6 +251,7 @@ impl<'a> Change<'a> {
     /// Returns the lowest level that can express the change.
     pub fn level(&self) -> Level {
         match self {
+            Self::AppendLater(_) | Self::TimeBack(_) | Self::MemorySizes | Self::Reprieve(_) => Level::FOURTH,
             Self::FastBatch { .. } | Self::FastBatchEnd(_) => FAST_BATCH_LEVEL,
             Self::Consumer(_, ConsumerChange::Skipped(_)) => Level::THIRD,
             Self::Consumer(_, ConsumerChange::Switch(_)) => Level::SECOND,
@@ -304,9 +316,17 @@ impl<'a> Change<'a> {
                     put_uvarint(out, *seq);
                     put_time(out, *time);
                 }
-                put_counted(out, message.subject);
-                put_counted(out, message.headers);
-                (1 + u8::from(place.is_some()), message.payload)
+                (1 + u8::from(place.is_some()), put_message(out, *message))
+            }
+            Self::AppendLater(message) => (20, put_message(out, *message)),
+            Self::TimeBack(time) => {
+                put_time(out, *time);
+                (21, &[])
+            }
+            Self::MemorySizes => (22, &[]),
+            Self::Reprieve(reprieve) => {
+                put_reprieve(out, *reprieve);
+                (23, &[])
             }
             Self::Time(time) => {
                 put_time(out, *time);
@@ -376,9 +396,7 @@ impl<'a> Change<'a> {
         Ok(match kind {
             1 | 2 => {
                 let place = if kind == 2 { Some((number(fields)?, time(fields)?)) } else { None };
-                let subject = fields.counted("a subject")?;
-                let headers = fields.counted("headers")?;
-                Self::Append { message: NewMessage { subject, headers, payload: rest(fields)? }, place }
+                Self::Append { message: message(fields)?, place }
             }
             3 => Self::Time(time(fields)?),
             4 => Self::Skip { count: number(fields)?, time: time(fields)? },
@@ -407,6 +425,10 @@ impl<'a> Change<'a> {
             17 => Self::DropConsumer(number(fields)?),
             18 => Self::ConfigVersion(number(fields)?),
             19 => Self::Check,
+            20 => Self::AppendLater(message(fields)?),
+            21 => Self::TimeBack(time(fields)?),
+            22 => Self::MemorySizes,
+            23 => Self::Reprieve(reprieve(fields)?),
             28 => {
                 let last = number(fields)?;
                 let stream_seq = number(fields)?;
@@ -483,6 +505,47 @@ pub(crate) fn consumer_config(fields: &mut Cursor<'_>) -> Result<ConsumerStoreCo
     let policy = *policy.ok_or(inconsistent("an ack policy is unknown"))?;
     let max_deliver = Some(number(fields)?).filter(|max| *max > 0);
     Ok(ConsumerStoreConfig { max_deliver, ..ConsumerStoreConfig::new(policy) })
+}
+
+/// Appends the subject and the headers, and returns the payload.
+#[inline]
+fn put_message<'a>(out: &mut Vec<u8>, message: NewMessage<'a>) -> &'a [u8] {
+    put_counted(out, message.subject);
+    put_counted(out, message.headers);
+    message.payload
+}
+
+#[inline]
+fn message<'a>(fields: &mut Cursor<'a>) -> Result<NewMessage<'a>, FormatError> {
+    Ok(NewMessage {
+        subject: fields.counted("a subject")?,
+        headers: fields.counted("headers")?,
+        payload: rest(fields)?,
+    })
+}
+
+pub(crate) fn put_reprieve(out: &mut Vec<u8>, reprieve: Option<Reprieve>) {
+    let Some(Reprieve { first_due, last_due, delay }) = reprieve else { return };
+    put_time(out, first_due);
+    put_time(out, last_due);
+    put_uvarint(out, u64::try_from(delay.as_nanos()).unwrap_or(u64::MAX));
+}
+
+pub(crate) fn reprieve(fields: &mut Cursor<'_>) -> Result<Option<Reprieve>, FormatError> {
+    if fields.remaining() == 0 {
+        return Ok(None);
+    }
+    Ok(Some(Reprieve {
+        first_due: time(fields)?,
+        last_due: time(fields)?,
+        delay: std::time::Duration::from_nanos(number(fields)?),
+    }))
+}
+
+/// Returns the time of a [`Change::AppendLater`] that follows `time`.
+#[inline]
+pub(crate) fn later(time: Timestamp) -> Timestamp {
+    Timestamp::from_nanos(time.nanos().saturating_add(1))
 }
 
 fn numbers(out: &mut Vec<u8>, kind: u8, numbers: &[u64]) -> (u8, &'static [u8]) {

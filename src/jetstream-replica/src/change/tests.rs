@@ -6,7 +6,7 @@ use store_format::consumer::{Pending, SequencePair};
 use super::*;
 use crate::{Applied, EntryId};
 
-const KINDS: u64 = 34;
+const KINDS: u64 = 38;
 
 /// One change of each kind and scope, by number.
 fn change<'a>(kind: u64, rng: &mut Rng, bytes: &'a [u8]) -> Change<'a> {
@@ -64,6 +64,14 @@ fn change<'a>(kind: u64, rng: &mut Rng, bytes: &'a [u8]) -> Change<'a> {
         30 => Change::FastBatch { id: one, reply: two, last: a, stream_seq: b },
         31 => Change::FastBatchEnd(one),
         32 => Change::DropConsumer(a),
+        33 => Change::AppendLater(message),
+        34 => Change::TimeBack(time),
+        35 => Change::MemorySizes,
+        36 => Change::Reprieve((a > b).then_some(store::Reprieve {
+            first_due: time,
+            last_due: time,
+            delay: std::time::Duration::from_nanos(a),
+        })),
         _ => Change::DropConsumer(1),
     }
 }

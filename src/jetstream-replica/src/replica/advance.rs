@@ -8,6 +8,7 @@ use store::Position;
 
 use super::contents::Contents;
 use super::ending::Stage;
+use super::last_rounds::LastRounds;
 use super::{ReplicaOutput, StreamReplica, snapshots};
 use crate::applied::GroupPoint;
 use crate::store_sync::{StoreSync, SyncInput};
@@ -106,6 +107,9 @@ impl StreamReplica {
                     None => break,
                 },
             }
+        }
+        if let Some(mut last) = self.last_rounds.take() {
+            self.last_rounds = last.review(self.group(), context.outputs).then_some(last);
         }
         Ok(has_changed)
     }
@@ -299,7 +303,10 @@ impl StreamReplica {
         self.contents = match std::mem::replace(&mut self.contents, Contents::Ended) {
             Contents::Leading(mut leader) => {
                 self.position = leader.stream().store().assigned();
-                let (applied, changes) = leader.resign(context);
+                let rounds = std::mem::take(&mut leader.proposals.rounds);
+                let (applied, changes, responses) = leader.resign(context);
+                self.last_rounds =
+                    self.group().map(|it| Box::new(LastRounds { log: it.identity(), rounds, responses }));
                 self.outputs.push_back(ReplicaOutput::Resigned { has_quorum });
                 self.outputs.extend(changes.into_iter().map(ReplicaOutput::Subscription));
                 Contents::Following(Box::new(applied))

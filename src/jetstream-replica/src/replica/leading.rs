@@ -11,7 +11,7 @@ use bytes::Bytes;
 use clock::{Moment, Now, Timestamp};
 use jetstream::{Delivered, StreamContext};
 use level::Level;
-use raft_group::{RaftGroup, Refusal};
+use raft_group::{LogPoint, RaftGroup, Refusal};
 use store::Position;
 
 use super::{ReplicaOutput, StreamSpec};
@@ -37,6 +37,10 @@ pub(crate) struct Proposals {
     pub(super) start: Position,
     /// Entries that the group did not take because it hands the leadership over.
     unproposed: VecDeque<Bytes>,
+    /// The last change in those entries.
+    taken: Position,
+    /// The last entry and the last change of each round that is proposed and not applied.
+    pub(crate) rounds: VecDeque<(LogPoint, Position)>,
     /// Whether an API request waits for the recorded changes.
     is_urgent: bool,
     /// Whether the group was handing the leadership over at the last proposal.
@@ -58,10 +62,12 @@ impl Proposals {
             since: now,
             start,
             unproposed: VecDeque::new(),
+            taken: start,
+            rounds: VecDeque::new(),
             is_urgent: true,
             was_handing_over: false,
             round_due: None,
-            timer_due: None,
+            timer_due: Some(now),
             config_version,
             reported_version: None,
         }
@@ -88,7 +94,6 @@ impl StreamLeader {
 
     /// Runs the stream's timers, and lets its consumers deliver.
     pub(super) fn run(&mut self, context: &mut StreamContext<'_>) -> Result<Delivered, LocalFault> {
-        self.store().advance_clock(context.now.mono).compare(context.now.wall);
         if self.proposals.timer_due.take_if(|due| *due <= context.now.wall).is_some() {
             let before = self.stream().store().assigned();
             self.stream().handle_timer(context)?;
@@ -137,7 +142,9 @@ impl StreamLeader {
                 if has_batches {
                     self.record_fast_batches();
                 }
-                let entries = self.take_entries(now.wall);
+                let time = jetstream::round_time(self.stream(), context);
+                let entries = self.take_entries(time);
+                self.proposals.taken = self.stream().store().assigned();
                 self.proposals.unproposed.extend(entries.into_iter().map(Bytes::from));
                 self.proposals.is_urgent = false;
                 self.proposals.round_due = None;
@@ -150,7 +157,15 @@ impl StreamLeader {
                 return Err(LocalFault::AboveLevel { needed: level_of(entry), allowed });
             }
             match group.propose(entry.clone()) {
-                Ok(_) => _ = self.proposals.unproposed.pop_front(),
+                Ok(point) => {
+                    let durable = self.stream().store().durable();
+                    let Proposals { unproposed, rounds, taken, .. } = &mut self.proposals;
+                    unproposed.pop_front();
+                    while rounds.pop_front_if(|(_, position)| *position <= durable).is_some() {}
+                    if unproposed.is_empty() {
+                        rounds.push_back((point, *taken));
+                    }
+                }
                 Err(Refusal::TooLarge) => return Err(LocalFault::Stopped { reason: Refusal::TooLarge.to_string() }),
                 // Either the leadership ends, or the transfer does and they are proposed then.
                 Err(_) => break,

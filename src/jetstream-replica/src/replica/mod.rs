@@ -29,6 +29,7 @@ mod contents;
 mod ending;
 mod follower_reads;
 mod last_copy;
+mod last_rounds;
 mod leading;
 mod maintenance;
 mod output;
@@ -133,6 +134,7 @@ pub struct StreamReplica {
     lacks_space: bool,
     /// Exists while this replica is about to be the only one.
     last_copy: Option<Box<LastCopyCheck>>,
+    last_rounds: Option<Box<last_rounds::LastRounds>>,
     /// See [`Self::set_first_consumers`].
     first_consumers: Box<[(ConsumerConfig, Timestamp)]>,
     /// Whether the stream had served when this replica was opened. If its state is blank all the same, it has lost its messages.
@@ -227,6 +229,7 @@ impl StreamReplica {
             position: Position::default(),
             lacks_space: false,
             last_copy: None,
+            last_rounds: None,
             first_consumers: Box::default(),
             works: 0,
             outputs,
@@ -318,11 +321,10 @@ impl StreamReplica {
     ///
     /// The caller asks before each batch of messages.
     pub fn is_accepting(&mut self, servers: &Liveness, now: Moment) -> bool {
-        let Some(leader) = self.contents.leader() else {
+        if self.contents.leader().is_none() {
             self.follower_reads.check_leader(servers, now);
             return true;
-        };
-        leader.store().advance_clock(now);
+        }
         let context = raft_group::RaftContext { now, servers };
         self.lacks_space = !self.is_in_memory() && self.group().is_some_and(|group| !group.has_space(context));
         !self.is_ending() && self.group().is_some_and(|group| group.check_accepting(context).is_ok())

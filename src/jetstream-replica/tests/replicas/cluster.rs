@@ -301,7 +301,7 @@ impl Cluster {
 
     /// Ends the leadership. Of the entries that are not committed, the next leader has `kept`.
     pub(crate) fn fail_over(&mut self, kept: usize, server: usize) {
-        let (applied, _) = self.with_context(|leader, context| leader.take().expect("elected").resign(context));
+        let (applied, ..) = self.with_context(|leader, context| leader.take().expect("elected").resign(context));
         self.followers[self.leading] = Some(applied);
         self.log.truncate(self.pictures.len() + kept);
         let last = self.log.last().and_then(|(_, bytes)| StreamEntry::decode(bytes).ok());

@@ -85,7 +85,7 @@ fn a_stream_keeps_everything_in_both_directions() {
         let disk = SimDisk::new(1);
         let replica_files = replica_files(&disk, &config, false);
         let mut applied = with_context(|context| filled(&replica_files, &config, context)).0;
-        let picture = Picture::of(&mut applied);
+        let picture = picture_of(&mut applied);
         assert_eq!(
             (picture.ids.len(), picture.schedules.entries.len(), picture.consumers[0].4.pending.len()),
             (12, 1, 3)
@@ -99,10 +99,7 @@ fn a_stream_keeps_everything_in_both_directions() {
         assert_eq!(matches!(replica_files.find(), FoundFiles::WithoutSnapshot), config.storage == StorageType::File);
         let mut blocks = disk.files().into_iter().filter(|(path, _)| path.extension().is_some_and(|it| it == "blk"));
         assert!(blocks.all(|(_, bytes)| !text(&bytes).contains("id5\r")), "the erasure was finished");
-        assert_eq!(
-            Picture::of(&mut with_context(|context| replica_files.adopt(stream, context)).0.unwrap().0),
-            picture
-        );
+        assert_eq!(picture_of(&mut with_context(|context| replica_files.adopt(stream, context)).0.unwrap().0), picture);
     }
 }
 
@@ -140,14 +137,14 @@ fn a_stream_keeps_the_consumers_that_a_clean_stop_has_not_synced_and_ids_from_a_
     };
     let live = later(&disk);
     let mut applied = with_context(|context| filled(&live, &config, context)).0;
-    let consumers = Picture::of(&mut applied).consumers;
+    let consumers = picture_of(&mut applied).consumers;
     live.stop(applied, &Group::default()).unwrap();
     let FoundFiles::WithSnapshot(snapshot) = live.find() else { panic!("a clean stop makes a mark") };
     with_context(|context| live.release(live.open(*snapshot)?, &Group::default(), None, context)).0.unwrap();
     for outcome in (0..10).map(CrashOutcome::Mixed).chain([CrashOutcome::Lost]) {
         let mut applied =
             with_context(|context| later(&disk.after_crash(outcome)).salvage(config.clone(), context)).0.unwrap();
-        let picture = Picture::of(&mut applied);
+        let picture = picture_of(&mut applied);
         assert_eq!((picture.ids.len(), &picture.consumers), (12, &consumers), "{outcome:?}");
     }
 }
@@ -160,7 +157,7 @@ fn a_crash_at_any_point_leaves_a_whole_replica_or_a_whole_stream() {
             let disk = SimDisk::new(point);
             let live = replica_files(&disk, &config, is_encrypted);
             let mut applied = with_context(|context| filled(&live, &config, context)).0;
-            let picture = Picture::of(&mut applied);
+            let picture = picture_of(&mut applied);
             snapshot(&mut applied).unwrap();
             disk.crash_at(disk.changes() + point);
             let (converted, _) = with_context(|context| {
@@ -179,7 +176,7 @@ fn a_crash_at_any_point_leaves_a_whole_replica_or_a_whole_stream() {
                     }
                     FoundFiles::Nothing | FoundFiles::Damaged(_) => panic!("point {point}, {outcome:?}: {found:?}"),
                 };
-                assert_eq!(Picture::of(&mut applied), picture, "point {point}, {outcome:?}");
+                assert_eq!(picture_of(&mut applied), picture, "point {point}, {outcome:?}");
             }
             if !disk.is_crashed() {
                 break;
@@ -223,4 +220,9 @@ fn no_part_of_what_a_replica_adds_to_a_snapshot_is_accepted() {
     let open = |bytes| Applied::at_snapshot("S", bytes, Box::new(MemoryStore::new(replica_files.local.clone())));
     assert_eq!(open(&bytes).unwrap().digest().hash, applied.digest().hash);
     assert!((0..bytes.len()).all(|len| open(&bytes[..len]).is_err()));
+}
+
+/// The time of a log ends with that log.
+fn picture_of(applied: &mut Applied) -> Picture {
+    Picture { time: START, ..Picture::of(applied) }
 }

@@ -125,6 +125,25 @@ fn the_bytes_of_every_change_of_level_three_stay() {
 }
 
 #[test]
+fn the_bytes_of_every_change_of_level_four_stay() {
+    let delay = std::time::Duration::from_nanos(7);
+    let reprieve = store::Reprieve { first_due: TIME, last_due: TIME + delay, delay };
+    let changes: [(_, u8, &[u8]); 5] = [
+        (Change::AppendLater(NewMessage { subject: b"s", headers: b"h", payload: b"p" }), 20, b"\x01s\x01hp"),
+        (Change::TimeBack(TIME), 21, &[6]),
+        (Change::MemorySizes, 22, &[]),
+        (Change::Reprieve(None), 23, &[]),
+        (Change::Reprieve(Some(reprieve)), 23, &[6, 20, 7]),
+    ];
+    for (change, kind, fields) in changes {
+        let len = u8::try_from(fields.len()).expect("short");
+        let bytes = [&[4, 0, 3, 0, 0, 0, 0, 0, 0, 0, kind, len], fields].concat();
+        assert_eq!(entry(vec![change.clone()]), bytes, "{change:?}");
+        assert_eq!(StreamEntry::decode(&bytes).map(|entry| entry.changes), Ok(vec![change]));
+    }
+}
+
+#[test]
 fn the_bytes_of_every_note_between_replicas_stay() {
     let (group, mut seqs) = (GroupId(4), SequenceSet::new());
     seqs.insert_range(20, 21);

@@ -2,10 +2,13 @@
 
 use std::time::Duration;
 
+use level::Level;
+
 use crate::cluster::config;
 use crate::trio::{TICK, Trio};
 
 const SECOND: Duration = Duration::from_secs(1);
+const HOUR: Duration = Duration::from_secs(3600);
 
 /// Three replicas with one message, which the last one serves.
 fn serving() -> Trio {
@@ -72,5 +75,72 @@ fn messages_expire_in_time_while_the_log_is_ahead_of_all_clocks() {
             trio.pass(SECOND / 2);
             assert_eq!(trio.applied(1).store().state().msgs, 0);
         }
+    }
+}
+
+/// Three replicas whose messages live for 20 s, with one message.
+fn aging(level: Level) -> Trio {
+    let mut trio = Trio::new(config(r#""max_age":20000000000"#));
+    trio.respecify(|spec| spec.level = level);
+    trio.publish(1);
+    trio
+}
+
+fn left_after(trio: &mut Trio, seconds: u32) -> u64 {
+    trio.pass(seconds * SECOND);
+    trio.lead(|leader, _| leader.applied().store().state().msgs)
+}
+
+#[test]
+fn messages_age_by_monotonic_time_while_clocks_are_in_doubt() {
+    for lag in [Duration::ZERO, HOUR, 2 * HOUR] {
+        let mut trio = aging(Level::THIRD);
+        trio.stop(0);
+        (trio.clock_lead, trio.clock_lag, trio.clock_doubt) = (HOUR, lag, Some(HOUR));
+        assert_eq!(left_after(&mut trio, 10), 1);
+        trio.publish(1);
+        assert_eq!([8, 6, 4, 4].map(|seconds| left_after(&mut trio, seconds)), [2, 1, 1, 0], "{lag:?}");
+    }
+}
+
+#[test]
+fn messages_from_a_doubt_keep_their_lifetime_whichever_clock_was_right() {
+    for (lead, restarts) in [(HOUR, false), (HOUR, true), (Duration::ZERO, false), (Duration::ZERO, true)] {
+        let mut trio = aging(Level::THIRD);
+        trio.pass(10 * SECOND);
+        trio.clock_doubt = Some(HOUR);
+        trio.publish(1);
+        trio.pass(TICK);
+        (0..3).filter(|_| restarts).for_each(|at| trio.stop(at));
+        (trio.clock_lead, trio.clock_doubt) = (lead, None);
+        (0..3).filter(|_| restarts).for_each(|at| trio.start(at));
+        assert_eq!([18, 16].map(|seconds| left_after(&mut trio, seconds)), [1, 0], "{lead:?} {restarts}");
+    }
+}
+
+#[test]
+fn messages_keep_their_lifetime_under_the_next_leader_if_all_known_clocks_were_behind() {
+    let mut trio = aging(Level::FOURTH);
+    trio.pass(10 * SECOND);
+    trio.clock_doubt = Some(Duration::ZERO);
+    trio.publish(1);
+    (trio.clock_lead, trio.clock_doubt) = (HOUR, None);
+    assert_eq!(left_after(&mut trio, 12), 1);
+    trio.stop(0);
+    assert_eq!([6, 4].map(|seconds| left_after(&mut trio, seconds)), [1, 0]);
+}
+
+#[test]
+fn an_empty_stream_returns_from_the_future_from_level_four_on() {
+    for level in [Level::THIRD, Level::FOURTH] {
+        let mut trio = aging(level);
+        trio.clock_lag = HOUR;
+        assert_eq!(left_after(&mut trio, 23), 0);
+        trio.publish(1);
+        trio.wait_until_equal();
+        trio.stop(0);
+        let ahead = trio.lead(|leader, context| leader.applied().store().state().last_time.since(context.now.wall));
+        assert_eq!(ahead.is_zero(), level == Level::FOURTH);
+        assert_eq!([15, 10].map(|seconds| left_after(&mut trio, seconds)), [1, 0]);
     }
 }

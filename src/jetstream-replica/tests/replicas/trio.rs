@@ -21,7 +21,7 @@ use raft_group::{
 use store::{DirectoryKeys, StoreDirectory};
 use store_format::cipher::{Cipher, ServerKey};
 
-use crate::cluster::{Everybody, START, text};
+use crate::cluster::{START, text};
 use crate::picture::Picture;
 
 pub(crate) const TICK: Duration = Duration::from_millis(50);
@@ -67,6 +67,8 @@ pub(crate) struct Trio {
     pub(crate) drops_supplies: bool,
     /// How far the wall clocks were set back.
     pub(crate) clock_lag: Duration,
+    pub(crate) clock_lead: Duration,
+    pub(crate) clock_doubt: Option<Duration>,
     /// The number of messages with which a stream has continued without its group.
     pub(crate) standalone_msgs: Option<u64>,
     pub(crate) spec: StreamSpec,
@@ -123,6 +125,8 @@ impl Trio {
             load: 0,
             drops_supplies: false,
             clock_lag: Duration::ZERO,
+            clock_lead: Duration::ZERO,
+            clock_doubt: None,
             standalone_msgs: None,
             spec,
             narrow_link: None,
@@ -157,7 +161,7 @@ impl Trio {
     }
 
     fn now(&self) -> Now {
-        Now { wall: START + self.elapsed - self.clock_lag, mono: Moment::default() + self.elapsed }
+        Now { wall: START + self.elapsed + self.clock_lead - self.clock_lag, mono: Moment::default() + self.elapsed }
     }
 
     fn open(&mut self, at: usize) {
@@ -224,7 +228,12 @@ impl Trio {
     ) -> Option<T> {
         let (now, mut outputs) = (self.now(), Outputs::default());
         let Server { replica, liveness, .. } = &mut self.servers[at];
-        let context = &mut StreamContext { now, outputs: &mut outputs, rng: &mut self.rng, environment: &Everybody };
+        let context = &mut StreamContext {
+            now,
+            outputs: &mut outputs,
+            rng: &mut self.rng,
+            environment: &Clocks(self.clock_doubt),
+        };
         let result = act(replica.as_mut()?, liveness, context);
         self.sent.extend(outputs.iter().map(|message| text(message.payload())));
         Some(result)
@@ -506,4 +515,21 @@ impl Trio {
 /// The payload of the message with this number.
 pub(crate) fn payload(number: u64) -> String {
     format!("<{number}>{}", "payload ".repeat(8))
+}
+
+/// An account in which everybody listens, with a doubt about the time.
+struct Clocks(Option<Duration>);
+
+impl jetstream::Environment for Clocks {
+    fn has_interest(&self, _subject: &[u8]) -> bool {
+        true
+    }
+
+    fn pressure(&self, _subject: &[u8]) -> u8 {
+        0
+    }
+
+    fn clock_doubt(&self) -> Option<Duration> {
+        self.0
+    }
 }

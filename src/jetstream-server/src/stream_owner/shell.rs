@@ -82,6 +82,7 @@ pub(crate) struct Shell<'a> {
 struct StreamEnvironment<'a> {
     owner: &'a StreamOwner,
     may_read_files: bool,
+    clock_doubt: Option<Duration>,
 }
 
 /// What is known of all servers.
@@ -121,9 +122,11 @@ impl SharedStatus {
     }
 }
 
-/// Makes the time of a batch that of the stream.
-fn adjust_time(owner: &StreamOwner, workspace: &mut Workspace, batch: &mut Batch) {
+/// Makes the time of a batch that of the stream, and returns the doubt about it.
+fn adjust_time(owner: &StreamOwner, workspace: &mut Workspace, batch: &mut Batch) -> Option<Duration> {
+    let mut doubt = None;
     if let Some(cluster) = owner.context.membership() {
+        doubt = cluster.node().clock_doubt();
         batch.now = cluster.node().correct_time(batch.now);
     }
     // Another thread may have run a replica with a later time, and its time must not go back.
@@ -132,13 +135,14 @@ fn adjust_time(owner: &StreamOwner, workspace: &mut Workspace, batch: &mut Batch
         batch.now.mono = workspace.now;
     }
     workspace.now = batch.now.mono;
+    doubt
 }
 
 impl<'a> Shell<'a> {
     pub(super) fn new(owner: &'a StreamOwner, workspace: &'a mut Workspace, batch: &'a mut Batch) -> Self {
-        adjust_time(owner, workspace, batch);
+        let clock_doubt = adjust_time(owner, workspace, batch);
         workspace.registration.iter_mut().for_each(|registration| registration.perform_postponed(batch));
-        let environment = StreamEnvironment { owner, may_read_files: true };
+        let environment = StreamEnvironment { owner, may_read_files: true, clock_doubt };
         Self { owner, environment, workspace, batch, ends_rounds: false, is_maintaining: false }
     }
 
@@ -214,7 +218,7 @@ impl<'a> Shell<'a> {
             self.owner.inbox.lock().take_messages(&mut taken);
             // They may have arrived while this thread waited for the claim. A reader from the time of sending would miss them.
             self.batch.now = self.owner.context.clock.now();
-            adjust_time(self.owner, self.workspace, self.batch);
+            self.environment.clock_doubt = adjust_time(self.owner, self.workspace, self.batch);
             self.workspace.is_holding = false;
             is_fed = true;
             self.ends_rounds |= taken.len() >= FLOOD_MIN && self.owner.callers.are_present();
@@ -487,6 +491,10 @@ impl Environment for StreamEnvironment<'_> {
 
     fn is_clustered(&self) -> bool {
         self.owner.context.is_clustered()
+    }
+
+    fn clock_doubt(&self) -> Option<Duration> {
+        self.clock_doubt
     }
 
     fn has_stream_on(&self, filter: &str) -> bool {

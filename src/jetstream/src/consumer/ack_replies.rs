@@ -26,7 +26,7 @@ struct Waiting {
 
 /// Answers to acknowledgements, in order.
 #[derive(Debug, Default)]
-pub(super) struct AckReplies {
+pub(crate) struct AckReplies {
     waiting: VecDeque<Waiting>,
     replies: Vec<u8>,
     /// Bytes of `replies` that are done with.
@@ -46,6 +46,15 @@ impl AckReplies {
         let removal = (!removes).then(Position::default);
         self.waiting.push_back(Waiting { position, removal, reply_length: reply.len() });
         self.replies.extend_from_slice(reply);
+    }
+
+    /// Leaves the responses to a former leader, whose last change is `assigned`.
+    pub(crate) fn leave(&self, assigned: Position, late: &mut crate::late_responses::LateResponses) {
+        let mut rest = &self.replies[self.done..];
+        for waiting in &self.waiting {
+            let reply = rest.split_off(..waiting.reply_length).unwrap_or_default();
+            late.push(waiting.position.max(waiting.removal.unwrap_or(assigned)), reply, b"", b"");
+        }
     }
 
     /// Responds to the clients whose acknowledgements are `durable`, and whose removals are durable in `stream`.

@@ -409,8 +409,10 @@ impl Consumer {
     }
 
     /// Ends it on a server that no longer leads its stream: waiting clients are notified.
-    pub(crate) fn resign(&mut self, context: &mut StreamContext<'_>) {
+    /// Returns the clients that wait for their acknowledgements to become durable.
+    pub(crate) fn resign(&mut self, context: &mut StreamContext<'_>) -> AckReplies {
         self.end_requests(|rest| status::leadership_change(context.outputs, rest));
+        std::mem::take(&mut self.replies)
     }
 
     /// Counts the messages that were never delivered, if that was put off. If it takes long, the stream does it in its next

@@ -26,7 +26,7 @@ impl Stream {
         let id = message.fields.msg_id;
         let keeps_id = !id.is_empty() && !self.dedupe.window().is_zero();
         Footprint {
-            message_bytes: if self.wants(message) { message.stored_bytes() } else { 0 },
+            message_bytes: if self.wants(message) { self.store.config().counted_len(message.contents()) } else { 0 },
             batch_bytes: 0,
             id_bytes: if keeps_id { Dedupe::bytes_for(id) } else { 0 },
         }

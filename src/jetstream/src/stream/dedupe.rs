@@ -51,6 +51,13 @@ const ENTRY_BYTES: u64 = (size_of::<Entry>() + size_of::<u64>()) as u64;
 const SLACK_MIN: u64 = 4096;
 
 impl Dedupe {
+    /// Lets IDs from the future begin their window now. Later IDs would otherwise stay for as long as they do.
+    pub(super) fn set_time_back(&mut self, now: Timestamp) {
+        for entry in &mut self.entries {
+            entry.time = entry.time.min(now);
+        }
+    }
+
     /// Remembers ids for `window`; not at all if that is zero.
     pub(super) fn new(window: Duration) -> Self {
         Self { window, ..Self::default() }

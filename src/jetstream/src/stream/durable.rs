@@ -70,7 +70,7 @@ impl Stream {
         let expiry = if self.publishing.markers.are_awaited(self.durable_seq, &self.in_flight) {
             None
         } else {
-            self.rounds.next_expiry(self.store.as_ref(), now)
+            self.rounds.clock.next_expiry(self.store.as_ref(), now)
         };
         let upstream = self.sourcing.next_deadline().map(|due_at| (wall(due_at), "upstream"));
         let consumer = self.consumers.next_deadline().map(|due_at| (wall(due_at), "consumer"));
@@ -103,6 +103,7 @@ impl Stream {
         }
         in_flight.forget_done();
         debug_assert!(self.in_flight.is_empty(), "a message that was added meanwhile would get no response");
+        self.rounds.forecast.take_if(|_| in_flight.is_empty());
         self.in_flight = in_flight;
         // After the messages: consumers count again what is left, and must not be told of any of it later.
         while let Some(purge) = self.rounds.pop_purge(durable) {
@@ -142,7 +143,13 @@ impl Stream {
         }
     }
 
-    fn acknowledge(&mut self, seq: u64, reply: &[u8], extra: Option<&Extra>, context: &mut StreamContext<'_>) {
+    pub(super) fn acknowledge(
+        &mut self,
+        seq: u64,
+        reply: &[u8],
+        extra: Option<&Extra>,
+        context: &mut StreamContext<'_>,
+    ) {
         match extra.and_then(|extra| extra.fast_batch.as_ref()) {
             Some(fast_batch) => self.publishing.fast.handle_durable(fast_batch, seq, reply, &self.ack_text, context),
             None => {
@@ -162,7 +169,8 @@ impl Stream {
         let seq = entry.seq;
         self.durable_seq = self.durable_seq.max(seq);
         let extra = entry.extra.as_deref();
-        let replaced = extra.map_or(Ok(()), |extra| self.replace(seq, subject, extra));
+        let replaced =
+            extra.filter(|_| !self.rounds.are_held()).map_or(Ok(()), |extra| self.replace(seq, subject, extra));
         if entry.outcome == Outcome::Skipped {
             self.record_left(seq);
         }

@@ -7,7 +7,6 @@ use store::{Filter, StoredMessage, StreamStore};
 
 use super::Stream;
 use super::marker::{is_marker, marker_headers};
-use super::message::stored_bytes;
 use crate::environment::StreamContext;
 
 impl Stream {
@@ -23,7 +22,7 @@ impl Stream {
             // Whatever had expired by then has its marker, or needs none.
             self.store.expire(put_at)?;
         }
-        let now = self.rounds.expiry_time(context.now);
+        let now = self.rounds.clock.expiry_time(self.store.as_mut(), context);
         if self.config.subject_delete_marker_ttl.is_zero() || !self.put_markers(now, context)? || self.rounds.are_held()
         {
             self.store.expire(now)?;
@@ -80,7 +79,7 @@ fn expiring(
         let expiring = subjects.entry(loaded.subject.clone()).or_default();
         expiring.last_seq = seq;
         expiring.msgs += 1;
-        expiring.bytes += stored_bytes(&loaded.subject, &loaded.headers, &loaded.payload);
+        expiring.bytes += store.config().counted_len(loaded.contents());
         expiring.ends_with_marker = is_marker(&loaded.headers);
     }
     let mut subjects = Vec::from_iter(subjects);

@@ -42,8 +42,9 @@ impl OpenedStream {
         let StreamOnDisk { directory, account, config, created, domain, store: settings, drops_expired } = on_disk;
         let name = config.name.clone();
         let first_seq = config.first_seq;
-        // Only the stream can write delete markers.
-        let drops_expired = drops_expired && config.subject_delete_marker_ttl.is_zero();
+        // Only the stream can write delete markers, and age messages without the wall clock.
+        let drops_expired =
+            drops_expired && config.subject_delete_marker_ttl.is_zero() && context.environment.clock_doubt().is_none();
         let now = if drops_expired { context.now.wall } else { Timestamp::EPOCH };
         let open_store = || FileStore::open(directory.stream_location(account, &name), settings.clone(), now);
         let mut store = open_store()?;

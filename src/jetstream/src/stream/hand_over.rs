@@ -45,6 +45,8 @@ impl Stream {
             let from = self.dedupe.first_of_window(self.store.as_mut(), self.last.seq, context.now.wall)?;
             self.read_from(from, u64::MAX, context.now.wall)?;
         }
+        // The log begins at the time of the last ID, and messages expire by it.
+        self.dedupe.set_time_back(context.now.wall + std::time::Duration::from_secs(1));
         let mut consumers = Vec::new();
         while let Some(mut consumer) = self.consumers.set.pop_first() {
             consumer.flush();

@@ -57,6 +57,8 @@ pub(super) struct Entry {
     pub(super) seq: u64,
     pub(super) outcome: Outcome,
     pub(super) extra: Option<Box<Extra>>,
+    /// What it counts for under the limits, if it is stored.
+    pub(super) len: u32,
     /// Where its texts begin, counted from the first byte that ever was.
     start: u64,
     subject_length: u32,
@@ -89,7 +91,20 @@ impl InFlight {
         let reply_length = length(reply);
         self.bytes.extend_from_slice(subject);
         self.bytes.extend_from_slice(reply);
-        self.entries.push_back(Entry { position, seq, outcome, extra, start, subject_length, reply_length });
+        self.entries.push_back(Entry { position, seq, outcome, extra, len: 0, start, subject_length, reply_length });
+    }
+
+    /// Sets [`Entry::len`] of the last entry.
+    #[inline]
+    pub(super) fn set_len(&mut self, len: u64) {
+        if let Some(last) = self.entries.back_mut() {
+            last.len = u32::try_from(len).unwrap_or(u32::MAX);
+        }
+    }
+
+    /// The entries after a position.
+    pub(super) fn after(&self, position: Position) -> impl Iterator<Item = &Entry> {
+        self.entries.range(self.entries.partition_point(|entry| entry.position <= position)..)
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -222,14 +237,19 @@ impl HeldAcks {
 
 /// What every acknowledgement of a stream begins with.
 #[derive(Debug)]
-pub(super) struct AckText(Vec<u8>);
+pub(super) struct AckText(Box<[u8]>);
 
 impl AckText {
     pub(super) fn new(stream: &str, domain: Option<&str>) -> Self {
         let stream = serde_json::Value::from(stream);
         let domain = domain.map(serde_json::Value::from);
         let domain = domain.map(|domain| format!("\"domain\":{domain},")).unwrap_or_default();
-        Self(format!("{{\"stream\":{stream},{domain}\"seq\":").into_bytes())
+        Self(format!("{{\"stream\":{stream},{domain}\"seq\":").into_bytes().into())
+    }
+
+    /// Whether a payload is such an acknowledgement.
+    pub(super) fn begins(&self, payload: &[u8]) -> bool {
+        payload.starts_with(&self.0)
     }
 
     /// Acknowledges a message; to nobody if `reply` is empty.

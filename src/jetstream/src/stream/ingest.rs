@@ -7,7 +7,7 @@ use std::borrow::Cow;
 
 use jetstream_api::headers::{self, MessageTtl, Rollup, parse_ttl};
 use jetstream_api::{ApiError, ErrorCode, PubAckResponse, RetentionPolicy, StorageType, StreamConfig};
-use store::NewMessage;
+use store::{Filter, Placement, Position};
 
 use super::Stream;
 use super::checks::check_sizes;
@@ -188,11 +188,12 @@ impl Stream {
         self.admit_message(&mut message, context)?;
         record_follow_ups(&self.config, &message.fields, &mut extra);
         let reply = if self.config.no_ack { b"".as_slice() } else { message.reply };
+        let mut placement = placement(self, place, context).map_err(|error| store_error(&error))?;
         if !self.wants(&message) {
-            let position = self.store.skip(1, self.rounds.stamp(context.now)).map_err(|error| store_error(&error))?;
+            let position = self.store.skip(1, placement.time).map_err(|error| store_error(&error))?;
+            self.rounds.clock.record(placement.time);
             self.last.advance(self.last.seq + 1, message.fields.msg_id);
             self.remember_id(message.fields.msg_id, context);
-            record_counter(&mut self.counters, self.last.seq, &message.subject, &mut extra);
             if self.config.allow_msg_schedules {
                 let schedules = &mut self.publishing.schedules;
                 let now = context.now.wall;
@@ -203,19 +204,24 @@ impl Stream {
                 let ended = schedules.record(self.last.seq, now, &message.subject, &message.fields.schedule, now);
                 schedules.await_durable(ended);
             }
-            self.replace_in_round(&message.subject, &mut extra)?;
+            self.replace_in_round(position, &message.subject, extra.as_deref())?;
             self.in_flight.push(self.last.seq, position, &message.subject, reply, Outcome::Skipped, extra);
             return Ok(self.last.seq);
         }
-        let previous_seq =
-            if self.rules.republish.is_some() { self.checks().last_seq_on(&message.subject)? } else { 0 };
-        settle_ttl(&self.config, &mut message)?;
-        let new = NewMessage { subject: &message.subject, headers: &message.headers, payload: &message.payload };
-        let appended = match place {
-            Place::Next => self.store.append(new, self.rounds.stamp(context.now)),
-            Place::At { seq, timestamp } => self.store.append_at(new, seq, timestamp),
+        let previous_seq = if self.rules.republish.is_some() {
+            self.checks().last_seq_on(&Filter::new(&message.subject))?
+        } else {
+            0
         };
-        let appended = appended.map_err(|error| store_error(&error))?;
+        settle_ttl(&self.config, &mut message)?;
+        let new = message.contents();
+        placement.is_admitted = self.checks().admit(new)?;
+        let appended = self.store.place(new, placement).map_err(|error| store_error(&error))?;
+        self.rounds.clock.record(appended.timestamp);
+        if place == Place::Next {
+            let lifetime = || self.config.max_age.positive().into_iter().chain(store::message_ttl(new.headers)).min();
+            self.rounds.clock.protect(lifetime, self.store.as_mut(), context);
+        }
         if let Some(transform) = &self.rules.republish {
             extra.get_or_insert_default().republished =
                 Republished::new(transform, &self.config, new, appended, previous_seq, context);
@@ -229,30 +235,32 @@ impl Stream {
             let ended = schedules.record(appended.seq, appended.timestamp, &message.subject, fields, context.now.wall);
             schedules.await_durable(ended);
         }
-        self.replace_in_round(&message.subject, &mut extra)?;
+        self.replace_in_round(appended.position, &message.subject, extra.as_deref())?;
         if extra.as_ref().is_some_and(|extra| extra.rollup == Some(Rollup::Subject)) {
             // It makes room before the limits count the next message.
             self.store.mark_rollup();
-            // Memory has no sync to wait for. But an atomic batch may still be taken back.
-            if self.config.storage == StorageType::Memory && message.fields.batch.id.is_empty() {
-                let rollup = Extra { rollup: Some(Rollup::Subject), ..Extra::default() };
-                self.replace(appended.seq, &message.subject, &rollup).map_err(|error| store_error(&error))?;
-            }
         }
         self.in_flight.push(appended.seq, appended.position, &message.subject, reply, Outcome::Stored, extra);
+        self.in_flight.set_len(self.store.config().counted_len(new));
         Ok(appended.seq)
     }
 
-    /// Purges what the last message replaces, if the store makes both durable together.
+    /// Purges what the last message replaces, if the store makes both durable together, or has no sync to wait for.
     ///
     /// A new leader does not repeat what the old one still had to do. A purge in a later round could be lost between
     /// the two, and the replaced messages would stay.
     #[inline]
-    fn replace_in_round(&mut self, subject: &[u8], extra: &mut Option<Box<Extra>>) -> Result<(), ApiError> {
-        let Some(extra) = extra.as_deref_mut().filter(|_| self.rounds.are_held()) else { return Ok(()) };
-        self.replace(self.last.seq, subject, extra).map_err(|error| store_error(&error))?;
-        extra.rollup = None;
-        extra.ended_schedule = Vec::new();
+    fn replace_in_round(&mut self, position: Position, subject: &[u8], extra: Option<&Extra>) -> Result<(), ApiError> {
+        let Some(extra) = extra.filter(|it| it.rollup.is_some() || !it.ended_schedule.is_empty()) else {
+            return Ok(());
+        };
+        self.rounds.replaced = position;
+        if extra.rollup == Some(Rollup::All) || !extra.ended_schedule.is_empty() {
+            self.rounds.replaced_others = position;
+        }
+        if self.rounds.are_held() || self.config.storage == StorageType::Memory {
+            self.replace(self.last.seq, subject, extra).map_err(|error| store_error(&error))?;
+        }
         Ok(())
     }
 
@@ -266,6 +274,23 @@ impl Stream {
             }
         }
     }
+}
+
+/// Returns the sequence and the time of the next message.
+#[inline]
+fn placement(stream: &mut Stream, place: Place, context: &StreamContext<'_>) -> Result<Placement, store::Error> {
+    let now = context.now.wall;
+    let next = if let Place::At { timestamp, .. } = place { timestamp.max(now) } else { now };
+    if stream.rounds.clock.recover(next, stream.store.as_mut(), context)? {
+        stream.dedupe.set_time_back(now);
+        let account = stream.consumers.account();
+        tracing::info!("JetStream stream '{account} > {}' returns from a time in the future", stream.config.name);
+    }
+    let (seq, (time, is_time_trusted)) = match place {
+        Place::Next => (None, stream.rounds.clock.stamp(context)),
+        Place::At { seq, timestamp } => (Some(seq), (timestamp, false)),
+    };
+    Ok(Placement { seq, time, is_time_trusted, is_admitted: false })
 }
 
 #[inline]

@@ -2,10 +2,13 @@
 
 use std::any::Any;
 
-use store::StreamStore;
+use clock::Timestamp;
+use store::{Position, StreamStore};
 
 use super::Stream;
 use crate::environment::StreamContext;
+use crate::late_responses::LateResponses;
+use crate::outputs::Outputs;
 
 impl Stream {
     /// The store, if it is of this type.
@@ -35,22 +38,59 @@ impl Stream {
         self.refuse_in_flight(0, &jetstream_api::StoreFailure::LeaderStopped.error(), context);
     }
 
-    /// Ends the stream on a server that no longer leads it. Waiting pull requests receive `409 Leadership Change`; publishers of
-    /// messages in flight receive no response, except that fast batches which end here are acknowledged as far as they are stored.
+    /// Ends the stream on a server that no longer leads it. Waiting pull requests receive `409 Leadership Change`, and fast batches
+    /// that end here are acknowledged as far as they are stored. Returns the responses that wait for changes in flight.
     /// Only [`Stream::next_subscription_change`] and [`Stream::into_store`] may follow.
-    pub fn resign(&mut self, context: &mut StreamContext<'_>) {
+    pub fn resign(&mut self, context: &mut StreamContext<'_>) -> LateResponses {
         self.stop_sourcing();
         if !self.config.no_ack {
             self.publishing.fast.report_progress(context.outputs);
         }
+        let mut late = late_responses(self, context);
         self.abandon_batches(context.environment);
         while let Some(mut consumer) = self.consumers.set.pop_first() {
-            consumer.resign(context);
+            consumer.resign(context).leave(self.store.assigned(), &mut late);
         }
+        late
     }
 
     /// Returns the store, if it is of this type.
     pub fn into_store<S: StreamStore>(self) -> Option<Box<S>> {
         (self.store as Box<dyn Any>).downcast().ok()
     }
+}
+
+/// Returns the time for the entries of a round. While clocks are in doubt, the log keeps the time that it has.
+pub fn round_time(stream: &mut Stream, context: &StreamContext<'_>) -> Timestamp {
+    if context.environment.clock_doubt().is_some() {
+        return Timestamp::EPOCH;
+    }
+    stream.rounds.clock.follow_log(context);
+    context.now.wall
+}
+
+/// Takes the messages in flight, and returns what would be sent for them.
+fn late_responses(stream: &mut Stream, context: &mut StreamContext<'_>) -> LateResponses {
+    let mut late = LateResponses::default();
+    let outputs = &mut Outputs::default();
+    let context = &mut StreamContext { now: context.now, outputs, rng: context.rng, environment: context.environment };
+    let in_flight = std::mem::take(&mut stream.in_flight);
+    let held = stream.held_acks.take();
+    let held = held.iter().map(|held| (held.position, held.seq, held.reply.as_slice(), Some(&*held.extra), None));
+    let waiting = in_flight.after(Position::default()).map(|entry| {
+        let extra = entry.extra.as_deref();
+        (entry.position, entry.seq, in_flight.reply(entry), extra, extra.and_then(|it| it.republished.as_ref()))
+    });
+    for (position, seq, reply, extra, republished) in held.chain(waiting) {
+        if let Some(republished) = republished {
+            republished.send(context);
+        }
+        stream.acknowledge(seq, reply, extra, context);
+        // The flow control of a fast batch is up to the next leader.
+        for output in context.outputs.iter().filter(|it| it.header_length > 0 || stream.ack_text.begins(it.payload())) {
+            late.push(position, output.to, output.headers(), output.payload());
+        }
+        context.outputs.clear(usize::MAX);
+    }
+    late
 }

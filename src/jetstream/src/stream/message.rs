@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use clock::Timestamp;
 use jetstream_api::headers::{self, Rollup};
 use jetstream_api::{ApiError, ErrorCode, StoreFailure};
-use store::Refusal;
+use store::{NewMessage, Refusal};
 use store_format::record::encoded_len;
 
 use crate::environment::Footprint;
@@ -55,9 +55,14 @@ impl<'a> Message<'a> {
         self.headers.len() + self.payload.len()
     }
 
-    /// Bytes in a store.
+    /// The length of its record.
     pub(super) fn stored_bytes(&self) -> u64 {
-        stored_bytes(&self.subject, &self.headers, &self.payload)
+        encoded_len(self.subject.len(), self.headers.len(), self.payload.len()) as u64
+    }
+
+    #[inline]
+    pub(super) fn contents(&self) -> NewMessage<'_> {
+        NewMessage { subject: &self.subject, headers: &self.headers, payload: &self.payload }
     }
 }
 
@@ -134,9 +139,4 @@ pub(super) fn store_error(error: &store::Error) -> ApiError {
         | store::Error::Backup(_)
         | store::Error::NotAsWritten { .. } => ErrorCode::StreamStoreFailed.because(error),
     }
-}
-
-/// The bytes that a message takes in a store.
-pub(super) fn stored_bytes(subject: &[u8], headers: &[u8], payload: &[u8]) -> u64 {
-    encoded_len(subject.len(), headers.len(), payload.len()) as u64
 }

@@ -2,6 +2,11 @@
 //!
 //! Each step is an ordinary purge below a sequence, so replicas apply it like any other. The oldest messages go first. If the server
 //! or its leadership ends midway, the client gets no success, and the newer ones are left for the next request.
+//!
+//! For writers, all messages are gone with the first step. Otherwise a counter or a condition would build on a value that a later step
+//! removes, and the new message would carry that value past the purge.
+
+use std::sync::Arc;
 
 use jetstream_api::request::PurgeRequest;
 use jetstream_api::{ApiError, ErrorCode, check_purge};
@@ -9,6 +14,7 @@ use store::{Filter, Position};
 
 use super::Stream;
 use super::remove::{Purged, purge_part};
+use super::rounds::PurgeExtent;
 use crate::environment::StreamContext;
 
 /// The work of one step, about 20 ms. Taking a message out counts 1, and so does each consumer that is notified of it.
@@ -30,11 +36,13 @@ pub struct PurgeSteps {
     /// The last step, until its messages are counted.
     uncounted: Option<Purged>,
     msgs: u64,
+    /// Exists from the first step to the last.
+    extent: Option<Arc<PurgeExtent>>,
 }
 
 impl PurgeSteps {
     pub fn new(request: PurgeRequest) -> Self {
-        Self { request, last_seq: None, preceding: None, from: 0, uncounted: None, msgs: 0 }
+        Self { request, last_seq: None, preceding: None, from: 0, uncounted: None, msgs: 0, extent: None }
     }
 
     /// Takes the next step. Returns the result of the whole purge with the last one, and otherwise is due again after a
@@ -64,8 +72,15 @@ impl PurgeSteps {
             let later = stream.store.count_matches(std::slice::from_ref(&filter), last_seq + 1);
             keep = keep.saturating_add(later.map_err(|error| ErrorCode::StreamGeneral.because(error))?);
         }
-        let to = if self.request.seq == 0 { last_seq } else { last_seq.min(self.request.seq - 1) };
+        let mut to = if self.request.seq == 0 { last_seq } else { last_seq.min(self.request.seq - 1) };
         if let Some(end) = self.next_end(stream, &filter, to, keep) {
+            if keep > 0 {
+                to = last_to_go(stream, &filter, end..to, keep)
+                    .map_err(|error| ErrorCode::StreamGeneral.because(error))?;
+                self.request.seq = to + 1;
+                self.request.keep = 0;
+            }
+            stream.rounds.hide(self.extent.get_or_insert_with(|| Arc::new(PurgeExtent { filter, last_seq: to })));
             let step = PurgeRequest { seq: end + 1, keep: 0, ..self.request.clone() };
             self.uncounted = Some(purge_part(stream, &step, true, context)?);
             self.from = end + 1;
@@ -75,6 +90,7 @@ impl PurgeSteps {
         if self.from > 0 && self.request.keep == 0 && !filter.is_all() {
             self.request.seq = to + 1;
         }
+        self.extent = None;
         let purged = stream.purge(&PurgeRequest { keep, ..self.request.clone() }, context)?;
         Ok(Some(Purged { msgs: self.msgs + purged.msgs, ..purged }))
     }
@@ -94,4 +110,17 @@ impl PurgeSteps {
         let mut left = || stream.store.count_matches(std::slice::from_ref(filter), end + 1).inspect_err(warn).ok();
         (keep == 0 || left()? >= keep).then_some(end)
     }
+}
+
+/// Returns the last of `seqs` after which `keep` messages match. That holds for the first.
+fn last_to_go(stream: &mut Stream, filter: &Filter, mut seqs: std::ops::Range<u64>, keep: u64) -> store::Result<u64> {
+    while seqs.start + 1 < seqs.end {
+        let middle = seqs.start.midpoint(seqs.end);
+        if stream.store.count_matches(std::slice::from_ref(filter), middle + 1)? >= keep {
+            seqs.start = middle;
+        } else {
+            seqs.end = middle;
+        }
+    }
+    Ok(seqs.start)
 }

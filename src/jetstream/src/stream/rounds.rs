@@ -4,11 +4,12 @@
 //! replaces is removed in the same round, and what follows from a purge waits for its position.
 
 use std::collections::VecDeque;
+use std::sync::{Arc, Weak};
 
-use clock::{Now, Timestamp};
 use store::{Filter, Position, StreamStore};
 
-use crate::log_clock::LogClock;
+use super::forecast::Forecast;
+use super::stream_clock::StreamClock;
 
 /// A purge that has not taken effect yet.
 #[derive(Debug)]
@@ -34,9 +35,27 @@ pub(super) struct Rounds {
     are_held: bool,
     /// Whether long work has taken a step since maintenance last asked, and has more to take.
     pub(super) has_stepped: bool,
-    purges: VecDeque<PendingPurge>,
-    /// Unused if rounds are held: such a store has the clock of its log.
-    clock: LogClock,
+    purges: Option<Box<Purges>>,
+    /// The last message that replaces earlier ones, as a rollup or the end of a schedule.
+    pub(super) replaced: Position,
+    /// The last of those that replaces messages of other subjects.
+    pub(super) replaced_others: Position,
+    pub(super) forecast: Option<Box<Forecast>>,
+    pub(super) clock: StreamClock,
+}
+
+#[derive(Debug, Default)]
+struct Purges {
+    pending: VecDeque<PendingPurge>,
+    /// Each ends with its request, also if that is interrupted.
+    in_steps: Vec<Weak<PurgeExtent>>,
+}
+
+/// What a purge in steps removes in all.
+#[derive(Debug)]
+pub(super) struct PurgeExtent {
+    pub(super) filter: Filter,
+    pub(super) last_seq: u64,
 }
 
 impl Rounds {
@@ -44,8 +63,11 @@ impl Rounds {
         Self {
             are_held: store.holds_rounds_together(),
             has_stepped: false,
-            purges: VecDeque::new(),
-            clock: LogClock::default(),
+            purges: None,
+            replaced: Position::default(),
+            replaced_others: Position::default(),
+            forecast: None,
+            clock: StreamClock::of(store),
         }
     }
 
@@ -54,54 +76,39 @@ impl Rounds {
         self.are_held
     }
 
-    /// Returns the time for a new message.
-    #[inline]
-    pub(super) fn stamp(&mut self, now: Now) -> Timestamp {
-        if !self.are_held {
-            self.clock.advance(now.wall, now.mono);
-        }
-        self.clock.time(now.wall)
+    /// Hides the messages of a purge from writers for as long as `extent` exists.
+    pub(super) fn hide(&mut self, extent: &Arc<PurgeExtent>) {
+        let extent = Arc::downgrade(extent);
+        let in_steps = &mut self.purges.get_or_insert_default().in_steps;
+        in_steps.retain(|other| other.strong_count() > 0 && !other.ptr_eq(&extent));
+        in_steps.push(extent);
     }
 
-    /// Returns the time by which messages expire.
-    pub(super) fn expiry_time(&mut self, now: Now) -> Timestamp {
-        if !self.are_held {
-            self.clock.advance(Timestamp::EPOCH, now.mono);
-        }
-        self.clock.time(now.wall)
-    }
-
-    /// Returns when the next message expires, by the wall clock.
-    ///
-    /// After a start, the clock continues from the last message only if all are from the future. Otherwise one message with a wrong
-    /// time would make all earlier ones expire.
-    pub(super) fn next_expiry(&mut self, store: &dyn StreamStore, now: Now) -> Option<(Timestamp, &'static str)> {
-        let (due_at, reason) = store.next_deadline()?;
-        if !self.are_held {
-            let state = store.state();
-            let known = if state.first_time > now.wall { state.last_time } else { Timestamp::EPOCH };
-            self.clock.advance(known, now.mono);
-            self.clock.compare(now.wall);
-        }
-        Some((self.clock.to_wall(due_at), reason))
+    /// Whether a purge in steps reaches up to `seq`, and has a filter that `concerns` accepts.
+    pub(super) fn purges_in_steps(&self, seq: u64, concerns: impl Fn(&Filter) -> bool) -> bool {
+        let Some(purges) = &self.purges else { return false };
+        purges.in_steps.iter().filter_map(Weak::upgrade).any(|purge| seq <= purge.last_seq && concerns(&purge.filter))
     }
 
     pub(super) fn push_purge(&mut self, purge: PendingPurge) {
-        self.purges.push_back(purge);
+        self.purges.get_or_insert_default().pending.push_back(purge);
     }
 
     /// Takes the first purge if it has taken effect.
     pub(super) fn pop_purge(&mut self, durable: Position) -> Option<PendingPurge> {
-        self.purges.pop_front_if(|purge| purge.position <= durable)
+        self.purges.as_mut()?.pending.pop_front_if(|purge| purge.position <= durable)
     }
 
     /// Whether a step of a long purge has not taken effect yet.
     pub(super) fn has_purge_step(&self) -> bool {
-        self.purges.iter().any(|purge| purge.kind == PurgeKind::Step)
+        self.purges.iter().flat_map(|purges| &purges.pending).any(|purge| purge.kind == PurgeKind::Step)
     }
 
     /// Whether a purge in flight removes a message, and with it all earlier ones of its subject.
     pub(super) fn is_purging(&self, seq: u64, subject: &[u8]) -> bool {
-        self.purges.iter().any(|purge| seq < purge.below && purge.filter.matches(subject))
+        self.purges
+            .iter()
+            .flat_map(|purges| &purges.pending)
+            .any(|purge| seq < purge.below && purge.filter.matches(subject))
     }
 }

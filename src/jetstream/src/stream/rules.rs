@@ -42,3 +42,14 @@ impl Rules {
 pub(super) fn may_roll_up(config: &StreamConfig) -> bool {
     config.allow_rollup_hdrs && !config.deny_purge
 }
+
+pub(super) fn limits_of(config: &StreamConfig) -> store::Limits {
+    store::Limits {
+        msgs_max: config.msgs_max(),
+        bytes_max: config.bytes_max(),
+        msgs_per_subject_max: config.msgs_per_subject_max(),
+        age_max: config.max_age.positive(),
+        refuses_new: config.discard == jetstream_api::DiscardPolicy::New,
+        refuses_new_per_subject: config.discard_new_per_subject,
+    }
+}

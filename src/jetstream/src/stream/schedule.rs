@@ -42,6 +42,8 @@ pub(super) struct Schedules {
     planned_at: Timestamp,
     /// After the wall clock was set back: the schedules before this sequence have got their new times.
     replanned_seq: u64,
+    /// When that is repeated, because a schedule could not be read.
+    replan_at: Timestamp,
     /// In the order of the messages that have ended them.
     ended: VecDeque<Ended>,
 }
@@ -145,7 +147,7 @@ impl Schedules {
     pub(super) fn next_deadline(&self, durable_seq: u64, now: Timestamp) -> Option<Timestamp> {
         match &self.scan {
             Some(scan) => scan.next_deadline(durable_seq, now),
-            None => self.by_time.first().map(|(due_at, _)| if self.is_set_back(now) { now } else { *due_at }),
+            None => self.by_time.first().map(|(due_at, _)| self.next_replan(now).map_or(*due_at, |at| at.min(*due_at))),
         }
     }
 
@@ -157,7 +159,7 @@ impl Schedules {
         durable_seq: u64,
         now: Timestamp,
     ) -> Vec<(Timestamp, u64)> {
-        if self.is_set_back(now) {
+        if self.next_replan(now) == Some(now) {
             self.replan(store, budget, now);
         }
         let is_due = |(due_at, seq): &&(Timestamp, u64)| *due_at <= now && *seq <= durable_seq;
@@ -171,8 +173,9 @@ impl Schedules {
         self.subjects.contains_key(&seq)
     }
 
-    fn is_set_back(&self, now: Timestamp) -> bool {
-        self.planned_at > now + SET_BACK_MAX
+    fn next_replan(&self, now: Timestamp) -> Option<Timestamp> {
+        (self.planned_at > now + SET_BACK_MAX)
+            .then(|| if self.replanned_seq > 0 { now } else { self.replan_at.max(now) })
     }
 
     /// Gives at most `budget` schedules the next time from `now`, if they got theirs from a clock that was ahead.
@@ -180,7 +183,13 @@ impl Schedules {
     /// A schedule that would miss only one run keeps its time: it may have had that run already.
     fn replan(&mut self, store: &mut dyn StreamStore, budget: usize, now: Timestamp) {
         let seqs: Vec<u64> = self.subjects.range(self.replanned_seq..).map(|(seq, _)| *seq).take(budget).collect();
-        for message in seqs.iter().filter_map(|seq| store.load_seq(*seq).ok().flatten()) {
+        if self.replanned_seq == 0 {
+            self.replan_at = Timestamp::EPOCH;
+        }
+        for seq in &seqs {
+            // The store reports the failure. Without another attempt, the schedule would wait for its time in the future.
+            let loaded = store.load_seq(*seq).inspect_err(|_| self.replan_at = now + RETRY_PAUSE);
+            let Ok(Some(message)) = loaded else { continue };
             let Ok(Some((schedule, zone))) = read_schedule(&Fields::read(&message.headers).schedule) else { continue };
             let Ok(next) = schedule.next(now, now, &zone) else { continue };
             let is_late = |(due_at, _): &(Timestamp, u64)| schedule.next(next, now, &zone).is_ok_and(|it| it < *due_at);
@@ -190,6 +199,7 @@ impl Schedules {
         }
         match seqs.last().filter(|_| seqs.len() == budget) {
             Some(last) => self.replanned_seq = last + 1,
+            None if self.replan_at != Timestamp::EPOCH => self.replanned_seq = 0,
             None => {
                 self.planned_at = now;
                 self.replanned_seq = 0;

@@ -8,7 +8,6 @@ use store::{Filter, StoredMessage};
 use subject::subject::is_valid_publish_subject;
 
 use super::Stream;
-use super::message::stored_bytes;
 use super::rules::may_roll_up;
 use super::schedule::{RETRY_PAUSE, read_schedule};
 use crate::environment::StreamContext;
@@ -57,7 +56,7 @@ impl Stream {
             let fields = Fields::read(&loaded.headers).schedule;
             // A message that came after the update has replaced or cancelled this schedule.
             if fields.pattern.is_empty()
-                || !self.checks().last_seq_on(&loaded.subject).is_ok_and(|last| last > scan.last_seq())
+                || !self.checks().last_seq_on(&Filter::new(&loaded.subject)).is_ok_and(|last| last > scan.last_seq())
             {
                 self.publishing.schedules.record(loaded.seq, loaded.timestamp, &loaded.subject, &fields, now);
             }
@@ -106,7 +105,7 @@ impl Stream {
         }
         // A schedule that is over goes with its message. So delayed messages also reach their consumers in a full account.
         let is_replaced = !schedule.repeats() && may_roll_up(&self.config);
-        let freed = if is_replaced { stored_bytes(&message.subject, &message.headers, &message.payload) } else { 0 };
+        let freed = if is_replaced { self.store.config().counted_len(message.contents()) } else { 0 };
         let is_stored = self.publish_internal(fields.target, &block, &content.payload, freed, context).is_ok();
         match (schedule.repeats(), is_stored) {
             (true, _) => self.publishing.schedules.put_off(&message.subject, next),

@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use jetstream_api::{ApiError, DiscardPolicy, ErrorCode, PersistMode, RetentionPolicy, StoreCompression, StreamConfig};
-use store::{Durability, Limits, Position, StoreConfig};
+use jetstream_api::{ApiError, ErrorCode, PersistMode, RetentionPolicy, StorageType, StoreCompression, StreamConfig};
+use store::{Durability, Position, StoreConfig};
 
 use super::Stream;
-use super::rules::Rules;
+use super::rules::{Rules, limits_of};
 use super::schedule_scan::ScheduleScan;
 use crate::environment::StreamContext;
 
@@ -16,14 +16,8 @@ pub fn store_config(config: &StreamConfig, is_encrypted: bool, durability: Durab
     let keeps_by_limits = config.retention == RetentionPolicy::Limits;
     let defaults = StoreConfig::new(&config.name);
     StoreConfig {
-        limits: Limits {
-            msgs_max: config.msgs_max(),
-            bytes_max: config.bytes_max(),
-            msgs_per_subject_max: config.msgs_per_subject_max(),
-            age_max: config.max_age.positive(),
-            refuses_new: config.discard == DiscardPolicy::New,
-            refuses_new_per_subject: config.discard_new_per_subject,
-        },
+        limits: limits_of(config),
+        has_memory_sizes: config.storage == StorageType::Memory,
         block_len: StoreConfig::block_len_for(config.bytes_max(), keeps_by_limits, is_encrypted),
         is_compressed: config.compression == StoreCompression::S2,
         // Markers have a time to live themselves.

@@ -10,18 +10,16 @@ use store_scan::block_scan::Edge;
 use store_scan::consumer::Durability;
 
 use super::{Backing, BlockStore};
-use crate::config::Limits;
-use crate::error::{Error, Refusal, Result};
+use crate::config::{Limits, Occupancy};
+use crate::error::{Error, Result};
 use crate::ledger::Position;
-use crate::message::{NewMessage, header_value};
+use crate::message::NewMessage;
+use crate::placement::Placement;
 use crate::replica_store::Ahead;
 use crate::state::Appended;
 
 /// Maximum number of block numbers to try if other files use them.
 const TAKEN_MAX: u64 = 64;
-
-/// The header of a message that removes those before it once it is stored.
-const ROLLUP_HEADER: &str = "Nats-Rollup";
 
 impl<B: Backing> BlockStore<B> {
     /// Stores a message under the next sequence. Its time is `now`, or that of the message before if that is later.
@@ -39,6 +37,13 @@ impl<B: Backing> BlockStore<B> {
     /// # Errors
     /// As [`BlockStore::append`], and [`Error::OutOfOrder`].
     pub fn append_at(&mut self, message: NewMessage<'_>, seq: u64, timestamp: Timestamp) -> Result<Appended> {
+        self.place(message, Placement { seq: Some(seq), time: timestamp, is_time_trusted: false, is_admitted: false })
+    }
+
+    /// As [`BlockStore::append_at`], as a stream has decided it.
+    pub fn place(&mut self, message: NewMessage<'_>, placement: Placement) -> Result<Appended> {
+        let seq = placement.seq.unwrap_or(self.catalog.last().seq + 1);
+        let timestamp = placement.time;
         self.check_takes_in()?;
         if seq != self.catalog.last().seq + 1 || seq > SEQUENCE_MAX {
             return Err(Error::OutOfOrder { got: seq, last: self.catalog.last().seq });
@@ -48,7 +53,8 @@ impl<B: Backing> BlockStore<B> {
         let len = record.encoded_len();
         let is_applying = self.is_applying();
         // What a leader has accepted is stored.
-        let limits = Limits { refuses_new: self.config.limits.refuses_new && !is_applying, ..self.config.limits };
+        let refuses_new = self.config.limits.refuses_new && !is_applying && !placement.is_admitted;
+        let limits = Limits { refuses_new, ..self.config.limits };
         self.admits(message, &limits, Ahead::default())?;
         let blocks_before = self.catalog.blocks().len();
         self.make_room(len)?;
@@ -97,34 +103,16 @@ impl<B: Backing> BlockStore<B> {
         if subject.len() > usize::from(u16::MAX) || subject.is_empty() || !is_possible_subject(subject) {
             return Err(Error::BadSubject);
         }
-        if limits.refuses_new { self.check_refusal(message, len as u64, limits, ahead) } else { Ok(()) }
-    }
-
-    /// Whether a limit refuses a message of `len` bytes.
-    ///
-    /// A subject that is at its own limit makes room by dropping its oldest message. So the limits of the stream don't refuse it,
-    /// unless the bytes are at theirs and the new message is longer than that one.
-    fn check_refusal(&mut self, message: NewMessage<'_>, len: u64, limits: &Limits, ahead: Ahead) -> Result<()> {
-        let NewMessage { subject, headers, .. } = message;
-        let on_subject = self.catalog.subjects().get(subject).map_or(0, |share| share.total);
-        let on_subject = on_subject.saturating_add_signed(ahead.on_subject);
-        let is_subject_full = limits.msgs_per_subject_max.is_some_and(|max| on_subject >= max);
-        // A rollup takes the place of all that is there.
-        let is_rollup = || header_value(headers, ROLLUP_HEADER).is_some_and(|value| !value.is_empty());
-        if is_subject_full && limits.refuses_new_per_subject && !is_rollup() {
-            return Err(Refusal::MaxMsgsPerSubject.into());
+        if !limits.refuses_new {
+            return Ok(());
         }
-        if !is_subject_full
-            && limits.msgs_max.is_some_and(|max| self.catalog.msgs().saturating_add_signed(ahead.msgs) >= max)
-        {
-            return Err(Refusal::MaxMsgs.into());
-        }
-        let bytes = self.catalog.bytes().saturating_add_signed(ahead.bytes);
-        let is_over = limits.bytes_max.is_some_and(|max| bytes.saturating_add(len) > max);
-        if is_over && !(is_subject_full && self.reader().first_len_on(subject)? >= len) {
-            return Err(Refusal::MaxBytes.into());
-        }
-        Ok(())
+        let held = super::occupancy(self, subject);
+        let occupancy = Occupancy {
+            msgs: held.msgs.saturating_add_signed(ahead.msgs),
+            bytes: held.bytes.saturating_add_signed(ahead.bytes),
+            on_subject: held.on_subject.saturating_add_signed(ahead.on_subject),
+        };
+        limits.check(occupancy, headers, self.config.counted_len(message), || self.reader().first_len_on(subject))
     }
 
     /// Lets the last block take `len` more bytes, after the pending tombstones. What is in the way is kept for [`BlockStore::obstacle`].
@@ -161,26 +149,10 @@ impl<B: Backing> BlockStore<B> {
         let Some(full) = self.catalog.blocks().back().map(|block| block.number) else { return Ok(()) };
         self.write_tail()?;
         super::keep_tail_lengths(&self.catalog, &mut self.backing);
-        let next = self.create_next(full + 1)?;
+        let next = create_next(&mut self.backing, full + 1, self.config.durability == Durability::Written)?;
         self.catalog.add_block(next, &self.config, &self.ledger, B::IS_VOLATILE);
         self.pending.unsealed.push_back(full);
         Ok(())
-    }
-
-    /// Makes a block with this number, or with a higher one if files that are none of ours have it. Returns the number.
-    fn create_next(&mut self, first: u64) -> Result<u64> {
-        let is_lazy = self.config.durability == Durability::Written;
-        let is_taken = |error: &Error| {
-            let Error::Disk(error) = error else { return false };
-            matches!(error.source.kind(), ErrorKind::AlreadyExists | ErrorKind::IsADirectory)
-        };
-        for number in first..first + TAKEN_MAX {
-            match self.backing.create_block(number, is_lazy) {
-                Err(error) if is_taken(&error) => {}
-                created => return created.map(|()| number),
-            }
-        }
-        self.backing.create_block(first + TAKEN_MAX, is_lazy).map(|()| first + TAKEN_MAX)
     }
 
     /// Writes what the last block holds beyond what was written of it.
@@ -223,4 +195,19 @@ impl<B: Backing> BlockStore<B> {
         }
         Ok(position)
     }
+}
+
+/// Makes a block with this number, or with a higher one if files that are none of ours have it. Returns the number.
+fn create_next(backing: &mut impl Backing, first: u64, is_lazy: bool) -> Result<u64> {
+    let is_taken = |error: &Error| {
+        let Error::Disk(error) = error else { return false };
+        matches!(error.source.kind(), ErrorKind::AlreadyExists | ErrorKind::IsADirectory)
+    };
+    for number in first..first + TAKEN_MAX {
+        match backing.create_block(number, is_lazy) {
+            Err(error) if is_taken(&error) => {}
+            created => return created.map(|()| number),
+        }
+    }
+    backing.create_block(first + TAKEN_MAX, is_lazy).map(|()| first + TAKEN_MAX)
 }

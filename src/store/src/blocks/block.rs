@@ -189,6 +189,13 @@ impl Block {
         (self.last.seq + 1).saturating_sub(self.first.seq).saturating_sub(self.deleted.len())
     }
 
+    /// Live messages with headers, if the block is of a store in memory.
+    pub(crate) fn unsummed_with_headers(&self) -> u64 {
+        let Some(content) = self.content.as_ref().filter(|content| content.is_unsummed) else { return 0 };
+        let records = content.slots().filter(|slot| self.is_live(slot.seq)).filter_map(|slot| content.record(slot));
+        records.filter(|record| !record.headers.is_empty()).count() as u64
+    }
+
     /// Live messages in `from..=to`.
     pub(crate) fn msgs_between(&self, from: u64, to: u64) -> u64 {
         let from = from.max(self.first.seq);

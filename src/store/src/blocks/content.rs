@@ -64,7 +64,7 @@ pub(crate) struct Content {
     /// Live messages by subject.
     chains: Option<Box<Chains>>,
     /// Whether records have no checksum, since they never see a disk.
-    is_unsummed: bool,
+    pub(super) is_unsummed: bool,
 }
 
 impl Parsed {

@@ -200,7 +200,7 @@ impl<B: Backing> BlockStore<B> {
     /// Limits count only durable messages. If a message in flight pushed out an acknowledged one, a crash could lose
     /// both.
     pub(super) fn settle(&mut self, to: Position) -> Result<()> {
-        settle_rollups(self, to)?;
+        settle_in_turn(self, to)?;
         let settled = self.ledger.advance(to);
         self.enforce_per_subject(&settled)?;
         self.enforce_totals()?;
@@ -212,11 +212,7 @@ impl<B: Backing> BlockStore<B> {
     }
 
     fn enforce_per_subject(&mut self, settled: &[InFlight]) -> Result<()> {
-        let limits = self.config.limits;
-        let Some(max) = limits.msgs_per_subject_max else { return Ok(()) };
-        if limits.refuses_new && limits.refuses_new_per_subject {
-            return Ok(());
-        }
+        let Some(max) = self.config.limits.kept_per_subject() else { return Ok(()) };
         if settled.is_empty() {
             return Ok(());
         }
@@ -238,10 +234,7 @@ impl<B: Backing> BlockStore<B> {
     /// What [`BlockStore::settle`] does for a message that is durable at once: in memory, or because a log has it.
     pub(super) fn settle_at_once(&mut self, subject: &[u8], previous_seq: u64) -> Result<Position> {
         let position = self.ledger.assign();
-        let limits = self.config.limits;
-        if let Some(max) = limits.msgs_per_subject_max
-            && !(limits.refuses_new && limits.refuses_new_per_subject)
-        {
+        if let Some(max) = self.config.limits.kept_per_subject() {
             remove_replaced(self, previous_seq, max)?;
             self.trim_subject(subject, max)?;
         }
@@ -279,10 +272,11 @@ impl<B: Backing> BlockStore<B> {
         }
         loop {
             let (hidden_msgs, hidden_bytes) = self.ledger.in_flight();
-            let has_too_many = limits.msgs_max.is_some_and(|max| self.catalog.msgs() - hidden_msgs > max);
-            let has_too_much = limits.bytes_max.is_some_and(|max| self.catalog.bytes() - hidden_bytes > max);
+            if !limits.are_exceeded_by(self.catalog.msgs() - hidden_msgs, self.held_bytes() - hidden_bytes) {
+                return Ok(());
+            }
             let first = self.catalog.first().seq;
-            if !(has_too_many || has_too_much) || first > self.visible_last() {
+            if first > self.visible_last() {
                 return Ok(());
             }
             let Some(index) = self.reader().live_block(first)? else { continue };
@@ -309,7 +303,7 @@ impl<B: Backing> BlockStore<B> {
             if retired.is_removed || retired.position > durable {
                 continue;
             }
-            debug_assert!(self.catalog.index_of(retired.number).is_none(), "the file is not in use");
+            assert!(self.catalog.index_of(retired.number).is_none(), "the file is not in use");
             self.backing.remove_block(retired.number)?;
             let position = self.ledger.assign();
             if let Some(retired) = self.pending.retired.get_mut(index) {
@@ -325,26 +319,27 @@ impl<B: Backing> BlockStore<B> {
     }
 }
 
-/// Settles one message after another, if the stream is above its totals and rollups are among them.
+/// Settles one message after another, if the stream is above its totals and messages replace others.
 ///
-/// Each rollup makes room for the next message. If the totals acted on the whole round first, they would push out the
-/// messages of other subjects, for the sake of messages that are about to be replaced.
-fn settle_rollups<B: Backing>(store: &mut BlockStore<B>, to: Position) -> Result<()> {
+/// The order of both decides what stays. If the totals acted on the whole round first, they would push out the messages of other
+/// subjects, for the sake of messages that are about to be replaced.
+fn settle_in_turn<B: Backing>(store: &mut BlockStore<B>, to: Position) -> Result<()> {
     let limits = store.config.limits;
-    let is_above = limits.msgs_max.is_some_and(|max| store.catalog.msgs() > max)
-        || limits.bytes_max.is_some_and(|max| store.catalog.bytes() > max);
+    let is_above = limits.are_exceeded_by(store.catalog.msgs(), store.held_bytes());
     let due = || store.ledger.iter_in_flight().take_while(|message| message.position <= to);
-    if !is_above || limits.refuses_new || !due().any(|message| message.is_rollup) {
+    let replaces = |message: &InFlight| message.is_rollup || limits.msgs_per_subject_max.is_some();
+    if !is_above || limits.refuses_new || !due().any(replaces) {
         return Ok(());
     }
-    let due: Vec<_> = due().map(|message| (message.position, message.seq, message.is_rollup)).collect();
+    let due: Vec<_> = due().copied().collect();
     let mut hidden = store.catalog.hidden_by_subject(&store.ledger);
-    for (position, seq, is_rollup) in due {
+    for InFlight { position, seq, previous_seq, is_rollup, .. } in due {
         store.ledger.advance(position);
         let Some(subject) = store.catalog.subject_in_flight(seq).map(<[u8]>::to_vec) else { continue };
         let Some(later) = hidden.get_mut(&subject) else { continue };
         *later -= 1;
         if let Some(max) = limits.msgs_per_subject_max {
+            remove_replaced(store, previous_seq, max)?;
             store.trim_subject(&subject, max.saturating_add(*later))?;
         }
         store.enforce_totals()?;

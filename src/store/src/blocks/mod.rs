@@ -50,12 +50,12 @@ use store_scan::filter::Filter;
 use store_scan::loss::{Cause, Loss};
 use store_scan::runs::Runs;
 
-use crate::config::StoreConfig;
+use crate::config::{Occupancy, StoreConfig};
 use crate::error::Result;
 use crate::expiry::ExpiryQueue;
 use crate::ledger::{Ledger, Position};
 use crate::per_subject::SubjectIndex;
-use crate::state::{Lost, StreamState};
+use crate::state::{Lost, Purge, StreamState};
 use crate::usage::{RemovedMessage, Usage, UsageChange};
 
 pub use backing::{Backing, NoBacking, SideFiles};
@@ -171,7 +171,7 @@ impl<B: Backing> BlockStore<B> {
         let RecoveredState { blocks, last, subjects, expiries, needs_recount } = state;
         Self {
             catalog: Catalog::new(&config.name, blocks, last, subjects, needs_recount),
-            config,
+            config: StoreConfig { has_memory_sizes: config.has_memory_sizes && B::IS_VOLATILE, ..config },
             backing,
             side: SideState::with_expiries(expiries),
             lost: losses::Losses::default(),
@@ -250,7 +250,7 @@ impl<B: Backing> BlockStore<B> {
 
     /// Bytes of all messages, also of those that are not durable yet.
     pub fn held_bytes(&self) -> u64 {
-        self.catalog.bytes()
+        self.catalog.counted_bytes(&self.config)
     }
 
     /// Messages and bytes that came and went since the last call.
@@ -303,7 +303,7 @@ impl<B: Backing> BlockStore<B> {
         let has_history = visible_last > 0;
         StreamState {
             msgs,
-            bytes: self.catalog.bytes() - in_flight_bytes,
+            bytes: self.held_bytes() - in_flight_bytes,
             first_seq: if has_history { first.seq } else { 0 },
             first_time: first.time,
             last_seq: visible_last,
@@ -382,4 +382,21 @@ fn keep_tail_lengths(catalog: &Catalog, backing: &mut impl Backing) {
 /// See [`StreamStore::mark_rollup`](crate::StreamStore::mark_rollup).
 pub(crate) fn mark_rollup<B: Backing>(store: &mut BlockStore<B>) {
     store.ledger.mark_rollup();
+}
+
+/// See [`StreamStore::occupancy`](crate::StreamStore::occupancy).
+#[inline]
+pub(crate) fn occupancy<B: Backing>(store: &BlockStore<B>, subject: &[u8]) -> Occupancy {
+    let on_subject = store.catalog.subjects().get(subject).map_or(0, |share| share.total);
+    Occupancy { msgs: store.catalog.msgs(), bytes: store.held_bytes(), on_subject }
+}
+
+/// See [`StreamStore::set_time_back`](crate::StreamStore::set_time_back).
+///
+/// The blocks go too. Searches by time rely on the order of all their records, and an expired message has no tombstone, so a crash
+/// would bring it back from the future.
+pub(crate) fn set_time_back<B: Backing>(store: &mut BlockStore<B>, time: Timestamp) -> Result<bool> {
+    assert!(store.catalog.msgs() == 0 || store.is_applying(), "the purge takes no message");
+    store.catalog.restart_after(Edge { time, ..store.catalog.last() });
+    store.purge(&Purge::All).map(|_| true)
 }

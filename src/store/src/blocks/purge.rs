@@ -169,8 +169,8 @@ impl<B: Backing> BlockStore<B> {
         }
         let Some(block) = self.catalog.blocks().get(index) else { return Ok(()) };
         self.message_holds.keep(self.catalog.blocks(), index, &self.backing);
+        assert!(block.is_empty(), "the file has no live message");
         self.backing.remove_block(block.number)?;
-        debug_assert!(block.is_empty());
         self.catalog.remove_block(index);
         Ok(())
     }
@@ -426,7 +426,7 @@ impl<B: Backing> BlockStore<B> {
         }
         let was_ttl_allowed = self.config.allows_ttl;
         let durability = if self.is_applying() { Durability::Written } else { config.durability };
-        self.config = StoreConfig { block_len, durability, ..config };
+        self.config = StoreConfig { block_len, durability, has_memory_sizes: self.config.has_memory_sizes, ..config };
         if self.config.allows_ttl != was_ttl_allowed {
             self.switch_expiries(self.config.allows_ttl)?;
         }
@@ -439,11 +439,7 @@ impl<B: Backing> BlockStore<B> {
     /// Applies the limits to everything, as after opening or after a change of them.
     pub(crate) fn enforce_limits(&mut self) -> Result<()> {
         self.enforce_totals()?;
-        let limits = self.config.limits;
-        let Some(max) = limits.msgs_per_subject_max else { return Ok(()) };
-        if limits.refuses_new && limits.refuses_new_per_subject {
-            return Ok(());
-        }
+        let Some(max) = self.config.limits.kept_per_subject() else { return Ok(()) };
         let mut over = Vec::new();
         self.catalog.subjects().for_each(|subject, share| {
             if share.total > max {

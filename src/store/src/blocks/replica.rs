@@ -38,6 +38,10 @@ impl<B: Backing> ReplicaStore for BlockStore<B> {
         Self::admits(self, message, limits, ahead)
     }
 
+    fn set_memory_sizes(&mut self, has_memory_sizes: bool) {
+        self.config.has_memory_sizes = has_memory_sizes && B::IS_VOLATILE;
+    }
+
     fn last_seq(&self) -> u64 {
         self.catalog.last().seq
     }

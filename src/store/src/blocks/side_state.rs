@@ -23,7 +23,7 @@ use super::source_positions::SourcePositions;
 use super::{Backing, BlockStore, SideFiles};
 use crate::error::Result;
 use crate::expiry::{ExpiryQueue, is_listed_expiry_right, message_ttl, own_expiry};
-use crate::file::SOURCES_SINCE;
+use crate::file::{SOURCE_TIME_PREFIX, SOURCES_SINCE};
 use crate::message::StoredMessage;
 use crate::sync_request::SyncRequest;
 
@@ -178,7 +178,9 @@ impl SideState {
         let Self { aging: _, are_expiries_unverified: _, expiries, schedules, sources: _ } = self;
         let has_schedules = allows_schedules && schedules.coverage.is_current();
         let mut sources = self.sources(last_seq);
-        sources.entries.retain(|source| source.seq > 0 && source.name != SOURCES_SINCE);
+        sources.entries.retain(|source| {
+            source.seq > 0 && source.name != SOURCES_SINCE && !source.name.starts_with(SOURCE_TIME_PREFIX)
+        });
         SideFiles {
             expiries: allows_ttl.then(|| Expiries { stamp, entries: expiries.iter().collect() }),
             schedules: has_schedules.then(|| Schedules {

@@ -170,7 +170,8 @@ impl<B: Backing> BlockStore<B> {
         let tail_len = tail.map_or(self.backing.written_len(), |content| content.bytes().len()) as u64;
         let missing = self.missing().cloned().unwrap_or_default();
         let lost = self.lost.seqs.clone();
-        let index = self.catalog.to_index(&self.state());
+        // An index has the lengths of records, also in memory.
+        let index = Index { bytes: self.catalog.bytes(), ..self.catalog.to_index(&self.state()) };
         let side = self.side.to_snapshot(self.catalog.last().seq);
         Ok(StoreSnapshot { index, tail_len, side, erasing, missing, lost, replica })
     }
@@ -218,7 +219,7 @@ impl<B: Backing> BlockStore<B> {
             return Ok(false);
         };
         let number = dead.number;
-        debug_assert!(self.catalog.index_of(number).is_none(), "the file is not in use");
+        assert!(self.catalog.index_of(number).is_none(), "the file is not in use");
         self.erase_copies(number)?;
         self.backing.remove_block(number)?;
         self.pending.retired.pop_front();

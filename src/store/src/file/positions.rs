@@ -32,6 +32,10 @@ pub(crate) const POSITIONS: &str = "positions";
 /// identity is that of the stream itself. nats-server and earlier releases drop the entry when they change the list.
 pub const SOURCES_SINCE: &[u8] = b"since";
 
+/// Begins the name of an entry that has the time of a source's position, in place of an identity. It counts only while its sequence
+/// is that of the position, because nats-server moves positions without it.
+pub const SOURCE_TIME_PREFIX: &[u8] = b"time\t";
+
 /// The frames are merged when the file has doubled, and grown by this many bytes.
 const GROWTH_LEN: u64 = 1 << 20;
 

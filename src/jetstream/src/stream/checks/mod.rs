@@ -3,6 +3,7 @@
 //! They look at what was assigned, durable or not. If they saw only what is durable, two publishers that expect the same
 //! sequence would both pass, and the second would overwrite the first unseen.
 
+mod limits;
 mod staging;
 
 use clock::Timestamp;
@@ -28,7 +29,8 @@ pub(super) struct Checks<'a> {
     config: &'a StreamConfig,
     /// Mutable because reading fills its cache.
     store: &'a mut dyn StreamStore,
-    rounds: &'a Rounds,
+    rounds: &'a mut Rounds,
+    schedules: &'a schedule::Schedules,
     in_flight: &'a InFlight,
     counters: &'a RunningCounters,
     last: &'a LastMessage,
@@ -39,8 +41,18 @@ impl Stream {
     /// The checks for the next message.
     #[inline]
     pub(super) fn checks(&mut self) -> Checks<'_> {
-        let Self { config, store, rounds, in_flight, counters, last, durable_seq, .. } = self;
-        Checks { config, store: store.as_mut(), rounds, in_flight, counters, last, durable_seq: *durable_seq }
+        let Self { config, store, rounds, in_flight, counters, last, durable_seq, publishing, .. } = self;
+        let schedules = &publishing.schedules;
+        Checks {
+            config,
+            store: store.as_mut(),
+            rounds,
+            schedules,
+            in_flight,
+            counters,
+            last,
+            durable_seq: *durable_seq,
+        }
     }
 }
 
@@ -120,27 +132,34 @@ impl Checks<'_> {
     /// As [`Checks::last_seq_on`], for a condition. It cannot be decided while that message is about to be removed: the
     /// publisher would build on a value that is gone by the time its own message is stored.
     fn settled_seq_on(&mut self, pattern: &[u8]) -> Result<u64, ApiError> {
-        let last = self.last_seq_on(pattern)?;
-        if self.rounds.are_held() && last > 0 && self.store.is_removing(last, &Filter::new(pattern)) {
+        let filter = Filter::new(pattern);
+        let last = self.last_seq_on(&filter)?;
+        let may_be_purged =
+            self.rounds.purges_in_steps(last, |purged| subject::overlap::filters_overlap(purged, pattern));
+        if last > 0 && (may_be_purged || self.store.is_removing(last, &filter)) {
             return Err(ErrorCode::StreamExpectedLastSeqPerSubjectNotReady.error());
         }
         Ok(last)
     }
 
-    /// The last sequence on the subjects of a filter, in flight or durable; 0 if there is none.
-    pub(super) fn last_seq_on(&mut self, pattern: &[u8]) -> Result<u64, ApiError> {
-        let filter = Filter::new(pattern);
+    /// The last sequence on the subjects of a filter, in flight or durable; 0 if none stays.
+    pub(super) fn last_seq_on(&mut self, filter: &Filter) -> Result<u64, ApiError> {
+        let last = self.newest_seq_on(filter)?;
+        Ok(if last == 0 || self.is_emptied(filter, last)? { 0 } else { last })
+    }
+
+    fn newest_seq_on(&mut self, filter: &Filter) -> Result<u64, ApiError> {
         if let Some(seq) = filter.literal().and_then(|subject| self.store.newest_on(subject)) {
             return Ok(seq);
         }
-        if let Some(seq) = self.in_flight.last_matching(&filter) {
+        if let Some(seq) = self.in_flight.last_matching(filter) {
             return Ok(seq);
         }
         if filter.literal().is_some() {
-            let found = self.store.multi_last(std::slice::from_ref(&filter), u64::MAX, 1);
+            let found = self.store.multi_last(std::slice::from_ref(filter), u64::MAX, 1);
             return found.map(|seqs| seqs.last().copied().unwrap_or(0)).map_err(|error| store_error(&error));
         }
-        let last = self.store.load_last(&filter).map_err(|error| store_error(&error))?;
+        let last = self.store.load_last(filter).map_err(|error| store_error(&error))?;
         Ok(last.map_or(0, |last| last.seq))
     }
 
@@ -192,8 +211,11 @@ impl Checks<'_> {
             return Err(ErrorCode::MessageSchedulesDisabled.error());
         }
         // A subject without messages passes: the schedule may have ended by itself.
-        let last = self.store.load_last(&Filter::new(scheduler)).map_err(|error| store_error(&error))?;
-        let is_schedule = last.is_none_or(|last| !Fields::read(&last.headers).schedule.pattern.is_empty());
+        let seq = self.last_seq_on(&Filter::new(scheduler))?;
+        let is_schedule = match self.store.load_seq(seq).map_err(|error| store_error(&error))? {
+            Some(last) => !Fields::read(&last.headers).schedule.pattern.is_empty(),
+            None => seq == 0 || self.schedules.contains(seq),
+        };
         if is_schedule { Ok(()) } else { Err(invalid()) }
     }
 
@@ -224,7 +246,7 @@ impl Checks<'_> {
         increment: &Decimal,
         staged: Option<&Running>,
     ) -> Result<Running, ApiError> {
-        let mut counter = match staged.or_else(|| self.counters.get(message.subject.as_ref())) {
+        let mut counter = match staged {
             Some(running) => running.clone(),
             None => self.load_counter(&message.subject)?,
         };
@@ -244,9 +266,15 @@ impl Checks<'_> {
 
     fn load_counter(&mut self, subject: &[u8]) -> Result<Running, ApiError> {
         let broken = || ErrorCode::MessageCounterBroken.error();
-        let last = self.store.load_last(&Filter::new(subject)).map_err(|_| broken())?;
-        let last = last.filter(|last| !self.rounds.is_purging(last.seq, subject));
-        let Some(last) = last else { return Ok(Running { seq: 0, value: Decimal::ZERO, sources: Sources::new() }) };
+        let zero = || Running { seq: 0, value: Decimal::ZERO, sources: Sources::new() };
+        let filter = Filter::new(subject);
+        if let Some(running) = self.counters.get(subject) {
+            return Ok(if self.is_emptied(&filter, running.seq)? { zero() } else { running.clone() });
+        }
+        let Some(last) = self.store.load_last(&filter).map_err(|_| broken())? else { return Ok(zero()) };
+        if self.rounds.is_purging(last.seq, subject) || self.is_emptied(&filter, last.seq)? {
+            return Ok(zero());
+        }
         let sources = match Fields::read(&last.headers).counter_sources {
             b"" => Sources::new(),
             json => serde_json::from_slice(json).map_err(|_| broken())?,

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jetstream_api::headers::{MessageTtl, Rollup, parse_expected_sequence, parse_ttl};
 use jetstream_api::{ApiError, DiscardPolicy, ErrorCode};
-use store::{Filter, Refusal};
+use store::Refusal;
 
 use super::{Checks, check_sizes, check_source, wrong_last_sequence};
 use crate::environment::StreamContext;
@@ -110,6 +110,7 @@ impl Checks<'_> {
             self.check_staged_rollup(stage, message)?;
         }
         stage.note(message, is_schedule);
+        stage.bytes += self.store.config().counted_len(message.contents());
         self.check_discard_new(stage, message)?;
         Ok(extra)
     }
@@ -192,22 +193,17 @@ impl Checks<'_> {
             return Ok(());
         }
         let refuse = |refusal: Refusal| Err(store_error(&store::Error::Refused(refusal)));
-        let state = self.store.state();
-        let hidden = self.last.seq.saturating_sub(self.durable_seq);
-        if self.config.msgs_max().is_some_and(|max| state.msgs + hidden + stage.msgs > max) {
+        let held = self.occupancy(&message.subject, stage.msgs, stage.bytes)?;
+        if self.config.msgs_max().is_some_and(|max| held.msgs + stage.msgs > max) {
             return refuse(Refusal::MaxMsgs);
         }
-        // A batch that is taken back from a log would still have rolled up what it was to replace.
-        let bytes = if self.rounds.are_held() { self.store.held_bytes() } else { state.bytes };
-        if self.config.bytes_max().is_some_and(|max| bytes + stage.bytes > max) {
+        if self.config.bytes_max().is_some_and(|max| held.bytes + stage.bytes > max) {
             return refuse(Refusal::MaxBytes);
         }
         let per_subject = self.config.msgs_per_subject_max().filter(|_| self.config.discard_new_per_subject);
         let Some(max) = per_subject.filter(|_| message.fields.rollup.is_empty()) else { return Ok(()) };
-        let stored: u64 = self.store.subject_totals(&Filter::new(&message.subject)).iter().map(|(_, msgs)| msgs).sum();
         let staged = stage.subjects.get(message.subject.as_ref()).map_or(0, |on| on.msgs);
-        let total = stored + self.in_flight.count_on(&message.subject) + staged;
-        if total > max { refuse(Refusal::MaxMsgsPerSubject) } else { Ok(()) }
+        if held.on_subject + staged > max { refuse(Refusal::MaxMsgsPerSubject) } else { Ok(()) }
     }
 }
 
@@ -226,6 +222,5 @@ impl Stage {
         on.msgs += 1;
         on.is_schedule = is_schedule;
         self.msgs += 1;
-        self.bytes += message.stored_bytes();
     }
 }

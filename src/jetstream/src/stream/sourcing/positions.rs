@@ -121,9 +121,10 @@ impl<'a> Positions<'a> {
         let had_entries = !entries.is_empty();
         let emptied = find_emptied(&entries);
         let mut since = entries.iter().find(|entry| entry.name == SOURCES_SINCE).map(|entry| entry.seq);
-        let of_sources = entries.into_iter().filter(|entry| entry.name.contains(&b' '));
+        let (of_sources, own): (Vec<_>, Vec<_>) = entries.into_iter().partition(|entry| entry.name.contains(&b' '));
+        let mut times: BTreeMap<_, _> = own.into_iter().map(|entry| (entry.name.clone(), entry)).collect();
         let mut known: BTreeMap<String, SourceEntry> =
-            of_sources.map(|entry| (text(&entry.name).to_owned(), entry)).collect();
+            of_sources.into_iter().map(|entry| (text(&entry.name).to_owned(), entry)).collect();
         let mirror = sourcing.iter().find(|upstream| upstream.role == Role::Mirror);
         if mirror.is_some() || (sourcing.is_empty() && known.is_empty()) {
             let entries = Vec::from_iter(emptied.into_iter().chain(mirror.and_then(|mirror| mirror.origin.entry())));
@@ -177,6 +178,10 @@ impl<'a> Positions<'a> {
                     upstream.progress =
                         Progress::at(entry.get_or_insert(SourceEntry { name, seq: 0, identity: Vec::new() }));
                 }
+            }
+            if let Some(time) = times.remove(&upstream.time_name).filter(|it| it.seq == upstream.progress.stream_seq) {
+                upstream.progress.newest_ns = time.identity.as_slice().try_into().ok().map(i64::from_le_bytes);
+                entries.push(time);
             }
             entries.extend(entry);
         }
@@ -238,6 +243,9 @@ impl<'a> Positions<'a> {
         let Progress { stream_seq, identity, .. } = &upstream.progress;
         if upstream.role == Role::Source {
             self.store.set_source(upstream.index_name.as_bytes(), *stream_seq, identity.as_bytes());
+            if let Some(newest) = upstream.progress.newest_ns {
+                self.store.set_source(&upstream.time_name, *stream_seq, &newest.to_le_bytes());
+            }
         }
     }
 

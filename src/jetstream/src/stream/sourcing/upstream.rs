@@ -55,6 +55,7 @@ const CONTROL: &[u8] = b"NATS/1.0 100 ";
 /// |---|---|---|
 /// | `Resting` | the pause ends, and the request is sent | `Asking` |
 /// | `Asking` | the other server rejects the request as too new, and a simpler one exists | `Asking` |
+/// | `Asking` | the consumer that was requested by time begins after the position | `Asking` |
 /// | `Asking` | the response names a usable consumer | `Following` |
 /// | `Asking` | any other error response, no response in time, or a mirror cannot continue there | `Resting` |
 /// | `Following` | 10 s of silence, a lost message, one that cannot be stored, or the consumer begins again | `Resting` |
@@ -68,7 +69,7 @@ enum State {
     /// A request is due. Where a durable consumer didn't answer, a sound from it cuts the pause short.
     Resting { due_at: Moment, probe: Option<Listener> },
     /// A request was sent.
-    Asking { answers: Listener, until: Moment, deliver_subject: String, offer: Offer },
+    Asking { answers: Listener, until: Moment, deliver_subject: String, offer: Offer, is_by_time: bool },
     /// The consumer sends messages.
     Following { messages: Listener, consumer: String },
 }
@@ -87,8 +88,8 @@ pub(super) struct Progress {
     delivered_seq: u64,
     /// The sequence after which the consumer has begun.
     begun_seq: u64,
-    /// The latest time, in the other stream, of a message that has come since this stream was opened.
-    newest_ns: Option<i64>,
+    /// The latest time, in the other stream, of a message that was taken. A later one under a known sequence is new.
+    pub(super) newest_ns: Option<i64>,
     /// How many messages are still to come.
     lag: u64,
     /// Which incarnation of the other stream it was; empty if that is unknown.
@@ -169,6 +170,8 @@ pub(super) struct Upstream {
     pub(super) role: Role,
     pub(super) config: StreamSource,
     pub(super) index_name: String,
+    /// The name under which the store keeps [`Progress::newest_ns`].
+    pub(super) time_name: Vec<u8>,
     pub(super) progress: Progress,
     pub(super) standing: Standing,
     /// Only mirrors use it.
@@ -196,6 +199,7 @@ impl Upstream {
         let mut upstream = Self {
             role,
             index_name: config.index_name(),
+            time_name: [store::SOURCE_TIME_PREFIX, config.index_name().replace(' ', "\t").as_bytes()].concat(),
             config,
             progress: Progress::default(),
             standing: match role {
@@ -365,7 +369,17 @@ impl Upstream {
     ) {
         self.stop(subscription_changes);
         self.requested_at = Some(context.now.mono);
-        self.send_request(ask, Offer::first(self.role), subscription_changes, context);
+        let ask = Ask { start: self.start_by_time().unwrap_or(ask.start), ..*ask };
+        self.send_request(&ask, Offer::first(self.role), subscription_changes, context);
+    }
+
+    /// Returns the start that a source tries first: the time of its last message.
+    ///
+    /// An origin without syncs can lose its last messages, and use their sequences again. A consumer that began after the source's
+    /// position would skip those. One that begins at or before it skips nothing, and [`Self::classify`] drops the repetitions.
+    fn start_by_time(&self) -> Option<Start> {
+        let newest = self.progress.newest_ns.filter(|_| self.role == Role::Source && !self.progress.is_start)?;
+        Some(Start::Time(clock::Timestamp::from_nanos(newest)))
     }
 
     fn send_request(
@@ -376,6 +390,7 @@ impl Upstream {
         context: &mut StreamContext<'_>,
     ) {
         let reply = request::reply_subject(context.rng);
+        let is_by_time = self.config.consumer.is_none() && Some(ask.start) == self.start_by_time();
         let mut headers = request::headers(self.role, offer, &self.progress.identity);
         let (subject, body, deliver_subject, wait) = match &self.config.consumer {
             Some(durable) => {
@@ -407,7 +422,7 @@ impl Upstream {
         self.unreached = (!context.environment.is_reachable(subject.as_bytes()))
             .then_some((subject, context.now.mono + REACH_CHECK));
         let wait = self.short_wait(context).map_or(wait, |short| short.min(wait));
-        self.state = State::Asking { answers, until: context.now.mono + wait, deliver_subject, offer };
+        self.state = State::Asking { answers, until: context.now.mono + wait, deliver_subject, offer, is_by_time };
     }
 
     /// Takes the answer to a request. If it is good, [`Upstream::follow`] is next.
@@ -418,8 +433,7 @@ impl Upstream {
         subscription_changes: &mut SubscriptionChanges,
         context: &mut StreamContext<'_>,
     ) -> Option<(Accepted, ConsumerInfo)> {
-        let State::Asking { offer, .. } = &self.state else { return None };
-        let offer = *offer;
+        let State::Asking { offer, is_by_time, .. } = self.state else { return None };
         self.unreached = None;
         let unanswered = std::mem::take(&mut self.unanswered);
         let answer = match decode_response::<ConsumerCreated>(input.payload) {
@@ -431,6 +445,12 @@ impl Upstream {
             }
         };
         let refusal = match answer.map(|created| created.info) {
+            // The times of the origin may have gone back, so only the sequence can show what follows.
+            Ok(Some(info)) if is_by_time && info.delivered.stream_seq > self.progress.stream_seq => {
+                self.stop(subscription_changes);
+                self.send_request(ask, offer, subscription_changes, context);
+                return None;
+            }
             Ok(Some(info)) => match self.check_consumer(&info) {
                 Ok(()) => return Some(self.accept(input, info)),
                 Err(refusal) => refusal,
@@ -446,6 +466,7 @@ impl Upstream {
                 return None;
             }
         }
+        let ask = &Ask { start: self.start_by_time().filter(|_| is_by_time).unwrap_or(ask.start), ..*ask };
         self.take_refusal(refusal, offer, ask, subscription_changes, context);
         None
     }

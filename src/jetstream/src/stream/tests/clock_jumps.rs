@@ -49,3 +49,18 @@ fn after_a_start_a_message_from_the_future_expires_last() {
     );
     assert_eq!([pass(&mut bench, 4), pass(&mut bench, 2), pass(&mut bench, 6)], [2, 1, 0]);
 }
+
+#[test]
+fn an_empty_stream_returns_from_the_future() {
+    let mut bench =
+        Bench::new(|config| (config.max_age, config.duplicate_window) = ((SECOND * 5).into(), SECOND.into()));
+    bench.now.wall = bench.now.wall + HOUR;
+    bench.publish("s.a", "Nats-Msg-Id: 1", "ahead");
+    bench.now.wall = bench.now.wall - HOUR;
+    assert_eq!(pass(&mut bench, 6), 0);
+    bench.publish("s.a", "Nats-Msg-Id: 2", "right");
+    assert!(bench.stream.store.state().last_time.since(bench.now.wall) < SECOND);
+    assert_eq!(bench.stream.store.seq_from_time(bench.now.wall + SECOND).unwrap(), 3);
+    assert_eq!([pass(&mut bench, 4), pass(&mut bench, 2)], [1, 0]);
+    assert_eq!(bench.stream.message_ids(), 0);
+}

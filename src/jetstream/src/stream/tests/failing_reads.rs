@@ -93,3 +93,16 @@ fn what_only_a_deleted_consumer_needed_goes_when_it_can_be_read() {
     act(&mut bench, |stream, context| drop(stream.handle_timer(context).unwrap()));
     assert_eq!(bench.stream.store.state().msgs, 0);
 }
+
+#[test]
+fn a_schedule_that_cannot_be_read_when_the_clock_is_set_back_gets_its_new_time_later() {
+    let (disk, mut bench) = failing("NATS/1.0\r\nNats-Schedule: @every 10s\r\nNats-Schedule-Target: s.t\r\n\r\n");
+    bench.now.wall = bench.now.wall - Duration::from_secs(3600);
+    for wait in [1, 10] {
+        act(&mut bench, |stream, context| drop(stream.handle_timer(context)));
+        let (due_at, _) = bench.stream.next_deadline(bench.now).expect("a schedule");
+        assert_eq!(due_at.since(bench.now.wall), Duration::from_secs(wait));
+        bench.now.wall = due_at;
+        disk.heal();
+    }
+}

@@ -155,7 +155,7 @@ fn a_leader_that_is_cut_off_redelivers_nothing_and_ends_the_request() {
         assert_eq!(wait(&mut bench, 31), []);
         assert_eq!(pull(&mut bench, &batch.to_string()), []);
         let ended = format!("409 Leadership Change Nats-Pending-Messages: {batch} Nats-Pending-Bytes: 0");
-        assert_eq!(shown(&turn(&mut bench, Stream::resign)), [ended]);
+        assert_eq!(shown(&turn(&mut bench, |stream, context| drop(stream.resign(context)))), [ended]);
     }
 }
 

@@ -68,7 +68,7 @@ fn messages_expire_without_markers_that_do_not_fit() {
         bench.publish("s.small", "", "");
         bench.publish("s.large", "", &"x".repeat(1000));
         bench.account.0 = 0;
-        bench.wait(SECOND);
+        bench.wait(SECOND + Duration::from_nanos(1));
         bench.wait(Duration::ZERO);
         assert_eq!((bench.stream.last_seq(), bench.stream.state(false).messages), (3, 1));
     });

@@ -31,6 +31,7 @@ mod large;
 mod limits;
 mod occurrences;
 mod queues;
+mod rounds;
 mod schedules;
 mod steps;
 
@@ -296,7 +297,7 @@ fn messages_are_published_again_with_where_they_are() {
     let published = bench.publish("s.a", "K: v", "2");
     let (subject, headers, payload) = &published[0];
     let expected = "NATS/1.0\r\nK: v\r\nNats-Stream: S\r\nNats-Subject: s.a\r\nNats-Sequence: 2\r\n\
-                    Nats-Time-Stamp: 2026-01-01T00:00:00Z\r\nNats-Last-Sequence: 1\r\n\r\n";
+                    Nats-Time-Stamp: 2026-01-01T00:00:00.000000001Z\r\nNats-Last-Sequence: 1\r\n\r\n";
     assert_eq!((subject.as_str(), headers.as_str(), payload.as_str()), ("r.a", expected, "2"));
     assert_eq!(published[1].2, r#"{"stream":"S","seq":2}"#);
 }
@@ -542,7 +543,7 @@ fn a_leader_that_resigns_acknowledges_the_stored_part_of_a_fast_batch() {
     let first = take(&mut bench, b"_I.b.u.10.fail.1.0.$FI");
     sync(&mut bench, first);
     let _unsynced = take(&mut bench, b"_I.b.u.10.fail.2.1.$FI");
-    let (said, _) = say(&mut bench, Stream::resign);
+    let (said, _) = say(&mut bench, |stream, context| drop(stream.resign(context)));
     assert!(said.contains(r#""seq":1,"#), "{said}");
 }
 
@@ -589,7 +590,7 @@ fn the_next_message_follows_when_one_that_is_out_leaves_the_stream() {
     assert!(payloads(published).ends_with("second"));
     bench.wait(Duration::from_secs(5));
     bench.publish("s.a", "", "third");
-    assert!(payloads(bench.wait(Duration::from_secs(5))).ends_with("third"), "the second one has expired");
+    assert!(payloads(bench.wait(Duration::from_millis(5001))).ends_with("third"), "the second one has expired");
 }
 
 /// A stream on a disk that is opened again.

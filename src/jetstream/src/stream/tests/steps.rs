@@ -239,3 +239,34 @@ fn adding_a_source_and_the_next_start_read_no_old_messages() {
     turn(&mut bench, |stream, context| stream.start_sourcing(context).expect("it reads"));
     assert!(disk.bytes_read() - before < 6 * BLOCK_LEN as u64, "{} bytes", disk.bytes_read() - before);
 }
+
+#[test]
+fn writers_find_all_messages_of_a_purge_gone_from_its_first_step_until_it_is_given_up() {
+    fn test() {
+        for (keep, is_stored) in [(0, true), (1, true), (2, false)] {
+            let mut bench = filled(40_000, b"", |seq| {
+                ["s.x", "s.a", "s.b", "s.c"][usize::try_from(seq.saturating_sub(39_997)).unwrap()]
+            });
+            let mut steps = PurgeSteps::new(PurgeRequest { filter: "s.*".to_owned(), keep, ..PurgeRequest::default() });
+            turn(&mut bench, |stream, context| assert_eq!(steps.step(stream, context), Ok(None)));
+            let mut create =
+                |subject| !bench.publish(subject, "Nats-Expected-Last-Subject-Sequence: 0", "")[0].2.contains("error");
+            assert_eq!(create("s.b"), is_stored, "keep {keep}");
+            drop(steps);
+            assert!(!create("s.a"));
+        }
+    }
+    test();
+    as_leader(test);
+}
+
+#[test]
+fn a_counter_begins_again_during_its_purge() {
+    let mut bench = Bench::new(|config| config.allow_msg_counter = true);
+    (0..20_000).for_each(|_| drop(bench.publish("s.a", "Nats-Incr: +1", "")));
+    let mut steps = PurgeSteps::new(PurgeRequest { filter: "s.*".to_owned(), ..PurgeRequest::default() });
+    for (value, is_done) in [(1, false), (2, true)] {
+        turn(&mut bench, |stream, context| assert_eq!(steps.step(stream, context).unwrap().is_some(), is_done));
+        assert!(bench.publish("s.a", "Nats-Incr: +1", "")[0].2.contains(&format!(r#""val":"{value}""#)));
+    }
+}

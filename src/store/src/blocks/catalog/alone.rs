@@ -241,14 +241,15 @@ impl<B: Backing> MessageReader<'_, B> {
         }
     }
 
-    /// The length of a live message's record.
+    /// The length that a live message counts for.
     fn len_of(&mut self, index: usize, seq: u64) -> Result<u64> {
         if self.catalog.blocks.get(index).is_some_and(|block| block.content.is_none()) && self.look_alone(index, seq)? {
             return Ok(self.catalog.cache.alone.len);
         }
         self.ensure_loaded(index)?;
         let content = self.catalog.blocks.get(index).and_then(|block| block.content.as_ref());
-        Ok(content.and_then(|content| content.slot(seq)).map_or(0, |slot| slot.len()))
+        let Some(record) = content.and_then(|content| content.record(content.slot(seq)?)) else { return Ok(0) };
+        Ok(self.config.counted_bytes(record.encoded_len() as u64, 1, u64::from(!record.headers.is_empty())))
     }
 
     /// The live message that follows one in its block.

@@ -62,7 +62,7 @@ impl Catalog {
 
     /// Adds a message to the last block and to the totals.
     pub(crate) fn push_message(&mut self, stream: &str, record: &Record<'_>) -> Pushed {
-        debug_assert_eq!(record.seq, self.last.seq + 1, "sequences have no gaps but those of skip records");
+        assert_eq!(record.seq, self.last.seq + 1, "sequences have no gaps but those of skip records");
         self.turn_hasher(stream);
         let Some(block) = self.blocks.back_mut() else { return Pushed::default() };
         debug_assert!(block.content.is_some() && !block.is_damaged, "the last block was prepared");
@@ -87,6 +87,7 @@ impl Catalog {
         self.last = edge;
         self.msgs += 1;
         self.bytes += len as u64;
+        self.with_headers += u64::from(!record.headers.is_empty());
         Pushed { has_ttl: ttls > 0, previous_seq }
     }
 
@@ -131,6 +132,7 @@ impl Catalog {
         let slot = content.slot(seq)?;
         let record = content.record(slot)?;
         let time = record.timestamp;
+        self.with_headers = self.with_headers.saturating_sub(u64::from(!record.headers.is_empty()));
         self.cache.subject.clear();
         self.cache.subject.extend_from_slice(record.subject);
         block.remove(seq, slot.len());
@@ -185,6 +187,7 @@ impl Catalog {
         self.last = last;
         self.msgs = 0;
         self.bytes = 0;
+        self.with_headers = 0;
         self.subjects.clear();
         self.cache.forget_sequences();
     }

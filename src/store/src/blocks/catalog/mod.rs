@@ -22,6 +22,7 @@ use store_scan::block_scan::Edge;
 use store_scan::filter::Filter;
 
 use super::{Block, Content};
+use crate::config::StoreConfig;
 use crate::ledger::Ledger;
 use crate::per_subject::SubjectIndex;
 use crate::state::StreamState;
@@ -39,6 +40,8 @@ pub(crate) struct Catalog {
     last: Edge,
     msgs: u64,
     bytes: u64,
+    /// How many messages have headers. It is right only in memory, where no message leaves unread.
+    with_headers: u64,
     subjects: SubjectIndex,
     /// The hasher of the last block's records, with its number.
     tail_hasher: (u64, Hasher),
@@ -94,7 +97,17 @@ impl Catalog {
         let bytes = blocks.iter().map(|block| block.bytes).sum();
         let tail = blocks.back().map_or(0, |block| block.number);
         let tail_hasher = (tail, Hasher::for_block(stream, tail));
-        Self { blocks, last, msgs, bytes, subjects, tail_hasher, cache: Cache { needs_recount, ..Cache::default() } }
+        let with_headers = blocks.iter().map(Block::unsummed_with_headers).sum();
+        Self {
+            blocks,
+            last,
+            msgs,
+            bytes,
+            with_headers,
+            subjects,
+            tail_hasher,
+            cache: Cache { needs_recount, ..Cache::default() },
+        }
     }
 
     pub(crate) fn blocks(&self) -> &VecDeque<Block> {
@@ -112,6 +125,12 @@ impl Catalog {
 
     pub(crate) fn bytes(&self) -> u64 {
         self.bytes
+    }
+
+    /// See [`StoreConfig::counted_len`].
+    #[inline]
+    pub(crate) fn counted_bytes(&self, config: &StoreConfig) -> u64 {
+        config.counted_bytes(self.bytes, self.msgs, self.with_headers)
     }
 
     pub(crate) fn subjects(&self) -> &SubjectIndex {

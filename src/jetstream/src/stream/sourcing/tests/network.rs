@@ -161,6 +161,7 @@ impl World {
                     let config = ConsumerConfig {
                         deliver_policy: consumer.config().deliver_policy,
                         opt_start_seq: consumer.config().opt_start_seq,
+                        opt_start_time: consumer.config().opt_start_time,
                         ..config.clone()
                     };
                     consumer.update(config, b"{}", upstream, context).expect("memory doesn't fail");
@@ -371,6 +372,30 @@ fn a_source_takes_every_message_of_an_origin_that_has_started_empty() {
         let later: Vec<_> = (first..=world.published).map(|number| format!("m{number}")).collect();
         assert!(taken > 0 && payloads.ends_with(&later), "seed {seed}: {payloads:?} from m{first} on");
         assert_eq!(BTreeSet::from_iter(&payloads).len(), payloads.len(), "seed {seed}: one is taken twice");
+    }
+}
+
+/// The origin may have more messages than before by the time that the source returns, or fewer.
+#[test]
+fn a_source_takes_the_new_messages_of_an_origin_that_has_lost_its_last_ones() {
+    for (seed, retention, new) in [(1, "workqueue", 30), (2, "limits", 30), (3, "workqueue", 5), (4, "limits", 5)] {
+        let origin = named("O", &format!(r#"{{"subjects":["o.>"],"retention":"{retention}"}}"#));
+        let mut world = World::new(&origin, &named("S", r#"{"sources":[{"name":"O"}]}"#), seed);
+        let publish = |world: &mut World, numbers: std::ops::Range<u64>| {
+            numbers.for_each(|number| world.origin.publish("o.a", "", &number.to_string()));
+            world.run(0, false);
+        };
+        publish(&mut world, 0..20);
+        let synced = world.origin.disk.after_crash(CrashOutcome::Kept);
+        publish(&mut world, 20..40);
+        world.packets.clear();
+        world.acked.clear();
+        world.origin.disk = synced;
+        world.origin.crash(CrashOutcome::Kept);
+        world.copy.crash(CrashOutcome::Lost);
+        publish(&mut world, 40..40 + new);
+        let payloads: Vec<_> = world.copy.messages().iter().map(|message| text(&message.payload)).collect();
+        assert_eq!(payloads, Vec::from_iter((0..40 + new).map(|number| number.to_string())), "{retention}");
     }
 }
 

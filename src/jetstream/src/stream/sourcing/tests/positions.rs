@@ -14,6 +14,9 @@ message o 7 1 0 seven
 purge
 "#;
 
+/// The time of that message.
+const AT_SEVEN: &str = "O 2020-09-13T12:26:47Z";
+
 /// Where the consumers start that a stream requests after a script.
 fn starts(script: &str) -> Vec<String> {
     let said = run(&format!("{script}\npass 3s"));
@@ -66,7 +69,11 @@ publish s two"#;
 
 #[test]
 fn a_position_outlives_its_messages() {
-    assert_starts(EMPTIED, &["O 8"]);
+    assert_starts(EMPTIED, &[AT_SEVEN]);
+    for (delivered, asks_again) in [(7, false), (8, true)] {
+        let said = run(&format!("{EMPTIED}crash\npass 3s\naccept {delivered} 0 ident111"));
+        assert_eq!(said.contains(r#""opt_start_seq":8"#), asks_again, "{said}");
+    }
 }
 
 #[test]
@@ -99,8 +106,8 @@ fn without_a_record_the_messages_show_the_position_of_an_added_source() {
 #[test]
 fn a_full_disk_takes_a_position_back_as_far_as_its_messages() {
     let script = format!("{EMPTIED}hold\nmessage o 8 2 0 eight\nfull\nsync\nheal");
-    assert_eq!(starts(&script), ["O 8"]);
-    assert_eq!(starts(&format!("{script}\npublish s mine\ncrash")), ["O 8"]);
+    assert_eq!(starts(&script), [AT_SEVEN]);
+    assert_eq!(starts(&format!("{script}\npublish s mine\ncrash")), [AT_SEVEN]);
 }
 
 #[test]
