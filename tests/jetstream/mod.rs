@@ -16,6 +16,7 @@ mod player;
 mod replicated;
 mod script;
 mod settings;
+mod twins;
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
