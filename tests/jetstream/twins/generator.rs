@@ -213,7 +213,9 @@ impl Generator {
 
     fn get(&mut self) -> Operation {
         let filter = self.one(&FILTERS);
-        let mut body = match self.random.below(5) {
+        // Listed: "a read by time after a message that no consumer wants".
+        let has_times = self.profile != Profile::Queue;
+        let mut body = match self.random.below(if has_times { 5 } else { 3 }) {
             0 => json!({"seq": self.sequence()}),
             1 => json!({"last_by_subj": filter}),
             2 => json!({"next_by_subj": filter, "seq": self.sequence()}),
@@ -227,11 +229,13 @@ impl Generator {
         if self.percent(25) {
             // Listed: `multi_last` "up to a sequence that does not exist yet".
             let back = self.random.below(6);
-            body = self.one(&[
-                json!({}),
-                json!({"up_to_seq": format!("~last -{back}")}),
-                json!({"up_to_time": format!("~time {back} 0")}),
-            ]);
+            body = self.one(
+                &[
+                    json!({}),
+                    json!({"up_to_seq": format!("~last -{back}")}),
+                    json!({"up_to_time": format!("~time {back} 0")}),
+                ][..2 + usize::from(has_times)],
+            );
             body["multi_last"] = json!(self.one(&FILTER_PAIRS));
         } else if body["last_by_subj"].is_null() {
             self.maybe(60, &mut body, "batch", &[1, 2, 5, 50]);

@@ -143,7 +143,9 @@ impl<'a> Twin<'a> {
         let mut sequence = self.last_sequence + 1;
         while self.times.is_acknowledged(sequence) {
             let response = self.api("STREAM.MSG.GET", &json!({"seq": sequence}))?;
-            if response["error"].is_null() {
+            // Listed: "the times of an atomic batch in a cluster".
+            let is_in_batch = response["message"]["hdrs"].as_str().is_some_and(|it| it.contains("Nats-Batch-Id"));
+            if response["error"].is_null() && !(is_in_batch && self.is_clustered()) {
                 self.readable.push(sequence);
             }
             messages.push(response);
