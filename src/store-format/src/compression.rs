@@ -38,6 +38,11 @@ pub fn is_compressed(file: &[u8]) -> bool {
     file.len() > MAGIC.len() && file.starts_with(&MAGIC)
 }
 
+/// The length that a compressed block claims for its plain bytes, from the start of its file.
+pub fn plain_len(start: &[u8]) -> Option<u64> {
+    Cursor::new(start.strip_prefix(&MAGIC)?).uvarint("the original length").ok()
+}
+
 /// The compressed form of a block; `None` if the block is too short to have one.
 pub fn compress(block: &[u8]) -> Option<Vec<u8>> {
     let (body, checksum) = block.split_at_checked(block.len().checked_sub(CHECKSUM_LEN)?)?;

@@ -12,10 +12,11 @@
 //! | `o.dat` | [`consumer`] |
 //! | the state that replicas exchange | [`stream_state`] |
 //! | `high-water`, `block-stamps`, `message-ids`, `mark`, which are ours alone | [`high_water`], [`block_stamps`], [`message_ids`], [`snapshot`] |
-//! | `inventory`, `lengths/N`, which are ours too | [`inventory`], [`lengths`] |
+//! | `inventory`, `lengths/N`, `maps/N`, which are ours too | [`inventory`], [`lengths`], [`block_map`] |
 //! | `thw.db`, `sched.db`, `sources.db` | [`ttl`], [`schedule`], [`sources`] |
 
 pub mod block_file;
+pub mod block_map;
 pub mod block_stamps;
 pub mod checksum;
 pub mod chunk_table;

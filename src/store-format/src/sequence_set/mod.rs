@@ -55,6 +55,36 @@ impl SequenceSet {
         }
     }
 
+    /// The lowest sequence from `seq` on that it does not hold.
+    #[inline]
+    pub fn next_absent(&self, mut seq: u64) -> u64 {
+        while seq < u64::MAX && self.contains(seq) {
+            let (chunk, word, _) = place(seq);
+            seq = match self.partial.get(&chunk).and_then(|bitmap| bitmap.get(word)) {
+                Some(bits) => seq.saturating_add((bits >> (seq % 64)).trailing_ones().into()),
+                None => self
+                    .full
+                    .range(..=chunk)
+                    .next_back()
+                    .map_or(u64::MAX, |(_, last)| (last + 1).saturating_mul(CHUNK_LEN)),
+            };
+        }
+        seq
+    }
+
+    /// How many sequences both hold. It costs by the size of this one.
+    pub fn count_common(&self, other: &Self) -> u64 {
+        let in_run =
+            |(first, last): (&u64, &u64)| other.count_range(first * CHUNK_LEN, last * CHUNK_LEN + (CHUNK_LEN - 1));
+        let mut count: u64 = self.full.iter().map(in_run).sum();
+        for (chunk, own) in &self.partial {
+            let others = other.partial.get(chunk).or_else(|| other.is_full(*chunk).then_some(own));
+            let pairs = others.into_iter().flat_map(|others| own.iter().zip(others.iter()));
+            count += pairs.map(|(own, others)| u64::from((own & others).count_ones())).sum::<u64>();
+        }
+        count
+    }
+
     /// Whether it holds none of `first..=last`. May say no where only a neighbour within 2048 is held.
     #[inline]
     pub fn is_disjoint(&self, first: u64, last: u64) -> bool {
