@@ -525,6 +525,10 @@ impl Standalone {
         if let Some(at) = self.rest_if_idle(now, interval.min(REST_DELAY_MAX), is_checkpoint) {
             host.perform(Effect::MaintainAt(at));
         }
+        // A store that has failed does not sweep.
+        if let Some(at) = self.stream.store().cache_state().sweep_at.filter(|at| *at > now) {
+            host.perform(Effect::MaintainAt(at));
+        }
         let pause = if is_postponed { POSTPONEMENT } else { MAINTENANCE_PAUSE };
         host.perform(if has_more { Effect::MaintainAt(now + pause) } else { Effect::CheckpointAt(now + interval) });
         None

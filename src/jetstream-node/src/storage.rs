@@ -97,6 +97,7 @@ impl Storage {
             checkpoint_interval: Some(self.checkpoint_interval),
             record_len_max: if is_local { MEMORY_RECORD_LEN_MAX } else { usual.record_len_max },
             block_len: self.block_len.unwrap_or(usual.block_len),
+            window_len: self.block_len.map_or(usual.window_len, |len| len / 16),
             ..usual
         }
     }

@@ -261,9 +261,9 @@ impl StreamStore for LeaderStore {
         fn next_removed(&mut self) -> Option<RemovedMessage>;
         fn set_reports_removed(&mut self, reports_removed: bool);
         fn drop_caches(&mut self);
-        fn end_read_run(&mut self);
         fn hold_messages(&mut self) -> Result<HeldMessages>;
         fn keep_next_block(&mut self, held: &HeldMessages);
+        ref fn cache_state(&self) -> store::CacheState;
         ref fn is_stored(&self, seq: u64) -> bool;
         ref fn schedules(&self) -> Schedules;
         ref fn deleted(&self) -> SequenceSet;

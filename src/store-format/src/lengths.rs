@@ -25,14 +25,14 @@ use crate::FormatError;
 use crate::checksum::{CHECKSUM_LEN, Checksum, Hasher};
 use crate::cipher::AssetKey;
 use crate::cursor::{Cursor, put_counted, put_uvarint};
-use crate::record::{FIXED_LEN, HAS_HEADERS, RECORD_LEN_MIN, Record};
+use crate::record::{FIXED_LEN, HAS_HEADERS};
 
 const HEAD: &[u8] = b"NRLS\x01";
 const RUN_RECORDS_MAX: usize = 64;
 const SUBJECT_LEN_AT: usize = FIXED_LEN - 2;
 
 /// The lengths of the subjects and headers in one block.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Lengths {
     runs: Vec<u8>,
 }
@@ -43,6 +43,11 @@ type Correction = (usize, Vec<u8>);
 impl Lengths {
     /// Takes the lengths from the plain bytes of a block that is known to be intact.
     pub fn of(plain: &[u8]) -> Self {
+        Self::of_part(0, plain)
+    }
+
+    /// The same for the records from an offset of the block on.
+    pub fn of_part(offset: usize, plain: &[u8]) -> Self {
         let mut runs = Vec::new();
         let mut lengths = Vec::new();
         let mut at = 0;
@@ -52,23 +57,38 @@ impl Lengths {
             lengths.clear();
             for _ in 0..RUN_RECORDS_MAX {
                 let rest = plain.get(at..).unwrap_or_default();
-                let (Ok((record, len)), Some((word, _, checksum))) = (Record::frame(rest), outline(rest)) else {
-                    break;
-                };
-                identity = identify(identity, word, checksum);
-                put_uvarint(&mut lengths, record.subject.len() as u64);
-                if word & HAS_HEADERS != 0 {
-                    put_uvarint(&mut lengths, record.headers.len() as u64);
+                let Some((word, body, checksum)) = outline(rest) else { break };
+                let Some((&[.., low, high], contents)) = body.split_first_chunk::<FIXED_LEN>() else { break };
+                let subject_len = u16::from_le_bytes([low, high]);
+                if word & HAS_HEADERS == 0 {
+                    put_uvarint(&mut lengths, subject_len.into());
+                } else {
+                    let Some(field) = contents.get(usize::from(subject_len)..).and_then(<[u8]>::first_chunk) else {
+                        break;
+                    };
+                    put_uvarint(&mut lengths, subject_len.into());
+                    put_uvarint(&mut lengths, u32::from_le_bytes(*field).into());
                 }
-                at += len;
+                identity = identify(identity, word, checksum);
+                at += body.len() + CHECKSUM_LEN;
             }
             if at == start {
                 return Self { runs };
             }
-            put_uvarint(&mut runs, start as u64);
+            put_uvarint(&mut runs, (offset + start) as u64);
             runs.extend_from_slice(&identity.to_le_bytes());
             put_counted(&mut runs, &lengths);
         }
+    }
+
+    /// Adds those of another part of the block.
+    pub fn extend(&mut self, other: &Self) {
+        self.runs.extend_from_slice(&other.runs);
+    }
+
+    /// About how long the file is.
+    pub fn encoded_len(&self) -> usize {
+        self.runs.len()
     }
 
     /// Corrects the lengths in the plain bytes of a block. Returns whether any was wrong.
@@ -112,27 +132,6 @@ impl Lengths {
         let runs = if *is_sealed == 0 { runs.to_vec() } else { key?.unseal(runs).ok()? };
         Some(Self { runs })
     }
-}
-
-/// A hash of the lengths of the records that start in the first `span` bytes, as far as `bytes` has them.
-///
-/// It lets a reader of a single record check a piece of a block against what the piece was when the block was verified.
-pub fn summary(bytes: &[u8], span: usize) -> u32 {
-    let mut at = 0;
-    let mut hash = 0;
-    while at < span
-        && let Some(rest) = bytes.get(at..)
-        && let Some(word) = rest.first_chunk().map(|word| u32::from_le_bytes(*word))
-        && let Some(subject_len) = rest.get(SUBJECT_LEN_AT..).and_then(<[u8]>::first_chunk)
-        && (word & !HAS_HEADERS) as usize >= RECORD_LEN_MIN
-    {
-        let subject_len = u16::from_le_bytes(*subject_len);
-        let field = rest.get(FIXED_LEN + usize::from(subject_len)..).and_then(<[u8]>::first_chunk);
-        let headers_len = field.filter(|_| word & HAS_HEADERS != 0).map_or(0, |field| u32::from_le_bytes(*field));
-        hash = mix(hash, (u64::from(headers_len) << 16) | u64::from(subject_len));
-        at += (word & !HAS_HEADERS) as usize;
-    }
-    (hash >> 32) as u32
 }
 
 /// Returns the identity of the records from `at` on, and where their lengths differ from `lengths`.
@@ -182,7 +181,7 @@ mod tests {
 
     use super::*;
     use crate::cipher::Cipher;
-    use crate::record::RecordKind;
+    use crate::record::{Record, RecordKind};
 
     /// A block of these sequences, and the positions of the bytes of its lengths.
     fn block(seqs: std::ops::RangeInclusive<u64>, subject: &[u8], payload: &[u8]) -> (Vec<u8>, Vec<usize>) {
@@ -199,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn every_bit_of_every_length_is_restored_and_changes_the_summary() {
+    fn every_bit_of_every_length_is_restored() {
         let (plain, places) = block(1..=70, b"orders.17", b"payload");
         let (lengths, mut all_flipped) = (Lengths::of(&plain), plain.clone());
         assert!(!lengths.restore(&mut plain.clone()));
@@ -207,7 +206,6 @@ mod tests {
             let mut damaged = plain.clone();
             damaged[at] ^= 1 << bit;
             all_flipped[at] ^= 1 << bit;
-            assert_ne!(summary(&damaged, usize::MAX), summary(&plain, usize::MAX), "byte {at}, bit {bit}");
             assert!(lengths.restore(&mut damaged) && damaged == plain, "byte {at}, bit {bit}");
         }
         assert!(lengths.restore(&mut all_flipped) && all_flipped == plain);

@@ -19,6 +19,10 @@ pub const FILE_LEN_MAX: u64 = 1 << 30;
 /// Stamps of more blocks than any store has are not read.
 pub const BLOCK_STAMPS_LEN_MAX: u64 = 64 << 20;
 
+/// The file of lengths with this number, which no block has, continues that of the last block. It stays short, so that a quiet
+/// stream does not write all lengths of that block again for each message.
+pub const LAST_LENGTHS: u64 = 0;
+
 /// Where the files of a stream are.
 #[derive(Clone, Copy, Debug)]
 pub struct StreamFiles<'a> {
@@ -127,6 +131,7 @@ impl StreamFiles<'_> {
 
     /// Corrects damaged lengths in the plain bytes of a block. Returns whether there were any.
     pub fn restore_lengths(&self, number: u64, key: Option<&AssetKey>, plain: &mut [u8]) -> bool {
-        self.read_lengths(number, key).is_some_and(|lengths| lengths.restore(plain))
+        let restore = |number| self.read_lengths(number, key).is_some_and(|lengths| lengths.restore(plain));
+        [number, LAST_LENGTHS].map(restore).contains(&true)
     }
 }

@@ -19,6 +19,8 @@ pub const HIGH_WATER: &str = "high-water";
 pub const BLOCK_STAMPS: &str = "block-stamps";
 /// The directory of the second copies of lengths, in that of ours for the stream.
 pub const LENGTHS: &str = "lengths";
+/// The directory with a map for each block, see [`store_format::block_map`].
+pub const MAPS: &str = "maps";
 /// The directory of damaged blocks, in that of ours for the stream.
 pub const QUARANTINE: &str = "quarantine";
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 use store_format::record::{RECORD_LEN_MAX, encoded_len};
 use store_scan::consumer::Durability;
 
+use crate::cache_budget::CacheBudget;
 use crate::error::{Refusal, Result};
 use crate::message::{NewMessage, header_value};
 
@@ -34,6 +35,10 @@ pub struct StoreConfig {
     pub record_len_max: usize,
     /// How many bytes of blocks that can be read again may stay in memory.
     pub cache_len_max: usize,
+    /// The same limit for all stores together.
+    pub cache_budget: &'static CacheBudget,
+    /// The most that is read of a block at once, unless all of it is needed.
+    pub window_len: usize,
     /// How long after the last time [`crate::BlockStore::maintain`] writes the state, if something has changed; `None`
     /// for never. It bounds what is read after a kill.
     pub checkpoint_interval: Option<Duration>,
@@ -118,7 +123,9 @@ const BLOCK_LEN_MEDIUM: usize = 4 << 20;
 const BLOCK_LEN_MIN: usize = 32_000;
 /// The largest block of an encrypted stream.
 const BLOCK_LEN_MAX_ENCRYPTED: usize = 2 << 20;
-/// Cached blocks of one stream.
+/// Linux reads ahead by as much.
+const WINDOW_LEN: usize = 128 << 10;
+/// The cache of one stream.
 const CACHE_LEN_MAX: usize = 32 << 20;
 
 /// How often the state is written.
@@ -141,6 +148,8 @@ impl StoreConfig {
             durability: Durability::Synced,
             record_len_max: RECORD_LEN_MAX,
             cache_len_max: CACHE_LEN_MAX,
+            cache_budget: CacheBudget::of_process(),
+            window_len: WINDOW_LEN,
             checkpoint_interval: Some(CHECKPOINT_INTERVAL),
             high_water_interval: HIGH_WATER_INTERVAL,
         }

@@ -276,7 +276,13 @@ pub(crate) fn location(disk: &SimDisk, cipher: Option<Cipher>) -> StoreLocation 
 }
 
 pub(crate) fn plain() -> StoreConfig {
-    StoreConfig { block_len: 260, cache_len_max: 500, high_water_interval: 3, ..StoreConfig::new("CRASH") }
+    StoreConfig {
+        block_len: 260,
+        window_len: 96,
+        cache_len_max: 500,
+        high_water_interval: 3,
+        ..StoreConfig::new("CRASH")
+    }
 }
 
 /// Crashes at every operation of one run and checks each outcome.

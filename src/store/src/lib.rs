@@ -19,6 +19,7 @@
 mod agreement_tests;
 mod block_write;
 mod blocks;
+mod cache_budget;
 mod config;
 mod consumer;
 mod consumer_store;
@@ -62,8 +63,10 @@ mod usage;
 
 pub use blocks::held_messages::{HeldMessages, StoreAccess};
 pub use blocks::{
-    Backing, BlockStore, CountSteps, Hold, MessageReader, NoBacking, ScrubStep, Searched, SideFiles, supersedes,
+    Backing, BlockStore, CacheState, CountSteps, Hold, MessageReader, NoBacking, STEP_LEN, ScrubStep, Searched,
+    SideFiles, supersedes,
 };
+pub use cache_budget::CacheBudget;
 pub use config::{Limits, Occupancy, StoreConfig};
 pub use consumer::{ConsumerLocation, FileConsumerStore, MemoryConsumerStore, StateWrite};
 pub use consumer_store::{ConsumerStore, LastActive};

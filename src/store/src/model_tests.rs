@@ -347,6 +347,7 @@ fn configs() -> Vec<(&'static str, StoreConfig, Option<Cipher>)> {
     let plain = StoreConfig {
         block_len: 300,
         cache_len_max: 600,
+        window_len: 96,
         checkpoint_interval: Some(Duration::from_secs(5)),
         high_water_interval: 7,
         ..StoreConfig::new("MODEL")
@@ -443,10 +444,10 @@ fn the_file_store_does_what_the_model_does_and_keeps_it_over_restarts() {
     eprintln!("a model: {count} runs of {STEPS} random changes, fewer where there is a cipher");
 }
 
-/// Most blocks are out of memory, with only the places of their messages known, when messages are looked for and taken out.
+/// Most blocks are out of memory, and are read by their maps, when messages are looked for and taken out.
 #[test]
 fn a_store_larger_than_its_cache_does_what_the_model_does() {
-    let config = StoreConfig { block_len: 1500, cache_len_max: 12_000, ..StoreConfig::new("MODEL") };
+    let config = StoreConfig { block_len: 6000, window_len: 4000, cache_len_max: 5000, ..StoreConfig::new("MODEL") };
     let limited = Limits { msgs_per_subject_max: Some(90), ..Limits::default() };
     for (seed, limits) in [(0, Limits::default()), (1, limited)] {
         let (mut rng, mut model) = (Rng::seeded(seed), Model::default());
@@ -457,7 +458,6 @@ fn a_store_larger_than_its_cache_does_what_the_model_does() {
         for step in 0..600 {
             append(&mut store, &mut model, &mut rng, Timestamp::from_nanos(step * SECOND));
         }
-        // After the first search by subject, the store keeps the hashes of subjects.
         compare(&mut store, &model, &mut rng);
         for step in 600..800 {
             let now = Timestamp::from_nanos(step * SECOND);

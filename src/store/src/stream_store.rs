@@ -8,7 +8,7 @@ use store_format::sources::{SourceEntry, Sources};
 use store_scan::filter::Filter;
 
 use crate::blocks::held_messages::HeldMessages;
-use crate::blocks::{Backing, BlockStore, CountSteps, ScrubStep, Searched};
+use crate::blocks::{Backing, BlockStore, CacheState, CountSteps, ScrubStep, Searched};
 use crate::config::{Occupancy, StoreConfig};
 use crate::error::Result;
 use crate::ledger::Position;
@@ -45,9 +45,8 @@ macro_rules! stream_store {
             /// Whether a message exists and is not known to be damaged, durable or not. It reads no block.
             fn is_stored(&self, seq: u64) -> bool;
 
-            /// Notes that the next read does not continue the last one, even if it is close. So it loads no whole block if the
-            /// message can be read alone.
-            fn end_read_run(&mut self);
+            /// How much has been read, and when maintenance could free memory.
+            fn cache_state(&self) -> CacheState;
 
             /// Holds the messages that are durable now, for a backup.
             ///
@@ -152,8 +151,8 @@ macro_rules! stream_store {
                 held.keep_next(self);
             }
 
-            fn end_read_run(&mut self) {
-                self.reader().end_read_run();
+            fn cache_state(&self) -> CacheState {
+                self.catalog().cache_state()
             }
 
             $(fn $name(&mut self $(, $arg: $kind)*) $(-> $result)? {

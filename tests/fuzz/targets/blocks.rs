@@ -1,9 +1,10 @@
 //! Block files of a store: records, and the compression round them.
 
+use store_format::block_map::{BlockMap, Placed, Span};
 use store_format::checksum::Hasher;
 use store_format::chunk_table::ChunkTable;
 use store_format::compression;
-use store_format::lengths::{Lengths, summary};
+use store_format::lengths::Lengths;
 use store_format::record::{Record, RecordFault};
 use store_format::scan::{BlockPart, Scanner};
 
@@ -70,7 +71,7 @@ pub fn run_lengths(input: &[u8]) {
     else {
         return;
     };
-    let _ = (Lengths::decode(input, &hasher(), None), summary(block, usize::MAX));
+    let _ = Lengths::decode(input, &hasher(), None);
     let summed = [b"NRLS\x01\x00".as_slice(), runs].concat();
     let file = [summed.as_slice(), &hasher().checksum(&[&summed])].concat();
     Lengths::decode(&file, &hasher(), None).expect("its checksum is right").restore(&mut block.to_vec());
@@ -79,6 +80,23 @@ pub fn run_lengths(input: &[u8]) {
     if Record::frame(block).is_ok() {
         changed[20] ^= 1;
         assert!(lengths.restore(&mut changed) && changed == block, "a length comes back");
+    }
+}
+
+/// Reads the input as each part of a map. Its words are also the subjects of a block, whose map must find each of them.
+pub fn run_block_map(input: &[u8]) {
+    let _ = BlockMap::decode(input, None);
+    let subjects = Vec::from_iter(input.split(|byte| *byte == b' ').take(600));
+    let message_at =
+        |place: usize| Placed { seq: 1 + 3 * place as u64, offset: 8 * place as u32, subject: subjects[place] };
+    let file = BlockMap::encode(&vec![1; 8 * subjects.len()], subjects.len(), message_at, 20, None).expect("messages");
+    let map = BlockMap::decode(&file, None).expect("it is intact");
+    let _ = (Span::decode(input, &map), map.candidates(input, b""), map.open_part(0, input.to_vec(), None));
+    let read = |part| map.open_part(part, file[map.range_of(part)?].to_vec(), None);
+    assert!(read(Span::PART).and_then(|spans| Span::decode(&spans, &map)).is_some());
+    for Placed { seq, subject, .. } in (0..subjects.len()).map(message_at) {
+        let page = read(map.part_of(subject)).expect("it is intact");
+        assert!(map.candidates(&page, subject).is_none_or(|seqs| seqs.contains(&seq)), "a message is hidden");
     }
 }
 

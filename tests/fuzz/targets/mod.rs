@@ -73,6 +73,7 @@ pub const TARGETS: &[Target] = &[
     Target { name: "manifest", run: operations::run_manifest, words: operations::WORDS },
     Target { name: "backup", run: backups::run, words: &[] },
     Target { name: "block", run: blocks::run_block, words: &[] },
+    Target { name: "block_map", run: blocks::run_block_map, words: &[] },
     Target { name: "lengths", run: blocks::run_lengths, words: &[] },
     Target { name: "compression", run: blocks::run_compression, words: &[] },
     Target { name: "index", run: state_files::run_index, words: &[] },

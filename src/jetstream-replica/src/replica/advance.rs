@@ -54,7 +54,7 @@ impl StreamReplica {
         let delivered = self.lead(was_holding, context)?;
         let mut has_changed = self.drain(servers, context)?;
         self.review_lag(servers, context);
-        self.record_term(context.now.mono);
+        self.record_activity(context.now.mono);
         // Last, because any read may have found damage.
         has_changed |= self.sync_stores(servers, context.now.mono);
         if let Some(leader) = self.contents.leader() {

@@ -22,6 +22,8 @@ const PURGED_DELAY: Duration = Duration::from_mins(5);
 #[derive(Debug, Default)]
 pub(super) struct MaintenancePace {
     is_asked: bool,
+    /// The low bits of what the store had read at the last step. Reads fill its cache without any entry.
+    read_len: u32,
     /// The term of the last step. An election fills buffers, also if no entry with changes follows.
     term: raft_group::Term,
     /// Bytes of entries since the store was last written and asked whether a snapshot is due.
@@ -86,10 +88,12 @@ impl StreamReplica {
         Ok(wait.min().map_or(Maintenance::Done, |wait| Maintenance::At(now.wall + wait)))
     }
 
-    /// Has the buffers of an election freed.
-    pub(super) fn record_term(&mut self, now: Moment) {
+    /// Has the buffers of an election or of reads freed.
+    pub(super) fn record_activity(&mut self, now: Moment) {
         let term = self.group().map_or(0, raft_group::RaftGroup::term);
-        if std::mem::replace(&mut self.maintenance.term, term) != term {
+        let read_len = self.applied().map_or(0, |applied| applied.store().cache_state().read_len as u32);
+        let has_read = std::mem::replace(&mut self.maintenance.read_len, read_len) != read_len;
+        if std::mem::replace(&mut self.maintenance.term, term) != term || has_read {
             self.maintenance.ask(&mut self.outputs);
             self.maintenance.rest_at = Some(now + REST_DELAY);
         }

@@ -150,6 +150,7 @@ impl ReplicaSettings {
         let durability = if self.raft.syncs_entries { Durability::Synced } else { Durability::Written };
         let mut local = store_config(&spec.config, self.is_encrypted, durability);
         local.block_len = self.block_len.unwrap_or(local.block_len);
+        local.window_len = self.block_len.map_or(local.window_len, |len| len / 16);
         let directory = self.directory.clone();
         let account = spec.account.clone();
         ReplicaFiles { directory, account, created: spec.created, storage: spec.config.storage, local }

@@ -68,6 +68,7 @@ fn local_config(config: &StreamConfig, server: usize) -> StoreConfig {
     StoreConfig {
         block_len: [900, 400, 2500][server],
         cache_len_max: 3000,
+        window_len: 200,
         ..store_config(config, false, Durability::Synced)
     }
 }

@@ -49,7 +49,12 @@ impl Case {
 
     pub(crate) fn local(&self) -> StoreConfig {
         let cache_len_max = if self.seed.is_multiple_of(2) { 600 } else { 1 << 20 };
-        StoreConfig { block_len: 450, cache_len_max, ..store_config(&self.models[0].config, false, Durability::Synced) }
+        StoreConfig {
+            block_len: 450,
+            window_len: 150,
+            cache_len_max,
+            ..store_config(&self.models[0].config, false, Durability::Synced)
+        }
     }
 
     /// A new replica with its first snapshot.
@@ -182,11 +187,16 @@ fn crash_everywhere(cases: impl Iterator<Item = Case>) {
                 // The start after the crash, and what follows, is cut too.
                 let (disk, rng, mut snapshotted) =
                     (disk.after_crash(outcome), &mut Rng::seeded(point + place), snapshotted);
-                disk.crash_at(disk.changes() + 1 + rng.below(30));
+                let crash = disk.changes() + 1 + rng.below(30);
+                disk.crash_at(crash);
                 if let Ok(mut applied) = case.open(&disk) {
                     assert!((snapshotted..=reached).contains(&applied.last().index));
                     if !disk.is_crashed() {
+                        // Its reads write the maps of blocks.
+                        let left = crash - disk.changes();
+                        disk.crash_at(u64::MAX);
                         case.check(&mut applied);
+                        disk.crash_at(disk.changes() + left);
                     }
                     let _ = case.run(&mut applied, rng, &mut snapshotted, false);
                 } else {

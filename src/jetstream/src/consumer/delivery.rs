@@ -190,9 +190,6 @@ impl Consumer {
                 self.redelivery.remove(seq);
                 return Ok(Found::Gone);
             }
-            if self.keys.is_some() {
-                upstream.store.end_read_run();
-            }
             if upstream.store.load_seq_into(seq, message)? {
                 return Ok(Found::Message { count: deliveries(self.store.state(), seq) + 1 });
             }

@@ -171,7 +171,7 @@ impl KeyOrder {
         }
         self.start_pass(Pass { read_to: lowest.unwrap_or(scan), counts_to: scan, for_key: None });
         for (head, _) in heads(state) {
-            let stays = match load_alone(lent.stream, head, &mut self.loaded)? {
+            let stays = match lent.stream.load_seq_into(head, &mut self.loaded)? {
                 true => state.pending.contains_key(&head) || lent.settings.matches(&self.loaded.subject),
                 false => lent.stream.is_being_fetched(head),
             };
@@ -233,7 +233,7 @@ impl KeyOrder {
     pub(super) fn find_next(&mut self, lent: &mut Lent<'_>, message: &mut StoredMessage) -> Result<Found> {
         let found = match self.ready.peek(lent.stream.config().is_compressed) {
             _ if self.opened_at.is_some() => Found::Held,
-            Some(head) if load_alone(lent.stream, head, message)? => Found::Message { count: 1 },
+            Some(head) if lent.stream.load_seq_into(head, message)? => Found::Message { count: 1 },
             Some(head) => {
                 self.end_later(head, End::Gone);
                 Found::Gone
@@ -530,7 +530,7 @@ fn search(
     while !filters.is_empty()
         && let Some(seq) = lent.stream.first_match(&filters, from, to)?
     {
-        if load_alone(lent.stream, seq, loaded)?
+        if lent.stream.load_seq_into(seq, loaded)?
             && lent.settings.matches(&loaded.subject)
             && *key_of(by, &loaded.subject) == *name
         {
@@ -539,15 +539,6 @@ fn search(
         from = seq + 1;
     }
     Ok(None)
-}
-
-/// Loads a message without its block, unless that is cached. The heads are anywhere in the stream; two that happen to be close
-/// would look like the start of a run to the store.
-fn load_alone(stream: &mut dyn StreamStore, seq: u64, message: &mut StoredMessage) -> Result<bool> {
-    stream.end_read_run();
-    let loaded = stream.load_seq_into(seq, message);
-    stream.end_read_run();
-    loaded
 }
 
 fn record_end(store: &mut dyn ConsumerStore, change: SwitchChange) -> Result<Position> {

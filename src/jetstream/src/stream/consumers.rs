@@ -196,8 +196,6 @@ impl Stream {
         if self.config.retention == RetentionPolicy::Limits || self.consumers.has_absent {
             return;
         }
-        // Acknowledgements come in any order. The removal loads the block if that is worth it.
-        self.store.end_read_run();
         let schedules = &self.publishing.schedules;
         let reads_message = self.consumers.set.reads_subjects() || schedules.scan.is_some();
         // Without the subject, the filters cannot say who needs the message. One that cannot be read therefore stays.

@@ -127,7 +127,7 @@ impl<B: Backing> BlockStore<B> {
     /// Makes sure that the last block can take `len` more bytes, with a new block if need be.
     pub(super) fn prepare_tail(&mut self, len: usize) -> Result<()> {
         let index = self.catalog.last_index();
-        self.ensure_loaded(index)?;
+        self.reader().ensure_appendable()?;
         let Some(block) = self.catalog.blocks().get(index) else { return Ok(()) };
         let used = block.raw_len.unwrap_or(0);
         let is_full = used > 0 && used.saturating_add(len) > self.config.block_len;
@@ -148,9 +148,16 @@ impl<B: Backing> BlockStore<B> {
     pub(super) fn rotate(&mut self) -> Result<()> {
         let Some(full) = self.catalog.blocks().back().map(|block| block.number) else { return Ok(()) };
         self.write_tail()?;
-        super::keep_tail_lengths(&self.catalog, &mut self.backing);
+        if self.catalog.blocks().back().is_some_and(|block| block.end.is_some()) {
+            // A full block needs a map of all its messages.
+            self.ensure_loaded(self.catalog.last_index())?;
+        }
+        super::keep_tail_lengths(&self.catalog, &mut self.backing, true);
         let next = create_next(&mut self.backing, full + 1, self.config.durability == Durability::Written)?;
-        self.catalog.add_block(next, &self.config, &self.ledger, B::IS_VOLATILE);
+        self.catalog.add_block(next, &self.config, B::IS_VOLATILE);
+        if !B::IS_VOLATILE {
+            self.reader().make_room_for_block();
+        }
         self.pending.unsealed.push_back(full);
         Ok(())
     }
@@ -160,10 +167,7 @@ impl<B: Backing> BlockStore<B> {
         if B::IS_VOLATILE {
             return Ok(());
         }
-        let content = self.catalog.tail();
-        // A content that is not in memory has been written.
-        let Some(content) = content else { return Ok(()) };
-        let unwritten = content.bytes().get(self.backing.written_len()..).unwrap_or_default();
+        let unwritten = self.catalog.unwritten_bytes(self.backing.written_len());
         self.backing.write(unwritten, self.config.durability == Durability::Written)
     }
 

@@ -11,6 +11,7 @@ use store_format::sources::Sources;
 use store_format::ttl::Expiries;
 
 use crate::error::Result;
+use crate::file::MapFiles;
 use crate::location::StoreLocation;
 use crate::snapshot_write::SnapshotWrite;
 use crate::sync_request::SyncRequest;
@@ -65,12 +66,10 @@ pub trait Backing: std::fmt::Debug + Send + 'static {
     /// The disk fails, or the block is not there.
     fn read_block(&mut self, number: u64, buffer: Option<Vec<u8>>) -> Result<BlockFile>;
 
-    /// Some of the plain bytes of a block, without reading all of it; `None` if that cannot be done. There may be fewer
-    /// than asked for at its end.
-    ///
-    /// # Errors
-    /// The disk fails, or the block is not there.
-    fn read_part(&mut self, number: u64, offset: u64, len: usize) -> Result<Option<Vec<u8>>>;
+    /// The means to read parts of blocks; `None` if there are no files.
+    fn maps(&mut self) -> Option<MapFiles<'_>> {
+        None
+    }
 
     /// Puts other bytes in the place of a block, durable on return, so that a crash leaves the old or the new ones.
     ///
@@ -187,7 +186,9 @@ pub trait Backing: std::fmt::Debug + Send + 'static {
 
     /// Keeps a second copy of the lengths in the written part of the current block, which the checksums of its records do not
     /// cover. It does not wait for the device, and does nothing if the block has not changed.
-    fn keep_tail_lengths(&mut self, _plain: &[u8]) {}
+    ///
+    /// `plain` begins at byte `offset` of the block. `is_final`: later calls will not have these bytes.
+    fn keep_tail_lengths(&mut self, _offset: usize, _plain: &[u8], _is_final: bool) {}
 
     /// The same for any block, unless its copy is up to date.
     fn renew_lengths(&self, _number: u64, _plain: &[u8]) {}
@@ -296,10 +297,6 @@ impl Backing for NoBacking {
 
     fn read_block(&mut self, _number: u64, _buffer: Option<Vec<u8>>) -> Result<BlockFile> {
         Ok(BlockFile::default())
-    }
-
-    fn read_part(&mut self, _number: u64, _offset: u64, _len: usize) -> Result<Option<Vec<u8>>> {
-        Ok(None)
     }
 
     fn replace_block(&mut self, _number: u64, _bytes: &[u8]) -> Result<()> {

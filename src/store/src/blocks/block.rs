@@ -2,12 +2,14 @@
 
 use clock::Timestamp;
 use store_format::SequenceSet;
+use store_format::block_map::Identity;
 use store_format::index::IndexBlock;
+use store_format::record::Record;
 use store_scan::block_scan::Edge;
 
 use super::content::{Content, Parsed};
-use super::places::Places;
 use super::subject_counts::SubjectCounts;
+use super::windows::{Piece, Windows};
 
 /// One block of a store.
 #[derive(Debug)]
@@ -29,15 +31,41 @@ pub(crate) struct Block {
     pub(crate) schedules: u64,
     /// Whether it holds bytes that are no record, which must not be rewritten.
     pub(crate) is_damaged: bool,
+    /// All of it. The next three fields exist only without this.
     pub(crate) content: Option<Content>,
-    /// Where its messages are, while the content is not in memory.
-    pub(crate) places: Option<Box<Places>>,
+    pub(crate) windows: Option<Box<Windows>>,
+    /// In the last block: what follows the part that its map describes.
+    pub(crate) end: Option<Box<End>>,
+    /// In a full block that has been read: the messages whose records it has, live or not.
+    pub(super) records: Option<Box<SequenceSet>>,
+    pub(super) spent: SpentTombstones,
+    /// Whether it had a map when that was last looked for.
+    pub(super) is_mapped: bool,
+    /// How often the last message of a subject was searched in it.
+    pub(super) last_searches: u8,
     /// Exists after a count has read the full block, see [`Block::subject_counts`].
     pub(super) counted: Option<Box<SubjectCounts>>,
     /// Whether the last message of each subject that ends here is known. The written state does not record it.
     pub(crate) are_lasts_known: bool,
     /// When the content was last used, in uses.
     pub(crate) used_at: u64,
+}
+
+/// The records at the end of the last block, to which the next ones are appended.
+#[derive(Debug)]
+pub(crate) struct End {
+    /// The bytes before them, and the last sequence there.
+    pub(crate) head: Identity,
+    pub(crate) after: Edge,
+    pub(crate) content: Content,
+}
+
+/// The tombstones of a block whose messages have no record in any other file.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct SpentTombstones {
+    pub(super) count: u64,
+    /// At that count: the known bytes of the blocks up to this one, and the number of retired blocks.
+    pub(super) files: (usize, usize),
 }
 
 impl Block {
@@ -60,7 +88,12 @@ impl Block {
             schedules: 0,
             is_damaged: false,
             content: Some(content),
-            places: None,
+            windows: None,
+            end: None,
+            records: None,
+            spent: SpentTombstones::default(),
+            is_mapped: false,
+            last_searches: 0,
             counted: None,
             are_lasts_known: true,
             used_at: 0,
@@ -81,7 +114,12 @@ impl Block {
             schedules: entry.schedules,
             is_damaged: false,
             content: None,
-            places: None,
+            windows: None,
+            end: None,
+            records: None,
+            spent: SpentTombstones::default(),
+            is_mapped: false,
+            last_searches: 0,
             counted: None,
             are_lasts_known: false,
             used_at: 0,
@@ -161,6 +199,7 @@ impl Block {
     /// Makes the block end with `last`, above which nothing in it is live.
     pub(crate) fn go_back_to(&mut self, last: Edge) {
         self.counted = None;
+        self.spent = SpentTombstones::default();
         if self.is_empty() {
             self.first = Edge { seq: last.seq + 1, time: Timestamp::EPOCH };
             self.deleted = SequenceSet::new();
@@ -222,38 +261,112 @@ impl Block {
         self.content.as_ref().filter(|_| !self.is_damaged).map(Content::bytes)
     }
 
-    /// Drops the content but for where messages are, and what their subjects look like if `has_subjects`. Returns its memory.
-    pub(crate) fn unload(&mut self, has_subjects: bool) -> Option<Vec<u8>> {
+    /// Drops the content of a full block. Returns its memory.
+    pub(crate) fn unload(&mut self) -> Option<Vec<u8>> {
         let content = self.content.take()?;
-        self.places = content.places(has_subjects).map(Box::new);
+        self.records = Some(Box::new(content.seqs()));
         Some(content.into_bytes())
     }
 
-    /// Removes a live message from the catalog. The content must be in memory.
-    pub(crate) fn remove(&mut self, seq: u64, len: u64) {
-        let content = self.content.take();
-        let next = |deleted: &SequenceSet| {
-            let content = content.as_ref()?;
-            let slot = content.next_live(seq + 1, deleted)?;
-            let time = content.record(slot).map_or(Timestamp::EPOCH, |record| record.timestamp);
-            Some(Edge { seq: slot.seq, time })
-        };
-        self.take_off(seq, len, next);
-        self.content = content;
-        if let Some(content) = &mut self.content {
-            content.forget(seq);
+    /// Drops the content of the last block, which is written and intact, so that appends do not need it again.
+    pub(super) fn begin_end(&mut self) {
+        let head = self.content.take().and_then(|content| Identity::of(content.bytes()));
+        self.end = head.map(|head| Box::new(End { head, after: self.last, content: Content::default() }));
+    }
+
+    /// The records that are in memory up to the end of the block, with their offset.
+    #[inline]
+    pub(crate) fn appended(&self) -> Option<(usize, &Content)> {
+        let end = || self.end.as_ref().map(|end| (end.head.len as usize, &end.content));
+        self.content.as_ref().map(|content| (0, content)).or_else(end)
+    }
+
+    #[inline]
+    pub(super) fn appended_mut(&mut self) -> Option<&mut Content> {
+        self.content.as_mut().or_else(|| self.end.as_mut().map(|end| &mut end.content))
+    }
+
+    /// Makes the messages of [`Block::appended`] findable by subject.
+    pub(super) fn index_subjects(&mut self) {
+        let Self { content, end, first, last, deleted, .. } = self;
+        if let Some(content) = content.as_mut().or(end.as_mut().map(|end| &mut end.content)) {
+            content.index_subjects(|seq| (first.seq..=last.seq).contains(&seq) && !deleted.contains(seq));
         }
     }
 
-    /// Removes a live message from the catalog; `next` says which live one follows it in the block.
-    pub(super) fn take_off(&mut self, seq: u64, len: u64, next: impl FnOnce(&SequenceSet) -> Option<Edge>) {
+    /// What is in memory around a sequence.
+    #[inline]
+    pub(crate) fn piece(&self, seq: u64) -> Option<Piece<'_>> {
+        match (&self.content, &self.end) {
+            (Some(content), _) => Some(Piece { content, from: 0, to: u64::MAX }),
+            (None, Some(end)) if seq > end.after.seq => {
+                Some(Piece { content: &end.content, from: end.after.seq + 1, to: u64::MAX })
+            }
+            (None, _) => self.windows.as_ref()?.piece(seq),
+        }
+    }
+
+    /// Notes a use of [`Block::piece`]. Returns whether there is one.
+    #[inline]
+    pub(super) fn touch(&mut self, seq: u64, now: u64) -> bool {
+        self.used_at = now;
+        self.content.is_some()
+            || self.end.as_ref().is_some_and(|end| seq > end.after.seq)
+            || self.windows.as_mut().is_some_and(|windows| windows.touch(seq, now))
+    }
+
+    /// The record of a message, if it is in memory.
+    #[inline]
+    pub(crate) fn record(&self, seq: u64) -> Option<Record<'_>> {
+        let content = self.piece(seq)?.content;
+        content.record(content.slot(seq)?)
+    }
+
+    /// Whether a piece has a record for each live message in its range. After a crash, the written state may list more.
+    pub(super) fn has_all_live_in(&self, Piece { content, from, to }: Piece<'_>) -> bool {
+        content.slots().len() as u64 > to - from
+            || content.slots().filter(|slot| self.is_live(slot.seq)).count() as u64 == self.msgs_between(from, to)
+    }
+
+    /// Whether it has the record of a message, live or not; `None` if only a read can tell.
+    pub(super) fn has_record(&self, seq: u64) -> Option<bool> {
+        let in_content = self.content.as_ref().map(|content| content.slot(seq).is_some());
+        in_content.or_else(|| Some(self.records.as_ref()?.contains(seq)))
+    }
+
+    /// For how many of these sequences [`Block::has_record`] holds.
+    pub(super) fn count_records(&self, seqs: &SequenceSet) -> Option<u64> {
+        let in_content = self.content.as_ref().map(|content| content.seqs().count_common(seqs));
+        in_content.or_else(|| Some(self.records.as_ref()?.count_common(seqs)))
+    }
+
+    /// The lowest sequence for which it holds.
+    pub(super) fn lowest_record(&self) -> Option<u64> {
+        self.content.as_ref().map_or_else(|| self.records.as_ref()?.first(), Content::lowest_seq)
+    }
+
+    /// The first live message from a sequence on.
+    #[inline]
+    pub(crate) fn next_live(&self, from: u64) -> Option<u64> {
+        Some(self.deleted.next_absent(from.max(self.first.seq))).filter(|seq| *seq <= self.last.seq)
+    }
+
+    /// Removes a live message from the catalog. If it is the first one, and the content is not in memory, `next` is the live one
+    /// that follows it.
+    pub(super) fn remove(&mut self, seq: u64, len: u64, mut next: Option<Edge>) {
         debug_assert!(self.is_live(seq), "a message is subtracted once");
         self.bytes = self.bytes.saturating_sub(len);
+        if let Some(content) = self.appended_mut().filter(|content| content.is_indexed()) {
+            content.forget(seq);
+        }
         if seq != self.first.seq {
             self.deleted.insert(seq);
             return;
         }
-        let next = next(&self.deleted);
+        if let Some(content) = &self.content {
+            let time = |slot| content.record(slot).map_or(Timestamp::EPOCH, |record| record.timestamp);
+            next = content.next_live(seq + 1, &self.deleted).map(|slot| Edge { seq: slot.seq, time: time(slot) });
+        }
         self.first = next.unwrap_or(Edge { seq: self.last.seq + 1, time: Timestamp::EPOCH });
         self.deleted.remove_below(self.first.seq);
         if next.is_none() {

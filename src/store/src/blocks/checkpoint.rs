@@ -30,7 +30,9 @@ impl<B: Backing> BlockStore<B> {
             // The sync under way may still fail. A state written now could list messages that never reach the disk.
             return Ok(());
         }
-        self.write_state()
+        self.write_state()?;
+        self.reader().write_maps();
+        Ok(())
     }
 
     /// Writes the state while the store goes on, if it has changed since the last time: after a kill only what came
@@ -71,8 +73,8 @@ impl<B: Backing> BlockStore<B> {
     /// The state to write. `None` if the store has nothing to record, or if the state would be too large: the next
     /// start then notices that the existing one is outdated.
     fn present_state(&mut self) -> Result<Option<(Index, SideFiles)>> {
-        self.ensure_loaded(self.catalog.last_index())?;
-        super::keep_tail_lengths(&self.catalog, &mut self.backing);
+        self.reader().ensure_appendable()?;
+        super::keep_tail_lengths(&self.catalog, &mut self.backing, false);
         let deletions: u64 = self.catalog.blocks().iter().map(|block| sequence_set::encoded_len(&block.deleted)).sum();
         if deletions > INDEX_DELETIONS_LEN_MAX {
             return Ok(None);

@@ -5,7 +5,8 @@ use store_format::checksum::Hasher;
 use store_format::record::{RECORD_LEN_MIN, Record};
 use store_scan::block_scan::Edge;
 
-use super::{Backing, Block, BlockStore};
+use super::block::SpentTombstones;
+use super::{Backing, Block, BlockStore, RetiredBlock};
 use crate::error::Result;
 
 impl<B: Backing> BlockStore<B> {
@@ -17,13 +18,14 @@ impl<B: Backing> BlockStore<B> {
     /// The disk fails or is full; the block stays as it was.
     pub fn maintain(&mut self, now: Timestamp) -> Result<bool> {
         self.ledger.check_healthy()?;
+        self.reader().sweep(now);
         if !B::IS_VOLATILE && self.is_applying() {
             return self.maintain_replica();
         }
         if self.high_water.is_behind(self.visible_last()) {
             self.record_high_water(false);
         }
-        super::keep_tail_lengths(&self.catalog, &mut self.backing);
+        super::keep_tail_lengths(&self.catalog, &mut self.backing, false);
         if self.mend_next(now)? || self.checkpoint_if_due(now)? {
             return Ok(true);
         }
@@ -37,7 +39,7 @@ impl<B: Backing> BlockStore<B> {
         let last = self.catalog.last_index();
         let due = self.catalog.blocks().iter().take(last).position(is_mostly_dead);
         let Some(number) = due.and_then(|index| self.catalog.blocks().get(index)).map(|block| block.number) else {
-            return Ok(false);
+            return Ok(count_spent_tombstones(self));
         };
         if self.prepare_compaction(number)? {
             let is_due = self.catalog.blocks().iter().any(|block| block.number == number && is_mostly_dead(block));
@@ -110,6 +112,7 @@ impl<B: Backing> BlockStore<B> {
         let is_last = index + 1 == self.catalog.blocks().len();
         self.message_holds.keep(self.catalog.blocks(), index, &self.backing);
         self.outdate_checkpoint();
+        super::remove_map(&mut self.backing, number);
         if self.config.is_compressed && !is_last {
             self.backing.seal_block(number, &bytes)?;
         } else {
@@ -203,6 +206,7 @@ impl<B: Backing> BlockStore<B> {
             return;
         };
         if !is_same {
+            super::remove_map(&mut self.backing, number);
             self.message_holds.keep(self.catalog.blocks(), index, &self.backing);
         }
         if !is_written || self.backing.put_staged_block(number).is_err() {
@@ -235,9 +239,54 @@ pub(super) const fn last_placeholder(last: Edge, is_block_empty: bool) -> Record
     if is_block_empty { Record::tombstone(last.seq, last.time) } else { Record::skip(last.seq, last.time) }
 }
 
-/// Whether less than half of a block is live messages or tombstones, as far as its length is known.
+/// Whether less than half of a block is live messages or needed tombstones, as far as its length is known.
 pub(super) fn is_mostly_dead(block: &Block) -> bool {
-    let tombstones_len = block.tombstones.as_ref().map_or(0, |tombstones| tombstones.len() * RECORD_LEN_MIN as u64);
+    let tombstones_len =
+        block.tombstones.as_ref().map_or(0, |all| all.len().saturating_sub(block.spent.count) * RECORD_LEN_MIN as u64);
     let wanted = block.bytes.saturating_add(tombstones_len).saturating_mul(2);
     !block.is_damaged && block.raw_len.is_some_and(|len| wanted < len as u64)
+}
+
+/// For each file before a block, at most how many of its records the known tombstones of that block name.
+///
+/// It compares block by block. A block can have 280,000 tombstones, and publishers would wait while each is looked up.
+pub(super) fn earlier_records<B: Backing>(store: &BlockStore<B>, index: usize) -> impl Iterator<Item = u64> {
+    let catalog = &store.catalog;
+    let tombstones = catalog.blocks().get(index).and_then(|block| block.tombstones.as_ref());
+    tombstones.into_iter().flat_map(move |tombstones| {
+        let start = tombstones.first().and_then(|seq| catalog.block_index(seq)).unwrap_or(index);
+        let before = catalog.edge_before(index).seq;
+        let in_retired = move |it: &RetiredBlock| tombstones.count_range(it.lowest_seq, it.last_seq.min(before));
+        let in_block = move |earlier: usize| {
+            let block = catalog.blocks().get(earlier)?;
+            let named = tombstones.count_range(catalog.edge_before(earlier).seq + 1, block.last.seq);
+            Some(if named == 0 || block.is_damaged { named } else { block.count_records(tombstones).unwrap_or(named) })
+        };
+        store.pending.retired.iter().map(in_retired).chain((start..index).filter_map(in_block))
+    })
+}
+
+/// Counts the tombstones that are no longer needed, in one block that only they keep from being rewritten. Returns whether there
+/// was such a block. Without this, one key that is never updated would keep all tombstones around it for ever.
+pub(super) fn count_spent_tombstones<B: Backing>(store: &mut BlockStore<B>) -> bool {
+    let catalog = &store.catalog;
+    let retired = &store.pending.retired;
+    // A count holds until a file before its block is read, rewritten or removed.
+    let mut earlier_len = 0;
+    let is_due = |block: &Block| {
+        earlier_len += block.raw_len.filter(|_| block.tombstones.is_some()).unwrap_or(0);
+        let is_held = block.raw_len.is_some_and(|len| block.bytes.saturating_mul(2) < len as u64);
+        is_held && block.tombstones.is_some() && block.spent.files != (earlier_len, retired.len())
+    };
+    let Some(index) = catalog.blocks().iter().take(catalog.last_index()).position(is_due) else { return false };
+    let Some((block, all)) = catalog.blocks().get(index).and_then(|it| Some((it, it.tombstones.as_ref()?))) else {
+        return false;
+    };
+    let own_from = catalog.edge_before(index).seq + 1;
+    let in_retired = retired.iter().map(|it| all.count_range(it.lowest_seq.max(own_from), it.last_seq));
+    let needed: u64 = earlier_records(store, index).chain(in_retired).sum();
+    let count = all.count_range(0, block.last.seq.min(catalog.last().seq.saturating_sub(1))).saturating_sub(needed);
+    let spent = SpentTombstones { count, files: (earlier_len, retired.len()) };
+    store.catalog.set_spent(index, spent);
+    true
 }

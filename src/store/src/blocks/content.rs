@@ -1,15 +1,15 @@
-//! [`Content`]: the records of one block in memory, verified, found by sequence and by subject.
+//! [`Content`]: the records of one block in memory, or of a range of it: verified, found by sequence and by subject.
 
 use clock::Timestamp;
 use store_format::SequenceSet;
+use store_format::block_map::{BlockMap, Placed};
 use store_format::checksum::{CHECKSUM_LEN, Hasher};
+use store_format::cipher::AssetKey;
 use store_format::record::{Record, RecordKind, SEQUENCE_MAX};
 use store_scan::block_scan::{BlockScan, Step};
 use store_scan::filter::{Filter, any_matches};
 
 use super::chains::Chains;
-use super::places::Places;
-use super::subject_hashes::SubjectHashes;
 use crate::expiry::has_ttl;
 use crate::message::header_value;
 
@@ -111,6 +111,21 @@ impl Content {
         Self { bytes: Vec::with_capacity(len), is_unsummed: true, ..Self::default() }
     }
 
+    /// A content of whole records that are known to be intact. As in a [`BlockScan`], one that repeats a sequence does not count.
+    pub(crate) fn verified(bytes: Vec<u8>) -> Self {
+        let mut offsets = Vec::new();
+        let mut offset = 0;
+        let mut highest = 0;
+        while let Ok((record, len)) = Record::frame(bytes.get(offset..).unwrap_or_default()) {
+            if record.kind != RecordKind::Tombstone && record.seq > highest {
+                highest = record.seq;
+                offsets.extend((record.kind == RecordKind::Message).then_some(offset as u32));
+            }
+            offset += len;
+        }
+        Self { bytes, offsets, ..Self::default() }
+    }
+
     /// A content that stays in memory, with the records of a verified block.
     pub(crate) fn unsummed(mut records: &[u8]) -> Self {
         let mut content = Self::in_memory(records.len());
@@ -162,6 +177,10 @@ impl Content {
 
     pub(crate) fn bytes(&self) -> &[u8] {
         &self.bytes
+    }
+
+    pub(crate) fn capacity(&self) -> usize {
+        self.bytes.capacity()
     }
 
     pub(crate) fn into_bytes(self) -> Vec<u8> {
@@ -418,12 +437,23 @@ impl Content {
         Timestamp::from_nanos(i64::from_le_bytes(*field.unwrap_or(&[0; 8])))
     }
 
-    /// Where the messages are, with what their subjects hash to if `has_subjects` or after a search by subject.
-    pub(crate) fn places(&self, has_subjects: bool) -> Option<Places> {
-        let subject_at = |place| self.subject_of_index(place);
-        let has_subjects = has_subjects || self.chains.is_some();
-        let subjects = has_subjects.then(|| SubjectHashes::new(self.offsets.len(), subject_at)).flatten();
-        Places::new(self.offsets.iter().map(|offset| (self.slot_at(*offset).seq, *offset)), subjects, &self.bytes)
+    /// The sequences of the messages whose records are there, live or not.
+    pub(crate) fn seqs(&self) -> SequenceSet {
+        let mut seqs = SequenceSet::new();
+        match self.lowest_seq().zip(self.slots().next_back()) {
+            Some((first, last)) if last.seq - first < self.offsets.len() as u64 => seqs.insert_range(first, last.seq),
+            Some(_) | None => self.slots().for_each(|slot| _ = seqs.insert(slot.seq)),
+        }
+        seqs
+    }
+
+    /// The file with the map of a whole block.
+    pub(crate) fn encode_map(&self, span_len: usize, key: Option<&AssetKey>) -> Option<Vec<u8>> {
+        let message_at = |place: usize| {
+            let offset = self.offsets.get(place).copied().unwrap_or(0);
+            Placed { seq: self.slot_at(offset).seq, offset, subject: self.subject_at(offset) }
+        };
+        BlockMap::encode(&self.bytes, self.offsets.len(), message_at, span_len, key)
     }
 }
 

@@ -128,7 +128,7 @@ impl<B: Backing> BlockStore<B> {
 
     /// Whether everything in the last block is in its file.
     fn is_tail_written(&self) -> bool {
-        self.catalog.tail().is_none_or(|content| content.bytes().len() == self.backing.written_len())
+        self.catalog.tail().is_none_or(|(offset, content)| offset + content.bytes().len() == self.backing.written_len())
     }
 
     /// Verifies one block, and replaces a damaged file if the block is intact in memory.

@@ -109,7 +109,7 @@ impl<B: Backing> BlockStore<B> {
         }
         debug_assert!(self.pending.tombstones.is_empty(), "the sync covers every removal");
         debug_assert!(
-            B::IS_VOLATILE || self.catalog.tail().is_none_or(|tail| tail.bytes().len() <= self.backing.written_len()),
+            B::IS_VOLATILE || self.catalog.unwritten_bytes(self.backing.written_len()).is_empty(),
             "the sync covers every record"
         );
         let assigned = self.ledger.assigned();

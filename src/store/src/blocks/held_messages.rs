@@ -57,7 +57,7 @@ impl HeldMessages {
         let sources = Some(store.sources()).filter(|it| it.stamp > catalog.last().seq && !it.entries.is_empty());
         let later_blocks = catalog.blocks().iter().filter(|block| sources.is_some() && block.last.seq > last_seq);
         let mut later_headers = Vec::new();
-        for content in later_blocks.filter_map(|block| block.content.as_ref()) {
+        for (_, content) in later_blocks.filter_map(|block| block.appended()) {
             let records = content.slots().filter(|slot| slot.seq > last_seq).filter_map(|slot| content.record(slot));
             later_headers.extend(records.map(|record| record.headers.to_vec()));
         }

@@ -23,7 +23,6 @@ mod high_water;
 mod hold;
 mod losses;
 mod message_hold;
-mod places;
 mod purge;
 mod purge_room;
 mod reform;
@@ -34,9 +33,9 @@ mod side_state;
 mod snapshot;
 mod source_positions;
 mod subject_counts;
-mod subject_hashes;
 mod tally;
 mod truncate;
+mod windows;
 
 use std::collections::VecDeque;
 
@@ -62,7 +61,7 @@ pub use backing::{Backing, NoBacking, SideFiles};
 pub(crate) use batches::remove_torn_batches;
 pub(crate) use block::Block;
 pub(crate) use catalog::Catalog;
-pub use catalog::{CountSteps, MessageReader, Searched};
+pub use catalog::{CacheState, CountSteps, MessageReader, STEP_LEN, Searched};
 pub(crate) use content::{Content, Parsed, side_counts};
 pub use damage::ScrubStep;
 pub use hold::Hold;
@@ -170,7 +169,7 @@ impl<B: Backing> BlockStore<B> {
     pub(crate) fn from_recovered(config: StoreConfig, backing: B, state: RecoveredState) -> Self {
         let RecoveredState { blocks, last, subjects, expiries, needs_recount } = state;
         Self {
-            catalog: Catalog::new(&config.name, blocks, last, subjects, needs_recount),
+            catalog: Catalog::new(&config, blocks, last, subjects, needs_recount),
             config: StoreConfig { has_memory_sizes: config.has_memory_sizes && B::IS_VOLATILE, ..config },
             backing,
             side: SideState::with_expiries(expiries),
@@ -342,8 +341,7 @@ impl<B: Backing> BlockStore<B> {
         if B::IS_VOLATILE {
             return;
         }
-        keep_tail_lengths(&self.catalog, &mut self.backing);
-        self.catalog.drop_contents(&self.ledger, self.backing.written_len());
+        self.reader().drop_all();
         self.backing.close_idle();
     }
 
@@ -373,9 +371,17 @@ impl<B: Backing> BlockStore<B> {
 
 /// Calls [`Backing::keep_tail_lengths`]. That is due before the last block leaves the memory, and before a state or a snapshot
 /// relies on its file.
-fn keep_tail_lengths(catalog: &Catalog, backing: &mut impl Backing) {
-    if let Some(plain) = catalog.blocks().back().filter(|block| !block.is_empty()).and_then(Block::intact_bytes) {
-        backing.keep_tail_lengths(plain);
+fn keep_tail_lengths(catalog: &Catalog, backing: &mut impl Backing, is_final: bool) {
+    let block = catalog.blocks().back().filter(|block| !block.is_empty() && !block.is_damaged);
+    if let Some((offset, content)) = block.and_then(Block::appended) {
+        backing.keep_tail_lengths(offset, content.bytes(), is_final);
+    }
+}
+
+/// Removes the map of a block that is about to change other than at its end. It has the hashes of subjects that may be erased.
+fn remove_map(backing: &mut impl Backing, number: u64) {
+    if let Some(mut files) = backing.maps() {
+        files.remove(number);
     }
 }
 

@@ -7,7 +7,7 @@ use store_format::checksum::Hasher;
 use store_format::record::{RECORD_LEN_MIN, Record, RecordKind};
 use store_scan::block_scan::Edge;
 
-use super::compaction::last_placeholder;
+use super::compaction::{earlier_records, last_placeholder};
 use super::{Backing, Block, BlockStore, RetiredBlock};
 use crate::error::{Error, Result};
 use crate::ledger::Position;
@@ -92,6 +92,7 @@ impl<B: Backing> BlockStore<B> {
         }
         let offset = slot.offset();
         let is_full = index + 1 < self.catalog.blocks().len();
+        super::remove_map(&mut self.backing, number);
         if !self.backing.overwrite(number, offset as u64, &erased)? {
             let mut bytes = content.bytes().to_vec();
             if let Some(target) = bytes.get_mut(offset..offset + erased.len()) {
@@ -135,6 +136,9 @@ impl<B: Backing> BlockStore<B> {
     /// a crash, the blocks would hold exactly 10 messages without tombstones, so the limit would remove nothing and
     /// message 1 would be back.
     pub(super) fn write_limit_tombstones(&mut self) -> Result<()> {
+        if self.pending.removed_by_limits.is_empty() {
+            return Ok(());
+        }
         for seq in std::mem::take(&mut self.pending.removed_by_limits).iter() {
             assert!(!self.catalog.is_live(seq), "the tombstone would delete a live message at the next start");
             self.write_tombstone(seq, self.catalog.last().time)?;
@@ -155,7 +159,8 @@ impl<B: Backing> BlockStore<B> {
         }
         // The tombstone of the last sequence may be all that has its time, and no message follows it.
         let is_exact = self.is_applying() || dead >= self.catalog.last().seq;
-        let place = self.catalog.tail().map_or(self.backing.written_len(), |tail| tail.bytes().len());
+        let place =
+            self.catalog.tail().map_or(self.backing.written_len(), |(offset, tail)| offset + tail.bytes().len());
         self.write_tombstone(dead, if is_exact { time } else { time + Duration::from_nanos(place as u64) })?;
         if self.is_applying() {
             // There is no written state.
@@ -225,7 +230,9 @@ impl<B: Backing> BlockStore<B> {
         if names_earlier_record(self, index) {
             return Ok(false);
         }
-        self.ensure_loaded(index)?;
+        if block.records.is_none() {
+            self.ensure_loaded(index)?;
+        }
         if !self.needed_tombstones(index).is_empty() || self.missing().is_some() {
             return Ok(false);
         }
@@ -257,7 +264,7 @@ impl<B: Backing> BlockStore<B> {
                 // The sync that allows the removal also covers the mark, which may have moved on when the block became empty.
                 self.backing.sync_high_water();
             }
-            let lowest_seq = block.content.as_ref().and_then(|content| content.lowest_seq()).unwrap_or(u64::MAX);
+            let lowest_seq = block.lowest_record().unwrap_or(u64::MAX);
             let position = self.ledger.assign();
             let number = block.number;
             let last_seq = block.last.seq;
@@ -270,18 +277,18 @@ impl<B: Backing> BlockStore<B> {
         }
     }
 
-    /// The tombstones of a block in memory that must outlive it.
+    /// The tombstones of a block that has been read that must outlive it.
     ///
     /// A tombstone may be in a later block than its message. If it went with its block while the message's record is
     /// still in a file, the next start from the blocks would bring the message back. A tombstone of the last sequence
     /// keeps that sequence used.
     pub(super) fn needed_tombstones(&self, index: usize) -> Vec<(u64, Timestamp)> {
         let Some(block) = self.catalog.blocks().get(index) else { return Vec::new() };
-        let (Some(tombstones), Some(content)) = (&block.tombstones, &block.content) else { return Vec::new() };
+        let Some(tombstones) = &block.tombstones else { return Vec::new() };
         let from = if names_earlier_record(self, index) { 0 } else { self.catalog.edge_before(index).seq + 1 };
         // What lies in the block itself goes with it.
         let is_needed = |seq: u64| {
-            seq >= from && content.slot(seq).is_none() && self.is_on_disk(seq) || seq == self.catalog.last().seq
+            seq >= from && block.has_record(seq) != Some(true) && self.is_on_disk(seq) || seq == self.catalog.last().seq
         };
         let needed = tombstones.iter().filter(|seq| is_needed(*seq));
         needed.map(|seq| (seq, block.last.time)).collect()
@@ -295,32 +302,11 @@ impl<B: Backing> BlockStore<B> {
         let Some(block) = self.catalog.block_index(seq).and_then(|index| self.catalog.blocks().get(index)) else {
             return false;
         };
-        match &block.content {
-            Some(content) => block.is_damaged || content.slot(seq).is_some(),
-            None => true,
-        }
+        block.is_damaged || block.has_record(seq) != Some(false)
     }
 }
 
 /// Whether [`BlockStore::is_on_disk`] holds for a known tombstone of a block that names a sequence before it.
-///
-/// It compares block by block. A block can have 280,000 tombstones, and publishers would wait while each is looked up.
 fn names_earlier_record<B: Backing>(store: &BlockStore<B>, index: usize) -> bool {
-    let catalog = &store.catalog;
-    let Some(tombstones) = catalog.blocks().get(index).and_then(|block| block.tombstones.as_ref()) else {
-        return false;
-    };
-    let Some(start) = tombstones.first().and_then(|seq| catalog.block_index(seq)) else { return false };
-    let before = catalog.edge_before(index).seq;
-    let is_named =
-        |retired: &RetiredBlock| tombstones.count_range(retired.lowest_seq, retired.last_seq.min(before)) > 0;
-    let has_record = |earlier: usize| {
-        let Some(block) = catalog.blocks().get(earlier) else { return false };
-        let first = catalog.edge_before(earlier).seq + 1;
-        let has_tombstone = |seq: u64| (first..=block.last.seq).contains(&seq) && tombstones.contains(seq);
-        let content = block.content.as_ref().filter(|_| !block.is_damaged);
-        tombstones.count_range(first, block.last.seq) > 0
-            && content.is_none_or(|content| content.slots().any(|slot| has_tombstone(slot.seq)))
-    };
-    store.pending.retired.iter().any(is_named) || (start..index).any(has_record)
+    earlier_records(store, index).any(|count| count > 0)
 }

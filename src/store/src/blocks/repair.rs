@@ -98,6 +98,7 @@ impl<B: Backing> BlockStore<B> {
         if block.is_damaged {
             self.backing.quarantine(number, &self.damage_note(number))?;
         }
+        super::remove_map(&mut self.backing, number);
         if self.config.is_compressed {
             self.backing.seal_block(number, &bytes)?;
         } else {

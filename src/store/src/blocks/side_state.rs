@@ -360,8 +360,7 @@ impl<B: Backing> BlockStore<B> {
         let due: Vec<_> = due.take(usize::try_from(count_max).unwrap_or(usize::MAX)).collect();
         for (due_at, seq) in due {
             let Some(index) = self.reader().live_block(seq)? else { continue };
-            let content = self.catalog.blocks().get(index).and_then(|block| block.content.as_ref());
-            let Some(record) = content.and_then(|content| content.record(content.slot(seq)?)) else { continue };
+            let Some(record) = self.catalog.blocks().get(index).and_then(|block| block.record(seq)) else { continue };
             if !is_listed_expiry_right(due_at, own_expiry(record.headers, record.timestamp)) {
                 return self.switch_expiries(true);
             }

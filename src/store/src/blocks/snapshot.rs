@@ -17,7 +17,7 @@ use store_format::index::Index;
 use store_format::snapshot::StoreSnapshot;
 use store_scan::consumer::Durability;
 
-use super::compaction::is_mostly_dead;
+use super::compaction::{count_spent_tombstones, is_mostly_dead};
 use super::hold::Holds;
 use super::repair::Repair;
 use super::{Backing, Block, BlockStore, Catalog, RetiredBlock, SideState};
@@ -158,16 +158,16 @@ impl<B: Backing> BlockStore<B> {
         let waiting = self.snapshots.iter().flat_map(|snapshots| snapshots.erasing.keys().chain(&snapshots.purged));
         let erasing = Vec::from_iter(waiting.copied().filter(is_listed).collect::<BTreeSet<_>>());
         self.flush()?;
-        self.ensure_loaded(self.catalog.last_index())?;
+        self.reader().ensure_appendable()?;
         if self.catalog.blocks().back().is_some_and(|block| self.is_erasing(block.number))
             || self.needs_mending_from(self.catalog.last_index())
         {
             // The block in which a snapshot ends is never rewritten.
             self.rotate()?;
         }
-        super::keep_tail_lengths(&self.catalog, &mut self.backing);
+        super::keep_tail_lengths(&self.catalog, &mut self.backing, false);
         let tail = self.catalog.tail().filter(|_| B::IS_VOLATILE);
-        let tail_len = tail.map_or(self.backing.written_len(), |content| content.bytes().len()) as u64;
+        let tail_len = tail.map_or(self.backing.written_len(), |(_, content)| content.bytes().len()) as u64;
         let missing = self.missing().cloned().unwrap_or_default();
         let lost = self.lost.seqs.clone();
         // An index has the lengths of records, also in memory.
@@ -199,7 +199,7 @@ impl<B: Backing> BlockStore<B> {
             self.seal(number)?;
             return Ok(true);
         }
-        Ok(self.reform_next()? || self.drop_next_empty()?)
+        Ok(self.reform_next()? || self.drop_next_empty()? || count_spent_tombstones(self))
     }
 
     fn durable_snapshot(&mut self) -> Option<&mut Snapshotted> {

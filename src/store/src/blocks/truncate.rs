@@ -118,6 +118,7 @@ impl<B: Backing> BlockStore<B> {
             kept.push(&Record::tombstone(seq, last.time), &hasher);
         }
         let number = block.number;
+        super::remove_map(&mut self.backing, number);
         self.backing.replace_block(number, kept.bytes())?;
         self.backing.turn_to(number, kept.bytes().len())?;
         self.catalog.adopt_truncated(index, kept, tombstones, last);

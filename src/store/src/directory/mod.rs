@@ -30,7 +30,9 @@ use store_scan::key_copy::STREAM_KEY;
 use store_scan::key_ring::DirectoryKeys;
 use store_scan::meta_files::MetaProblem;
 use store_scan::own_name::own_name;
-use store_scan::paths::{CONSUMER_META, CONSUMERS, HIGH_WATER, LENGTHS, MSGS, OWN_CONSUMERS, OWN_META, own_stream_dir};
+use store_scan::paths::{
+    CONSUMER_META, CONSUMERS, HIGH_WATER, LENGTHS, MAPS, MSGS, OWN_CONSUMERS, OWN_META, own_stream_dir,
+};
 
 use crate::consumer::{ConsumerLocation, FileConsumerStore};
 use crate::error::{Error, Result};
@@ -362,6 +364,7 @@ impl StoreDirectory {
         }
         self.remove_own_dir(&own.join(OWN_CONSUMERS), &format!("{account}.{stream}"))?;
         self.disk.remove_tree(&own.join(LENGTHS))?;
+        self.disk.remove_tree(&own.join(MAPS))?;
         // The new stream has neither the sequences nor the message ids of the old one.
         for file in
             [SNAPSHOT, OWN_META, STREAM_KEY, HIGH_WATER, MESSAGE_IDS, OLD_MESSAGE_IDS].map(|name| own.join(name))
@@ -436,7 +439,7 @@ impl StoreDirectory {
         let from = staged.own_stream_dir(account, stream);
         let own = self.own_stream_dir(account, stream);
         create_dir_durably(&*self.disk, &own)?;
-        for part in [OWN_META, STREAM_KEY, OWN_CONSUMERS, MESSAGE_IDS, OLD_MESSAGE_IDS, POSITIONS, LENGTHS] {
+        for part in [OWN_META, STREAM_KEY, OWN_CONSUMERS, MESSAGE_IDS, OLD_MESSAGE_IDS, POSITIONS, LENGTHS, MAPS] {
             if self.disk.exists(&from.join(part))? {
                 self.disk.rename(&from.join(part), &own.join(part))?;
             }

@@ -18,9 +18,11 @@ use store_format::ttl::Expiries;
 use store_scan::files::{FILE_LEN_MAX, StreamFiles};
 use store_scan::paths::{INDEX, META, MSGS, SUM};
 
+use super::block_notes::BlockNotes;
 use super::chunk_tables::ChunkTables;
 use super::current_block::CurrentBlock;
 use super::evidence::Evidence;
+use super::maps::{MapFiles, UnwrittenMaps};
 use super::sources_copy::before_damage;
 use super::state_files::StateFiles;
 use crate::blocks::{Backing, SideFiles};
@@ -73,12 +75,15 @@ pub struct FileBacking {
     pub(super) stream_key: Option<Box<AssetKey>>,
     current: CurrentBlock,
     pub(super) chunk_tables: ChunkTables,
+    pub(super) unwritten_maps: Option<Box<UnwrittenMaps>>,
     /// Files with writes that no sync has covered.
     unsynced: Vec<Arc<dyn File>>,
     /// The same of those that were closed, since too many were open.
     closed_unsynced: Vec<PathBuf>,
     open_files: Arc<OpenFiles>,
     pub(super) is_dir_unsynced: bool,
+    /// Whether a block has taken the place of another since the last removal, without a sync of its own.
+    has_unsynced_rewrite: bool,
     /// Whether the stream's directory and metadata may have been created without a sync.
     pub(super) is_creation_unsynced: bool,
     pub(super) evidence: Evidence,
@@ -105,10 +110,12 @@ impl FileBacking {
             stream_key: stream_key.map(Box::new),
             current: CurrentBlock::default(),
             chunk_tables: ChunkTables::default(),
+            unwritten_maps: None,
             unsynced: Vec::new(),
             closed_unsynced: Vec::new(),
             open_files,
             is_dir_unsynced: false,
+            has_unsynced_rewrite: false,
             is_creation_unsynced: false,
             evidence,
             message_ids_end: 0,
@@ -363,6 +370,7 @@ impl FileBacking {
     fn put_block(&mut self, number: u64, bytes: Vec<u8>) -> Result<()> {
         self.make_current()?;
         self.current.revoke_copies_of(number);
+        self.chunk_tables.remove(number);
         let bytes = self.encrypted(number, bytes)?;
         if std::mem::take(&mut self.is_dir_unsynced) {
             // What took its place without a sync comes first, since this may rely on it.
@@ -462,15 +470,8 @@ impl Backing for FileBacking {
         Ok(BlockFile { plain, is_compressed: false, is_damaged })
     }
 
-    fn read_part(&mut self, number: u64, offset: u64, len: usize) -> Result<Option<Vec<u8>>> {
-        let Some(chunks) = self.chunk_tables.locate(number, offset, len) else {
-            return self.read_decrypted_part(number, offset, len).map(Some);
-        };
-        let part = chunks.decompress(&self.read_decrypted_part(number, chunks.file_offset, chunks.file_len)?);
-        if part.is_none() {
-            self.chunk_tables.remove(number);
-        }
-        Ok(part)
+    fn maps(&mut self) -> Option<MapFiles<'_>> {
+        Some(MapFiles(self))
     }
 
     fn replace_block(&mut self, number: u64, bytes: &[u8]) -> Result<()> {
@@ -510,7 +511,7 @@ impl Backing for FileBacking {
         self.closed_unsynced.clear();
         self.is_dir_unsynced = false;
         self.current = CurrentBlock::new(number, key, bytes.len());
-        self.length_files().retain(&[]);
+        BlockNotes::retain(self.files(), &[]);
         Ok(self.disk().remove_tree(&old)?)
     }
 
@@ -548,8 +549,14 @@ impl Backing for FileBacking {
 
     fn remove_block(&mut self, number: u64) -> Result<()> {
         self.current.revoke_copies_of(number);
+        if self.has_unsynced_rewrite {
+            // The tombstones in this block are needed if a power cut brings back the records that the rewrite has dropped.
+            self.disk().sync_dir(&self.msgs_dir())?;
+            self.has_unsynced_rewrite = false;
+        }
         self.remove_if_there(&self.block_path(number))?;
-        self.length_files().remove(number);
+        self.chunk_tables.remove(number);
+        BlockNotes::all(self.files()).iter().for_each(|notes| notes.remove(number));
         if self.location.keys.is_some() {
             // A block that outlives its key in a crash would look like damage.
             self.disk().sync_dir(&self.msgs_dir())?;
@@ -561,6 +568,7 @@ impl Backing for FileBacking {
 
     fn close_idle(&mut self) {
         self.chunk_tables = ChunkTables::default();
+        self.unwritten_maps = None;
         self.current.close();
     }
 
@@ -650,11 +658,14 @@ impl Backing for FileBacking {
         self.read_block_ahead(number);
     }
 
-    fn keep_tail_lengths(&mut self, plain: &[u8]) {
-        let written = plain.get(..self.current.written_len()).unwrap_or(plain);
+    fn keep_tail_lengths(&mut self, offset: usize, plain: &[u8], is_final: bool) {
+        let CurrentBlock { number, lengths_len, lengths_end, .. } = self.current;
+        let written = plain.get(..self.current.written_len().saturating_sub(offset)).unwrap_or(plain);
         let end = written.last_chunk().copied();
-        if end.is_some() && end != self.current.lengths_end && self.length_files().write(self.current.number, written) {
+        let is_due = end.is_some() && (end != lengths_end || (is_final && lengths_len < offset + written.len()));
+        if is_due && let Some(len) = self.length_files().extend(number, lengths_len, (offset, written), is_final) {
             self.current.lengths_end = end;
+            self.current.lengths_len = len;
         }
     }
 
@@ -667,6 +678,7 @@ impl Backing for FileBacking {
     }
 
     fn encrypt_block(&mut self, number: u64) -> Result<()> {
+        MapFiles(self).remove(number);
         self.convert(number)
     }
 
@@ -754,6 +766,8 @@ impl Backing for FileBacking {
     fn put_staged_block(&mut self, number: u64) -> Result<()> {
         let path = self.block_path(number);
         self.disk().rename(&staging_path(&path), &path)?;
+        self.chunk_tables.remove(number);
+        self.has_unsynced_rewrite = true;
         self.is_dir_unsynced = true;
         Ok(())
     }

@@ -1,39 +1,46 @@
 //! [`ChunkTables`]: lets single messages of compressed blocks be read without the whole block.
-//!
-//! Nothing updates a table when its block is rewritten. A read with an outdated table fails a checksum, and the block is then
-//! loaded, which renews the table.
 
 use std::collections::BTreeMap;
 
-use store_format::chunk_table::{ChunkTable, Chunks};
+use store_format::chunk_table::ChunkTable;
+use store_format::compression::is_compressed;
 
 /// A block of 8 MiB has a table of 1 KiB.
 const TABLES_MAX: usize = 2048;
 
-/// The tables of the blocks that were loaded since the stream was last idle.
+/// How a part of a block is read.
+#[derive(Debug)]
+pub(super) enum Form {
+    Plain,
+    Chunked(ChunkTable),
+    /// Not at all: another program has compressed it in large chunks.
+    Whole,
+}
+
+/// The forms of the blocks that were read since the stream was last idle.
 #[derive(Debug, Default)]
 pub(super) struct ChunkTables {
-    by_block: BTreeMap<u64, ChunkTable>,
+    by_block: BTreeMap<u64, Form>,
 }
 
 impl ChunkTables {
     /// Notes the chunks of a block's decrypted file.
     pub(super) fn record(&mut self, number: u64, file: &[u8]) {
         self.remove(number);
-        let Some(table) = ChunkTable::of(file) else { return };
+        let form =
+            if is_compressed(file) { ChunkTable::of(file).map_or(Form::Whole, Form::Chunked) } else { Form::Plain };
         if self.by_block.len() >= TABLES_MAX {
             self.by_block.pop_first();
         }
-        self.by_block.insert(number, table);
+        self.by_block.insert(number, form);
     }
 
     pub(super) fn remove(&mut self, number: u64) {
         self.by_block.remove(&number);
     }
 
-    /// Returns the chunks with a part of a block; `None` if the block is not known to have any.
-    pub(super) fn locate(&self, number: u64, offset: u64, len: usize) -> Option<Chunks> {
-        self.by_block.get(&number)?.locate(offset, len)
+    pub(super) fn form_of(&self, number: u64) -> Option<&Form> {
+        self.by_block.get(&number)
     }
 }
 

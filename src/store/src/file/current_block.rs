@@ -36,6 +36,8 @@ pub(super) struct CurrentBlock {
     short_writes: u32,
     /// The checksum of the last record whose lengths have their second copy.
     pub(super) lengths_end: Option<Checksum>,
+    /// How many of its bytes its own file of lengths is known to cover.
+    pub(super) lengths_len: usize,
     /// Whether it was never written to and has no file yet.
     pub(super) is_to_be_made: bool,
     pub(super) copies: Box<WriteCopies>,
@@ -54,6 +56,7 @@ impl CurrentBlock {
     /// Notes that the file was replaced by one that ends after `len` bytes.
     pub(super) fn replaced(&mut self, len: usize) {
         self.close();
+        self.lengths_len = 0;
         self.written_len = len;
         self.filled_len = len;
     }

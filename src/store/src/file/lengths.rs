@@ -3,18 +3,21 @@
 //! The files are synced only after damage, and failing to write or read one is no error: a block without its file is only as protected as
 //! nats-server's are, until the scrub writes it. A file that is outdated does no harm, see [`store_format::lengths`].
 
-use std::path::PathBuf;
-
 use disk::OpenMode;
 use store_format::checksum::Hasher;
 use store_format::cipher::AssetKey;
 use store_format::lengths::Lengths;
-use store_scan::files::StreamFiles;
-use store_scan::paths::{LENGTHS, own_place};
+use store_scan::files::{LAST_LENGTHS, StreamFiles};
+use store_scan::paths::LENGTHS;
 
 use super::backing::FileBacking;
-use super::evidence::create_place;
+use super::block_notes::BlockNotes;
 use crate::location::stream_key;
+
+/// The lengths of a block up to this size fit into a page.
+const SHORT_BLOCK_LEN: usize = 64 << 10;
+/// The most that [`LAST_LENGTHS`] has.
+const LAST_LEN_MAX: usize = 2048;
 
 /// The files of one stream.
 #[derive(Debug)]
@@ -29,7 +32,8 @@ impl LengthFiles<'_> {
     /// lengths, and a power failure would otherwise bring the damage back unseen.
     pub(super) fn restore_durably(&self, number: u64, plain: &mut [u8]) -> bool {
         let is_restored = self.files.restore_lengths(number, self.key.as_ref(), plain);
-        if is_restored && let Some(path) = self.files.lengths_path(number) {
+        let needed = [number, LAST_LENGTHS].into_iter().filter(|_| is_restored);
+        for path in needed.filter_map(|number| self.files.lengths_path(number)) {
             let disk = &self.files.disk;
             // A failed sync may have dropped the bytes from the cache, so a second one would prove nothing.
             let rewrite = |_| disk.replace(&path, &disk.read(&path, store_scan::files::FILE_LEN_MAX)?);
@@ -54,42 +58,35 @@ impl LengthFiles<'_> {
         }
     }
 
-    pub(super) fn remove(&self, number: u64) {
-        let _ = self.files.lengths_path(number).map(|path| self.files.disk.remove_file(&path));
-    }
-
-    /// Removes the files of all blocks but these, which are ascending. Other programs remove blocks too.
-    pub(super) fn retain(&self, numbers: &[u64]) {
-        let entries = self.dir().and_then(|dir| self.files.disk.list(&dir).ok()).unwrap_or_default();
-        let found = entries.iter().filter_map(|entry| entry.name.parse().ok());
-        for number in found.filter(|number| numbers.binary_search(number).is_err()) {
-            self.remove(number);
+    /// Adds the lengths of the last block from byte `covered` on to its file, or keeps them in [`LAST_LENGTHS`] while they are
+    /// few. `plain` begins at byte `offset`. Returns how many bytes of the block its file then covers.
+    pub(super) fn extend(
+        &self,
+        number: u64,
+        covered: usize,
+        (offset, plain): (usize, &[u8]),
+        is_final: bool,
+    ) -> Option<usize> {
+        let from = covered.max(offset);
+        let later = Lengths::of_part(from, plain.get(from - offset..)?);
+        if !is_final && from > SHORT_BLOCK_LEN && later.encoded_len() <= LAST_LEN_MAX {
+            return self.write_file(LAST_LENGTHS, &later).map(|()| from);
         }
-    }
-
-    fn dir(&self) -> Option<PathBuf> {
-        Some(own_place(self.files.dir)?.join(LENGTHS))
-    }
-
-    /// Writes in place: ext4 starts to write out a file at once if it replaces another one, or was emptied.
-    fn write_file(&self, number: u64, lengths: &Lengths) -> Option<()> {
-        let path = self.files.lengths_path(number)?;
-        let bytes = lengths.encode(&Hasher::named(self.files.name), self.key.as_ref()).ok()?;
-        let open = || self.files.disk.open(&path, OpenMode::WriteOrCreate);
-        let file = match open() {
-            Err(error) if error.is_not_found() => {
-                let dir = self.dir()?;
-                create_place(self.files.disk, dir.parent()?).ok()?;
-                self.files.disk.create_dir_all(&dir).and_then(|()| open())
-            }
-            opened => opened,
+        let all = if from == 0 {
+            later
+        } else if offset == 0 {
+            Lengths::of(plain)
+        } else {
+            let mut all = self.files.read_lengths(number, self.key.as_ref()).unwrap_or_default();
+            all.extend(&later);
+            all
         };
-        let file = file.ok()?;
-        file.write_end_at(&bytes, 0).ok()?;
-        if file.len().ok()? > bytes.len() as u64 {
-            file.set_len(bytes.len() as u64).ok()?;
-        }
-        Some(())
+        self.write_file(number, &all).map(|()| offset + plain.len())
+    }
+
+    fn write_file(&self, number: u64, lengths: &Lengths) -> Option<()> {
+        let bytes = lengths.encode(&Hasher::named(self.files.name), self.key.as_ref()).ok()?;
+        BlockNotes { files: self.files, kind: LENGTHS }.write(number, &bytes)
     }
 }
 

@@ -17,7 +17,7 @@ const SUBJECT_LEN_AT: usize = 20;
 const HEADERS_LEN_AT: usize = 31;
 
 fn open(disk: &SimDisk, is_encrypted: bool) -> FileStore {
-    let config = StoreConfig { block_len: 8000, cache_len_max: 6000, ..StoreConfig::new("S") };
+    let config = StoreConfig { block_len: 8000, window_len: 2000, cache_len_max: 6000, ..StoreConfig::new("S") };
     FileStore::open(directory(disk, is_encrypted).stream_location("A", "S"), config, Timestamp::EPOCH)
         .expect("it opens")
 }
@@ -83,7 +83,7 @@ fn a_message_that_is_read_without_its_block_is_checked_too() {
         // Reading the later blocks pushes the first one out of the cache.
         store.drop_caches();
         all(&mut store);
-        assert!(store.catalog().blocks()[0].places.is_some());
+        assert!(store.catalog().blocks()[0].piece(seq).is_none());
         flip(&disk, seq);
         assert_eq!(store.load_seq(seq).expect("the disk works").as_ref(), messages.get(seq as usize - 1));
     }

@@ -4,11 +4,13 @@
 //! `index.db`, the expiries `thw.db` and the schedules `sched.db`; beside `msgs/` lie the positions `sources.db`.
 
 mod backing;
+mod block_notes;
 mod chunk_tables;
 mod conversion;
 mod current_block;
 mod evidence;
 mod lengths;
+mod maps;
 mod message_ids;
 mod names;
 mod open;
@@ -32,6 +34,7 @@ use crate::location::StoreLocation;
 pub(crate) use backing::BLOCK_NUMBER_MAX;
 pub use backing::FileBacking;
 pub use evidence::Evidence;
+pub(crate) use maps::MapFiles;
 pub(crate) use message_ids::{MESSAGE_IDS, OLD_MESSAGE_IDS};
 pub(crate) use open_block::OpenBlock;
 pub(crate) use positions::{POSITIONS, PositionsFile};
@@ -92,3 +95,5 @@ mod side_tests;
 mod tests;
 #[cfg(test)]
 mod unreadable_tests;
+#[cfg(test)]
+mod window_tests;

@@ -29,6 +29,7 @@ use store_scan::stream_scan::StreamScan;
 use store_scan::witness::witnesses;
 
 use super::backing::FileBacking;
+use super::block_notes::BlockNotes;
 use super::recovery::Recovery;
 use super::{Evidence, FileStore};
 use crate::blocks::{Backing, Block, BlockStore, RecoveredState, remove_torn_batches};
@@ -49,7 +50,7 @@ pub(super) fn open(location: StoreLocation, config: StoreConfig, now: Timestamp)
     if renamed + copies > 0 {
         numbers = backing.list_blocks()?;
     }
-    backing.length_files().retain(&numbers);
+    BlockNotes::retain(backing.files(), &numbers);
     let (mut store, found) = recover(backing, config, numbers)?;
     store.record_renamed(renamed);
     store.resume_high_water(found.conclusion.high_water.as_ref())?;

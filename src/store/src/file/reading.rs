@@ -15,21 +15,6 @@ impl FileBacking {
         self.decrypt(number, self.disk().read_into(&self.block_path(number), FILE_LEN_MAX, self.buffers.take())?)
     }
 
-    /// A part of a block's file, decrypted. It is shorter at the end of the file.
-    pub(super) fn read_decrypted_part(&self, number: u64, offset: u64, len: usize) -> Result<Vec<u8>> {
-        let file = self.disk().open(&self.block_path(number), OpenMode::Read)?;
-        let mut bytes = vec![0; len];
-        let got = disk::read_past_damage(&*file, &mut bytes, offset)?.len;
-        bytes.truncate(got);
-        // Without keys there is nothing to decrypt; a block that is encrypted all the same doesn't prove true.
-        if self.location.keys.is_some()
-            && let Some(key) = self.block_key(number)?
-        {
-            key.apply_keystream(&mut bytes, offset);
-        }
-        Ok(bytes)
-    }
-
     /// As [`Self::read_whole_block`], for a block of which parts may be read later.
     pub(super) fn load_full_block(&mut self, number: u64) -> Result<BlockFile> {
         let decrypted = self.read_decrypted(number)?;

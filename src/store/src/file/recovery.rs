@@ -1,7 +1,7 @@
 //! [`Recovery`]: reads the blocks that `index.db` does not cover, and builds the catalog from them.
 //!
 //! A [`StreamScan`] decides which messages are live, and later what is lost. This module only adds what the engine needs beside
-//! that, while a block is in memory anyway: its subjects, its expiries, and its content for the cache. Several threads read and
+//! that, while a block is in memory anyway: its subjects and its expiries. Several threads read and
 //! verify the blocks, and one takes them from the last to the first.
 
 use std::collections::VecDeque;
@@ -12,7 +12,7 @@ use store_scan::block_scan::Edge;
 use store_scan::stream_scan::StreamScan;
 
 use super::backing::FileBacking;
-use crate::blocks::{Block, Content, Parsed, RecoveredState, Tally};
+use crate::blocks::{Block, Parsed, RecoveredState, Tally};
 use crate::config::StoreConfig;
 use crate::error::{Error, Result};
 use crate::expiry::{ExpiryQueue, message_ttl};
@@ -33,7 +33,6 @@ pub(super) struct Recovery<'a> {
     expiries: ExpiryQueue,
     /// Whether messages are gone that the trusted index counts on unknown subjects.
     needs_recount: bool,
-    cached_len: usize,
     /// Whether zeros were cut off the last block in memory, which its file still has.
     has_zero_tail: bool,
 }
@@ -55,7 +54,6 @@ impl<'a> Recovery<'a> {
             subjects: trusted.map(SubjectIndex::from_index).unwrap_or_default(),
             expiries: ExpiryQueue::default(),
             needs_recount: false,
-            cached_len: 0,
             has_zero_tail: false,
         }
     }
@@ -114,14 +112,7 @@ impl<'a> Recovery<'a> {
         if self.config.allows_ttl && block.ttls > 0 {
             self.record_expiries(&block);
         }
-        let content_len = block.content.as_ref().map_or(0, Content::memory_len);
-        let is_cached = self.blocks.is_empty() || self.cached_len + content_len <= self.config.cache_len_max;
-        let unused = if is_cached {
-            self.cached_len += content_len;
-            None
-        } else {
-            block.unload(false)
-        };
+        let unused = if self.blocks.is_empty() { None } else { block.unload() };
         self.blocks.push_front(block);
         unused
     }

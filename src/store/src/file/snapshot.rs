@@ -5,6 +5,7 @@ use store_format::snapshot::StoreSnapshot;
 use store_scan::paths::INDEX;
 
 use super::backing::FileBacking;
+use super::block_notes::BlockNotes;
 use super::{FileStore, StagedFiles};
 use crate::blocks::{Backing, BlockStore, RecoveredState};
 use crate::config::StoreConfig;
@@ -101,7 +102,7 @@ impl FileBacking {
             self.keep_damaged(last, &format!("{{\"block\":{last},\"damaged_bytes\":[],\"lost_in_stream\":[]}}\n"))?;
             damaged.push(last);
         }
-        self.length_files().retain(&numbers);
+        BlockNotes::retain(self.files(), &numbers);
         if self.disk().exists(&self.msgs_dir().join(INDEX))? {
             // It is from the last clean stop, and would describe blocks that change without it.
             self.remove_state()?;

@@ -111,6 +111,7 @@ impl StagedFiles {
     pub(crate) fn put_block(&self, number: u64, plain: Vec<u8>, is_compressed: bool) -> Result<()> {
         let staged = self.staged();
         self.stored().length_files().write(number, &plain);
+        super::MapFiles(&mut self.stored()).remove(number);
         let mut bytes = if is_compressed { sealed(&plain) } else { plain };
         match &self.location.keys {
             Some(keys) => {

@@ -299,7 +299,8 @@ fn work_through(keys: Keys, setting: Setting, caches: u64) -> (u64, u64) {
     let mut bench = Bench::on(
         |config| config.retention = retention,
         |config| {
-            let config = StoreConfig { block_len: BLOCK_LEN, cache_len_max: CACHE_LEN, ..config };
+            let config =
+                StoreConfig { block_len: BLOCK_LEN, window_len: BLOCK_LEN / 2, cache_len_max: CACHE_LEN, ..config };
             Box::new(FileStore::open(location, config, Timestamp::EPOCH).expect("there is space"))
         },
     );

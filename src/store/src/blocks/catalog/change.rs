@@ -9,16 +9,11 @@ use store_format::record::{Record, RecordKind};
 use store_scan::block_scan::Edge;
 
 use super::Catalog;
-use super::steps::PurgedPrefixes;
-use crate::blocks::places::Places;
+use crate::blocks::block::SpentTombstones;
 use crate::blocks::{Block, Content, Parsed, side_counts};
 use crate::config::StoreConfig;
-use crate::ledger::Ledger;
 use crate::message::StoredMessage;
 use crate::per_subject::SubjectShare;
-
-/// Fewer subjects are spread over so many messages that whole blocks are read for them.
-const MANY_SUBJECTS: u64 = 100;
 
 /// What is known of a new message.
 #[derive(Clone, Copy, Debug, Default)]
@@ -36,28 +31,15 @@ impl Catalog {
         }
     }
 
-    /// Adds an empty last block. The one before it must be written, because its content may be dropped.
-    pub(crate) fn add_block(&mut self, number: u64, config: &StoreConfig, ledger: &Ledger, is_volatile: bool) {
+    /// Adds an empty last block.
+    pub(crate) fn add_block(&mut self, number: u64, config: &StoreConfig, is_volatile: bool) {
         debug_assert!(self.blocks.back().is_some_and(|block| block.number < number), "block numbers ascend");
         let content = if is_volatile { Content::in_memory(config.block_len) } else { Content::default() };
-        let mut len = 0;
-        if let Some(before) = self.blocks.back_mut().and_then(|block| block.content.as_mut()) {
-            if is_volatile {
-                before.shrink();
-            }
-            len = before.bytes().len().min(config.block_len);
+        if let Some(full) = self.blocks.back_mut() {
+            full.used_at = self.cache.uses;
+            full.content.iter_mut().filter(|_| is_volatile).for_each(Content::shrink);
         }
         self.blocks.push_back(Block::with_content(number, self.last, content));
-        if is_volatile {
-            return;
-        }
-        // A stream that was not read while the block filled up needs no cache.
-        let is_read = self.cache.lookups != std::mem::replace(&mut self.cache.seen_lookups, self.cache.lookups);
-        let buffer = self.evict(self.last_index(), if is_read { config.cache_len_max } else { 0 }, config, ledger);
-        if let Some(content) = self.blocks.back_mut().and_then(|block| block.content.as_mut()) {
-            // The next one gets as long as this one, so it need not grow step by step.
-            content.take_buffer(buffer.unwrap_or_default(), len);
-        }
     }
 
     /// Adds a message to the last block and to the totals.
@@ -65,7 +47,7 @@ impl Catalog {
         assert_eq!(record.seq, self.last.seq + 1, "sequences have no gaps but those of skip records");
         self.turn_hasher(stream);
         let Some(block) = self.blocks.back_mut() else { return Pushed::default() };
-        debug_assert!(block.content.is_some() && !block.is_damaged, "the last block was prepared");
+        debug_assert!(block.appended().is_some() && !block.is_damaged, "the last block was prepared");
         let edge = Edge { seq: record.seq, time: record.timestamp };
         if block.is_empty() {
             block.first = edge;
@@ -77,7 +59,7 @@ impl Catalog {
         block.last = edge;
         block.bytes += len as u64;
         block.raw_len = block.raw_len.map(|raw_len| raw_len + len);
-        if let Some(content) = &mut block.content {
+        if let Some(content) = block.appended_mut() {
             content.push(record, &self.tail_hasher.1);
         }
         let (ttls, schedules) = side_counts(record);
@@ -96,8 +78,8 @@ impl Catalog {
         debug_assert!(record.kind != RecordKind::Message);
         self.turn_hasher(stream);
         let Some(block) = self.blocks.back_mut() else { return };
-        debug_assert!(block.content.is_some() && !block.is_damaged, "the last block was prepared");
-        if let Some(content) = &mut block.content {
+        debug_assert!(block.appended().is_some() && !block.is_damaged, "the last block was prepared");
+        if let Some(content) = block.appended_mut() {
             content.push(record, &self.tail_hasher.1);
         }
         block.raw_len = block.raw_len.map(|len| len + record.encoded_len());
@@ -125,23 +107,23 @@ impl Catalog {
         self.last = last;
     }
 
-    /// Removes a live message of a block that is in memory. Returns its time and the length of its record.
-    pub(super) fn take_loaded_out(&mut self, index: usize, seq: u64) -> Option<(Timestamp, u64)> {
+    /// Removes a live message that is in memory, see [`Block::remove`]. Returns its time and the length of its record.
+    pub(super) fn take_loaded_out(&mut self, index: usize, seq: u64, next: Option<Edge>) -> Option<(Timestamp, u64)> {
         let block = self.blocks.get_mut(index).filter(|block| block.is_live(seq))?;
-        let content = block.content.as_ref()?;
+        let content = block.piece(seq)?.content;
         let slot = content.slot(seq)?;
         let record = content.record(slot)?;
         let time = record.timestamp;
         self.with_headers = self.with_headers.saturating_sub(u64::from(!record.headers.is_empty()));
         self.cache.subject.clear();
         self.cache.subject.extend_from_slice(record.subject);
-        block.remove(seq, slot.len());
+        block.remove(seq, slot.len(), next);
         self.strike(index, seq, slot.len());
         Some((time, slot.len()))
     }
 
     /// Subtracts a message that has left its block from the totals and the counts. Its subject is the one in the cache.
-    pub(super) fn strike(&mut self, index: usize, seq: u64, len: u64) {
+    fn strike(&mut self, index: usize, seq: u64, len: u64) {
         if let Some(block) = self.blocks.get_mut(index) {
             self.cache.counts.strike(block.number, seq, &self.cache.subject);
             if let Some(counts) = &mut block.counted {
@@ -195,8 +177,9 @@ impl Catalog {
     /// Cuts the last block to the bytes that were written. `is_cut`: its file ends there too, so records may follow.
     pub(crate) fn cut_tail(&mut self, written: usize, is_cut: bool) {
         let Some(block) = self.blocks.back_mut() else { return };
-        if let Some(content) = &mut block.content {
-            content.cut(written);
+        let offset = block.appended().map_or(0, |(offset, _)| offset);
+        if let Some(content) = block.appended_mut() {
+            content.cut(written - offset);
         }
         block.raw_len = Some(written);
         block.is_damaged |= !is_cut;
@@ -207,8 +190,8 @@ impl Catalog {
         debug_assert!(seq <= self.last.seq);
         let before = self.edge_before(index);
         let Some(block) = self.blocks.get_mut(index) else { return };
-        let content = block.content.as_ref();
-        let record = content.and_then(|content| content.record(content.slots().next_back()?));
+        let before = block.end.as_ref().map_or(before, |end| end.after);
+        let record = block.appended().and_then(|(_, content)| content.record(content.slots().next_back()?));
         let last = Edge { seq, time: record.map_or(before.time, |record| record.timestamp) };
         block.go_back_to(last);
         self.last = last;
@@ -274,97 +257,14 @@ impl Catalog {
         }
         for block in self.blocks.iter_mut() {
             block.are_lasts_known = false;
+            block.spent = SpentTombstones::default();
         }
         self.cache.forget_sequences();
     }
 
-    /// Drops the contents that were not used for longest until the rest has `len_max` bytes at the most.
-    ///
-    /// Three kinds of content stay: that of `keep`, which the caller is about to use; that of the last block, which may
-    /// have bytes that are not written yet; and those with messages in flight, whose subjects the limits need after the
-    /// sync. Returns a buffer that was freed.
-    pub(super) fn evict(
-        &mut self,
-        keep: usize,
-        len_max: usize,
-        config: &StoreConfig,
-        ledger: &Ledger,
-    ) -> Option<Vec<u8>> {
-        let last = self.blocks.len() - 1;
-        let in_flight = ledger.first_in_flight().unwrap_or(u64::MAX);
-        let mut cached: Vec<(u64, usize, usize)> = Vec::new();
-        for (index, block) in self.blocks.iter().enumerate() {
-            if let Some(content) = &block.content
-                && index != last
-                && block.last.seq < in_flight
-            {
-                cached.push((block.used_at, index, content.memory_len()));
-            }
+    pub(crate) fn set_spent(&mut self, index: usize, spent: SpentTombstones) {
+        if let Some(block) = self.blocks.get_mut(index) {
+            block.spent = spent;
         }
-        let mut total: usize = cached.iter().map(|(_, _, len)| len).sum();
-        if total <= len_max {
-            return None;
-        }
-        let mut buffer = None;
-        let has_subjects = self.is_searched_by_subject();
-        cached.sort_unstable();
-        for (_, index, len) in cached {
-            if total <= len_max {
-                break;
-            }
-            if let Some(block) = self.blocks.get_mut(index).filter(|_| index != keep) {
-                buffer = block.unload(has_subjects);
-                total -= len;
-            }
-        }
-        self.evict_places(config.cache_len_max / 2);
-        buffer
-    }
-
-    /// Limits the places of messages too. Those of the last blocks may take `len_max` bytes. Those of earlier blocks may take as
-    /// much again, without subjects, and the least recently loaded go first: each single read there would load the whole block.
-    fn evict_places(&mut self, len_max: usize) {
-        let mut total = 0;
-        let mut earlier = Vec::new();
-        for block in self.blocks.iter_mut().rev() {
-            let Some(places) = &mut block.places else { continue };
-            total += places.memory_len();
-            if total > len_max {
-                places.drop_subjects();
-                earlier.push(block);
-            }
-        }
-        earlier.sort_by_key(|block| std::cmp::Reverse(block.used_at));
-        let mut total = 0;
-        for block in earlier {
-            total += block.places.as_deref().map_or(0, Places::memory_len);
-            if total > len_max {
-                block.places = None;
-            }
-        }
-    }
-
-    /// Whether searches for single subjects are likely, as by a purge or a limit per subject. Without the hashes of the
-    /// subjects, each search would read every block.
-    pub(super) fn is_searched_by_subject(&self) -> bool {
-        let subjects = self.subjects.len() as u64;
-        subjects >= MANY_SUBJECTS && subjects < self.msgs
-    }
-
-    /// Drops all contents that can be read again. The last block has `written_len` bytes in its file.
-    pub(crate) fn drop_contents(&mut self, ledger: &Ledger, written_len: usize) {
-        let in_flight = ledger.first_in_flight().unwrap_or(u64::MAX);
-        let last = self.last_index();
-        let is_written = self.blocks.back().and_then(|block| block.raw_len) == Some(written_len);
-        let idle = self.blocks.iter_mut().enumerate().filter(|(_, block)| block.last.seq < in_flight);
-        for (index, block) in idle {
-            if index != last || is_written {
-                block.content = None;
-            }
-            block.places = None;
-            block.counted = None;
-        }
-        self.cache.counts.clear();
-        self.cache.purged = PurgedPrefixes::default();
     }
 }

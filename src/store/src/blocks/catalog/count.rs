@@ -292,15 +292,9 @@ impl<B: Backing> MessageReader<'_, B> {
         blocks.map(|block| block.msgs_between(from, to)).sum()
     }
 
-    /// Counts the matches in `range` of a block by reading single records; `None` if the block has to be in memory for that.
-    fn count_each_alone(&mut self, index: usize, filters: &[Filter], range: (u64, u64)) -> Result<Option<u64>> {
-        let Some(subjects) = literals(filters) else { return Ok(None) };
-        let mut count = 0;
-        for subject in subjects {
-            let Some(on_subject) = self.count_alone(index, subject, range)? else { return Ok(None) };
-            count += on_subject;
-        }
-        Ok(Some(count))
+    /// Counts the matches in `range` of a block by its map; `None` if the block has to be in memory for that.
+    fn count_listed(&mut self, index: usize, filters: &[Filter], range: (u64, u64)) -> Result<Option<u64>> {
+        Ok(self.list(index, filters, range)?.map(|seqs| seqs.len() as u64))
     }
 
     /// Brings a block into memory for [`Self::scan`].
@@ -312,7 +306,7 @@ impl<B: Backing> MessageReader<'_, B> {
     fn keep_subject_counts(&mut self, index: usize) {
         let to = self.catalog.visible_last(self.ledger);
         let kept = self.catalog.blocks.iter().filter_map(|block| block.counted.as_deref());
-        let has_room = kept.map(SubjectCounts::memory_len).sum::<usize>() < self.config.cache_len_max / 2;
+        let has_room = kept.map(SubjectCounts::memory_len).sum::<usize>() < self.cache_len_max() / 2;
         if has_room
             && index < self.catalog.last_index()
             && let Some(block) = self.catalog.blocks.get_mut(index).filter(|block| block.last.seq <= to)
@@ -348,16 +342,16 @@ impl<B: Backing> MessageReader<'_, B> {
             return Ok(matches);
         }
         let to = self.catalog.visible_last(self.ledger);
-        let alone = self.count_each_alone(index, filters, (0, to))?;
-        if alone.is_none() {
+        let listed = self.count_listed(index, filters, (0, to))?;
+        if listed.is_none() {
             self.load_for_count(index, filters)?;
             self.keep_subject_counts(index);
         }
         let Some(block) = self.catalog.blocks.get(index) else { return Ok(0) };
         let last = block.last.seq.min(to);
         // What reading has shown to be lost is not counted again by half.
-        let known = counts.known(block, to).filter(|_| alone.is_none()).unwrap_or_else(|| BlockCount::none(block));
-        let matches = alone
+        let known = counts.known(block, to).filter(|_| listed.is_none()).unwrap_or_else(|| BlockCount::none(block));
+        let matches = listed
             .or_else(|| Some(block.subject_counts()?.matches(filters)))
             .unwrap_or_else(|| known.matches + self.scan(index, filters, (known.last + 1, last)));
         counts
@@ -385,7 +379,7 @@ impl<B: Backing> MessageReader<'_, B> {
             Some(matches) if matches == block.msgs_between(0, to) => return Ok(block.msgs_between(part.0, part.1)),
             Some(_) | None => {}
         }
-        if let Some(count) = self.count_each_alone(index, filters, part)? {
+        if let Some(count) = self.count_listed(index, filters, part)? {
             return Ok(count);
         }
         self.load_for_count(index, filters)?;

@@ -2,12 +2,13 @@
 //!
 //! The blocks, the totals and the index of subjects describe the same messages three times. If one changed without the others,
 //! limits would remove the wrong messages and `index.db` would record a state that the blocks contradict. So only this module
-//! changes them: `change` for writes, and [`MessageReader`] when a read finds damage. It writes nothing to the disk.
+//! changes them: `change` for writes, and [`MessageReader`] when a read finds damage. It changes no block on disk.
 
-mod alone;
 mod change;
 mod count;
+mod eviction;
 mod filter_counts;
+mod mapped;
 mod query;
 mod reader;
 mod steps;
@@ -28,9 +29,10 @@ use crate::per_subject::SubjectIndex;
 use crate::state::StreamState;
 
 pub use count::CountSteps;
+pub use eviction::CacheState;
 pub use reader::MessageReader;
-pub use steps::Searched;
 pub(super) use steps::tombstones_len;
+pub use steps::{STEP_LEN, Searched};
 
 /// The messages of a store, durable or not.
 #[derive(Debug)]
@@ -46,6 +48,7 @@ pub(crate) struct Catalog {
     /// The hasher of the last block's records, with its number.
     tail_hasher: (u64, Hasher),
     cache: Cache,
+    memory: Box<eviction::CacheMemory>,
 }
 
 /// Records which blocks are in use, and keeps the results of recent reads.
@@ -55,19 +58,10 @@ struct Cache {
     uses: u64,
     /// Whether the subjects must be counted again, because damage has taken messages whose subjects are unknown.
     needs_recount: bool,
-    /// The number of searches and removals: now, and when the last block was added.
-    lookups: u64,
-    seen_lookups: u64,
-    /// The message that was read last.
-    last_read: u64,
-    /// The index that its block had then. The next message is mostly in the same one.
+    /// Whether there was a search or a removal since the last block was added.
+    is_read: bool,
+    /// The index of the block that was read last. The next message is mostly in the same one.
     block_read: usize,
-    /// The message that was taken out last of a block which was not in memory.
-    last_taken: u64,
-    /// How many in a row were taken out close behind the one before.
-    taken_run: usize,
-    /// The message that was looked at last without its block.
-    alone: Box<alone::Alone>,
     /// The matches of recent filters, per block.
     counts: filter_counts::FilterCounts,
     purged: steps::PurgedPrefixes,
@@ -78,7 +72,6 @@ struct Cache {
 impl Cache {
     /// Forgets what was found under sequences that are about to be given out again.
     fn forget_sequences(&mut self) {
-        *self.alone = alone::Alone::default();
         self.counts.clear();
         self.purged = steps::PurgedPrefixes::default();
     }
@@ -87,7 +80,7 @@ impl Cache {
 impl Catalog {
     /// The catalog of at least one block. `needs_recount`: `subjects` may count messages that no longer exist.
     pub(super) fn new(
-        stream: &str,
+        config: &StoreConfig,
         blocks: VecDeque<Block>,
         last: Edge,
         subjects: SubjectIndex,
@@ -96,7 +89,7 @@ impl Catalog {
         let msgs = blocks.iter().map(Block::msgs).sum();
         let bytes = blocks.iter().map(|block| block.bytes).sum();
         let tail = blocks.back().map_or(0, |block| block.number);
-        let tail_hasher = (tail, Hasher::for_block(stream, tail));
+        let tail_hasher = (tail, Hasher::for_block(&config.name, tail));
         let with_headers = blocks.iter().map(Block::unsummed_with_headers).sum();
         Self {
             blocks,
@@ -106,6 +99,7 @@ impl Catalog {
             with_headers,
             subjects,
             tail_hasher,
+            memory: eviction::CacheMemory::new(config.cache_budget),
             cache: Cache { needs_recount, ..Cache::default() },
         }
     }
@@ -152,9 +146,18 @@ impl Catalog {
         self.blocks.binary_search_by_key(&number, |block| block.number).ok()
     }
 
-    /// The content of the last block, if it is in memory.
-    pub(crate) fn tail(&self) -> Option<&Content> {
-        self.blocks.back()?.content.as_ref()
+    /// See [`Block::appended`], of the last block.
+    #[inline]
+    pub(crate) fn tail(&self) -> Option<(usize, &Content)> {
+        self.blocks.back()?.appended()
+    }
+
+    /// The bytes of the last block after the first `written` ones. What is not in memory has been written.
+    #[inline]
+    pub(crate) fn unwritten_bytes(&self, written: usize) -> &[u8] {
+        self.tail()
+            .and_then(|(offset, content)| content.bytes().get(written.checked_sub(offset)?..))
+            .unwrap_or_default()
     }
 
     /// The highest durable sequence.
@@ -200,8 +203,9 @@ impl Catalog {
     pub(crate) fn memory_end(&self, seq: u64) -> Option<u64> {
         let Some(index) = self.block_index(seq) else { return Some(u64::MAX) };
         // Any read would count the subjects again.
-        let block = self.blocks.get(index).filter(|block| block.content.is_some() && !self.cache.needs_recount)?;
-        Some(if index == self.last_index() { u64::MAX } else { block.last.seq })
+        let block = self.blocks.get(index).filter(|_| !self.cache.needs_recount)?;
+        let to = block.piece(seq)?.to;
+        Some(if index == self.last_index() { to } else { to.min(block.last.seq) })
     }
 
     pub(crate) fn edge_before(&self, index: usize) -> Edge {
@@ -216,25 +220,17 @@ impl Catalog {
     /// The first live sequence from one on, without reading a block.
     pub(crate) fn next_live_seq(&self, from: u64) -> Option<u64> {
         let start = self.block_index(from)?;
-        self.blocks.iter().skip(start).find_map(|block| {
-            let mut seq = from.max(block.first.seq);
-            for (first, last) in block.deleted.ranges() {
-                if first > seq {
-                    break;
-                }
-                seq = seq.max(last + 1);
-            }
-            (seq <= block.last.seq).then_some(seq)
-        })
+        self.blocks.iter().skip(start).find_map(|block| block.next_live(from))
     }
 
-    /// The block in which a search of `from..=to` begins. If that of `from` is in memory, it is worth a look before
+    /// The block in which a search of `from..=to` begins. If that of `from` is being read, it is worth a look before
     /// all matching subjects are.
     #[inline]
     pub(crate) fn first_block_with(&self, filters: &[Filter], from: u64, to: u64) -> Option<usize> {
         let index = self.block_index(from.max(1)).filter(|_| from <= to)?;
         let block = self.blocks.get(index).filter(|block| block.first.seq <= to)?;
-        if block.content.is_some() { Some(index) } else { self.next_block_with(filters, index, to) }
+        let is_in_use = block.piece(from).is_some() || (block.windows.is_some() && from > block.first.seq);
+        if is_in_use { Some(index) } else { self.next_block_with(filters, index, to) }
     }
 
     /// The first block from `index` on that may hold a match up to sequence `to`, as far as is known without reading any.
@@ -256,25 +252,21 @@ impl Catalog {
     /// The time of a message whose block is in memory.
     pub(crate) fn loaded_time(&self, seq: u64) -> Option<Timestamp> {
         self.blocks.iter().rev().find_map(|block| {
-            let content = block.content.as_ref()?;
-            Some(content.record(content.slot(seq)?)?.timestamp)
+            let before_end = || block.end.as_ref().map(|end| end.after).filter(|after| after.seq == seq);
+            block.record(seq).map(|record| record.timestamp).or_else(|| Some(before_end()?.time))
         })
     }
 
     /// The subject of a message in flight; its block's content is in memory.
     pub(crate) fn subject_in_flight(&self, seq: u64) -> Option<&[u8]> {
-        let content = self.blocks.get(self.block_index(seq)?)?.content.as_ref()?;
-        Some(content.record(content.slot(seq)?)?.subject)
+        Some(self.blocks.get(self.block_index(seq)?)?.record(seq)?.subject)
     }
 
     /// Messages and tombstones behind byte `written` of the last block. A skipped sequence becomes a tombstone.
     pub(crate) fn unwritten(&self, written: usize) -> (Vec<u64>, Vec<(u64, Timestamp)>) {
         let mut messages = Vec::new();
         let mut tombstones = Vec::new();
-        let Some(content) = self.blocks.back().and_then(|block| block.content.as_ref()) else {
-            return (messages, tombstones);
-        };
-        let mut rest = content.bytes().get(written..).unwrap_or_default();
+        let mut rest = self.unwritten_bytes(written);
         while let Ok((record, len)) = Record::frame(rest) {
             match record.kind {
                 RecordKind::Message => messages.push(record.seq),
@@ -332,8 +324,7 @@ impl Catalog {
 
     /// The last bytes of the last block. They differ if records were appended since.
     fn last_checksum(&self) -> Checksum {
-        let content = self.blocks.back().and_then(|block| block.content.as_ref());
-        let bytes = content.map_or(&[][..], |content| content.bytes());
-        bytes.last_chunk::<CHECKSUM_LEN>().copied().unwrap_or_default()
+        let appended = self.tail().and_then(|(_, content)| content.bytes().last_chunk::<CHECKSUM_LEN>().copied());
+        appended.or_else(|| Some(self.blocks.back()?.end.as_ref()?.head.checksum)).unwrap_or_default()
     }
 }

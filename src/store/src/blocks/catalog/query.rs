@@ -4,7 +4,7 @@ use clock::Timestamp;
 use store_format::record::Record;
 use store_scan::filter::Filter;
 
-use super::alone::{Alone, End, NEAR};
+use super::mapped::Wanted;
 use super::{Catalog, MessageReader};
 use crate::blocks::{Backing, Block};
 use crate::error::{Error, Result};
@@ -33,27 +33,22 @@ impl<B: Backing> MessageReader<'_, B> {
 
     /// Hands the record of a durable message to `take`.
     fn read_record<T>(&mut self, seq: u64, mut take: impl FnMut(&Record<'_>) -> T) -> Result<Option<T>> {
-        self.catalog.cache.lookups += 1;
+        self.catalog.cache.is_read = true;
         if seq > self.catalog.visible_last(self.ledger) {
             return Ok(None);
         }
-        let Some(index) = self.catalog.block_index(seq) else { return Ok(None) };
-        let Some(block) = self.catalog.blocks.get(index).filter(|block| block.is_live(seq)) else { return Ok(None) };
-        let is_next = seq.wrapping_sub(self.catalog.cache.last_read) <= NEAR;
-        self.catalog.cache.last_read = seq;
-        self.catalog.cache.block_read = index;
-        if block.content.is_none() && !is_next {
-            // One of many places: not worth a whole block.
-            let mut take_and_keep = |record: &Record<'_>, len| (take(record), Alone::of(record, len));
-            if let Some((taken, alone)) = self.read_alone(index, seq, &mut take_and_keep)? {
-                // A work queue removes the message next.
-                *self.catalog.cache.alone = alone;
-                return Ok(Some(taken));
-            }
-        }
         let Some(index) = self.live_block(seq)? else { return Ok(None) };
-        let content = self.catalog.blocks.get(index).and_then(|block| block.content.as_ref());
-        Ok(content.and_then(|content| Some(take(&content.record(content.slot(seq)?)?))))
+        self.catalog.cache.block_read = index;
+        Ok(self.catalog.blocks.get(index).and_then(|block| block.record(seq)).map(|record| take(&record)))
+    }
+
+    /// The length that the oldest message on a subject counts for; 0 if there is none.
+    pub(crate) fn first_len_on(&mut self, subject: &[u8]) -> Result<u64> {
+        let first = self.catalog.subjects.get(subject).map_or(Ok(None), |share| self.first_of(subject, share))?;
+        let Some((index, seq)) = first else { return Ok(0) };
+        self.ensure_record(index, seq)?;
+        let Some(record) = self.catalog.blocks.get(index).and_then(|block| block.record(seq)) else { return Ok(0) };
+        Ok(self.config.counted_bytes(record.encoded_len() as u64, 1, u64::from(!record.headers.is_empty())))
     }
 
     /// Loads the first message from `from` on that one of the filters stands for; no filters stand for every subject.
@@ -98,10 +93,13 @@ impl<B: Backing> MessageReader<'_, B> {
         let Some(seq) = self.previous_match(&[Filter::literally(subject)], u64::MAX)? else { return Ok(None) };
         if self.ledger.first_in_flight().is_none()
             && let Some(index) = self.catalog.block_index(seq)
-            && let Some(block) = self.catalog.blocks.get(index)
+            && let Some(block) = self.catalog.blocks.get_mut(index)
         {
             self.catalog.subjects.set_last(subject, seq, block.number);
-            if !block.are_lasts_known {
+            // So many searches have cost as much as a read of the whole block.
+            block.last_searches = block.last_searches.saturating_add(1);
+            if !block.are_lasts_known && (block.content.is_some() || block.last_searches == u8::MAX) {
+                self.ensure_indexed(index)?;
                 self.learn_lasts(index);
             }
         }
@@ -171,15 +169,45 @@ impl<B: Backing> MessageReader<'_, B> {
         from: u64,
         to: u64,
     ) -> Result<Option<u64>> {
-        self.catalog.cache.lookups += 1;
+        self.catalog.cache.is_read = true;
         if self.catalog.blocks.get(index).is_none_or(Block::is_empty) {
             return Ok(None);
         }
-        if let [only] = filters
-            && let Some(subject) = only.literal()
-            && let Some(found) = self.find_alone(index, subject, (from, to), End::First)?
-        {
-            return Ok(found);
+        let literal = if let [only] = filters { only.literal() } else { None };
+        let first_of = literal.filter(|_| from == 0);
+        let mut next = from;
+        let mut may_look_up = true;
+        while let Some(block) = self.catalog.blocks.get(index).filter(|block| block.content.is_none()) {
+            let Some(seq) = block.next_live(next).filter(|seq| *seq <= to) else { return Ok(None) };
+            let mapped_to = block.end.as_ref().map_or(block.last.seq, |end| end.after.seq);
+            // A reader that continues in its window must not need the disk for that.
+            let continues = next == from && block.piece(from).is_some_and(|piece| seq <= piece.to);
+            if !continues && seq <= mapped_to && std::mem::take(&mut may_look_up) {
+                match self.look_up(index, filters, (seq, to), Wanted::First)?.as_deref() {
+                    Some([first, ..]) => return Ok(Some(*first)),
+                    Some([]) => next = mapped_to + 1,
+                    None => {
+                        let windows = self.catalog.blocks.get(index).and_then(|block| block.windows.as_ref());
+                        next = first_of.and_then(|subject| windows?.firsts.get(subject).copied()).unwrap_or(next);
+                    }
+                }
+                continue;
+            }
+            self.ensure_record(index, seq)?;
+            let Some(block) = self.catalog.blocks.get_mut(index) else { break };
+            if literal.is_some() {
+                block.index_subjects();
+            }
+            let Some(piece) = block.piece(seq) else { break };
+            let found = piece.content.first_match(filters, seq.max(block.first.seq), to, &block.deleted);
+            let searched_to = piece.to.min(to);
+            if let Some((subject, windows)) = first_of.filter(|_| seq <= mapped_to).zip(block.windows.as_mut()) {
+                windows.firsts.insert(subject.into(), found.unwrap_or(searched_to));
+            }
+            if found.is_some() || searched_to == to {
+                return Ok(found);
+            }
+            next = searched_to + 1;
         }
         self.ensure_loaded_for(index, filters)?;
         let Some(block) = self.catalog.blocks.get(index) else { return Ok(None) };
@@ -210,12 +238,25 @@ impl<B: Backing> MessageReader<'_, B> {
     }
 
     fn last_match_in(&mut self, index: usize, filters: &[Filter], to: u64) -> Result<Option<u64>> {
-        self.catalog.cache.lookups += 1;
-        if let [only] = filters
-            && let Some(subject) = only.literal()
-            && let Some(found) = self.find_alone(index, subject, (0, to), End::Last)?
-        {
-            return Ok(found);
+        self.catalog.cache.is_read = true;
+        let in_piece =
+            |block: &Block, seq| block.piece(seq)?.content.last_match(filters, block.first.seq, to, &block.deleted);
+        if let Some(block) = self.catalog.blocks.get_mut(index).filter(|block| block.content.is_none()) {
+            block.index_subjects();
+            if let Some(in_end) = in_piece(block, u64::MAX) {
+                return Ok(Some(in_end));
+            }
+            let last = Some(to.min(block.last.seq)).filter(|last| block.is_live(*last));
+            if let Some(found) = self.look_up(index, filters, (0, to), Wanted::Last)? {
+                return Ok(found.last().copied());
+            }
+            // Other filters mostly match one of the nearest messages.
+            if let Some(last) = last {
+                self.ensure_record(index, last)?;
+                if let Some(near) = self.catalog.blocks.get(index).and_then(|block| in_piece(block, last)) {
+                    return Ok(Some(near));
+                }
+            }
         }
         self.ensure_loaded_for(index, filters)?;
         let Some(block) = self.catalog.blocks.get(index) else { return Ok(None) };
@@ -286,10 +327,7 @@ impl<B: Backing> MessageReader<'_, B> {
 
     /// The live messages of a block up to sequence `to` that filters stand for, ascending.
     pub(crate) fn matches_in(&mut self, index: usize, filters: &[Filter], to: u64) -> Result<Vec<u64>> {
-        if let [only] = filters
-            && let Some(subject) = only.literal()
-            && let Some(found) = self.list_alone(index, subject, (0, to))?
-        {
+        if let Some(found) = self.list(index, filters, (0, to))? {
             return Ok(found);
         }
         self.ensure_loaded_for(index, filters)?;

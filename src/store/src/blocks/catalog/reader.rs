@@ -3,6 +3,7 @@
 use clock::Timestamp;
 use store_format::block_file::BlockFile;
 use store_format::checksum::Hasher;
+use store_scan::block_scan::Edge;
 use store_scan::filter::Filter;
 
 use super::Catalog;
@@ -25,7 +26,7 @@ pub struct MessageReader<'a, B> {
     pub(super) config: &'a StoreConfig,
     pub(super) ledger: &'a Ledger,
     side: &'a mut SideState,
-    lost: &'a mut Losses,
+    pub(super) lost: &'a mut Losses,
     /// Present in a replica, where damaged messages are missing instead of lost.
     repair: Option<&'a mut Repair>,
 }
@@ -57,12 +58,17 @@ impl<B: Backing> MessageReader<'_, B> {
     /// As [`MessageReader::ensure_loaded`], and messages can be found by subject.
     pub(super) fn ensure_indexed(&mut self, index: usize) -> Result<()> {
         self.ensure_loaded(index)?;
-        let Some(block) = self.catalog.blocks.get_mut(index) else { return Ok(()) };
-        if let Some(mut content) = block.content.take() {
-            content.index_subjects(|seq| block.is_live(seq));
-            block.content = Some(content);
-        }
+        self.catalog.blocks.get_mut(index).into_iter().for_each(Block::index_subjects);
         Ok(())
+    }
+
+    /// Verifies the last block once, and keeps at least its end in memory.
+    #[inline]
+    pub(crate) fn ensure_appendable(&mut self) -> Result<()> {
+        if self.catalog.tail().is_some() && !self.catalog.cache.needs_recount {
+            return Ok(());
+        }
+        self.ensure_loaded(self.catalog.last_index())
     }
 
     /// As [`MessageReader::ensure_indexed`] if the filters are such that this saves work.
@@ -73,7 +79,7 @@ impl<B: Backing> MessageReader<'_, B> {
         }
     }
 
-    fn load(&mut self, index: usize) -> Result<()> {
+    pub(super) fn load(&mut self, index: usize) -> Result<()> {
         self.catalog.cache.uses += 1;
         let Some(block) = self.catalog.blocks.get_mut(index) else { return Ok(()) };
         block.used_at = self.catalog.cache.uses;
@@ -83,21 +89,16 @@ impl<B: Backing> MessageReader<'_, B> {
         let number = block.number;
         let len = usize::try_from(block.bytes).unwrap_or(usize::MAX);
         // A reader goes from block to block, and memory that is new to the process costs more than what is read into it.
-        let freed = self.make_room(index, self.config.cache_len_max.saturating_sub(len));
+        let freed = self.evict(self.cache_len_max().saturating_sub(len), 0);
         let parsed = self.parse_block(number, freed.filter(|buffer| buffer.capacity() / 2 < len))?;
         self.reconcile(index, parsed);
-        self.make_room(index, self.config.cache_len_max);
+        self.evict(self.cache_len_max(), 0);
         Ok(())
-    }
-
-    /// See [`Catalog::evict`]. A store in memory keeps all.
-    fn make_room(&mut self, keep: usize, len_max: usize) -> Option<Vec<u8>> {
-        if B::IS_VOLATILE { None } else { self.catalog.evict(keep, len_max, self.config, self.ledger) }
     }
 
     /// Reads and verifies a block; one that is gone has nothing in it, so its messages are reported as lost.
     fn parse_block(&mut self, number: u64, buffer: Option<Vec<u8>>) -> Result<Parsed> {
-        let file = match self.backing.read_block(number, buffer) {
+        let mut file = match self.backing.read_block(number, buffer) {
             Ok(file) => file,
             Err(Error::Disk(error)) if error.is_not_found() => BlockFile::default(),
             // The file cannot be opened, and other replicas have its messages.
@@ -110,6 +111,14 @@ impl<B: Backing> MessageReader<'_, B> {
             }
         };
         self.lost.forget_read_failure(|failed| failed == number);
+        self.catalog.memory.read_len += file.plain.len() as u64;
+        if let Some(end) =
+            self.catalog.blocks.back().filter(|last| last.number == number).and_then(|last| last.end.as_ref())
+        {
+            // The end may not be written yet. It keeps its offset, also if damage has cut the file short.
+            file.plain.resize(end.head.len as usize, disk::FILLER);
+            file.plain.extend_from_slice(end.content.bytes());
+        }
         let parsed = Parsed::from_bytes(file.plain, &Hasher::for_block(&self.config.name, number));
         Ok(Parsed { has_damaged_form: file.is_damaged, ..parsed })
     }
@@ -124,7 +133,9 @@ impl<B: Backing> MessageReader<'_, B> {
         let before = self.catalog.edge_before(index);
         let Some(block) = self.catalog.blocks.get_mut(index) else { return };
         debug_assert!(block.content.is_none(), "a content in memory may have bytes that are not written");
-        block.places = None;
+        block.windows = None;
+        block.end = None;
+        block.records = None;
         let missing = parsed.scan.absent(block.first.seq, block.last.seq, &block.deleted);
         let is_torn_only = missing.is_empty() && parsed.scan.damage.iter().all(|damage| damage.before_seq.is_none());
         if let Some(repair) = &mut self.repair
@@ -191,27 +202,39 @@ impl<B: Backing> MessageReader<'_, B> {
         Ok(())
     }
 
-    /// The block that holds a live message, with its content in memory.
+    /// The block that holds a live message, with the record of that message in memory.
     pub(crate) fn live_block(&mut self, seq: u64) -> Result<Option<usize>> {
         let Some(index) = self.catalog.live_index(seq) else { return Ok(None) };
-        self.ensure_loaded(index)?;
+        self.ensure_record(index, seq)?;
         // Reading may have shown that it is lost.
         Ok(self.catalog.blocks.get(index).is_some_and(|block| block.is_live(seq)).then_some(index))
     }
 
     /// Removes a live message from the catalog. Returns its time and the length of its record; `None` if damage has taken it.
     pub(crate) fn take_out(&mut self, index: usize, seq: u64) -> Result<Option<(Timestamp, u64)>> {
-        self.catalog.cache.lookups += 1;
-        if let Some(taken) = self.take_alone(index, seq)? {
-            return Ok(Some(taken));
+        self.catalog.cache.is_read = true;
+        let block = self.catalog.blocks.get(index).filter(|block| block.content.is_none() && block.first.seq == seq);
+        let mut next = None;
+        if let Some(next_seq) = block.and_then(|block| block.next_live(seq + 1)) {
+            self.ensure_record(index, next_seq)?;
+            next = self.catalog.blocks.get(index).and_then(|block| block.record(next_seq)).as_ref().map(Edge::of);
         }
-        self.ensure_loaded(index)?;
-        Ok(self.catalog.take_loaded_out(index, seq))
+        self.ensure_record(index, seq)?;
+        Ok(self.catalog.take_loaded_out(index, seq, next))
     }
 
     /// Reads a block from its file, without changing which contents are in memory. Returns its length, and the damaged bytes
     /// if the content in memory is better than the file.
     pub(crate) fn verify(&mut self, index: usize) -> Result<(u64, Option<Parsed>)> {
+        if self.catalog.blocks.get(index).is_some_and(|block| block.end.is_some()) {
+            // Only a whole block can be compared with its file.
+            self.ensure_loaded(index)?;
+            let (len, damaged) = self.verify(index)?;
+            if damaged.is_none() {
+                self.unload_tail();
+            }
+            return Ok((len, damaged));
+        }
         let Some(block) = self.catalog.blocks.get_mut(index) else { return Ok((0, None)) };
         let number = block.number;
         let before = block.content.take();
@@ -242,14 +265,11 @@ impl<B: Backing> MessageReader<'_, B> {
                 if self.catalog.cache.needs_recount {
                     self.recount_subjects()?;
                 }
-                let has_subjects = self.catalog.is_searched_by_subject();
-                if let Some(block) = self.catalog.blocks.get_mut(index) {
-                    // Other programs write blocks without a second copy of the lengths.
-                    if let Some(plain) = block.intact_bytes() {
-                        self.backing.renew_lengths(number, plain);
-                    }
-                    block.unload(has_subjects);
+                // Other programs write blocks without a second copy of the lengths.
+                if let Some(plain) = self.catalog.blocks.get(index).and_then(Block::intact_bytes) {
+                    self.backing.renew_lengths(number, plain);
                 }
+                self.unload(index);
                 Ok((len, None))
             }
         }

@@ -1,5 +1,6 @@
 //! Searches and purges in steps. The owner of a store takes no messages during a call, so one step reads about one block.
 
+use store_format::block_map::LISTED_MAX;
 use store_format::record::RECORD_LEN_MIN;
 use store_scan::filter::Filter;
 
@@ -9,11 +10,13 @@ use crate::error::Result;
 use crate::message::StoredMessage;
 
 /// A step begins no further block after reading this many bytes. They take about 10 ms if they are compressed.
-pub(super) const STEP_LEN: usize = 4 << 20;
+pub const STEP_LEN: usize = 4 << 20;
 
-/// Reading a single record takes about as long as this many bytes of a whole block.
-const ALONE_LEN: usize = 16 << 10;
+/// Looking up a subject in a map takes about as long as this many bytes of a whole block.
+const LOOKUP_LEN: usize = 16 << 10;
 
+/// More subjects are not looked up one by one.
+pub(super) const LOOKUPS_MAX: usize = 16;
 /// The purges that may take their steps at the same time without reading blocks twice.
 const PURGES_MAX: usize = 8;
 
@@ -73,14 +76,22 @@ impl<B: Backing> MessageReader<'_, B> {
                 return Ok(Searched::Before(block.first.seq));
             }
             // The rest of the block in which the last match was does not count, or every reader would pause at its end.
-            if block.content.is_none() || block.first.seq >= from {
-                // Several literal filters are not looked up one by one here.
-                read_len += self.search_len(index, if filters.len() == 1 { filters } else { &[] });
-            }
+            let is_new = block.first.seq >= from;
+            let is_whole = block.content.is_some();
+            // Several literal filters are not looked up one by one in a whole block.
+            let whole_len = if is_new && is_whole {
+                self.search_len(index, if filters.len() == 1 { filters } else { &[] })
+            } else {
+                0
+            };
+            let before = self.catalog.memory.read_len;
             if let Some(seq) = self.first_match_in(index, filters, from, to)? {
                 // Reading it may show that it is damaged.
                 return Ok(if self.load_seq_into(seq, message)? { Searched::Found } else { Searched::Before(seq + 1) });
             }
+            // Only now is it known whether the block has a map.
+            let searched_len = if is_new && !is_whole { self.search_len(index, filters) } else { whole_len };
+            read_len += searched_len.max((self.catalog.memory.read_len - before) as usize);
             next = self.catalog.next_block_with(filters, index + 1, to);
         }
         Ok(Searched::Nothing)
@@ -132,12 +143,15 @@ impl<B: Backing> MessageReader<'_, B> {
     pub(super) fn search_len(&self, index: usize, filters: &[Filter]) -> usize {
         let Some(block) = self.catalog.blocks.get(index).filter(|block| !block.is_empty()) else { return 0 };
         let whole_len = block.raw_len.unwrap_or(self.config.block_len);
-        let Some(subjects) = literals(filters) else { return whole_len };
+        let Some(mut subjects) = literals(filters) else { return whole_len };
         if block.content.as_ref().is_some_and(|content| content.is_indexed()) {
             return 0;
         }
-        let reads: Option<usize> = subjects.map(|subject| self.reads_alone(index, subject)).sum();
-        reads.map_or(whole_len, |reads| whole_len.min(reads * ALONE_LEN))
+        // A subject with more messages may be too frequent in this block to be listed.
+        let is_rare = |subject| self.catalog.subjects.get(subject).is_none_or(|share| share.total <= LISTED_MAX as u64);
+        let is_listed =
+            block.is_mapped && block.content.is_none() && filters.len() <= LOOKUPS_MAX && subjects.all(is_rare);
+        if is_listed { whole_len.min(filters.len() * LOOKUP_LEN) } else { whole_len }
     }
 }
 

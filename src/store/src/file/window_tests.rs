@@ -1,0 +1,260 @@
+//! What reads and writes cost once a store is larger than its cache, and that no map can hide a message.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use clock::Timestamp;
+use disk::{CrashOutcome, Disk, SimDisk};
+
+use super::unreadable_tests::{block, directory};
+use crate::{CacheBudget, FileStore, Filter, Limits, NewMessage, Removal, StoreConfig, StreamStore};
+
+const BLOCK_LEN: usize = 1 << 20;
+const OWN: &str = "/data/nats-rs/A/streams/S";
+
+struct Site {
+    disk: SimDisk,
+    is_encrypted: bool,
+    store: FileStore,
+    now: Timestamp,
+}
+
+fn config() -> StoreConfig {
+    let window_len = 32 << 10;
+    StoreConfig { block_len: BLOCK_LEN, window_len, cache_len_max: BLOCK_LEN, ..StoreConfig::new("S") }
+}
+
+fn map(number: u64) -> PathBuf {
+    Path::new(OWN).join(format!("maps/{number}"))
+}
+
+impl Site {
+    fn new(config: StoreConfig, is_encrypted: bool) -> Self {
+        let disk = SimDisk::new(1);
+        let location = directory(&disk, is_encrypted).create_stream("A", "S", br#"{"name":"S"}"#).unwrap();
+        let now = Timestamp::from_nanos(1);
+        Self { store: FileStore::open(location, config, now).unwrap(), disk, is_encrypted, now }
+    }
+
+    fn fill(&mut self, count: u64, len: usize, subject_of: impl Fn(u64) -> String) {
+        let payload = vec![7; len];
+        for _ in 0..count {
+            let subject = subject_of(self.store.catalog().last().seq + 1);
+            let message = NewMessage { subject: subject.as_bytes(), headers: b"", payload: &payload };
+            self.store.append(message, self.now).unwrap();
+        }
+        self.store.sync_now().unwrap();
+    }
+
+    fn maintain(&mut self, seconds: u64) {
+        self.now = self.now + Duration::from_secs(seconds);
+        while self.store.maintain(self.now).unwrap() {
+            self.store.sync_now().unwrap();
+        }
+    }
+
+    fn reopen(&mut self) {
+        let location = directory(&self.disk, self.is_encrypted).stream_location("A", "S");
+        self.store = FileStore::open(location, self.store.config().clone(), self.now).unwrap();
+    }
+
+    fn restart(&mut self) {
+        self.store.stop().unwrap();
+        self.reopen();
+    }
+
+    /// Returns the bytes that `act` has read.
+    fn cost(&mut self, act: impl FnOnce(&mut Self)) -> u64 {
+        let before = self.disk.bytes_read();
+        act(self);
+        self.disk.bytes_read() - before
+    }
+
+    fn on(&mut self, subject: &str) -> Vec<u64> {
+        let filters = [Filter::new(subject.as_bytes())];
+        let mut after = |seq: &u64| self.store.load_next(&filters, seq + 1).unwrap().map(|message| message.seq);
+        std::iter::successors(after(&0), after).collect()
+    }
+}
+
+#[test]
+fn readers_at_many_places_read_at_most_twice_what_they_get() {
+    for (is_compressed, is_encrypted) in [(false, false), (true, false), (false, true)] {
+        let mut site = Site::new(StoreConfig { is_compressed, ..config() }, is_encrypted);
+        site.fill(6000, 1000, |_| "s".into());
+        site.maintain(0);
+        site.restart();
+        let cost = site.cost(|site| {
+            for start in (0..4).flat_map(|fetch| (0..50).map(move |reader| 1 + reader * 120 + fetch * 20)) {
+                (start..start + 20)
+                    .for_each(|seq| assert_eq!(site.store.load_next(&[], seq).unwrap().unwrap().seq, seq));
+            }
+        });
+        assert!(cost < 2 * 4000 * 1031, "{cost}, compressed {is_compressed}, encrypted {is_encrypted}");
+    }
+}
+
+#[test]
+fn a_rare_subject_costs_a_page_for_each_block_after_a_restart() {
+    for is_encrypted in [false, true] {
+        let mut site = Site::new(config(), is_encrypted);
+        site.fill(8000, 1000, |seq| if seq % 3999 == 1 { "rare".into() } else { format!("e.{}", seq % 700) });
+        site.restart();
+        let cost = site.cost(|site| {
+            assert_eq!(site.on("rare"), [1, 4000, 7999]);
+            assert_eq!(site.store.count_matches(&[Filter::new(b"rare")], 2).unwrap(), 2);
+        });
+        assert!(cost < 100 << 10, "{cost}");
+    }
+}
+
+#[test]
+fn a_map_that_is_damaged_missing_or_of_another_block_hides_nothing_and_is_made_again() {
+    let mut site = Site::new(StoreConfig { block_len: 2000, window_len: 1000, ..config() }, false);
+    site.fill(40, 100, |seq| format!("e.{}", seq % 7));
+    site.restart();
+    let right = site.disk.contents(&map(1)).unwrap();
+    let flipped = (0..right.len()).map(|at| [&right[..at], &[right[at] ^ 1], &right[at + 1..]].concat());
+    for wrong in flipped.chain([Vec::new(), right[..100].to_vec(), site.disk.contents(&map(2)).unwrap()]) {
+        site.disk.replace(&map(1), &wrong).unwrap();
+        assert_eq!(site.on("e.3"), [3, 10, 17, 24, 31, 38]);
+        site.store.drop_caches();
+        assert_eq!(site.disk.contents(&map(1)).unwrap(), right);
+    }
+    assert!(site.store.lost().seqs.is_empty());
+}
+
+#[test]
+fn the_map_of_a_stream_that_another_program_has_replaced_is_not_used() {
+    let [mut old, mut new] = [0, 1].map(|shift| {
+        let mut site = Site::new(config(), false);
+        site.fill(100, 1000, |seq| format!("e.{:02}", (seq + shift) % 50));
+        site.restart();
+        site
+    });
+    new.disk.replace(&map(1), &old.disk.contents(&map(1)).unwrap()).unwrap();
+    assert_eq!([old.on("e.07"), new.on("e.07")], [[7, 57], [6, 56]]);
+}
+
+#[test]
+fn subjects_with_the_same_hash_are_told_apart() {
+    let mut seen = std::collections::HashMap::new();
+    let mut rng = clock::Rng::seeded(1);
+    let subjects = std::iter::repeat_with(|| format!("{:x}", rng.next_u64()));
+    let mut pairs = subjects.filter_map(|it| Some([seen.insert(crc32c::crc32c(it.as_bytes()), it.clone())?, it]));
+    let [one, other] = pairs.next().unwrap();
+    let mut site = Site::new(config(), false);
+    site.fill(3000, 1000, |seq| match seq {
+        5 | 2900 => one.clone(),
+        9 | 1500 => other.clone(),
+        _ => "s".into(),
+    });
+    site.restart();
+    assert_eq!([site.on(&one), site.on(&other)], [[5, 2900], [9, 1500]]);
+}
+
+#[test]
+fn an_erasure_takes_the_subject_out_of_the_map() {
+    let mut site = Site::new(config(), false);
+    site.fill(1500, 1000, |seq| format!("e.{seq}"));
+    site.restart();
+    let hash = crc32c::crc32c(b"e.9").to_le_bytes();
+    let is_mapped = |site: &Site| site.disk.contents(&map(1)).unwrap().windows(4).any(|bytes| bytes == hash);
+    assert!(is_mapped(&site));
+    site.store.remove(9, Removal::Erase).unwrap();
+    site.restart();
+    assert!(!is_mapped(&site));
+}
+
+#[test]
+fn damage_in_a_window_costs_its_message_and_is_reported() {
+    let mut site = Site::new(config(), false);
+    site.fill(1500, 1000, |_| "s".into());
+    site.restart();
+    assert!(site.disk.flip(&block(1), 499 * 1031 + 100, 1));
+    assert_eq!(site.on("*").len(), 1499);
+    assert_eq!(Vec::from_iter(site.store.lost().seqs.iter()), [500]);
+}
+
+#[test]
+fn a_quiet_stream_keeps_only_its_newest_messages_and_writes_few_lengths() {
+    static BUDGET: CacheBudget = CacheBudget::new(usize::MAX);
+    let mut site = Site::new(StoreConfig { cache_budget: &BUDGET, ..config() }, false);
+    site.fill(15_000, 69, |_| "s".into());
+    site.on("s");
+    site.maintain(0);
+    assert!(BUDGET.used_len() > BLOCK_LEN / 4);
+    site.maintain(5);
+    let lengths = |site: &Site| site.disk.contents(&Path::new(OWN).join("lengths/2")).unwrap();
+    let before = lengths(&site);
+    let cost = site.cost(|site| {
+        for _ in 0..20 {
+            site.fill(1, 69, |_| "s".into());
+            site.maintain(3);
+        }
+    });
+    assert_eq!((cost, BUDGET.used_len(), site.store.cache_state().sweep_at), (0, 0, None));
+    assert_eq!([15_000, 15_001].map(|seq| site.store.memory_end(seq)), [None, Some(u64::MAX)]);
+    assert!(lengths(&site) == before);
+
+    site.disk = site.disk.after_crash(CrashOutcome::Kept);
+    assert!(site.disk.flip(&block(2), (15_010 - BLOCK_LEN / 100) * 100 + 20, 2));
+    site.reopen();
+    assert_eq!(site.on("s").len(), 15_020, "the short file of lengths has corrected one");
+}
+
+#[test]
+fn stores_share_one_budget() {
+    static BUDGET: CacheBudget = CacheBudget::new(BLOCK_LEN);
+    let mut sites = [(); 4].map(|()| Site::new(StoreConfig { cache_budget: &BUDGET, ..config() }, false));
+    for site in &mut sites {
+        site.fill(2900, 1000, |_| "s".into());
+        assert_eq!(site.on("s").len(), 2900);
+    }
+    sites.iter_mut().for_each(|site| site.maintain(1));
+    assert!((1..=BLOCK_LEN).contains(&BUDGET.used_len()), "{}", BUDGET.used_len());
+    drop(sites);
+    assert_eq!(BUDGET.used_len(), 0);
+}
+
+#[test]
+fn keys_that_are_never_updated_do_not_keep_the_tombstones_around_them() {
+    let limits = Limits { msgs_per_subject_max: Some(1), ..Limits::default() };
+    let config = StoreConfig { block_len: 10_000, window_len: 4000, cache_len_max: 0, limits, ..config() };
+    let mut site = Site::new(config, false);
+    for _ in 0..40 {
+        site.fill(250, 50, |seq| if seq % 101 == 0 { format!("cold.{seq}") } else { format!("hot.{}", seq % 500) });
+        site.maintain(1);
+    }
+    let state = site.store.state();
+    let blocks = site.disk.files().into_iter().filter(|(path, _)| path.extension().is_some_and(|it| it == "blk"));
+    let stored: usize = blocks.map(|(_, bytes)| bytes.len()).sum();
+    assert!((stored as u64) < 2 * state.bytes, "{stored} for {}", state.bytes);
+    site.disk = site.disk.after_crash(CrashOutcome::Lost);
+    let location = directory(&site.disk, false).stream_location("A", "S");
+    let unlimited = FileStore::open(location, StoreConfig::new("S"), site.now).unwrap();
+    assert_eq!(unlimited.state(), state, "the blocks alone bring nothing back");
+}
+
+#[test]
+fn a_full_disk_without_maps_is_still_read_in_windows() {
+    let mut site = Site::new(config(), false);
+    site.fill(4000, 1000, |_| "s".into());
+    site.restart();
+    site.disk.remove_tree(&Path::new(OWN).join("maps")).unwrap();
+    site.disk.set_capacity(Some(0));
+    let cost =
+        site.cost(|site| (0..100).for_each(|at| assert!(site.store.load_seq(1 + at * 1031 % 4000).unwrap().is_some())));
+    assert!(cost < 5 * BLOCK_LEN as u64, "{cost}");
+}
+
+#[test]
+fn the_limit_of_a_frequent_subject_passes_the_other_messages_once() {
+    let limits = Limits { msgs_per_subject_max: Some(3000), ..Limits::default() };
+    let mut site = Site::new(StoreConfig { limits, cache_len_max: 100_000, ..config() }, false);
+    site.fill(12_000, 200, |seq| format!("s.{}", seq % 4));
+    site.restart();
+    let cost = site.cost(|site| site.fill(1500, 200, |_| "s.1".into()));
+    assert!(cost < 3 * BLOCK_LEN as u64, "{cost}");
+    assert_eq!(site.on("s.1")[..2], [6001, 6005]);
+}
