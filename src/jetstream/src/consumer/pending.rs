@@ -56,6 +56,8 @@ pub(crate) struct Cursor {
     count: Count,
     /// A scan or a search has found no match between `next_seq` and this sequence.
     search_from: u64,
+    /// The bytes that its searches have read and not delivered, since their last pause.
+    skipped_len: u32,
     /// Whether the last search has paused after a step.
     is_search_paused: bool,
     /// Whether there was nothing at the last look, and nothing was stored since.
@@ -332,7 +334,7 @@ impl Cursor {
             self.num_pending = self.num_pending.saturating_sub(1);
         }
         self.is_search_paused = false;
-        match store.load_next_in_step(filters, self.next_seq.max(self.search_from), message)? {
+        match self.search(filters, store, message)? {
             Searched::Found => return Ok(Found::Message { count: 1 }),
             Searched::Before(seq) => {
                 self.search_from = seq;
@@ -346,6 +348,33 @@ impl Cursor {
         self.skipped_to = store.state().last_seq;
         self.next_seq = self.next_seq.max(self.skipped_to + 1);
         Ok(Found::Nothing)
+    }
+
+    /// Takes a step of the search. Many short searches make a step too, or one fetch could read the whole stream.
+    #[inline]
+    fn search(
+        &mut self,
+        filters: &[Filter],
+        store: &mut dyn StreamStore,
+        message: &mut StoredMessage,
+    ) -> Result<Searched> {
+        let from = self.next_seq.max(self.search_from);
+        if filters.is_empty() {
+            return store.load_next_in_step(filters, from, message);
+        }
+        let skipped_len = u64::from(std::mem::take(&mut self.skipped_len));
+        if skipped_len >= store::STEP_LEN as u64 && self.num_pending > 0 {
+            return Ok(Searched::Before(from));
+        }
+        let before = store.cache_state().read_len;
+        let searched = store.load_next_in_step(filters, from, message)?;
+        if searched == Searched::Found && message.seq > from {
+            let read_len = skipped_len + (store.cache_state().read_len - before);
+            self.skipped_len = read_len.saturating_sub(message.payload.len() as u64).try_into().unwrap_or(u32::MAX);
+        } else if searched == Searched::Found {
+            self.skipped_len = skipped_len as u32;
+        }
+        Ok(searched)
     }
 
     /// The message that was loaded is delivered.

@@ -270,3 +270,27 @@ fn a_counter_begins_again_during_its_purge() {
         assert!(bench.publish("s.a", "Nats-Incr: +1", "")[0].2.contains(&format!(r#""val":"{value}""#)));
     }
 }
+
+#[test]
+fn a_fetch_with_a_few_matches_in_each_block_takes_steps() {
+    let disk = SimDisk::new(1);
+    let open = |config| -> Box<dyn store::StreamStore> {
+        let location = StoreLocation::plain(Arc::new(disk.clone()), Path::new("/data/jetstream/A/streams/S"));
+        let config = StoreConfig { block_len: 1 << 20, durability: Durability::Written, ..config };
+        Box::new(FileStore::open(location, config, Timestamp::EPOCH).expect("it opens"))
+    };
+    let mut bench = Bench::on(|_| {}, open);
+    turn(&mut bench, |stream, context| {
+        (0..1500).for_each(|at| publish(stream, if at % 50 == 0 { "s.a.x" } else { "s.b.x" }, &[0; 10_000], context));
+    });
+    bench.add_consumer("C", "s.a.*");
+    bench.stream.store.drop_caches();
+    let before = disk.bytes_read();
+    let first_step = bench.handle(InputKind::Pull, "$JS.API.CONSUMER.MSG.NEXT.S.C", "30").len();
+    assert!(first_step > 0 && disk.bytes_read() - before < 6 << 20, "{first_step} messages");
+    for _ in 0..20 {
+        bench.wait(STEP_PAUSE);
+        turn(&mut bench, |_, _| {});
+    }
+    assert_eq!(bench.stream.consumer("C").expect("it exists").store_state().pending.len(), 30);
+}
