@@ -5,7 +5,7 @@ use std::io::{self, IoSlice};
 use std::os::unix::fs::{DirBuilderExt, FileExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, LazyLock, OnceLock};
+use std::sync::{Arc, LazyLock};
 
 use clock::Timestamp;
 
@@ -109,9 +109,7 @@ impl Disk for RealDisk {
     }
 
     fn workers(&self) -> usize {
-        // Asked once: the answer takes a dozen system calls, and each store that is opened wants it.
-        static WORKERS: OnceLock<usize> = OnceLock::new();
-        *WORKERS.get_or_init(|| std::thread::available_parallelism().map_or(1, |cores| cores.get().min(WORKERS_MAX)))
+        platform::cores().min(WORKERS_MAX)
     }
 
     fn syncs_at_once(&self) -> usize {

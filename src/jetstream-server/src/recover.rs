@@ -63,7 +63,7 @@ pub(super) fn side_by_side<T: Sync>(
     work: impl Fn(&T, &mut Batch) + Sync,
 ) {
     let next = AtomicUsize::new(0);
-    let threads = std::thread::available_parallelism().map_or(2, usize::from) * THREADS_PER_CORE;
+    let threads = platform::cores() * THREADS_PER_CORE;
     std::thread::scope(|scope| {
         for index in 0..threads.min(THREADS_MAX).min(all.len()) {
             let next = &next;

@@ -36,20 +36,24 @@ pub fn resident_bytes() -> u64 {
 ///
 /// A container may see the path that its cgroup has on the host, while that cgroup is mounted as the root. The root is above
 /// every path, so its limit is found too.
-fn lowest_limit(cgroups: &str, read: impl Fn(&Path) -> Option<String>) -> Option<u64> {
+pub(crate) fn lowest_in_cgroups(
+    cgroups: &str,
+    controller: &str,
+    limit_in: impl Fn(&Path) -> Option<u64>,
+) -> Option<u64> {
     let limit_of = |line: &str| {
         let (controllers, path) = line.split_once(':')?.1.split_once(':')?;
-        let (mount, file) = if controllers.is_empty() {
-            ("/sys/fs/cgroup", "memory.max")
-        } else if controllers.split(',').any(|controller| controller == "memory") {
-            ("/sys/fs/cgroup/memory", "memory.limit_in_bytes")
-        } else {
-            return None;
-        };
+        let mount = controllers.split(',').find(|name| name.is_empty() || *name == controller)?;
         let groups = Path::new(path.trim_start_matches('/')).ancestors();
-        groups.filter_map(|group| read(&Path::new(mount).join(group).join(file))?.trim().parse::<u64>().ok()).min()
+        groups.filter_map(|group| limit_in(&Path::new("/sys/fs/cgroup").join(mount).join(group))).min()
     };
     cgroups.lines().filter_map(limit_of).min()
+}
+
+fn lowest_limit(cgroups: &str, read: impl Fn(&Path) -> Option<String>) -> Option<u64> {
+    lowest_in_cgroups(cgroups, "memory", |dir| {
+        read(&dir.join("memory.max")).or_else(|| read(&dir.join("memory.limit_in_bytes")))?.trim().parse().ok()
+    })
 }
 
 /// Reads a line such as `VmRSS:  1234 kB`.

@@ -204,7 +204,7 @@ impl Hub {
         self.start_monitor()?;
         self.start_jetstream()?;
         self.start_resolver()?;
-        let listeners = self.client_ports.open_standard(&self.options, thread_count())?;
+        let listeners = self.client_ports.open_standard(&self.options, platform::cores())?;
         let mut others = self.client_ports.open_others(&self.options)?;
         let for_peers = self.peer_ports.open()?.into_iter();
         others.extend(for_peers.map(|(kind, listener)| (ConnectionSetup::Peer(PeerSetup::Accepted(kind)), listener)));
@@ -414,11 +414,6 @@ fn log_banner(identity: &Identity, file: Option<&Path>, digest: &str) {
     if let Some(file) = file {
         tracing::info!("Using configuration file: {} ({})", file.display(), digest);
     }
-}
-
-/// Network threads: one for each core.
-fn thread_count() -> usize {
-    std::thread::available_parallelism().map_or(2, usize::from)
 }
 
 impl Hub {

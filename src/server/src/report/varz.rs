@@ -58,7 +58,6 @@ impl Reports {
     fn varz_process(&self, options: &Options) -> VarzProcess {
         let now = self.now();
         let usage = self.process.usage(self.shared.clock.mono());
-        let cores = cores();
         VarzProcess {
             tls_timeout_seconds: seconds(
                 options.tls.block.as_ref().map_or(TLS_TIMEOUT, TlsOptions::timeout_or_default),
@@ -69,8 +68,8 @@ impl Reports {
             now,
             uptime: uptime_text(now.since(self.identity.start)),
             memory_bytes: usage.resident_bytes,
-            cores,
-            thread_count: cores,
+            cores: platform::allowed_cores() as u32,
+            thread_count: platform::cores() as u32,
             memory_limit_bytes: 0,
             cpu_percent: usage.cpu_percent,
         }
@@ -219,11 +218,6 @@ fn seconds(span: Duration) -> f64 {
 
 fn timeout(span: Option<Duration>) -> f64 {
     span.map(seconds).unwrap_or_default()
-}
-
-/// Cores of the machine, each of which has a network thread.
-fn cores() -> u32 {
-    std::thread::available_parallelism().map_or(1, |cores| u32::try_from(cores.get()).unwrap_or(u32::MAX))
 }
 
 pub(super) fn write_timeout(policy: WriteTimeoutPolicy) -> &'static str {
