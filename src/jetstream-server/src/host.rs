@@ -26,7 +26,7 @@ use crate::leftovers::janitor::Janitor;
 use crate::report::ReportBatches;
 use crate::scrubber::{ScrubCounts, Scrubber};
 use crate::settings::{Settings, memory_of_machine};
-use crate::thread_plan::{API_BATCH, MAINTENANCE_BATCH, RECOVERY_BATCH, SCRUB_BATCH, TIMER_BATCH};
+use crate::thread_plan::{API_BATCH, MAINTENANCE_BATCH, RECOVERY_BATCH, SCRUB_BATCH, TIMER_BATCH, maintenance_threads};
 
 /// Where an account's folder has the log of a cluster's assignments.
 const META_GROUP: &str = "_js_/_meta_";
@@ -283,6 +283,7 @@ impl JetStream {
     fn start_threads(&self) -> std::io::Result<()> {
         let context = &self.context;
         let clock = &context.clock;
+        store::CacheBudget::of_process().set_len_max(context.settings().cache_bytes);
         let mut threads = self.threads.lock();
         if context.is_clustered() {
             threads.push(context.transfer_pool.start(clock, None)?);
@@ -290,7 +291,13 @@ impl JetStream {
         threads.push(context.workers.start(clock, context.membership().map(Membership::node))?);
         threads.push(context.flusher.start()?);
         threads.push(context.timers.start("timers", TIMER_BATCH, context.stream_clock())?);
-        threads.push(context.maintenance.start("maintenance", MAINTENANCE_BATCH, context.stream_clock())?);
+        for index in 0..maintenance_threads() {
+            threads.push(context.maintenance.start(
+                "maintenance",
+                MAINTENANCE_BATCH - index,
+                context.stream_clock(),
+            )?);
+        }
         threads.push(crate::api::start_threads(&self.api, &self.accounts, API_BATCH)?);
         Ok(())
     }

@@ -61,6 +61,8 @@ pub(crate) struct Settings {
     pub(crate) publish: PublishLimits,
     /// Bytes that streams of all accounts may use.
     pub(crate) room: Room,
+    /// The caches of all streams in files: an eighth of the memory that the process may use.
+    pub(crate) cache_bytes: usize,
     /// What may wait.
     pub(crate) queues: Queues,
 }
@@ -122,9 +124,11 @@ impl Settings {
         let sync = &jetstream.sync;
         let remotes = options.leafnodes.remotes.iter().filter(|remote| !remote.is_disabled);
         let is_lazy = !sync.precedes_acknowledgements();
+        let memory_bytes = memory_of_process();
         Self {
+            cache_bytes: usize::try_from(memory_bytes / 6).unwrap_or(usize::MAX),
             room: Room {
-                memory_bytes: jetstream.memory_bytes_max.unwrap_or_else(memory_of_process),
+                memory_bytes: jetstream.memory_bytes_max.unwrap_or(memory_bytes),
                 store_bytes: jetstream.store_bytes_max.unwrap_or_else(|| free_disk(&store_dir)),
             },
             store_dir,

@@ -23,7 +23,7 @@ impl PoolPlan {
 
     /// Threads that run streams, one for each core, and that sync them.
     pub(crate) fn workers() -> Self {
-        let runs = std::thread::available_parallelism().map_or(2, usize::from).clamp(2, 64) as u16;
+        let runs = platform::cores().clamp(2, 64) as u16;
         Self { name: "stream", runs, jobs: 4, reserve: 12, first_batch: WORKER_BATCH, is_background: false }
     }
 
@@ -32,13 +32,25 @@ impl PoolPlan {
     }
 }
 
+/// Threads that answer requests.
+pub(crate) fn api_threads() -> u16 {
+    platform::cores().clamp(2, 32) as u16
+}
+
+/// Threads that compress and rewrite blocks, and write states.
+pub(crate) fn maintenance_threads() -> u16 {
+    (platform::cores() / 2).clamp(1, MAINTENANCE_THREADS_MAX.into()) as u16
+}
+
+const MAINTENANCE_THREADS_MAX: u16 = 8;
+
 /// Reports that run streams at once: more than monitoring starts.
 pub(crate) const REPORTS: u16 = 16;
 
 /// The numbers of the batches of JetStream's threads, each above the first one of the next kind.
 pub(crate) const TIMER_BATCH: u16 = u16::MAX - 34;
 pub(crate) const MAINTENANCE_BATCH: u16 = TIMER_BATCH - 1;
-pub(crate) const SCRUB_BATCH: u16 = MAINTENANCE_BATCH - 1;
+pub(crate) const SCRUB_BATCH: u16 = MAINTENANCE_BATCH - MAINTENANCE_THREADS_MAX;
 pub(crate) const API_BATCH: u16 = SCRUB_BATCH - 1;
 const TRANSFER_BATCH: u16 = u16::MAX - 224;
 pub(crate) const META_BATCH: u16 = u16::MAX - 256;

@@ -1,4 +1,4 @@
-//! [`Timers`]: one thread that runs streams when they asked for it.
+//! [`Timers`]: threads that run streams when they asked for it.
 //!
 //! There are two of them: one for what has to be on time, such as redeliveries, and one for maintenance, which may wait for the
 //! disk. A stream that comes too early is asked again for its time, so that times need not be taken back.
@@ -112,7 +112,7 @@ impl Timers {
         Self { duty, waiting: Mutex::default(), changed: Condvar::new() }
     }
 
-    /// Starts the thread. `clock` returns the time that streams see.
+    /// Starts a thread. `clock` returns the time that streams see.
     ///
     /// # Errors
     /// The system starts no more threads.
@@ -142,7 +142,7 @@ impl Timers {
         }
     }
 
-    /// Ends the thread.
+    /// Ends the threads.
     pub(super) fn stop(&self) {
         self.waiting.lock().has_stopped = true;
         self.changed.notify_all();
@@ -179,7 +179,11 @@ impl Timers {
             }
             let wait = waiting.due.peek().map(|Reverse(first)| first.at.since(now.wall));
             match wait {
-                Some(wait) if wait.is_zero() => return waiting.due.pop().map(|Reverse(due)| due),
+                Some(wait) if wait.is_zero() => {
+                    // Another thread waits for the next one meanwhile.
+                    self.changed.notify_one();
+                    return waiting.due.pop().map(|Reverse(due)| due);
+                }
                 Some(wait) => {
                     self.changed.wait_for(&mut waiting, wait.min(WAIT_MAX));
                 }

@@ -195,6 +195,15 @@ impl Deferred {
         self.api.send(batch, self.account.as_ref(), &self.message, answer);
     }
 
+    /// Runs a further part of its handler, and sends the answer if that returns one.
+    pub(super) fn resume(&self, batch: &mut Batch, handle: impl FnOnce(&mut Call<'_>) -> Option<Answer>) {
+        let mut call = Call::new(&self.api, batch, self.account.as_ref(), &self.message);
+        if let Some(answer) = handle(&mut call) {
+            let answer = Answer { waits_for: call.changed, ..answer };
+            self.api.send(batch, self.account.as_ref(), &self.message, answer);
+        }
+    }
+
     /// Repeats the request with this state after a pause. Never waits.
     pub(super) fn hold(self, state: RequestState) {
         let context = &self.api.context;

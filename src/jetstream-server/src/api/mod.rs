@@ -17,6 +17,7 @@ mod creations;
 mod dispatch;
 mod dropped;
 mod for_account;
+mod long_requests;
 mod message;
 mod orphans;
 mod placement;
@@ -54,9 +55,6 @@ pub(crate) use context::ApiContext;
 pub(crate) use dropped::DropCause;
 pub(crate) use for_account::is_of_other_account;
 
-/// Threads that answer requests.
-const THREADS: u16 = 2;
-
 /// Starts the threads that answer.
 ///
 /// # Errors
@@ -67,7 +65,7 @@ pub(super) fn start_threads(
     first_batch: u16,
 ) -> std::io::Result<Threads> {
     let api = Api::new(Arc::clone(context), Arc::clone(accounts));
-    (0..THREADS)
+    (0..crate::thread_plan::api_threads())
         .map(|index| {
             let api = Arc::clone(&api);
             let batch = Batch::new(first_batch - index, Rng::from_system());
@@ -96,6 +94,8 @@ fn run(api: &Arc<Api>, mut batch: Batch) {
         }
         batch.begin(api.clock().now());
         let is_request = matches!(next, Some(Next::Request(_)));
+        let stepped = if let Some(Next::Step(request)) = &next { Some(request.stream.clone()) } else { None };
+        let mut unfinished = None;
         let handled = fault::catch(|| {
             match next {
                 Some(Next::Request(queued)) => {
@@ -104,6 +104,7 @@ fn run(api: &Arc<Api>, mut batch: Batch) {
                     }
                 }
                 Some(Next::Task(task)) => (task.run)(api, &mut batch),
+                Some(Next::Step(mut request)) => unfinished = (request.step)(&mut batch).then_some(request),
                 Some(Next::Dropped(count)) => api.report_dropped(&mut batch, count),
                 None => creations.commit(api, &mut batch),
             }
@@ -112,6 +113,9 @@ fn run(api: &Arc<Api>, mut batch: Batch) {
         if let Err(fault) = handled {
             fault.report("a request to JetStream stays unanswered");
             batch.recover();
+        }
+        if let Some(stream) = stepped {
+            api.requests().end_step(&stream, unfinished);
         }
         if is_request {
             api.requests().done();

@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Bound;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use account::AccountName;
 use jetstream_api::api_subjects::{API_PREFIX, ApiRequest, ConsumerVerb, StreamVerb};
@@ -17,6 +17,7 @@ use server_core::{Batch, InternalDelivery, InternalMessage, Shares};
 
 use super::call::Api;
 use super::dropped::DroppedRequests;
+use super::long_requests::{LongRequest, LongRequests, StreamKey};
 use super::tasks::{Task, TaskKey, Tasks};
 use crate::account::JsAccount;
 use crate::settings::Queues;
@@ -38,6 +39,7 @@ pub(super) struct Queued {
 pub(super) enum Next {
     Request(Box<Queued>),
     Task(Task),
+    Step(LongRequest),
     /// So many requests were forgotten.
     Dropped(u64),
 }
@@ -103,11 +105,14 @@ struct Waiting {
     /// The account that had the last turn.
     served: Option<AccountName>,
     tasks: Tasks,
+    long: LongRequests,
+    /// Whether a step had the last turn. Steps and new requests alternate.
+    has_stepped: bool,
     /// Requests that were forgotten and not told of.
     dropped: u64,
     /// Requests that are being answered.
     at_work: u64,
-    /// Requests that wait for messages to become durable, and return.
+    /// Requests that wait for messages to become durable, or take steps.
     parked: BTreeMap<AccountName, usize>,
     /// The number of the last request.
     last_number: u64,
@@ -122,6 +127,13 @@ impl Waiting {
             firsts.into_iter().flatten().map(|(account, _)| account).min().cloned()
         };
         self.served.as_ref().and_then(|served| first(Bound::Excluded(served))).or_else(|| first(Bound::Unbounded))
+    }
+
+    fn unpark(&mut self, account: &AccountName) {
+        match self.parked.get_mut(account) {
+            Some(count) if *count > 1 => *count -= 1,
+            _ => _ = self.parked.remove(account),
+        }
     }
 
     fn take_turn(&mut self, account: AccountName) -> Option<Next> {
@@ -223,10 +235,20 @@ impl RequestQueue {
             if let Some(task) = waiting.tasks.pop_due() {
                 return Some(Next::Task(task));
             }
-            if let Some(account) = waiting.next_account() {
+            // Half of the threads stay free for other requests.
+            let step_at = waiting.long.next_due(usize::from(crate::thread_plan::api_threads() / 2));
+            let account = waiting.next_account();
+            if step_at.is_some_and(|at| at <= Instant::now()) && (account.is_none() || !waiting.has_stepped) {
+                waiting.has_stepped = true;
+                // This thread may have been woken for a request.
+                self.arrived.notify_one();
+                return waiting.long.pop().map(Next::Step);
+            }
+            if let Some(account) = account {
+                waiting.has_stepped = false;
                 return waiting.take_turn(account);
             }
-            match waiting.tasks.next_due() {
+            match waiting.tasks.next_due().into_iter().chain(step_at).min() {
                 Some(due) => _ = self.arrived.wait_until(&mut waiting, due),
                 None => self.arrived.wait(&mut waiting),
             }
@@ -307,14 +329,32 @@ impl RequestQueue {
     pub(super) fn resume(&self, queued: Queued) {
         let is_asking = only_asks(queued.message.subject.as_bytes());
         let mut waiting = self.waiting.lock();
-        let account = &queued.message.account.name;
-        match waiting.parked.get_mut(account) {
-            Some(count) if *count > 1 => *count -= 1,
-            _ => _ = waiting.parked.remove(account),
-        }
+        waiting.unpark(&queued.message.account.name);
         if is_asking { &mut waiting.asking } else { &mut waiting.changing }.insert(queued);
         drop(waiting);
         self.arrived.notify_one();
+    }
+
+    /// Has the threads take the further steps of a request. Until its end, it counts as a waiting request of its account.
+    pub(super) fn continue_in_steps(&self, request: LongRequest) {
+        let mut waiting = self.waiting.lock();
+        if !waiting.has_stopped {
+            *waiting.parked.entry(request.stream.0.clone()).or_default() += 1;
+            waiting.long.push(request, Instant::now());
+            self.arrived.notify_one();
+        }
+    }
+
+    /// Due after each [`Next::Step`].
+    pub(super) fn end_step(&self, stream: &StreamKey, unfinished: Option<LongRequest>) {
+        let mut waiting = self.waiting.lock();
+        if unfinished.is_none() {
+            waiting.unpark(&stream.0);
+        }
+        if !waiting.has_stopped {
+            waiting.long.end_step(stream, unfinished, Instant::now());
+            self.arrived.notify_one();
+        }
     }
 
     /// A request was answered.
@@ -336,7 +376,8 @@ impl RequestQueue {
         waiting.has_stopped = true;
         // Tasks hold responses and streams, which may hold this queue.
         let tasks = std::mem::take(&mut waiting.tasks);
-        drop((waiting, tasks));
+        let long = std::mem::take(&mut waiting.long);
+        drop((waiting, tasks, long));
         self.arrived.notify_all();
     }
 }
@@ -389,6 +430,7 @@ mod tests {
             Some(Next::Request(queued)) => queued.message.subject,
             Some(Next::Dropped(count)) => format!("{count} dropped"),
             Some(Next::Task(task)) => format!("a task of {} bytes", task.bytes.unwrap_or(0)),
+            Some(Next::Step(request)) => format!("a step in {}", request.stream.1),
             None => "the end".to_owned(),
         }
     }

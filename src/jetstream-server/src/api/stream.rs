@@ -15,9 +15,10 @@ use jetstream_node::{ChangeKind, ClusterView, Receipt, check_consumers, no_strea
 use super::answer::{Answer, Done, Outcome};
 use super::call::Call;
 use super::cluster::info::{alternates, cluster_info};
+use super::long_requests::LongRequest;
 use crate::account::JsAccount;
 use crate::cluster::Cluster;
-use crate::stream_owner::{StreamOwner, yield_claim};
+use crate::stream_owner::StreamOwner;
 use protocol::EMULATED_VERSION;
 
 /// The value of the header with which a client asks for an answer in the form of one to a creation.
@@ -231,30 +232,45 @@ pub(super) fn remove(call: &mut Call<'_>, account: &Arc<JsAccount>, name: &str) 
 
 /// `STREAM.PURGE`.
 pub(super) fn purge(call: &mut Call<'_>, name: &str) -> Option<Answer> {
-    let (owner, mut steps, mut end) = match begin_purge(call, name) {
+    let (owner, mut steps, end) = match begin_purge(call, name) {
         Ok(begun) => begun,
         Err(error) => return Some(Answer::of::<StreamPurged>(Err(error))),
     };
-    let (purged, receipt) = loop {
-        if let Some(end) = end {
-            break end;
-        }
-        yield_claim(&owner, call.batch);
-        end = match take_purge_step(call, &owner, &mut steps) {
-            Ok(end) => end,
+    if let Some(end) = end {
+        return finish_purge(call, &owner, end);
+    }
+    let deferred = call.defer();
+    let step = move |batch: &mut server_core::Batch| {
+        let mut has_more = false;
+        deferred.resume(batch, |call| match take_purge_step(call, &owner, &mut steps) {
+            Ok(end) => {
+                has_more = end.is_none();
+                finish_purge(call, &owner, end?)
+            }
             // It is not repeated: the next leader would count only the messages that are left.
-            Err(error) => return Some(Answer { error: None, ..Answer::of::<StreamPurged>(Err(error)) }),
-        };
+            Err(error) => Some(Answer { error: None, ..Answer::of::<StreamPurged>(Err(error)) }),
+        });
+        has_more
     };
+    let stream = (call.state().name.clone(), name.to_owned());
+    call.api.requests().continue_in_steps(LongRequest { stream, step: Box::new(step) });
+    None
+}
+
+fn finish_purge(
+    call: &mut Call<'_>,
+    owner: &Arc<StreamOwner>,
+    (purged, receipt): (jetstream::Purged, Receipt),
+) -> Option<Answer> {
     // Blocks that are mostly dead now are written anew at once, since space may be what this is about.
     owner.ask_maintenance(call.batch.now.wall);
     let body = |purged| Done::from(StreamPurged { success: true, purged });
     if let Some(count) = receipt.purged_msgs(purged) {
-        call.record_change(&owner, receipt, ChangeKind::Stream);
+        call.record_change(owner, receipt, ChangeKind::Stream);
         return Some(Answer::of(Ok(body(count))));
     }
     let deferred = call.defer();
-    let stream = Arc::clone(&owner);
+    let stream = Arc::clone(owner);
     let context = call.api.context();
     let finish = move |result: Result<(), ApiError>, _: &mut Outputs| {
         context.requests.complete(move |_, batch| {

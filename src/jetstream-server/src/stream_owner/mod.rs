@@ -120,6 +120,8 @@ pub(crate) struct StreamOwner {
     subjects: Subjects,
     listening: Listening,
     changing: Mutex<()>,
+    /// Held during a run of maintenance, whose jobs write files outside the claim.
+    maintaining: Mutex<()>,
     deadline: Alarm,
     maintenance: Alarm,
     checkpoint: Alarm,
@@ -175,6 +177,7 @@ impl StreamOwner {
             subjects: Subjects::default(),
             listening: Listening::default(),
             changing: Mutex::default(),
+            maintaining: Mutex::default(),
             deadline: Alarm::new(),
             maintenance: Alarm::new(),
             checkpoint: Alarm::new(),
@@ -562,6 +565,9 @@ impl StreamOwner {
         if !is_maintenance && !is_checkpoint {
             return;
         }
+        let Some(_maintaining) = self.maintaining.try_lock() else {
+            return self.ask_maintenance(batch.now.wall + MAINTENANCE_SPAN_MAX);
+        };
         if let Err(error) = self.context.journal.flush() {
             tracing::warn!("Cannot sync the files of new streams and consumers: {error}");
         }
