@@ -24,6 +24,7 @@ pub(super) struct Twin<'a> {
     /// For each consumer, the reply subjects of the deliveries that have had no response.
     consumers: BTreeMap<u64, Vec<String>>,
     last_sequence: u64,
+    deleted: Vec<u64>,
     last_by_subject: BTreeMap<&'static str, u64>,
     /// The sequences that could be read after their publish. Both sides know their times.
     readable: Vec<u64>,
@@ -56,6 +57,7 @@ impl<'a> Twin<'a> {
             config,
             consumers: BTreeMap::new(),
             last_sequence: 0,
+            deleted: Vec::new(),
             last_by_subject: BTreeMap::new(),
             readable: Vec::new(),
             unrequested: Vec::new(),
@@ -173,6 +175,10 @@ impl<'a> Twin<'a> {
             Operation::Request("STREAM.PURGE", body) if !body["filter"].is_null() && has_open_deliveries => {
                 Ok(Value::Null)
             }
+            // Listed: "a purge up to a sequence from which on all messages are deleted".
+            Operation::Request("STREAM.PURGE", body) if self.is_deleted_from(number(&self.filled(body)["seq"])) => {
+                Ok(Value::Null)
+            }
             Operation::Request("DIRECT.GET", body) => self.direct_get(&self.filled(body)),
             Operation::Request(request, body) => self.api(request, &self.filled(body)),
             Operation::Update(fields) => {
@@ -206,12 +212,18 @@ impl<'a> Twin<'a> {
         }
     }
 
+    fn is_deleted_from(&self, sequence: u64) -> bool {
+        (1..=self.last_sequence).contains(&sequence)
+            && (sequence..=self.last_sequence).all(|it| self.deleted.contains(&it))
+    }
+
     /// Returns the state of the stream and its consumers, and the messages that have arrived without a request.
     pub(super) fn state(&mut self) -> Result<Value> {
         self.servers.wait_for_replicas()?;
         let mut info = self.api("STREAM.INFO", &json!({"deleted_details": true, "subjects_filter": ">"}))?;
         let mut stream = info["state"].take();
         self.last_sequence = number(&stream["last_seq"]);
+        self.deleted = stream["deleted"].as_array().into_iter().flatten().map(number).collect();
         // Listed: "the state of a stream that has never had a message".
         if self.last_sequence == 0 {
             for field in ["deleted", "num_deleted"] {
@@ -220,8 +232,7 @@ impl<'a> Twin<'a> {
         }
         for (field, sequence) in [("first_ts", number(&stream["first_seq"])), ("last_ts", self.last_sequence)] {
             let time = stream[field].take();
-            let is_deleted = stream["deleted"].as_array().is_some_and(|deleted| deleted.contains(&sequence.into()));
-            if number(&stream["messages"]) > 0 && !is_deleted {
+            if number(&stream["messages"]) > 0 && !self.deleted.contains(&sequence) {
                 self.times.report(field, sequence, timestamp(&time));
             }
         }
