@@ -113,6 +113,13 @@ impl ClusterClock {
         }
     }
 
+    /// Returns the earliest clock, and how far the latest is ahead of it. A jump of its own clock that it has seen does not count.
+    fn range(&self, others: &[ClockOrigin]) -> (ClockOrigin, Duration) {
+        let earliest = others.iter().copied().fold(self.trusted, Ord::min);
+        let spread = earliest.distance(others.iter().copied().fold(self.trusted, Ord::max));
+        if spread > CLOCK_OFFSET_MAX { (earliest, spread) } else { (self.trusted, Duration::ZERO) }
+    }
+
     /// Compares the clock with the median of all.
     fn compare(&mut self, now: Now, others: &[ClockOrigin]) {
         let mut all = [others, &[ClockOrigin::of(now)]].concat();
@@ -129,7 +136,7 @@ impl ClusterClock {
             }
         }
         self.doubt = match self.unconfirmed {
-            Some(_) if agreeing < all.len() => Some((all[0], all[0].distance(all[all.len() - 1]))),
+            Some(_) if agreeing < all.len() => Some(self.range(others)),
             // A server that has contradicted this one is no less right when it is gone.
             Some(until) if others.is_empty() => {
                 self.doubt.filter(|(_, spread)| self.voters > 1 || now.mono < until || !spread.is_zero())
@@ -210,5 +217,11 @@ mod tests {
             assert_eq!(clock.doubt(), Some(Duration::ZERO));
         }
         assert_eq!((time(clock, at(101, 3600), &[3600, 0, 0, 0]), clock.doubt()), (at(101, 0), None));
+    }
+
+    #[test]
+    fn a_jump_during_a_doubt_is_not_followed() {
+        let clock = &mut ClusterClock::new(at(0, 0));
+        assert_eq!((time(clock, at(1, -3600), &[0]), clock.doubt()), (at(1, 0), Some(Duration::ZERO)));
     }
 }
