@@ -89,6 +89,8 @@ impl World {
             let start = world.now;
             world.expect("a write", 10 * SECOND, |world| world.lacks_write(&record, start));
         };
+        // A start that an earlier fault has planned would bring the late server back.
+        self.run_for(self.last_planned_start.saturating_sub(self.now));
         write(self);
         let wrong = self.any_server();
         self.count_fault("wrong clock at a boot", wrong);
