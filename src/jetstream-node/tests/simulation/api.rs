@@ -339,7 +339,10 @@ impl World {
     fn submit_call(&mut self, slot: usize, mut call: Box<Call>) {
         let (Command::Meta(request) | Command::Restore(request, _)) = &call.command else { return };
         let (mut request, (view, metadata)) = (request.clone(), self.view(slot));
-        let submission = call.state.submit(&mut request, &view, &metadata, self.servers[slot].clock(self.now).wall);
+        // Requests are told apart by their times. Unlike a real clock, this one stands still while several are handled.
+        let now = self.servers[slot].clock(self.now).wall
+            + std::time::Duration::from_nanos(self.operator.last_request % 1000);
+        let submission = call.state.submit(&mut request, &view, &metadata, now);
         if matches!(request, Request::Delete { attempt: Some(attempt), .. } if attempt.is_repeated) {
             self.count("repeated deletions");
         }
