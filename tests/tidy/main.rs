@@ -86,7 +86,7 @@ const METHOD_COUNTS: &[(&str, &[&str], usize)] = &[
     ("jetstream-server", &["StreamOwner"], 48),
     ("server-core", &["ClientSession"], 131),
     ("client", &["JetStream"], 114),
-    ("store", &["FileBacking"], 113),
+    ("store", &["FileBacking"], 114),
 ];
 
 /// A type with more methods needs a row in [`METHOD_COUNTS`].

@@ -80,11 +80,17 @@ impl StreamFiles<'_> {
         Ok(BlockStamp { number, inode: found.inode, len: found.len, modified: found.modified.nanos() })
     }
 
-    /// What the blocks looked like when `index.db` was written; `None` if that was not noted, or if another program wrote it.
-    pub fn stamps_of_index(&self) -> Option<Vec<BlockStamp>> {
+    /// The last bytes of `index.db`.
+    pub fn index_checksum(&self) -> Option<[u8; CHECKSUM_LEN]> {
         let index = self.disk.open(&self.index_path(), OpenMode::Read).ok()?;
         let mut checksum = [0; CHECKSUM_LEN];
         index.read_exact_at(&mut checksum, index.len().ok()?.checked_sub(CHECKSUM_LEN as u64)?).ok()?;
+        Some(checksum)
+    }
+
+    /// What the blocks looked like when `index.db` was written; `None` if that was not noted, or if another program wrote it.
+    pub fn stamps_of_index(&self) -> Option<Vec<BlockStamp>> {
+        let checksum = self.index_checksum()?;
         let file = self.disk.read_past_damage(&own_place(self.dir)?.join(BLOCK_STAMPS), BLOCK_STAMPS_LEN_MAX).ok()?;
         block_stamps::decode(&file, checksum, &Hasher::named(self.name))
     }

@@ -174,7 +174,8 @@ impl StreamScan {
         let start = high_water.as_ref().and_then(|mark| rules.missing_start(mark));
         let purging_below = high_water.as_ref().map_or(0, |mark| mark.purging_below);
         for listed in self.index().into_iter().flat_map(|index| &index.blocks) {
-            if self.numbers.binary_search(&listed.number).is_err() {
+            let is_emptied = self.is_stale_index_ours && self.stamped.binary_search(&listed.number).is_err();
+            if !is_emptied && self.numbers.binary_search(&listed.number).is_err() {
                 rules.missing_block(listed, start, purging_below);
             }
         }

@@ -29,6 +29,8 @@ pub struct StreamScan {
     pub(crate) index: Option<Arc<Index>>,
     /// Whether nats-rs has written an index that is stale. Unlike nats-server, it leaves a trace of each block that it removes.
     pub(crate) is_stale_index_ours: bool,
+    /// The blocks of such an index that have a stamp, ascending. nats-rs has emptied the others.
+    pub(crate) stamped: Vec<u64>,
     pub(crate) high_water: Option<HighWater>,
     /// The blocks that exist, ascending. Those that are never added count as the index lists them.
     pub(crate) numbers: Vec<u64>,
@@ -72,8 +74,10 @@ impl StreamScan {
         index: Option<Arc<Index>>,
         high_water: Option<HighWater>,
     ) -> Self {
+        let stamps = matches!(status, IndexStatus::Stale(_)).then(|| files.stamps_of_index()).flatten();
         Self {
-            is_stale_index_ours: matches!(status, IndexStatus::Stale(_)) && files.stamps_of_index().is_some(),
+            is_stale_index_ours: stamps.is_some(),
+            stamped: stamps.iter().flatten().map(|stamp| stamp.number).collect(),
             highest: index.as_ref().map_or_else(Edge::default, |it| Edge { seq: it.last_seq, time: it.last_time }),
             status,
             index,

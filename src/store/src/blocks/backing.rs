@@ -96,6 +96,15 @@ pub trait Backing: std::fmt::Debug + Send + 'static {
         Ok(0)
     }
 
+    /// Notes durably that a block has no messages any more, if the written state lists it. Its tombstones go soon after it, and a
+    /// start with that state could not tell it from a lost block.
+    ///
+    /// # Errors
+    /// The disk fails or is full.
+    fn record_emptied(&mut self, _number: u64) -> Result<()> {
+        Ok(())
+    }
+
     /// Removes a block. Durable with the next sync.
     fn remove_block(&mut self, number: u64) -> Result<()>;
 

@@ -243,6 +243,15 @@ impl<B: Backing> BlockStore<B> {
             // again.
             self.write_tombstone(self.catalog.last().seq, self.catalog.last().time)?;
         }
+        // The high-water mark accounts for the blocks before the first message.
+        let is_inner = |block: &&Block| self.catalog.first().seq < block.last.seq && !self.is_applying();
+        if let Some(number) = self.catalog.blocks().get(index).filter(is_inner).map(|block| block.number) {
+            match self.backing.record_emptied(number) {
+                // Maintenance tries again. On a full disk, the room matters more than a false report.
+                Err(error) if !error.is_disk_full() => return Ok(false),
+                Ok(()) | Err(_) => {}
+            }
+        }
         self.retire_block(index);
         Ok(true)
     }

@@ -547,6 +547,10 @@ impl Backing for FileBacking {
         self.block_len(number).map(|len| len as u64)
     }
 
+    fn record_emptied(&mut self, number: u64) -> Result<()> {
+        super::state_files::remove_stamp(self, number)
+    }
+
     fn remove_block(&mut self, number: u64) -> Result<()> {
         self.current.revoke_copies_of(number);
         if self.has_unsynced_rewrite {

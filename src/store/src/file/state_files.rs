@@ -2,12 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
-use store_format::block_stamps::BlockStamp;
+use store_format::block_stamps::{self, BlockStamp};
 use store_format::checksum::{CHECKSUM_LEN, Checksum, Hasher};
 use store_format::index::Index;
 use store_format::sources::Sources;
 use store_scan::files::FILE_LEN_MAX;
-use store_scan::paths::INDEX;
+use store_scan::paths::{BLOCK_STAMPS, INDEX, own_place};
 
 use super::backing::{EXPIRIES, FileBacking, SCHEDULES, SOURCES};
 use super::sources_copy::keep;
@@ -113,4 +113,18 @@ impl FileBacking {
         let keep = |file: &Vec<u8>| keep(self.disk(), &self.location.dir, self.stream(), state.checksum, file);
         let _ = state.sources.as_ref().map(keep);
     }
+}
+
+/// Takes a block out of the stamps of the written state, and of one that is being written.
+pub(super) fn remove_stamp(backing: &mut FileBacking, number: u64) -> Result<()> {
+    if let Some(stamps) = backing.staged.as_mut().and_then(|state| state.stamps.as_mut()) {
+        stamps.retain(|stamp| stamp.number != number);
+    }
+    let files = backing.files();
+    let mut stamps = files.stamps_of_index().unwrap_or_default();
+    let Ok(at) = stamps.binary_search_by_key(&number, |stamp| stamp.number) else { return Ok(()) };
+    let Some((place, checksum)) = own_place(files.dir).zip(files.index_checksum()) else { return Ok(()) };
+    stamps.remove(at);
+    let file = block_stamps::encode(checksum, &stamps, &Hasher::named(files.name));
+    Ok(files.disk.replace(&place.join(BLOCK_STAMPS), &file)?)
 }

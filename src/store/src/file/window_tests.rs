@@ -258,3 +258,18 @@ fn the_limit_of_a_frequent_subject_passes_the_other_messages_once() {
     assert!(cost < 3 * BLOCK_LEN as u64, "{cost}");
     assert_eq!(site.on("s.1")[..2], [6001, 6005]);
 }
+
+#[test]
+fn a_block_that_went_with_its_tombstones_after_the_last_state_is_not_lost() {
+    let mut site = Site::new(StoreConfig { block_len: 1000, ..config() }, false);
+    site.fill(40, 69, |_| "s".into());
+    site.store.checkpoint().unwrap();
+    (11..=20).for_each(|seq| _ = site.store.remove(seq, Removal::Tombstone).unwrap());
+    site.fill(2, 900, |_| "s".into());
+    site.store.sync_now().unwrap();
+    site.maintain(1);
+    assert_eq!([2, 5].map(|number| site.disk.contents(&block(number))), [None, None]);
+    site.disk.remove_file(&block(3)).unwrap();
+    site.reopen();
+    assert_eq!(Vec::from_iter(site.store.lost().seqs.ranges()), [(21, 30)], "only the block that another has removed");
+}
