@@ -519,6 +519,10 @@ impl Backing for FileBacking {
         if self.has_compressed_head(number)? {
             return Ok(false);
         }
+        if number != self.current.number {
+            // The tombstone may be in a new block, whose name only a sync that is still under way would cover.
+            self.disk().sync_dir(&self.msgs_dir())?;
+        }
         self.current.revoke_copies_of(number);
         let mut bytes = bytes.to_vec();
         if let Some(key) = self.block_key(number)? {
