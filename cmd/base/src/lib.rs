@@ -2,6 +2,9 @@
 //!
 //! Owns how a command speaks: tables and JSON on standard output, progress and questions on standard error, exit statuses and
 //! hints. The commands are in the other crates under `cmd/`, and in the program itself.
+//!
+//! **Invariants:** tables, fields, sentences and errors escape what `human_input::is_unprintable` names. Suggested
+//! commands are built with `shell::Command` of `client`, whose verbs and flags must be constants.
 
 pub mod account_flag;
 pub mod argument;

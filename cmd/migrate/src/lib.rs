@@ -4,7 +4,8 @@
 //! leafnode, where it feeds one mirror for each stream. At the cutover it fences the source, compares both sides, commits in its
 //! state file, and promotes the mirrors. Either side may be nats-rs or nats-server.
 //!
-//! `rules` has the decisions, without I/O. `relay` carries messages. The other modules perform the steps of the commands.
+//! `rules` has the decisions, without I/O. `relay` carries messages on connections of its own, because the client
+//! library changes headers and cannot be a leafnode. The other modules perform the steps of the commands.
 //!
 //! **Invariants:** the target accepts publishes only after the commit, and the source only before the fence or after it was
 //! lifted without a commit. Each step can be repeated after a kill. A stream is deleted from the target only if it has the mark

@@ -1,6 +1,9 @@
 //! Who may do what: accounts, users, permissions, imports, exports and mappings.
 //!
 //! This crate decides; it holds no connections and sends nothing.
+//!
+//! **Invariants:** `Authenticator` is the one way to log in, also for clients that send no CONNECT. Deny rules override
+//! allow rules. Compiled `Permissions` have the subjects of roles, never the roles.
 
 mod account;
 mod authenticate;

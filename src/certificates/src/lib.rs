@@ -1,6 +1,8 @@
 //! What TLS needs beyond rustls: certificates that WebPKI rejects for their form alone, signatures, and a hybrid key exchange.
 //!
 //! Server and tools accept the same ones: the server from clients, the tools from servers. Owns no connection and reads no file.
+//!
+//! **Invariant:** TLS never accepts the older signatures that are allowed in OCSP responses.
 
 mod chains;
 pub mod der;

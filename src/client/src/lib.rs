@@ -4,6 +4,8 @@
 //! connection made with them ([`Connection`]), with JetStream of its account on top ([`JetStream`]), and
 //! conditions on what servers tell ([`Expression`]). [`health`] and [`diagnosis`] find problems in their reports.
 //! It prints nothing, asks nothing, and reads no command line.
+//!
+//! **Invariant:** the crate works with any NATS server, and does not depend on `server`.
 
 mod ack_window;
 mod archive;

@@ -1,6 +1,9 @@
-//! Time and randomness: the only crate that reads a clock or a random source.
+//! Time and random numbers as values: `Moment` is monotonic, `Timestamp` is the wall clock's, and `Now` has both.
 //!
 //! Cores take a [`Now`] and an [`Rng`] as inputs, so that a test can repeat a run exactly.
+//!
+//! **Invariant:** cores get time and random numbers in no other way. Shells and tools also read the system's clock for
+//! their own timeouts.
 
 #[cfg(windows)]
 compile_error!("nats-rs does not support Windows; build it for Linux or macOS, for example in WSL");

@@ -8,6 +8,10 @@
 //!
 //! The compiler generates the code of a type again for each serializer and deserializer that it meets. So this crate has one of
 //! each, and their generic methods leave the work to functions that are not generic.
+//!
+//! A struct that leaves out most of its empty fields has the attribute `#[omit_empty]`, and `#[always]` on the others.
+//!
+//! **Invariant:** the errors of `update_fields` never repeat the input, because it reads the secrets in CONNECT.
 
 pub mod base64;
 pub mod duration;

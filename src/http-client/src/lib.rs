@@ -3,6 +3,8 @@
 //!
 //! Requests block, have a limit on their time and on the size of the response, and reuse no connections. The caller decides
 //! which servers are trusted.
+//!
+//! A task must not block its thread, so it makes a request through `run_alone` or `run_blocking`.
 
 mod client;
 mod connectors;

@@ -5,6 +5,9 @@
 //!
 //! **Invariants:** no I/O, no clock, no state. What depends on other streams is looked up through a function that the
 //! caller gives.
+//!
+//! The checks return the first error in the order of nats-server. `tests/record.py` records its responses, and
+//! `tests/requests.rs` compares ours with them.
 
 mod account;
 pub mod advisory;

@@ -7,6 +7,9 @@
 //! - [`Routing`] decides which server responds to a request, and [`RequestState`] how it is held, repeated and passed on.
 //!   [`Settling`] and [`Receipt`] decide what its response waits for.
 //! - [`Storage`] creates the files of standalone streams, and decides whether those on disk may be opened.
+//!
+//! **Invariant:** only `OpenedStream::from_disk` of `jetstream` reads a standalone stream from disk: at a start, after
+//! a restore, and when a replica becomes standalone.
 
 mod balancer;
 mod eviction;

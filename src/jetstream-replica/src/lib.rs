@@ -9,6 +9,8 @@
 //!
 //! **Invariants:** [`Applied::apply`] is the only function that changes a replica's state. It reads no clock, no random numbers
 //! and no settings of the server, and it rejects nothing that a leader has accepted. A round is applied completely or not at all.
+//!
+//! No file loses what the last durable snapshot lists as live.
 
 mod applied;
 mod change;

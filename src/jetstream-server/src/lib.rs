@@ -5,6 +5,18 @@
 //!
 //! The layers, from the bottom: `settings` and `usage`; `context`, `account` and `stream_owner` with their pools and timers;
 //! `cluster`; `api`; `receivers`; `host`. Calls go upwards through two traits: `Membership` and `ClusterListener`.
+//!
+//! # Invariants
+//!
+//! - Only `stream_owner` accesses a stream that has an owner. No table is locked while a stream runs.
+//! - Network threads never wait for a stream. API handlers may wait, so they have their own threads.
+//! - A handler that creates, changes or deletes a stream holds `lock_changes` of the account from its first check on.
+//!   One that creates a consumer holds that of the stream.
+//! - Only the runner knows a stream's role. Checks and positions that outlast the claim carry their `Generation`.
+//! - `StreamOwner::end` is the one way in which a stream ends. When it returns, no thread uses the stream's files.
+//! - In a cluster, only the holder of the reconciler's lock starts or ends a stream.
+//! - A response includes every message that the server received before the request. A consumer that a request creates
+//!   or changes sends its messages after the response (`Consumer::hold`).
 
 mod account;
 mod admission;

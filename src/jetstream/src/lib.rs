@@ -4,8 +4,22 @@
 //! them for others is appended to [`Outputs`] in the order in which it has to happen. Nothing in here waits, but for the disk
 //! behind the store.
 //!
-//! **Invariants:** time and randomness are inputs. What others learn of (an answer, a delivery, a removal by an
-//! acknowledgement) follows the moment in which it is durable.
+//! # Invariants
+//!
+//! - Time and random numbers are inputs.
+//! - Checks use the assigned state. Everything that leaves the stream uses the durable state: acknowledgements,
+//!   deliveries and republished messages. A replaced message is removed when its replacement is durable.
+//! - `Stream::store_as` stores every message, and first asks `Environment::admit` for room. That counts the bytes at
+//!   once, and the owner corrects the figure to the stream's `Footprint` after each round.
+//! - Mirrors and sources respond to flow control when everything before it is durable, so that a work queue upstream
+//!   deletes no message that is not stored here.
+//! - A consumer confirms an acknowledgement when it is durable, together with any removal that it causes.
+//!
+//! # Tests
+//!
+//! `tests/record.py` records how nats-server handles messages and direct gets, and `tests/ingest.rs` compares.
+//! `tests/durability.rs` cuts the power at every disk operation. `testdata/` has scripts with virtual time.
+//! `consumer/tests/model.rs` and `stream/tests/queues.rs` run random operations with crashes.
 
 mod consumer;
 mod environment;

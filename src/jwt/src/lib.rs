@@ -2,6 +2,8 @@
 //!
 //! The crate knows no connections and no accounts; it says whether a key is one and whether a signature is its own.
 //! It has no random source: whoever makes a key brings the bytes.
+//!
+//! The crate `account` decides what a JWT allows, and `resolver/` in `server` loads those of accounts.
 
 pub mod claims;
 mod error;

@@ -4,6 +4,12 @@
 //! - each block of the configuration has its own file with a struct and a table of its keys.
 //!
 //! Nothing here opens a file or reads the environment by itself: both come through [`ConfigInputs`].
+//!
+//! A row such as `Field::boolean` says what a key takes and which setting it fills. A row in `arguments/` does that for
+//! a flag, and a line in `reload/compare.rs` says whether a reload may change the setting.
+//!
+//! **Invariant:** every option of nats-server has a type, even if its subsystem is missing, so that every valid file
+//! can be checked, compared and formatted. `unbuilt` lists the features that are enabled but not supported.
 
 mod account_checks;
 mod accounts;

@@ -3,6 +3,14 @@
 //! A [`ClientSession`] takes the bytes of one client and decides; messages go through [`deliver()`] straight into the
 //! [`Outbound`] queues of their receivers. This crate reads no clock, starts no thread and opens no socket: the shell
 //! gives it a [`Batch`] with the time, and a [`Link`] for each connection.
+//!
+//! # Invariants
+//!
+//! - A thread that holds the lock of the sublists in `Interest`, of reply permits, of reply routes or of awaited
+//!   replies takes no other lock and does not wait.
+//! - While an `Outbound` is locked, it calls only its `Link`, which never waits. Threads decide under this lock whether
+//!   a subscription has ended, and count its messages.
+//! - A reload changes subscriptions and never replaces them, because another thread may be delivering to the old one.
 
 mod account_directory;
 mod account_state;

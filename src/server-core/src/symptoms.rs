@@ -3,6 +3,8 @@
 //! Code with a client or a peer calls [`Connection::record`] or [`Connection::record_end`], other code
 //! [`Symptoms::record`]. Examples go to the system account, so they must have no password, token, payload or subject of a
 //! message: see `shown_subject` and `without_quoted` in `monitor_api`.
+//!
+//! A new reason needs a row in `symptom/catalogue.rs` of `monitor-api`. Streams record it with `Environment::record`.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

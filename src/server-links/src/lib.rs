@@ -2,6 +2,15 @@
 //!
 //! A [`PeerSession`] takes the bytes of one connection. All sessions share [`Peering`], which knows the other servers and
 //! decides which connections to open. Interest and delivery are in `server-core`.
+//!
+//! `tests/simulation` runs whole networks of sessions from a seed.
+//!
+//! # Invariants
+//!
+//! - A peer receives each message once, and never the same plain interest twice.
+//! - Until an accepted connection has logged in, it can do nothing else but agree on compression.
+//! - Interest in an unknown account is kept (`AccountDirectory`), because the account may be loaded later.
+//! - A reload checks the login and the pinned certificate of every connection again, whichever side has opened it.
 
 mod compression;
 mod credentials;

@@ -1,7 +1,8 @@
 //! The shell: sockets, threads and files round the cores.
 //!
-//! **Invariant:** nothing here changes the process. Signals, limits, the panic hook and the subscriber of `tracing` belong to the
-//! caller: `nats-rs serve`, or a program that embeds the server.
+//! **Invariants:** nothing here decides about messages, and nothing changes the process. Signals, limits, the panic
+//! hook and the subscriber of `tracing` belong to the caller: `nats-rs serve`, or a program that embeds the server.
+//! `Shared` is what all threads see; its parts, such as `Events`, are never passed `Shared` itself.
 //!
 //! First reading: [`Server::start`], then `connection.rs`, the loop of one connection.
 

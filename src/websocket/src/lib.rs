@@ -3,6 +3,9 @@
 //! [`Acceptor`] and [`Solicitation`] agree on a [`Framing`]. [`FrameReader`] then turns frames into a stream of bytes,
 //! and [`FrameWriter`] turns bytes into frames. The crate does not know what the bytes mean.
 //!
+//! **Invariants:** no received length causes an allocation. An idle connection has no buffer and no state of
+//! compression.
+//!
 //! Source: RFC 6455 and RFC 7692.
 
 mod accept;
