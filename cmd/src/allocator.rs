@@ -1,4 +1,9 @@
 //! The allocator of the program and its settings. They are set here and not for a build, so that every build has them.
+//!
+//! jemalloc returns freed memory in a thread of its own, so an idle server does not keep the memory of its last peak.
+//! mimalloc builds faster and needs the same CPU time, but a server then starts with more memory, and keeps the buffers
+//! of large messages and of clients that have left. The price of jemalloc is the time to compile its C code, so
+//! `cargo serve` uses the allocator of the system.
 #![allow(unsafe_code, reason = "jemalloc reads its settings from a symbol")]
 
 use std::ffi::{CStr, c_char};

@@ -6,6 +6,9 @@
 //! | the server's share | the ciphertext, 1,088 bytes | 32 bytes |
 //! | the secret | 32 bytes | 32 bytes |
 //!
+//! nats-server offers this exchange first. `aws-lc-rs` has it, but would add a large C library to every cold build. So
+//! we maintain the code that joins ring's X25519 with `libcrux-ml-kem`, and test its handshake with nats-server.
+//!
 //! Source: draft-ietf-tls-ecdhe-mlkem, section 4; FIPS 203, section 7.2.
 
 use libcrux_ml_kem::mlkem768::{self, MlKem768Ciphertext, MlKem768PrivateKey, MlKem768PublicKey};

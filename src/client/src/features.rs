@@ -3,6 +3,9 @@
 //! Servers before 2.12 drop settings that they don't know, and all servers ignore such headers, without an error. So features
 //! are checked against the API level before a request is sent, and configurations in responses are compared with the request.
 //!
+//! This costs a command that needs a newer feature one more request. If the user may not read the API level, only the
+//! response is checked.
+//!
 //! Source: ADR-44, versioning of JetStream assets.
 
 use async_nats::HeaderMap;

@@ -5,6 +5,10 @@
 //!
 //! Metadata can lack a stream because it was rescued from an outdated server, or belongs to a new cluster. Deleting
 //! unknown streams would then destroy their only copies, so they are kept as orphans.
+//!
+//! Rescued metadata may also be from before a move, and the stream then continues without its newest messages. So each
+//! assignment names the groups whose history may be lost. Their files, and files without a snapshot, stay as orphans or
+//! are set aside. The price is that the operator compares and removes them, also if they were only outdated.
 
 use clock::Timestamp;
 use jetstream_api::{StreamConfig, read_stored_stream};

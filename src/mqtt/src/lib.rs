@@ -7,6 +7,10 @@
 //! **Invariants:** no thread waits for JetStream; responses arrive in a mailbox. A client ID has one holder at a time, and
 //! the next one starts after the last one's writes have ended. Locks are taken in this order: a session without a
 //! connection, a connection's outgoing messages, then the account's directory, a mailbox or an `Outbound`.
+//!
+//! Retained messages and offline sessions stay in JetStream and take no memory here, apart from the packet IDs of
+//! unacknowledged messages. A new subscription reads retained messages with direct gets, and a resumed session has its
+//! consumers redeliver at once. The price is that two streams have options which nats-server does not set.
 
 mod account_sessions;
 pub mod codec;

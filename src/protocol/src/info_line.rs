@@ -1,4 +1,7 @@
 //! INFO in pieces: what is the same for every connection is written once.
+//!
+//! Building the line for each connection would copy many strings. The price is a second way to write INFO, which a test
+//! compares with the first.
 
 use std::io::Write;
 use std::net::IpAddr;

@@ -3,6 +3,10 @@
 //! The recovery queries the stream's servers, has them close the group, and names the one with the most up-to-date log
 //! as the bootstrap server of a new group.
 //!
+//! A standalone stream has no log, but a server that was away may have one from before that time. So the files of a
+//! committed voter outrank the replicas of earlier groups, also without a snapshot. The price is that if its snapshot
+//! was damaged instead, its consumers are those of its last clean stop.
+//!
 //! # States
 //!
 //! - `Pausing`: waits a second, so that the group can elect a leader by itself. Then `Querying`.

@@ -2,6 +2,10 @@
 //!
 //! A slot for the last subject stands before a bounded table. An entry is good as long as the generation of its subject's
 //! first token stands still; nothing is shared, so nothing is locked.
+//!
+//! All threads would compete for a cache in the sublist, and subscriptions to inboxes would invalidate it all the time.
+//! The price is memory for each publisher. A change of a subscription whose first token is a wildcard invalidates all
+//! entries.
 
 use hashbrown::HashMap;
 use subject::Shard;

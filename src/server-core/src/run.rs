@@ -4,6 +4,8 @@
 //! next one touches every receiver's queue once a message; gathered into a run, each queue is locked, filled and written
 //! once, and one buffer, hot in the cache, serves them all. Messages to different subjects make a run, too, where one
 //! connection receives them all. Order is kept: whatever is not part of a run ends it first.
+//!
+//! The price is a second path beside `deliver`. Both leave the decision about a receiver to `Publisher::admits`.
 
 use std::ops::Range;
 use std::sync::Arc;

@@ -1,4 +1,8 @@
 //! Finding addresses and opening ports.
+//!
+//! Each network thread has its own listening socket (`SO_REUSEPORT`), because handing sockets over from one accepting
+//! thread is a large part of the cost of a connection. The kernel spreads connections by hash and not evenly, so a
+//! thread that has too many still hands some over.
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs};

@@ -1,4 +1,8 @@
 //! The table of connections, and the closed ones that are remembered.
+//!
+//! The drivers update the shards of the table themselves. If the hub owned it, every accept, close and report would
+//! wait for the hub's inbox. The price is that the number of connections can change while it is read. So the limit is
+//! checked after a connection is added, and the server then closes that one, or an older one that has not logged in.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;

@@ -4,6 +4,9 @@
 //! the open files of every process, and what running servers were started with.
 //!
 //! **Invariant:** nothing is changed, but for the lock that [`hold`] takes.
+//!
+//! Two servers on one directory would destroy it, so a server holds the lock on `nats-rs/lock` while it runs.
+//! nats-server ignores that lock.
 
 mod process;
 

@@ -7,6 +7,10 @@
 //! because metadata is missing.
 //!
 //! [`MetaFiles`] reads the files, and has the format of the copy.
+//!
+//! The price of the saved syncs shows on file systems that do not write replaced files by themselves. There,
+//! nats-server may reject a configuration that was changed seconds before a power failure, until a start of nats-rs has
+//! repaired it. With `sync_interval`, nothing is synced.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

@@ -2,6 +2,8 @@
 //!
 //! A write always produces whole frames, and the writer keeps what the socket does not take of them. So control frames
 //! never interrupt another frame, and the caller need not offer the same bytes again.
+//!
+//! The price is that a full socket costs a copy of up to `WRITE_BYTES_MAX`, which `max_pending` does not count.
 
 use std::cell::RefCell;
 use std::io::{self, IoSlice};

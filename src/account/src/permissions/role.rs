@@ -1,6 +1,17 @@
 //! Roles: entries of `publish.allow` that stand for the subjects of a task, such as `$ROLE.kv-read.CONFIG`.
 //!
 //! A role has the form of a subject, so JWTs, templates and callouts carry it unchanged.
+//!
+//! `Permissions::compile` replaces a role with plain subjects, because a check of each request's body would slow
+//! publishing. So roles cannot restrict bodies or reply subjects. A malformed role is an error, since the allow list
+//! might be empty without it, and allow everything. In a template, only the pattern can make an entry a role, and a
+//! user's name cannot. `PeerRules` expands nothing: a role that a nats-server sends to its leafnode grants nothing on
+//! that hub either.
+//!
+//! The subjects follow what the official clients send. So a reader of objects may use `STREAM.NAMES`, and sees the
+//! names of all streams unless a deny rule prevents it. `CONSUMER.DURABLE.CREATE` can do no more than
+//! `CONSUMER.CREATE`. The domain and the account hash of acknowledgements are wildcards, because permissions must not
+//! depend on the server that compiles them.
 
 use std::collections::BTreeSet;
 

@@ -1,5 +1,9 @@
 //! Chooses the servers of a stream.
 //!
+//! A new stream stays where it was placed, also after a timeout: with one replica, it may acknowledge messages before
+//! the meta leader hears of it. Only a group that has never reported its members gets another bootstrap server. The
+//! price is that a creation which fails after 30 s may still take effect.
+//!
 //! Observed: the reasons in the error, and their order, are those of nats-server 2.15.
 
 use std::cmp::Reverse;

@@ -32,6 +32,10 @@
 //! | 39 | `Consumer`: complete state | slot, [`ConsumerState::encode_exact`]; level 2 if it has switches |
 //! | 40, 41 | `Consumer`: head; dying message (level 2) | slot, the fields of [`SwitchChange`] |
 //! | 47 | `Consumer`: skipped messages (level 3) | slot, stream sequence |
+//!
+//! `ConsumerChange::Skipped` lets followers report how far the filters of a consumer have skipped messages. Replicas
+//! keep it beside the consumer's state: inside, it would make a work queue remove undelivered messages after a change
+//! of the filters. The price is an entry for a pull request that finds only new messages of other subjects.
 
 use clock::Timestamp;
 use level::Level;

@@ -4,6 +4,10 @@
 //! group is closed; the snapshot is removed. After a crash, the record shows whether the log or the files have the
 //! newer state. Without it, a start could replay the old log in place of messages that the standalone stream has
 //! acknowledged since.
+//!
+//! If a leader ends with a fault, the publishers of its messages in flight get error 10077 at once instead of a
+//! timeout, as on a single server. The followers may still commit those messages, so code that publishes must check
+//! `ApiError::leaves_outcome_open`. A leader that is only replaced sends nothing.
 
 use jetstream::StreamContext;
 use raft_group::{HostEffect, Leadership, Liveness, LocalPeer, LogSummary, RaftGroup, RaftSnapshot, TrustRecord};

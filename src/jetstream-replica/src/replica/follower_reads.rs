@@ -17,6 +17,9 @@
 //! | `0x80` | | where does the log end? |
 //! | `0x81` | index, u64, little endian | the leader's response |
 //! | `0x82` | | a direct get waits for the commit |
+//!
+//! The price is one more round trip for a read after a write. A read still misses an entry that has not reached the
+//! follower, for up to a second if the follower is cut off.
 
 use std::collections::VecDeque;
 use std::time::Duration;

@@ -1,4 +1,8 @@
 //! Before a stream shrinks to one replica, that replica reads all its blocks, while the others can still repair them.
+//!
+//! The scrub may not have found a damaged record yet when the good copies are deleted. A new replica needs no check,
+//! because it has just received its copy. The price is that the change takes as long as reading the stream. It does not
+//! wait for a server that is away, although that may have a record which all others lack.
 
 use clock::Moment;
 use raft_group::{LastCopy, Liveness, Member};

@@ -3,6 +3,9 @@
 //! A round is proposed while fewer than two entries are in flight, or once it is large. A round that no client waits for, such as
 //! deliveries and acknowledgements without a reply subject, first waits a moment for other changes: each entry costs a sync on
 //! every replica.
+//!
+//! The price is that a new leader repeats the deliveries of the last `ROUND_DELAY`, and does not confirm their
+//! acknowledgements.
 
 use std::collections::VecDeque;
 use std::time::Duration;

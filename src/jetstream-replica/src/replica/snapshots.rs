@@ -4,6 +4,11 @@
 //!
 //! The log is compacted only after the snapshot is durable. The store is synced only with a snapshot, so until then the
 //! log has the only durable copy of the latest messages.
+//!
+//! A new replica makes no snapshot, because its syncs would limit the rate at which streams are created. Until the
+//! first one, the log has every entry, so a start deletes the blocks and applies the log again. The first leader
+//! records the configuration, so the result does not depend on the one with which the files were created. A lost
+//! snapshot is therefore noticed only if the log was compacted.
 
 use std::time::Duration;
 

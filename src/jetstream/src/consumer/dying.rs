@@ -2,6 +2,18 @@
 //!
 //! The copy has a subject of its own, and expects to be the first message on it. So a target stores it once, however often and
 //! however late it is sent. The original is acknowledged only after that.
+//!
+//! A consumer does not name its target, because the server publishes the copies with its own rights. The user who may
+//! create a stream on `$DLQ.STREAM.CONSUMER.>` chooses it. The price is one subject for each dead letter, and a copy
+//! that is deleted before its retry is stored again.
+//!
+//! The rejection of a second copy proves nothing, since the first may not be durable, so the consumer then reads the
+//! copy. The rejection names no domain, so a target in another domain or account must rely on its duplicate window.
+//!
+//! Sites with the same streams all listen on the subject of a copy, and a server between them may have no streams. So
+//! the origin decides whether a copy may leave its site: it sets `Nats-Dead-Local` if it has a target. Older builds on
+//! the way ignore that header. A server without a replica of the target searches the streams of the account once for
+//! each turn with copies.
 
 use std::sync::Arc;
 

@@ -7,6 +7,14 @@
 //!
 //! A head goes through: held (the end of its predecessor is not durable), ready, pending, ended. Without the hold, a crash could
 //! bring the predecessor back after the successor was delivered: workers would see 1, 2, 1.
+//!
+//! **Invariant:** a matching message is unfinished if it is after the position of the scan, or at or after its key's
+//! head. One change ends a head and names the next. The consumer's log and snapshots have this state. `o.dat` and
+//! backups have only the ack floor, so that any server can continue from them.
+//!
+//! The price is that a key advances once for each sync or commit, and that a large backlog is read twice. After a
+//! start, a change of the leader or a purge, `num_pending` is too low until the messages between the lowest head and
+//! the scan are counted again. Deliveries do not wait for that count.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::{Range, RangeInclusive};

@@ -6,6 +6,10 @@
 //!
 //! What the consumer sends after a redelivery in the same turn waits with it, so that workers see the consumer sequences in order,
 //! and the status that ends a request after its messages. Until the commit, the consumer has no further turn.
+//!
+//! First deliveries do not wait, because each message of a key would then take two commits. So one of them can still
+//! arrive late, and workers recognise it by its sequence. A leader that fails between the commit and the sending has
+//! used up one delivery.
 
 use std::collections::BTreeMap;
 

@@ -2,6 +2,10 @@
 //!
 //! Everything that others see comes from here, in the order of the messages: what a message replaces goes, it is
 //! republished, consumers hear of it, and its publisher gets the acknowledgement.
+//!
+//! A sync starts only if a client waits for it. Limits and acknowledgements remove messages all the time, and each
+//! removal would need a sync of its own. So removals wait for the sync of the next message, or for the maintenance a
+//! second later. The price is that an unconfirmed removal of the last second can be undone by a crash.
 
 use clock::{Moment, Timestamp};
 use jetstream_api::headers::Rollup;

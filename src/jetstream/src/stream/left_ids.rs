@@ -2,6 +2,9 @@
 //!
 //! After a restart, a stream reads the message ids of its duplicate window from its messages. The ids of messages that have
 //! left the stream meanwhile, whether purged, deleted, acknowledged or removed by a limit, are kept by the store instead.
+//!
+//! nats-server forgets these ids, and accepts their duplicates. Keeping them costs a small write for each sync. Only
+//! purges and deletions sync that write, so a power failure may lose the latest ids of the other removals.
 
 use clock::Timestamp;
 use store::StreamStore;

@@ -1,4 +1,7 @@
 //! The packet IDs of messages that a client has not acknowledged.
+//!
+//! A kill must not repeat a message with `Qos::ExactlyOnce`. So its ID derives from its sequence, and PUBREL waits
+//! until its acknowledgement is durable. This costs a persistent session one more sync for each group of messages.
 
 use hashbrown::HashMap;
 use jetstream_api::api_subjects::AckSubject;

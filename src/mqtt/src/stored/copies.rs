@@ -2,6 +2,11 @@
 //!
 //! The acknowledgement of a message waits for its copies. But an importer is another tenant, and must not be able to fail
 //! the publisher. So a copy that is rejected or overdue is only logged, and each importer responds to a mailbox of its own.
+//!
+//! The publisher's session stores the copies, because consumers read the stream of their own account. If that stream
+//! subscribed in the exporting account, it could not acknowledge to the publisher, and a failure would lose an
+//! acknowledged message. The price is that an importer can delay acknowledgements by up to `js_api_timeout`, and that
+//! the session does not know the imports beyond a leafnode connection.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;

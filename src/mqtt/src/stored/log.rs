@@ -9,6 +9,9 @@
 //!
 //! nats-server and releases up to bfa9840d only read the record. So it gets the changes as well, when they are many, shortly after
 //! them, and at the end of the connection.
+//!
+//! The price is that those servers miss the subscriptions which do not fit into the record, and that a login in a
+//! cluster writes a large record twice. Clusters use the log from format level 3 on.
 
 use std::time::Duration;
 

@@ -1,4 +1,8 @@
 //! How a replica that does not lead finds a leader: it notices the loss, campaigns in turn, and asks to join.
+//!
+//! Idle groups send no heartbeats, so a request for a vote may be the only sign that a leader is lost. A follower then
+//! asks its leader, and ends its lease only if that does not respond within `RETRY`. The price is this delay if a
+//! leader's resignation is lost.
 
 use std::time::Duration;
 

@@ -21,6 +21,9 @@
 //! election, the returning server's entries would pass for the leader's own; and if the lost history had more elections, that
 //! server would win the next one. So a candidate that has restarted takes its term from the time of its start, see
 //! [`skip_forgotten_terms`]. If the others have compacted the place of the conflict, the replica finds it in their snapshot.
+//!
+//! Safety needs no clock for this, since Raft allows a candidate any higher term. The price is that terms have 13
+//! digits after a restart, and do not count elections.
 
 use clock::Rng;
 

@@ -4,6 +4,9 @@
 //! a `catch_up_period`, or if the log outruns one snapshot transfer (a *pass*). They may then write half as fast as the
 //! member receives. Each repetition halves the limit, down to 1/256. A member that receives nothing for 5 s throttles
 //! no publisher, so a broken replica cannot stop the stream.
+//!
+//! The price is that one slow replica can slow down a stream that has a quorum without it. Messages then wait in the
+//! inbox, and so do pull requests, acknowledgements and redeliveries.
 
 use std::time::Duration;
 

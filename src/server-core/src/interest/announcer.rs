@@ -1,4 +1,12 @@
 //! Peers that start and stop receiving the interest of an account, and interest that is not a subscription.
+//!
+//! A peer must receive a subscription before the next message of its client, and the changes of a key in their true
+//! order. So each change holds the lock of the account's `Announcer` and appends its lines to the peers' queues at
+//! once. Publishers never take this lock, whereas a log of changes that is announced later would need a check for each
+//! message.
+//!
+//! The price is that a subscription which ends within the same read still costs two lines. And the first peer of an
+//! account delays its subscribers while the existing keys are collected.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -2,6 +2,13 @@
 //!
 //! Whoever delivers appends here and may write at once; only what the socket does not take is left to the connection's
 //! owner. The lock guards the queue and is never held while writing.
+//!
+//! If the queue is idle, a body above `SHARED_BODY_MIN` is written directly from the input, and only what the socket
+//! does not take is copied. That saves a copy, and costs a system call for each such message.
+//!
+//! A long backlog takes memory and makes the processor's caches useless. So above `PAUSE_BYTES`, a producer stops
+//! reading for a millisecond, unless its last read had other receivers. Monitoring does not count this as a stall. The
+//! price is that a producer which also sends to others sometimes waits for one receiver.
 
 use std::collections::VecDeque;
 use std::io::{self, IoSlice};

@@ -1,4 +1,7 @@
 //! A message to other servers: which of them serves a queue group, and the line that each one gets.
+//!
+//! A gateway or leafnode sends all its messages to one server of a cluster. To balance a queue group, that server
+//! chooses among the members on all servers, as nats-server does. This costs most of these messages one more hop.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;

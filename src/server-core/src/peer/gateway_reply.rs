@@ -2,6 +2,10 @@
 //!
 //! The requesting server turns the reply subject into `_GR_.<cluster>.<server>.<reply>`. The server that delivers the
 //! request removes the prefix, remembers it, and sends the response to that server.
+//!
+//! The account remembers the prefixes, because a response may come from another connection than the one that received
+//! the request. It returns them with the match, so other messages pay nothing. Requests get the prefix for 2 s after
+//! any new subscription in their account. If its subscriptions change all the time, all its requests therefore have it.
 
 use std::collections::VecDeque;
 use std::ops::{Index, RangeFrom};

@@ -5,6 +5,10 @@
 //! until the reserved time. Connections that share a bucket therefore take turns in the order in which they asked.
 //!
 //! The limit applies to messages and not to reads, because one TLS record or compressed frame can hold thousands of them.
+//!
+//! Acknowledgements count like all messages, because an exempt subject would be an unlimited one. The price is that a
+//! limited connection updates shared counters for each message, and that its pings and acknowledgements wait behind its
+//! messages.
 
 mod buckets;
 #[cfg(test)]

@@ -2,6 +2,9 @@
 //!
 //! A [`Target`] is a server, cluster or hub that this server solicits. Nothing schedules single connections:
 //! [`Topology::poll_dials`] compares what exists with what should, so no order of events can leave one out.
+//!
+//! The topology has a lock instead of an owner, because a handshake needs its slot before the next operation of the
+//! same read. The routes to one server open one after the other.
 
 mod domains;
 mod forwarding;

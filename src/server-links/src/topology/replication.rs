@@ -2,6 +2,9 @@
 //!
 //! Both servers solicit them, because only one may be able to reach the other, and because a server whose attempt fails
 //! knows at once that the other one is gone. If both succeed, the connection that the lower ID has solicited stays.
+//!
+//! Silence proves nothing before a second has passed, which is too long for a failover. The price of not waiting is
+//! that a server which cannot reach another one takes every closed connection for its end. That costs a pre-vote.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

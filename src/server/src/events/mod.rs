@@ -3,6 +3,9 @@
 //! Events of connections are published by the network thread that they happen on, and cost next to nothing while nobody
 //! listens. Requests wait in a bounded queue for the thread in `system/`.
 //!
+//! Since the events of connections have no queue, they cannot pile up or lose their order. The price is that a network
+//! thread spends time on them if they have many subscribers.
+//!
 //! Source: NATS documentation, "System Events".
 
 mod account_connections;

@@ -7,6 +7,9 @@
 //! An entry has no sequence, only the number of the messages that were proposed before it. That number includes those which the
 //! replicas then rejected. The log does not record a rejection, and releases differ in what they reject at that stage. So the count
 //! is taken from the stored messages, by their times, and the log is used only if every release would store all that follows.
+//!
+//! Otherwise the replica stays as it is, and the plan names it. The price is a second implementation of a few of
+//! nats-server's rules.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;

@@ -13,6 +13,10 @@
 //!
 //! `o.dat` is replaced while the log is in use, and a power cut may leave the previous one. So the log names each of them,
 //! before and after it gets its place ([`Change::StateFile`]), and fits them all.
+//!
+//! Builds without switches ignore a log that begins with `NRSQLOG1`, and continue from `o.dat`, so messages repeat
+//! after a downgrade. There, messages with dead letters have no counts of deliveries, or such a build would give them
+//! up without a copy.
 
 use clock::Timestamp;
 use store_format::FormatError;

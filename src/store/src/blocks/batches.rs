@@ -5,6 +5,11 @@
 //! and its other messages must stay. So a missing record counts as torn only if the files show that it was never written, and
 //! neither the written state nor the high-water mark has it as durable.
 //!
+//! The store does this before it applies limits, or the rest of a torn batch would push acknowledged messages out. The
+//! mark is written after each batch, and a block is synced before a batch continues in the next one. The price is that
+//! a hole before a later write is reported as a loss, with the rest of its batch, although none of that was
+//! acknowledged.
+//!
 //! Source: ADR-50, batch publishing.
 
 use store_format::SequenceSet;

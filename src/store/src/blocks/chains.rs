@@ -1,4 +1,8 @@
 //! [`Chains`]: the live messages of a block, linked by subject.
+//!
+//! A list for each subject and block would need an allocation for each message if all subjects differ. Links take 8
+//! bytes for each message, and the first search by subject makes them, so appends cost nothing until then. The price is
+//! that they do not help a filter with wildcards to skip messages.
 
 use std::hash::BuildHasher;
 

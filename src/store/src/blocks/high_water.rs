@@ -4,6 +4,13 @@
 //! earlier sequence, report no loss, and assign the lost sequences again; consumers that had passed them would skip the new
 //! messages. The mark is in another directory and records the last durable sequence and the first block. It may lag behind the
 //! blocks, but must never claim more than they have: that would be reported as a loss.
+//!
+//! The mark lags so that it costs messages no sync. The price is that after a kill, a block that is cut within its last
+//! 1,024 messages may go unnoticed. The mark is synced only before the first block is removed, which costs a purge one
+//! more sync.
+//!
+//! A start ignores the mark if none of the files that it names exists, or if a newer message has a lower sequence.
+//! Another server has then continued the stream.
 
 use store_format::high_water::{ANCHORS_MAX, HighWater};
 use store_scan::consumer::Durability;

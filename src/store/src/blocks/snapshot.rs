@@ -10,6 +10,10 @@
 //!
 //! A snapshot is first *making* (from `begin_write`), then *durable* (after `end_write`), until the next one replaces
 //! it. If its write fails, it is dropped and the previous one stays durable.
+//!
+//! `begin_applying` enters this mode for good. As a value of `Durability`, it could be switched off by a change of the
+//! configuration. The price of the mode is that space is released up to a minute later, and that erasures and repairs
+//! wait for a snapshot. An erasure rewrites its block, so the device may keep the old bytes.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 

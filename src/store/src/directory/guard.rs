@@ -7,6 +7,8 @@
 //! Earlier versions of nats-rs must still work on the store. They skip files among the accounts, but their server takes any
 //! `_meta_` for the store of a nats-server, and their offline commands fail on a file `_js_`. That second place is therefore
 //! used only if the system account has streams from a time when it was an ordinary one.
+//!
+//! The error of nats-server says only "not a directory", so the file itself has the explanation.
 
 use std::path::{Path, PathBuf};
 

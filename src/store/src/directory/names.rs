@@ -1,4 +1,12 @@
 //! Makes the names in a store directory durable, where their existence does not prove that.
+//!
+//! On ext4 and XFS, the sync of one name mostly writes the earlier ones too, but POSIX promises less. So each start
+//! syncs every directory, which is about five syncs for a stream and one for a consumer. Nearly all have nothing to
+//! write.
+//!
+//! From then on, a directory that exists is durable. The exception is a stream that is created without a sync: its
+//! first sync, snapshot, transfer or move includes its directories. With `sync_interval`, the names of consumers and of
+//! changed configurations are left to the system.
 
 use std::path::Path;
 

@@ -3,6 +3,8 @@
 //! A block and its key are two files, so their change is three steps, each durable before the next: the new key is put
 //! beside `jetstream`, the block is replaced, the new key takes the place of the old one. Between the last two only the
 //! key beside fits the block; opening the store finishes that.
+//!
+//! The price is that after a crash between those two steps, only nats-rs can read the block.
 
 use std::path::{Path, PathBuf};
 

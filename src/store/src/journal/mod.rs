@@ -8,6 +8,11 @@
 //!    A second record then ends the creation.
 //!
 //! If the journal cannot be written, the files are synced at once instead.
+//!
+//! Without the journal, each creation would need five syncs in two steps. The price is that after a power failure,
+//! nats-server and the offline tools miss the empty streams and consumers of the last seconds until nats-rs has started
+//! once. After a kill, nats-rs creates those again that nats-server has deleted meanwhile. Keys, and the position of a
+//! consumer that skips messages, are still synced on their own.
 
 mod creation;
 mod file;

@@ -3,6 +3,9 @@
 //! Between two pages only subjects, hashes and positions are kept, no references: places come and go meanwhile. Children
 //! are visited in the order of their hashes, which no growth of a table changes, and members of a crowd from the last to
 //! the first, since a removal moves the last one forward. So what stays is never left out.
+//!
+//! Without pages, clients that subscribe would wait for the whole report of a large account. The price is that a report
+//! does not show a single moment, and that each page starts at the root again.
 
 use std::sync::Arc;
 

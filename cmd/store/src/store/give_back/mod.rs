@@ -4,6 +4,9 @@
 //! replica has applied its Raft log ([`staging`]). The first pass writes a [`report`] of that copy. The second one derives a
 //! [`layout`] from the reports of all servers, turns the copy into this server's part of it ([`assembly`]), and exchanges the
 //! directories.
+//!
+//! Applying uncommitted entries in place would leave replicas that their Raft groups cannot continue. The price of the
+//! copy is that both passes read all messages, and that the old blocks stay until the operator deletes them.
 
 mod assembly;
 mod layout;

@@ -5,6 +5,9 @@
 //!
 //! Only the claims are kept. They are checked again after a reload and when they expire. The signature is not, because the
 //! issuer may have replaced its key since.
+//!
+//! The keys are not in the server's view, because they change without a reload, and a login may have to wait for them.
+//! The price is that a key which the issuer withdraws closes no connection.
 
 mod cache;
 mod keys;

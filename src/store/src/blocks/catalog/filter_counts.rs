@@ -1,4 +1,7 @@
 //! [`FilterCounts`]: how many messages of each block filters stand for, as far as that was counted before.
+//!
+//! Each new consumer needs the number of messages that its filters match, and wildcards could make the store read half
+//! of its blocks each time. Only the first count of a filter pays that price, because the counts follow removals.
 
 use std::collections::{BTreeMap, VecDeque};
 

@@ -1,6 +1,10 @@
 //! Reading with the map of a block: windows by sequence, and lists by subject.
 //!
 //! If anything here fails or does not fit, the whole block is read. So only that path decides what is damaged or lost.
+//!
+//! Without maps, reading or replacing one old message would read and verify its whole block. Their price is a small
+//! file for each block that is larger than a window. A read takes one span of 4 KiB, and a reader in sequence twice as
+//! much each time, up to a window of 128 KiB.
 
 use std::collections::btree_map::Entry;
 
