@@ -1,9 +1,10 @@
 //! Messages and consumer state, on disk and in memory. The crate `store-format` has the bytes of the files, and
 //! `store-scan` reads them without this engine.
 //!
-//! **Invariants:** files are reached only through `disk`; time is an input; what other servers wrote is read byte for
-//! byte, and what is written here they can read. Nothing acknowledged is lost by a crash, what was deleted stays
-//! deleted, and no sequence is given out twice.
+//! **Invariants:** files are reached only through `disk`, and time is an input. nats-server and this crate read each
+//! other's files. A crash loses nothing that was acknowledged, undoes no removal that was confirmed, and never causes a
+//! sequence to be used twice. No byte is deleted because a checksum is wrong. `docs/internals/store.md` lists the
+//! files.
 //!
 //! **Side state.** A stream reports its schedules ([`StreamStore::schedules`], [`StreamStore::set_schedules`],
 //! [`StreamStore::set_schedule`], [`StreamStore::remove_schedule`]; `sched.db`) and the positions of its sources
@@ -14,6 +15,11 @@
 //!
 //! **Maintenance** that a server calls from time to time: [`StreamStore::maintain`] (blocks, state), and
 //! [`StreamStore::scrub`] as [`ScrubPace`] allows.
+//!
+//! **Tests** use a simulated disk that loses, tears and reorders what was not synced. They stop streams, consumers and
+//! the journals at every disk operation, damage each kind of file, and compare the result with a model.
+//! `agreement_tests.rs` compares the tools with a start. `cargo test -p store --lib -- --nocapture` prints how much
+//! they have tested.
 
 #[cfg(test)]
 mod agreement_tests;

@@ -9,6 +9,9 @@
 //! first one, the log has every entry, so a start deletes the blocks and applies the log again. The first leader
 //! records the configuration, so the result does not depend on the one with which the files were created. A lost
 //! snapshot is therefore noticed only if the log was compacted.
+//!
+//! After an erasure or a purge, the snapshot is followed by a purge of the Raft log. A replica that has ever erased or
+//! purged a message also requests one after each start, because the server may have stopped before.
 
 use std::time::Duration;
 

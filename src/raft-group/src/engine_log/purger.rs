@@ -2,6 +2,10 @@
 //!
 //! A purge chooses old files, asks the peers with entries in them for snapshots, and then drops the files in steps. It
 //! copies only the entries of peers that make no snapshot in time, and only if the disk has room for them.
+//!
+//! The log is synced before files are removed, so that a power failure cannot undo a compaction that the purge relied
+//! on. Writes continue during a step. Only one that replaces entries which are being copied, or resets their log, waits
+//! for the copy, and other writes then wait behind it.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;

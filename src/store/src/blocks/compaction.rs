@@ -1,4 +1,8 @@
 //! Maintenance of full blocks: compression, and rewriting those that are mostly dead.
+//!
+//! A block is rewritten when less than half of it is needed. A tombstone is needed while its message may have a record
+//! in another file. After a start, that is assumed for each block until it has been read whole, at the latest by the
+//! scrub.
 
 use clock::Timestamp;
 use store_format::checksum::Hasher;

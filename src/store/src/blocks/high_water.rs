@@ -6,8 +6,8 @@
 //! blocks, but must never claim more than they have: that would be reported as a loss.
 //!
 //! The mark lags so that it costs messages no sync. The price is that after a kill, a block that is cut within its last
-//! 1,024 messages may go unnoticed. The mark is synced only before the first block is removed, which costs a purge one
-//! more sync.
+//! 1,024 messages may go unnoticed. The mark is synced before the first block is removed, which costs a purge one more
+//! sync.
 //!
 //! A start ignores the mark if none of the files that it names exists, or if a newer message has a lower sequence.
 //! Another server has then continued the stream.

@@ -1,4 +1,7 @@
 //! [`MessageHold`]: the blocks that a store keeps for the reader of [`crate::HeldMessages`], and the limits on them.
+//!
+//! **Invariant:** code that rewrites or drops a block first calls `MessageHolds::keep`, because a backup may still need
+//! it.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io;

@@ -3,6 +3,10 @@
 //! Each stream has a store directory of its own, `nats-rs/.deleted/TIME-ENTRY-HASH`. TIME is that of the deletion in
 //! nanoseconds, ENTRY is [`Deletion::applied`] or empty, and HASH separates streams that are deleted at the same time.
 //! `.GROUP.TERM.INDEX` follows if there is a [`Deletion::log_end`]; earlier releases take it for a part of HASH.
+//!
+//! The log and the snapshot of a replica do not return with an undeletion. So before its files move here, it applies
+//! its whole log, committed or not, finishes its erasures, and writes its consumers and message IDs. If the move fails,
+//! the files are deleted, because a deletion must work on a full disk.
 
 use std::path::{Path, PathBuf};
 

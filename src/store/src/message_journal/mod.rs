@@ -7,6 +7,18 @@
 //!
 //! **Invariant:** a block only grows while the journal has entries of it. Before any other change, the block is synced and its
 //! entries are overwritten (`guard`). So a replay never undoes an erasure, a compaction, a purge or a deletion.
+//!
+//! A stream syncs its own files for the first write after a start, a new block or an erasure, and if the sync includes
+//! a directory or the positions of sources. Consumers always do.
+//!
+//! # Failures
+//!
+//! - If the journal cannot be written or synced, the streams sync their own blocks for a minute.
+//! - If the sync or the replay of a block fails, its entries stay for the next start. Until then, its stream stores
+//!   nothing or stays offline, but it can be deleted.
+//! - If the sync of a block hangs, the journal fills up, and the other streams then sync their own blocks.
+//! - If the sync of the journal hangs, all streams that share syncs wait.
+//! - If the journal cannot be read, or is of a newer version, the server does not start.
 
 mod block;
 mod entry;
