@@ -4,9 +4,9 @@
 //! while the other waits for the disk. A small batch that needs no sync is written by the thread that has caused it, and
 //! so is any batch of a stream worker that has nothing else to do. Network threads never write.
 //!
-//! The reason is that waking a thread costs more than a buffered write. The price is that two slow owners delay the
-//! next sync, and that a leader can hang in a write. The thread of the server heartbeats then announces its resignation
-//! for it.
+//! Threads write for themselves because waking another one costs more than a buffered write. The price is that two slow
+//! owners delay the next sync, and that a leader can hang in a write. The thread of the server heartbeats then
+//! announces its resignation for it.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};

@@ -8,9 +8,9 @@
 //!
 //! [`MetaFiles`] reads the files, and has the format of the copy.
 //!
-//! The price of the saved syncs shows on file systems that do not write replaced files by themselves. There,
-//! nats-server may reject a configuration that was changed seconds before a power failure, until a start of nats-rs has
-//! repaired it. With `sync_interval`, nothing is synced.
+//! Not syncing the bytes of `meta.inf` and `meta.sum` has a price on file systems that do not write replaced files by
+//! themselves. There, nats-server may reject a configuration that was changed seconds before a power failure, until a
+//! start of nats-rs has repaired it. With `sync_interval`, nothing is synced.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
