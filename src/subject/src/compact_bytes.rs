@@ -67,6 +67,7 @@ impl ShortBytes {
 }
 
 /// A piece of a subject as it is stored. Never empty.
+#[derive(Clone)]
 pub(crate) enum CompactBytes {
     /// Up to 15 bytes, in place.
     Short(ShortBytes),

@@ -19,6 +19,9 @@ use node::Node;
 /// Looking one up costs about as much as reading its bytes. A search by filters costs in proportion to what begins like a
 /// match, so `orders.*` is cheap among any number of other subjects, while `*.eu` looks at every first token. Beyond its
 /// value a subject takes 30 to 90 bytes, the more the longer its own part is.
+///
+/// A clone costs the same for any number of subjects, and shares the memory of those that do not change.
+#[derive(Clone)]
 pub struct SubjectTree<V> {
     root: Node<V>,
     length: usize,
@@ -30,7 +33,7 @@ impl<V> Default for SubjectTree<V> {
     }
 }
 
-impl<V> SubjectTree<V> {
+impl<V: Clone> SubjectTree<V> {
     /// Makes an empty tree.
     pub fn new() -> Self {
         Self::default()
@@ -144,10 +147,20 @@ impl<V> SubjectTree<V> {
     pub fn try_match_any<'t, F: AsRef<[u8]>>(
         &'t self,
         filters: &[F],
+        visit: impl FnMut(&[u8], &'t V) -> ControlFlow<()>,
+    ) -> ControlFlow<()> {
+        self.try_match_after(filters, b"", visit)
+    }
+
+    /// As [`Self::try_match_any`], for the subjects that follow `after`. That one need not exist.
+    pub fn try_match_after<'t, F: AsRef<[u8]>>(
+        &'t self,
+        filters: &[F],
+        after: &[u8],
         mut visit: impl FnMut(&[u8], &'t V) -> ControlFlow<()>,
     ) -> ControlFlow<()> {
         let filters: Vec<&[u8]> = filters.iter().map(AsRef::as_ref).collect();
-        walk::visit_matches(&self.root, &filters, &mut visit)
+        walk::visit_matches(&self.root, &filters, after, &mut visit)
     }
 
     /// Whether each subject matches at least one of several filters. What lies below a `>` is not looked at, so `orders.>`
@@ -159,7 +172,7 @@ impl<V> SubjectTree<V> {
 
     /// Visits the subjects that both trees have, in the order of their bytes. Costs as much as going through the smaller
     /// tree and looking up each of its subjects in the other.
-    pub fn intersect<'t, W>(&'t self, other: &'t SubjectTree<W>, mut visit: impl FnMut(&[u8], &'t V, &'t W)) {
+    pub fn intersect<'t, W: Clone>(&'t self, other: &'t SubjectTree<W>, mut visit: impl FnMut(&[u8], &'t V, &'t W)) {
         if self.length <= other.length {
             self.for_each(|subject, ours| {
                 if let Some(theirs) = other.find(subject) {

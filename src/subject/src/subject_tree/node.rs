@@ -3,11 +3,17 @@
 //! A node has one edge per byte that goes on from it, sorted by that byte; an edge is labelled with all the bytes up to
 //! the next place where subjects part, its own byte included. Every node below the root has at least two of: edges, and
 //! a value of its own. Nothing recurses: edges may be as many below one another as a subject has bytes.
+//!
+//! Clones share their nodes, and a change copies the shared ones on its way. The `Arc` of the standard library would cost an atomic
+//! write at each node for that, because of its weak references.
+
+use triomphe::Arc;
 
 use super::byte_set::ByteSet;
 use crate::compact_bytes::CompactBytes;
 
 /// A place where subjects part.
+#[derive(Clone)]
 pub(super) struct Node<V> {
     /// The first bytes of the edges.
     keys: ByteSet,
@@ -17,16 +23,18 @@ pub(super) struct Node<V> {
 }
 
 /// The way from a node to the next one, or to the end of a subject.
+#[derive(Clone)]
 pub(super) struct Edge<V> {
     pub(super) label: CompactBytes,
     pub(super) target: Target<V>,
 }
 
 /// Where an edge leads to.
+#[derive(Clone)]
 pub(super) enum Target<V> {
     /// The end of the only subject that goes this way.
     Value(V),
-    Node(Box<Node<V>>),
+    Node(Arc<Node<V>>),
 }
 
 impl<V> Default for Node<V> {
@@ -49,7 +57,9 @@ impl<V> Node<V> {
     pub(super) fn edge(&self, key: u8) -> Option<&Edge<V>> {
         self.edges.get(self.keys.position(key)?)
     }
+}
 
+impl<V: Clone> Node<V> {
     /// Changes the value of a subject below this node, which must be the root, or makes it; whether it was made.
     pub(super) fn change_or_make(
         &mut self,
@@ -74,7 +84,7 @@ impl<V> Node<V> {
                         change(value);
                         false
                     }
-                    Target::Node(node) => change_or_fill(&mut node.value, change, make),
+                    Target::Node(node) => change_or_fill(&mut Arc::make_mut(node).value, change, make),
                 };
             }
             node = edge.node_after(shared);
@@ -107,7 +117,7 @@ impl<V> Node<V> {
             rest = edge.label.with_bytes(|label| rest.strip_prefix(label))?;
             match &mut edge.target {
                 Target::Value(value) => return rest.is_empty().then_some(value),
-                Target::Node(next) => node = next,
+                Target::Node(next) => node = Arc::make_mut(next),
             }
         }
     }
@@ -132,7 +142,7 @@ impl<V> Node<V> {
             }
             match &mut node.edges.get_mut(position)?.target {
                 Target::Value(_) => return None,
-                Target::Node(next) => node = next,
+                Target::Node(next) => node = Arc::make_mut(next),
             }
         }
     }
@@ -172,15 +182,17 @@ impl<V> Node<V> {
             for edge in &node.edges {
                 total += edge.label.heap_bytes();
                 if let Target::Node(next) = &edge.target {
-                    total += size_of::<Self>();
+                    total += size_of::<(usize, Self)>();
                     pending.push(next);
                 }
             }
         }
         total
     }
+}
 
-    fn take_nodes(&mut self, into: &mut Vec<Box<Self>>) {
+impl<V> Node<V> {
+    fn take_nodes(&mut self, into: &mut Vec<Arc<Self>>) {
         into.extend(self.edges.drain(..).filter_map(|edge| match edge.target {
             Target::Node(node) => Some(node),
             Target::Value(_) => None,
@@ -188,7 +200,7 @@ impl<V> Node<V> {
     }
 }
 
-impl<V> Edge<V> {
+impl<V: Clone> Edge<V> {
     fn into_value(self) -> Option<V> {
         match self.target {
             Target::Value(value) => Some(value),
@@ -202,34 +214,35 @@ impl<V> Edge<V> {
             self.split_after(length);
         }
         if let Target::Value(_) = self.target {
-            let old = std::mem::replace(&mut self.target, Target::Node(Box::default()));
+            let old = std::mem::replace(&mut self.target, Target::Node(Arc::default()));
             if let (Target::Value(value), Target::Node(node)) = (old, &mut self.target) {
-                node.value = Some(value);
+                Arc::make_mut(node).value = Some(value);
             }
         }
         match &mut self.target {
-            Target::Node(node) => node,
+            Target::Node(node) => Arc::make_mut(node),
             Target::Value(_) => unreachable!("turned into a node just above"),
         }
     }
 
     /// Puts a node in the middle of the edge.
     fn split_after(&mut self, length: usize) {
-        let mut node = Box::<Node<V>>::default();
+        let mut node = Node::default();
         let (upper, lower, key) = self.label.with_bytes(|label| {
             let (upper, lower) = label.split_at(length);
             (CompactBytes::new(upper), CompactBytes::new(lower), lower[0])
         });
         self.label = upper;
-        let target = std::mem::replace(&mut self.target, Target::Node(Box::default()));
+        let target = std::mem::replace(&mut self.target, Target::Node(Arc::default()));
         node.add_edge(key, Edge { label: lower, target });
-        self.target = Target::Node(node);
+        self.target = Target::Node(Arc::new(node));
     }
 
     /// Takes the value out that stands right below the node at the end of this edge, and merges the node away if nothing
     /// parts there any more.
     fn remove_below(&mut self, rest: &[u8]) -> Option<V> {
         let Target::Node(node) = &mut self.target else { return None };
+        let node = Arc::make_mut(node);
         let removed = match rest.first() {
             None => node.value.take(),
             Some(key) => node.remove_edge(*key).and_then(Self::into_value),
@@ -274,7 +287,9 @@ impl<V> Drop for Node<V> {
         let mut pending = Vec::new();
         self.take_nodes(&mut pending);
         while let Some(mut node) = pending.pop() {
-            node.take_nodes(&mut pending);
+            if let Some(unshared) = Arc::get_mut(&mut node) {
+                unshared.take_nodes(&mut pending);
+            }
         }
     }
 }

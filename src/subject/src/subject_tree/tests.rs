@@ -240,3 +240,31 @@ fn a_subject_costs_little() {
     let each = tree.heap_bytes() / tree.len() - size_of::<u64>();
     assert!(each <= 115, "{each} bytes");
 }
+
+#[test]
+fn a_clone_keeps_its_values_and_a_search_continues_after_any_subject() {
+    let mut subjects = Vec::from_iter((0..300).map(|number| format!("s.{}.{number}", number % 3).into_bytes()));
+    subjects.sort();
+    let mut tree = SubjectTree::new();
+    for subject in &subjects {
+        tree.insert(subject, 1);
+    }
+    let clone = tree.clone();
+    for (place, subject) in subjects.iter().enumerate() {
+        match place % 3 {
+            0 => assert_eq!(tree.remove(subject), Some(1)),
+            1 => *tree.find_mut(subject).unwrap() = 2,
+            _ => assert_eq!(tree.insert([subject.as_slice(), b"x"].concat(), 3), None),
+        }
+        for (filter, after) in [(">", subject.clone()), ("s.*.*", [subject.as_slice(), b"!"].concat())] {
+            let mut rest = Vec::new();
+            let _ = clone.try_match_after(&[filter], &after, |subject, _| {
+                rest.push(subject.to_vec());
+                std::ops::ControlFlow::Continue(())
+            });
+            assert_eq!(rest, subjects[place + 1..]);
+        }
+    }
+    drop(tree);
+    assert!(subjects.iter().all(|subject| clone.find(subject) == Some(&1)));
+}

@@ -108,10 +108,11 @@ fn is_match(alive: &Alive, filters: &[&[u8]]) -> bool {
     alive.iter().any(|(filter, progress)| progress.is_match(filters[*filter as usize]))
 }
 
-/// Visits, once each, the subjects that match at least one of the filters.
+/// Visits, once each, the subjects that follow `after` and match at least one of the filters.
 pub(super) fn visit_matches<'t, V>(
     root: &'t Node<V>,
     filters: &[&[u8]],
+    after: &[u8],
     visit: &mut impl FnMut(&[u8], &'t V) -> ControlFlow<()>,
 ) -> ControlFlow<()> {
     let mut path = Vec::with_capacity(PATH_CAPACITY);
@@ -128,6 +129,14 @@ pub(super) fn visit_matches<'t, V>(
             continue;
         }
         edge.label.append_to(&mut path);
+        if !after.is_empty() && path.as_slice() <= after {
+            if let Target::Node(next) = &edge.target
+                && after.starts_with(&path)
+            {
+                frames.push(Frame::new(next, path.len(), alive, filters));
+            }
+            continue;
+        }
         match &edge.target {
             Target::Value(value) if is_match(&alive, filters) => visit(&path, value)?,
             Target::Value(_) => {}
