@@ -111,6 +111,8 @@ pub struct FileConsumerStore {
     is_name_inherited: bool,
     /// When `o.dat` is to be written; `None` before maintenance has seen that it is behind.
     fold_pace: Option<FoldPace>,
+    /// When maintenance last began to write it; the epoch for never.
+    folded_at: Timestamp,
     /// The state that is being written aside. The log names it.
     writing: Option<Writing>,
     /// A log that could not be made shorter is left alone until then.
@@ -293,6 +295,7 @@ impl FileConsumerStore {
             is_name_unsynced: false,
             is_name_inherited: false,
             fold_pace: None,
+            folded_at: Timestamp::EPOCH,
             writing: None,
             log_rests_until: Timestamp::EPOCH,
             is_log_damaged: false,
@@ -677,12 +680,13 @@ impl ConsumerStore for FileConsumerStore {
         self.ledger.check_healthy()?;
         if let Some(now) = now {
             let position = self.ledger.assigned();
-            let pace = FoldPace::look(self.fold_pace, position, now);
+            let pace = FoldPace::look(self.fold_pace, position, self.folded_at, now);
             if pace.due_at() > now {
                 self.fold_pace = Some(pace);
                 return Ok(None);
             }
             self.fold_pace = Some(FoldPace::retry(position, now));
+            self.folded_at = now;
         }
         self.begin_state_write().map_err(|error| self.poison_unless_full(error))
     }

@@ -371,7 +371,7 @@ fn the_states_of_consumers_are_written_together_and_those_that_go_on_are_written
     assert_eq!(bench.take("c7").as_deref(), Some("second"), "messages do not wait for the device");
     bench.stream.handle_state_writes(writes.run());
     names.iter().for_each(|name| assert_eq!(other_servers_read(name), 1, "{name}"));
-    assert!(write(&mut bench).is_none());
+    assert!((0..5).all(|_| write(&mut bench).is_none()), "30 s pass between two writes");
     let writes = write(&mut bench).expect("one has gone on");
     bench.stream.handle_state_writes(writes.run());
     assert_eq!((other_servers_read(&names[7]), other_servers_read(&names[8])), (2, 1));
