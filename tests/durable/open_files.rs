@@ -29,7 +29,9 @@ fn publish_to_all(Client(client): &mut Client, seq: u64) {
 #[cfg(unix)]
 fn neither_streams_nor_clients_use_up_the_open_files() {
     let launch = Launch::new(Implementation::NatsRs).config("jetstream { store_dir: \"@DIR@/js\" }");
-    let mut server = launch.open_files_max(OPEN_FILES_MAX).start().expect("the server starts");
+    // Each network thread has descriptors of its own, so a large machine would leave none of so few for clients.
+    let mut server =
+        launch.environment("GOMAXPROCS", "2").open_files_max(OPEN_FILES_MAX).start().expect("the server starts");
     let mut client = Client::connect(&server);
     for stream in 0..STREAMS {
         let name = format!("S{stream}");

@@ -61,6 +61,7 @@ fn load(varz: &Varz) -> Load {
     Load {
         cpu_percent: varz.process.cpu_percent,
         memory_bytes: varz.process.memory_bytes,
+        budget: varz.jetstream.memory_budget.as_ref().map(|budget| (budget.limit, budget.uses())),
         cores: varz.process.cores.into(),
         connections: connections.connections,
         connections_total: connections.total_connections,

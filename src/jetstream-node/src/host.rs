@@ -71,8 +71,8 @@ pub enum Effect {
     StopListening,
     /// This configuration is in force.
     Configure(Arc<StreamConfig>),
-    /// Count the stream with this against the limits of its account.
-    Count(StorageType, Footprint),
+    /// Count the stream with this against the limits of its account, and against the memory budget of the server.
+    Count(StorageType, Footprint, store::StoreMemory),
     /// Count only its stored messages from now on.
     UncountMemory(StorageType),
     /// Show this to the threads that choose a server for a request, and to reports.

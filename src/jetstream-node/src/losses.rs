@@ -24,6 +24,8 @@ pub(crate) struct LoggedLosses {
     failing_block: Option<u64>,
     /// Whether it was told that the disk is full.
     is_full: bool,
+    lacks_maps: bool,
+    keeps_empty_block: bool,
 }
 
 impl LoggedLosses {
@@ -58,6 +60,18 @@ impl LoggedLosses {
             && let Some((_, reason)) = &lost.read_failure
         {
             tracing::error!("JetStream stream '{account} > {name}' cannot read its messages: {reason}");
+        }
+        if !std::mem::replace(&mut self.lacks_maps, lost.unmapped_block.is_some())
+            && let Some(number) = lost.unmapped_block
+        {
+            tracing::warn!(
+                "JetStream stream '{account} > {name}' cannot write the map of block {number}, so reads may be slow"
+            );
+        }
+        if !std::mem::replace(&mut self.keeps_empty_block, lost.stamp_failure.is_some())
+            && let Some(reason) = &lost.stamp_failure
+        {
+            tracing::error!("JetStream stream '{account} > {name}' cannot remove an empty block: {reason}");
         }
         let lack = stream.store().obstacle();
         if lack.is_some() != std::mem::replace(&mut self.is_full, lack.is_some()) {

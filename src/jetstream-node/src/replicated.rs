@@ -261,7 +261,7 @@ impl Replicated {
         if standalone.is_none() {
             self.follow_role(host);
             let replica = &mut self.replica;
-            host.perform(Effect::Count(replica.spec().config.storage, replica.footprint()));
+            host.perform(Effect::Count(replica.spec().config.storage, replica.footprint(), replica.memory()));
             waiters.release(|position| replica.durability(position).is_some());
             waiters.answer(host.context().outputs, |position| {
                 replica.durability(position).map(|is_durable| if is_durable { Ok(()) } else { Err(not_leading()) })

@@ -89,6 +89,8 @@ struct Syncs {
     has_synced: bool,
     consumers: u32,
     is_maintaining: bool,
+    /// The write of a large state, until maintenance takes it. Nothing is lost if it never runs.
+    state_write: Option<Box<SyncRequest>>,
     /// Whether a request has changed something that must be synced although no message waits for it.
     has_changes: bool,
     unwritten_bytes: usize,
@@ -182,6 +184,7 @@ impl Standalone {
         if self.lost == LostConsumers::All && self.may_have_run(host) {
             self.stream.renew_identity(host.context().now.wall);
         }
+        jetstream::resume_releasing(&mut self.stream);
         let config = Arc::clone(self.stream.shared_config());
         self.syncs.has_changes |= config.mirror.is_some() || !config.sources.is_empty();
         host.perform(Effect::Subscribe(config));
@@ -279,10 +282,7 @@ impl Standalone {
 
     /// Starts syncs, and lets consumers deliver. Returns also when the next round is due without an input.
     pub(crate) fn advance(&mut self, waiters: &mut Waiters, host: &mut impl Host) -> (Delivered, Option<Timestamp>) {
-        // A stream without syncs has much to write; that is left to maintenance.
-        if self.syncs.has_synced {
-            self.write_checkpoint_if_due(host);
-        }
+        self.write_checkpoint_if_due(host);
         if !self.syncs.is_draining {
             self.start_sync(waiters.has_answers(), host);
         }
@@ -305,7 +305,7 @@ impl Standalone {
         if std::mem::take(&mut self.has_news) || has_damage {
             host.perform(Effect::MaintainAt(now.wall + MAINTENANCE_DELAY));
         }
-        host.perform(Effect::Count(stream.config().storage, stream.footprint()));
+        host.perform(Effect::Count(stream.config().storage, stream.footprint(), stream.store().memory()));
         let mut deadline = stream.next_deadline(now).map(|(at, _)| at);
         if let Some(at) = deadline.as_mut().filter(|_| stream.store().failure().is_some()) {
             // What is due cannot be done, now or soon, and each attempt is logged.
@@ -499,7 +499,10 @@ impl Standalone {
         }
         if job.is_none() && !was_slow && !self.syncs.is_draining {
             let has_much = self.bytes_since_checkpoint >= CHECKPOINT_BYTES;
-            job = self.stream.start_maintenance_sync(has_much, &mut host.context()).map(Job::Sync);
+            let state_write = self.syncs.state_write.take().map(|request| *request);
+            job = state_write
+                .or_else(|| self.stream.start_maintenance_sync(has_much, &mut host.context()))
+                .map(Job::Sync);
             if has_much && job.is_some() {
                 self.bytes_since_checkpoint = 0;
             }
@@ -559,12 +562,21 @@ impl Standalone {
     }
 
     /// Writes the state between two syncs, if much has arrived. The next sync reports what that has made durable.
-    fn write_checkpoint_if_due(&mut self, host: &impl Host) {
-        if self.bytes_since_checkpoint >= CHECKPOINT_BYTES && !self.syncs.is_syncing {
-            self.bytes_since_checkpoint = 0;
-            if let Err(error) = self.stream.checkpoint() {
-                log_error(host, error);
-            }
+    /// A stream without syncs has much to write, and leaves that to maintenance.
+    #[inline]
+    fn write_checkpoint_if_due(&mut self, host: &mut impl Host) {
+        let syncs = &mut self.syncs;
+        let is_busy = syncs.is_syncing || syncs.is_maintaining || syncs.is_draining || syncs.state_write.is_some();
+        if self.bytes_since_checkpoint < CHECKPOINT_BYTES || !syncs.has_synced || is_busy {
+            return;
+        }
+        self.bytes_since_checkpoint = 0;
+        syncs.state_write = self.stream.start_maintenance_sync(true, &mut host.context()).map(Box::new);
+        if syncs.state_write.is_some() {
+            let now = host.context().now.wall;
+            host.perform(Effect::MaintainAt(now));
+        } else if let Err(error) = self.stream.checkpoint() {
+            log_error(host, error);
         }
     }
 

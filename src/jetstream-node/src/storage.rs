@@ -37,6 +37,7 @@ pub struct Storage {
     pub keeps_deleted: bool,
     /// The length of blocks; `None` lets the limits of each stream decide.
     pub block_len: Option<usize>,
+    pub cache_budget: &'static store::CacheBudget,
 }
 
 /// What becomes of a stream that ends.
@@ -98,6 +99,7 @@ impl Storage {
             record_len_max: if is_local { MEMORY_RECORD_LEN_MAX } else { usual.record_len_max },
             block_len: self.block_len.unwrap_or(usual.block_len),
             window_len: self.block_len.map_or(usual.window_len, |len| len / 16),
+            cache_budget: self.cache_budget,
             ..usual
         }
     }

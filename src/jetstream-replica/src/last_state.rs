@@ -135,6 +135,7 @@ impl LastState {
             | Change::FastBatchEnd(_)
             | Change::MemorySizes
             | Change::Reprieve(_)
+            | Change::Releasing(_)
             | Change::Check => {}
         }
     }

@@ -244,6 +244,7 @@ impl StreamStore for LeaderStore {
         fn load_next_into(&mut self, filters: &[Filter], from: u64, message: &mut StoredMessage) -> Result<bool>;
         fn first_match(&mut self, filters: &[Filter], from: u64, to: u64) -> Result<Option<u64>>;
         fn multi_last(&mut self, filters: &[Filter], to: u64, results_max: usize) -> Result<Vec<u64>>;
+        fn find_lasts(&mut self, steps: &mut store::LastSteps, results_max: usize) -> Result<bool>;
         fn seq_from_time(&mut self, time: Timestamp) -> Result<u64>;
         fn filtered_state(&mut self, filters: &[Filter], from: u64) -> Result<FilteredState>;
         fn count_matches(&mut self, filters: &[Filter], from: u64) -> Result<u64>;
@@ -264,6 +265,7 @@ impl StreamStore for LeaderStore {
         fn hold_messages(&mut self) -> Result<HeldMessages>;
         fn keep_next_block(&mut self, held: &HeldMessages);
         ref fn cache_state(&self) -> store::CacheState;
+        ref fn is_releasing(&self) -> bool;
         ref fn is_stored(&self, seq: u64) -> bool;
         ref fn schedules(&self) -> Schedules;
         ref fn deleted(&self) -> SequenceSet;
@@ -374,6 +376,19 @@ impl StreamStore for LeaderStore {
 
     fn reprieve(&self) -> Option<Reprieve> {
         self.applied.reprieve.as_deref().copied()
+    }
+
+    fn set_releasing(&mut self, is_releasing: bool) -> bool {
+        let change = Change::Releasing(is_releasing);
+        let is_possible = self.recorder.round().allowed >= change.level();
+        if is_possible {
+            self.record(&change);
+        }
+        is_possible
+    }
+
+    fn memory(&self) -> store::StoreMemory {
+        store::StoreMemory { unsynced_bytes: self.in_flight.added_bytes(), ..self.applied.store().memory() }
     }
 
     fn record_reprieve(&mut self, reprieve: Option<Reprieve>) {

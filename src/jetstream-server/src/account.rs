@@ -41,6 +41,7 @@ pub(crate) struct JsAccount {
     pub(super) tiers: Mutex<BTreeMap<String, AccountLimits>>,
     has_tiers: AtomicBool,
     usage: AccountUsage,
+    pub(crate) memory: crate::memory::AccountMemory,
     pub(crate) scalings: Scalings,
     /// What all its replicas have in common.
     pub(crate) replica_settings: std::sync::OnceLock<Arc<jetstream_replica::ReplicaSettings>>,
@@ -82,6 +83,7 @@ impl JsAccount {
             tiers: Mutex::default(),
             has_tiers: AtomicBool::new(false),
             usage: AccountUsage::new(Arc::clone(&context.usage)),
+            memory: Default::default(),
             scalings: Scalings::default(),
             replica_settings: Default::default(),
             api: ApiCounters::default(),

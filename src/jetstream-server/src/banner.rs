@@ -45,6 +45,7 @@ pub(super) fn report(settings: &Settings) {
         Durability::Written => format!("every {}", clock::format_duration(settings.checkpoint_interval)),
     };
     tracing::info!("  Sync:            {sync}");
+    tracing::info!("  Memory Budget:   {} ({})", friendly_bytes(settings.memory.bytes), settings.memory.source);
     tracing::info!("  API Level:       {API_LEVEL}");
     tracing::info!("-------------------------------------------");
 }

@@ -14,6 +14,7 @@ use store::{CreationJournal, Deletion, StoreDirectory};
 use crate::journal_flusher::JournalFlusher;
 use crate::leftovers::deleted::DeletedStreams;
 use crate::leftovers::erasures::Erasures;
+use crate::memory::MemoryBudget;
 use crate::pool::Pool;
 use crate::settings::{Queues, Settings};
 use crate::stream_owner::StreamOwner;
@@ -51,6 +52,7 @@ pub(crate) struct JetStreamContext {
     pub(crate) queues: Queues,
     /// Use by all accounts.
     pub(crate) usage: Arc<Usage>,
+    pub(crate) memory: MemoryBudget,
     /// The durations of the syncs of streams with one replica, and of their consumers.
     pub(crate) sync_latency: raft_group::LatencyRecorder,
     /// The limits that the transfers of all replicas share.
@@ -75,7 +77,7 @@ pub(crate) struct JetStreamContext {
 impl JetStreamContext {
     /// Returns a context whose threads have not started.
     pub(crate) fn new(
-        settings: Settings,
+        (settings, memory): (Settings, MemoryBudget),
         published: &Arc<Published>,
         clock: &Clock,
         (directory, journal): (StoreDirectory, Arc<CreationJournal>),
@@ -90,6 +92,7 @@ impl JetStreamContext {
             flusher,
             queues: settings.queues,
             usage: Arc::default(),
+            memory,
             sync_latency: Default::default(),
             transfers: Default::default(),
             batches: [(); 2].map(|()| Shares::new(usize::try_from(settings.queues.batches_max).unwrap_or(usize::MAX))),
@@ -169,6 +172,7 @@ impl JetStreamContext {
             checkpoint_interval: settings.checkpoint_interval,
             keeps_deleted: !settings.keep_deleted.is_zero(),
             block_len: None,
+            cache_budget: store::CacheBudget::of_process(),
         }
     }
 

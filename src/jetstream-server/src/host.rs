@@ -23,9 +23,10 @@ use crate::context::{JetStreamContext, Membership};
 use crate::disabled_responders::DisabledResponders;
 use crate::journal_flusher::JournalFlusher;
 use crate::leftovers::janitor::Janitor;
+use crate::memory::{MemoryBudget, MemoryLimit};
 use crate::report::ReportBatches;
 use crate::scrubber::{ScrubCounts, Scrubber};
-use crate::settings::{Settings, memory_of_machine};
+use crate::settings::Settings;
 use crate::thread_plan::{API_BATCH, MAINTENANCE_BATCH, RECOVERY_BATCH, SCRUB_BATCH, TIMER_BATCH, maintenance_threads};
 
 /// Where an account's folder has the log of a cluster's assignments.
@@ -203,7 +204,9 @@ impl JetStream {
         }
         let store = (&*settings.store_dir, settings.keys.as_ref());
         let level = crate::settings::supported_level();
-        let node = Node::is_wanted(options).then(|| Node::open(options, store, level, published, clock));
+        let memory = MemoryBudget::new(settings.memory);
+        let node = Node::is_wanted(options)
+            .then(|| Node::open(options, store, level, memory.windows.clone(), published, clock));
         let node = node.transpose()?;
         let system_account = options.system_account().map(|name| name.to_string());
         if node.is_some()
@@ -217,7 +220,7 @@ impl JetStream {
             let context = Arc::new_cyclic(|context| {
                 cluster = node.map(|node| Cluster::new(node, context.clone(), api.clone(), load_account));
                 let membership = cluster.clone().map(|cluster| cluster as Arc<dyn Membership>);
-                JetStreamContext::new(settings, published, clock, (directory, journal), flusher, membership)
+                JetStreamContext::new((settings, memory), published, clock, (directory, journal), flusher, membership)
             });
             ApiContext::new(context, cluster)
         });
@@ -283,7 +286,6 @@ impl JetStream {
     fn start_threads(&self) -> std::io::Result<()> {
         let context = &self.context;
         let clock = &context.clock;
-        store::CacheBudget::of_process().set_len_max(context.settings().cache_bytes);
         let mut threads = self.threads.lock();
         if context.is_clustered() {
             threads.push(context.transfer_pool.start(clock, None)?);
@@ -542,7 +544,11 @@ fn check_accounts(options: &Options, settings: &Settings) -> Result<(), JetStrea
         let account = name.to_string();
         let promises = [
             // The limit of a container does not prevent the start.
-            (limits.max_memory, "memory", options.jetstream.memory_bytes_max.unwrap_or_else(memory_of_machine)),
+            (
+                limits.max_memory,
+                "memory",
+                options.jetstream.memory_bytes_max.unwrap_or_else(|| MemoryLimit::of_machine().store_bytes()),
+            ),
             (limits.max_storage, "storage", settings.room.store_bytes),
         ];
         for (promised, what, room) in promises {

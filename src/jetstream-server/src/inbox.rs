@@ -10,6 +10,9 @@ use server_core::{InternalDelivery, Stall, StreamVerdict};
 const KEPT_BYTES_MAX: usize = 1 << 20;
 const KEPT_MESSAGES_MAX: usize = 1 << 14;
 
+/// What a stream and its store keep beside the bytes of a message, until it is durable.
+const MESSAGE_BYTES: usize = 160;
+
 /// Refused publishers that are told so; further ones time out.
 const REFUSED_MAX: usize = 4096;
 
@@ -128,6 +131,12 @@ impl Inbox {
     /// How many bytes they have.
     pub(super) fn len_bytes(&self) -> usize {
         self.bytes.len()
+    }
+
+    /// What they count for in the memory budget. A short message takes more once its stream has it.
+    #[inline]
+    pub(super) fn counted_bytes(&self) -> u64 {
+        (self.len_bytes() + self.len() * MESSAGE_BYTES) as u64
     }
 
     /// Adds a message; one whose trace comes with it is to be told of.

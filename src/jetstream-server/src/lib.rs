@@ -33,6 +33,7 @@ mod host;
 mod inbox;
 mod journal_flusher;
 mod leftovers;
+mod memory;
 mod pool;
 mod quota;
 mod receivers;

@@ -11,8 +11,7 @@ use options::{JetStreamOptions, Options, StoreCipher};
 use store::{DirectoryKeys, Durability};
 use store_format::cipher::{Cipher, ServerKey};
 
-/// Bytes in memory where the machine doesn't tell how much it has.
-const MEMORY_DEFAULT: u64 = 256 << 20;
+use crate::memory::MemoryLimit;
 
 /// Bytes on disk where the file system doesn't tell how much is free.
 const STORE_DEFAULT: u64 = 1 << 40;
@@ -61,8 +60,9 @@ pub(crate) struct Settings {
     pub(crate) publish: PublishLimits,
     /// Bytes that streams of all accounts may use.
     pub(crate) room: Room,
-    /// The caches of all streams in files: an eighth of the memory that the process may use.
-    pub(crate) cache_bytes: usize,
+    pub(crate) memory: MemoryLimit,
+    /// Whether `max_memory_store` is configured.
+    pub(crate) has_memory_store_limit: bool,
     /// What may wait.
     pub(crate) queues: Queues,
 }
@@ -124,11 +124,12 @@ impl Settings {
         let sync = &jetstream.sync;
         let remotes = options.leafnodes.remotes.iter().filter(|remote| !remote.is_disabled);
         let is_lazy = !sync.precedes_acknowledgements();
-        let memory_bytes = memory_of_process();
+        let memory = MemoryLimit::find(jetstream.memory_budget_bytes);
         Self {
-            cache_bytes: usize::try_from(memory_bytes / 6).unwrap_or(usize::MAX),
+            memory,
+            has_memory_store_limit: jetstream.memory_bytes_max.is_some(),
             room: Room {
-                memory_bytes: jetstream.memory_bytes_max.unwrap_or(memory_bytes),
+                memory_bytes: jetstream.memory_bytes_max.unwrap_or(memory.store_bytes()),
                 store_bytes: jetstream.store_bytes_max.unwrap_or_else(|| free_disk(&store_dir)),
             },
             store_dir,
@@ -229,30 +230,6 @@ fn queues(jetstream: &JetStreamOptions) -> Queues {
     }
 }
 
-/// Three quarters of the machine's memory.
-pub(crate) fn memory_of_machine() -> u64 {
-    platform::machine_memory_bytes().map_or(MEMORY_DEFAULT, |bytes| bytes / 4 * 3)
-}
-
-/// Three quarters of the memory that the process may use. Above that, publishers must get errors before the kernel kills it.
-fn memory_of_process() -> u64 {
-    let variable = std::env::var("GOMEMLIMIT").ok().filter(|text| !["", "off"].contains(&text.as_str()));
-    let of_variable = variable.as_deref().and_then(go_memory_limit);
-    if let (Some(text), None) = (&variable, of_variable) {
-        tracing::warn!("GOMEMLIMIT is ignored, because {text:?} is not a size such as 512MiB or 2GiB");
-    }
-    let limits = [of_variable, platform::cgroup_memory_bytes_max()].into_iter().flatten();
-    limits.map(|bytes| bytes / 4 * 3).fold(memory_of_machine(), u64::min)
-}
-
-/// Reads the value of `GOMEMLIMIT`: bytes, with one of these units or without any.
-fn go_memory_limit(text: &str) -> Option<u64> {
-    let (number, unit) = text.split_at(text.find(|letter: char| !letter.is_ascii_digit()).unwrap_or(text.len()));
-    let power =
-        if unit.is_empty() { 0 } else { ["B", "KiB", "MiB", "GiB", "TiB"].iter().position(|it| *it == unit)? };
-    number.parse::<u64>().ok()?.checked_mul(1 << (10 * power))
-}
-
 /// Three quarters of what is free where the stores are, or will be.
 fn free_disk(dir: &Path) -> u64 {
     let there = dir.ancestors().find(|ancestor| ancestor.exists()).unwrap_or(Path::new("/"));
@@ -286,11 +263,5 @@ mod tests {
             let free = settings.room.store_bytes;
             assert_eq!(settings.with_room_of_store().room.store_bytes, free + added);
         }
-    }
-
-    #[test]
-    fn a_memory_limit_has_the_units_of_go() {
-        assert_eq!(["7", "7B", "256MiB", "2TiB"].map(go_memory_limit), [7, 7, 256 << 20, 2 << 40].map(Some));
-        assert_eq!(["1GB", "1.5GiB", "MiB", "-1", "99999999999TiB"].map(go_memory_limit), [None; 5]);
     }
 }

@@ -54,6 +54,12 @@ pub trait Environment {
     /// consumer pauses when it is much.
     fn pressure(&self, subject: &[u8]) -> u8;
 
+    /// Whether a consumer must send nothing more to a subject for now: much waits in front of a subscriber, and the server has no
+    /// memory for more.
+    fn holds_deliveries(&self, _subject: &[u8]) -> bool {
+        false
+    }
+
     /// Counts a stream that holds `held` with `more` on top, if server and account have room for that; otherwise with `held`.
     /// That replaces what the stream was counted with before. Unlimited unless said otherwise.
     ///

@@ -47,8 +47,10 @@ pub use step_pace::STEP_PAUSE;
 pub use stream::count_ahead::{CountAhead, Counted};
 pub use stream::from_memory::{FromMemory, Need};
 pub use stream::leader::round_time;
+pub use stream::long_gets::{LongGet, LongGets};
 pub use stream::maintenance::take_stepped;
 pub use stream::purge_steps::PurgeSteps;
+pub use stream::releases::{is_releasing, resume_releasing};
 pub use stream::{
     BATCH_BYTES_MAX, ConsumerBackup, ConsumerCounts, ConsumerId, DirectGets, FastBatchProgress, FastBatches,
     HandedOver, Listener, OpenedStream, Purged, StateWrites, Stream, StreamOnDisk, StreamParts, SubscriptionChange,

@@ -330,6 +330,8 @@ pub struct JetStreamVarz {
     pub stats: Option<JetStreamStats>,
     pub meta: Option<MetaClusterInfo>,
     pub limits: Option<JetStreamLimits>,
+    /// Only in `/varz`.
+    pub memory_budget: Option<crate::MemoryBudgetVarz>,
 }
 
 /// The options, as the body of a `$SYS` request spells them.

@@ -25,6 +25,7 @@ mod ipqueuesz;
 mod jsz;
 mod latency;
 mod leafz;
+mod memory_budget;
 pub mod message_trace;
 pub mod metrics;
 mod page;
@@ -74,6 +75,7 @@ pub use jsz::{
 };
 pub use latency::{DurationHistogram, Latency, ReplicaLag, Replication, ServerLatency, SizeHistogram};
 pub use leafz::{LeafActivity, LeafIdentity, LeafInfo, Leafz, LeafzOptions};
+pub use memory_budget::{MemoryBudgetVarz, SlowedStream};
 pub use page::DEFAULT_LIMIT;
 pub use probe::{Probe, ProbeSource};
 pub use query::{Query, SubscriptionDetail};

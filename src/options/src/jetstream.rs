@@ -119,6 +119,8 @@ pub struct JetStreamOptions {
     pub store_dir: Option<String>,
     /// When stores are synced.
     pub sync: SyncOptions,
+    /// The memory that the server may use; `None` for that of the machine, the cgroup or `GOMEMLIMIT`.
+    pub memory_budget_bytes: Option<u64>,
     /// How long the files of a deleted stream are kept; zero for not at all.
     pub keep_deleted: Duration,
     /// How stores are verified.
@@ -163,6 +165,7 @@ impl Default for JetStreamOptions {
             is_strict: true,
             store_dir: None,
             sync: SyncOptions::default(),
+            memory_budget_bytes: None,
             keep_deleted: Duration::ZERO,
             scrub: ScrubOptions::default(),
             balance_delay: Duration::from_secs(60),
@@ -247,7 +250,7 @@ pub(crate) const JETSTREAM: &[Field<JetStreamOptions>] = &[
     Field::new(
         &["max_mem", "max_memory_store", "max_mem_store"],
         FieldKind::Size,
-        "Maximum memory storage in bytes (75 % of the memory of the machine, the cgroup or GOMEMLIMIT).",
+        "Maximum memory storage in bytes (75 % of memory_budget).",
         |o, e, r| {
             if let Some(bytes) = read_storage_size(e, r) {
                 o.memory_bytes_max = u64::try_from(bytes).ok();
@@ -262,6 +265,16 @@ pub(crate) const JETSTREAM: &[Field<JetStreamOptions>] = &[
             if let Some(bytes) = read_storage_size(e, r) {
                 o.store_bytes_max = u64::try_from(bytes).ok();
             }
+        },
+    ),
+    Field::new(
+        &["memory_budget"],
+        FieldKind::Size,
+        "Memory that the server may use; not in nats-server (that of the machine, the cgroup or GOMEMLIMIT).",
+        |o, e, r| match read_storage_size(e, r) {
+            Some(bytes @ 32_000_000..) => o.memory_budget_bytes = Some(bytes.unsigned_abs()),
+            Some(_) => r.bad_value(e, "it must be at least 32MB; use a size such as 512MB or 2GB"),
+            None => {}
         },
     ),
     Field::duration(

@@ -87,6 +87,11 @@ impl WindowBudget {
         used > max && (self.own_bytes.load(Ordering::Relaxed) > max / SHARES || used > max.saturating_mul(2))
     }
 
+    /// Whether followers stop taking entries that their disk has no time for.
+    pub(crate) fn is_exhausted(&self) -> bool {
+        self.used_bytes() > self.bytes_max.saturating_mul(2)
+    }
+
     pub(crate) fn take(&self, bytes: u64) {
         self.used_bytes.fetch_add(bytes, Ordering::Relaxed);
         self.own_bytes.fetch_add(bytes, Ordering::Relaxed);

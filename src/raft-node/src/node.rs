@@ -150,6 +150,7 @@ impl Node {
         options: &Options,
         (store_dir, keys): (&Path, Option<&DirectoryKeys>),
         level: level::Level,
+        budget: raft_group::WindowBudget,
         published: &Arc<Published>,
         clock: &Clock,
     ) -> Result<Arc<Self>, NodeError> {
@@ -180,7 +181,7 @@ impl Node {
         }
         let id = log_trust.server();
         let incarnation = log_trust.incarnation();
-        let mut settings = Settings { syncs_entries, ..Settings::default() };
+        let mut settings = Settings { syncs_entries, budget, ..Settings::default() };
         if let Some(limit) = store_bytes_max {
             settings.catch_up_bytes_max = settings.catch_up_bytes_max.min((limit / 2).max(2 * sizes.purge_bytes));
         }

@@ -189,13 +189,21 @@ impl AccountState {
 
     /// How full the fullest queue is in front of those who listen on `subject`, in per cent of what it may hold.
     pub fn pressure(&self, subject: &[u8]) -> u8 {
+        self.highest_of_queues(subject, crate::Outbound::fill_percent)
+    }
+
+    /// Whether one of those queues [is behind](crate::Outbound::is_behind).
+    pub fn has_receiver_behind(&self, subject: &[u8]) -> bool {
+        self.highest_of_queues(subject, crate::Outbound::is_behind)
+    }
+
+    fn highest_of_queues<T: Ord + Default>(&self, subject: &[u8], of: fn(&crate::Outbound) -> T) -> T {
         let mut matches = Matches::default();
         self.interest.matches(subject, &mut matches);
         let members = matches.queues.iter().flat_map(|group| &group.members);
         let connections = matches.plain.iter().chain(members).filter_map(|subscription| subscription.connection());
         let peers = matches.remote.iter().map(|found| &found.destination.peer.connection);
-        let shares = connections.chain(peers).map(|connection| connection.outbound.fill_percent());
-        shares.max().unwrap_or(0)
+        connections.chain(peers).map(|connection| of(&connection.outbound)).max().unwrap_or_default()
     }
 
     /// The subject by which this server recognises its own interest at the end of a loop of leafnode connections. The first

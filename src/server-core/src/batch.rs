@@ -119,6 +119,8 @@ pub enum Stall {
     Short,
     /// A receiver is full.
     Long,
+    /// A stream has more messages waiting than the memory of the server allows.
+    Memory,
 }
 
 impl Batch {

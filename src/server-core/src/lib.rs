@@ -66,7 +66,8 @@ pub use internal::{
     InternalDelivery, InternalMessage, InternalReceiver, OtherReceivers, Owner, ResponseWatcher, Traced,
 };
 pub use outbound::{
-    Appended, BufferPool, CHUNK_BYTES, Flushed, Line, Link, Outbound, OutboundTotals, QueueEnd, SHARED_BODY_MIN,
+    Appended, Backlog, BufferPool, CHUNK_BYTES, Flushed, Line, Link, Outbound, OutboundTotals, QueueEnd,
+    SHARED_BODY_MIN,
 };
 pub use peer::{
     Arrival, Copies, Destination, Fence, Gateways, HandOverMember, HandOverQueue, Ingress, MQTT_STORED_IN, NameHash,

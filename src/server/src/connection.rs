@@ -38,10 +38,11 @@ pub(crate) const TURN_BYTES: usize = 256 * 1024;
 /// How long a producer pauses whose only receiver has enough to do.
 const PAUSE: Duration = Duration::from_millis(1);
 
-/// How long a producer waits for a slow receiver: at a time, and in all for one read.
+/// How long a producer waits for a slow receiver after one read.
 const STALL_SHORT: Duration = Duration::from_millis(2);
 const STALL_LONG: Duration = Duration::from_millis(5);
-const STALL_MAX: Duration = Duration::from_millis(10);
+/// It allows 5 MiB a second, so a PING gets through the buffers of a socket within about a second.
+const STALL_FOR_MEMORY: Duration = Duration::from_millis(50);
 
 /// How long a connection that ends is still read: after its last bytes, and in all.
 pub(crate) const LINGER_PAUSE: Duration = Duration::from_millis(250);
@@ -428,13 +429,16 @@ impl Driver {
             Stall::Pause => PAUSE,
             Stall::Short => STALL_SHORT,
             Stall::Long => STALL_LONG,
+            // Its connection also carries what frees memory, and the messages of other clients.
+            Stall::Memory if self.session.peer().is_some() => STALL_LONG,
+            Stall::Memory => STALL_FOR_MEMORY,
         };
         if stall != Stall::Pause {
             let counters = &self.context.shared.published.counters;
             self.connection.counters.stalls.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
             counters.stalled_clients.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
         }
-        tokio::time::sleep(wait.min(STALL_MAX)).await;
+        tokio::time::sleep(wait).await;
     }
 
     pub(crate) fn flush_now(&mut self) {
@@ -467,6 +471,12 @@ impl Driver {
     pub(crate) fn handle_woken(&mut self) -> Option<ClosedReason> {
         if let Some(end) = self.connection.outbound.end() {
             return Some(self.queue_ended(end));
+        }
+        if self.connection.outbound.exceeds_budget() && self.session.peer().is_none() {
+            let pending = self.connection.outbound.pending_bytes();
+            self.connection.outbound.close();
+            self.count_slow_consumer(format_args!("Memory budget exceeded with {pending} pending bytes"));
+            return Some(ClosedReason::SlowConsumerPendingBytes);
         }
         if self.connection.outbound.is_blocked() && self.blocked.is_none() {
             self.wait_for_socket();

@@ -21,6 +21,7 @@ use crate::FormatError;
 use crate::checksum::{CHECKSUM_LEN, Checksum, Hasher};
 use crate::cipher::AssetKey;
 use crate::cursor::{Cursor, put_uvarint, put_varint};
+pub use crate::index_subjects::{IndexSubject, IndexSubjects, SubjectList};
 use crate::sequence_set::{self, SequenceSet};
 
 const MAGIC: u8 = 11;
@@ -43,27 +44,14 @@ pub struct Index {
     /// The highest sequence ever used.
     pub last_seq: u64,
     pub last_time: Timestamp,
-    /// Live messages by subject, in no order. Empty for logs, which do not track subjects.
-    pub subjects: Vec<IndexSubject>,
+    /// Empty for logs, which do not track subjects.
+    pub subjects: IndexSubjects,
     /// The blocks, ascending by number.
     pub blocks: Vec<IndexBlock>,
     /// The number of the block that is appended to.
     pub last_block: u64,
     /// The checksum of that block's last record; zeros if it has none.
     pub last_checksum: Checksum,
-}
-
-/// One subject's share.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct IndexSubject {
-    /// The literal subject.
-    pub subject: Vec<u8>,
-    /// Live messages on it.
-    pub total: u64,
-    /// The lowest block that may hold one.
-    pub first_block: u64,
-    /// The highest block that may hold one.
-    pub last_block: u64,
 }
 
 /// One block's share.
@@ -135,15 +123,10 @@ impl Index {
             first_time: Timestamp::from_nanos(cursor.varint("the first time")?),
             last_seq: cursor.uvarint("the last sequence")?,
             last_time: Timestamp::from_nanos(cursor.varint("the last time")?),
+            subjects: IndexSubjects::decode(&mut cursor, version >= VERSION)?,
             ..Self::default()
         };
         // Counts are not believed: nothing is reserved for them, and a count too high runs into the end.
-        for _ in 0..cursor.uvarint("the number of subjects")? {
-            match decode_subject(&mut cursor, version)? {
-                Some(subject) => index.subjects.push(subject),
-                None => break,
-            }
-        }
         for _ in 0..cursor.uvarint("the number of blocks")? {
             index.blocks.push(decode_block(&mut cursor, version, index.first_time.nanos())?);
         }
@@ -190,14 +173,7 @@ impl Index {
         put_varint(&mut body, self.first_time.nanos());
         put_uvarint(&mut body, self.last_seq);
         put_varint(&mut body, self.last_time.nanos());
-        put_uvarint(&mut body, self.subjects.len() as u64);
-        for subject in &self.subjects {
-            put_uvarint(&mut body, subject.subject.len() as u64);
-            body.extend_from_slice(&subject.subject);
-            put_uvarint(&mut body, subject.total);
-            put_uvarint(&mut body, subject.first_block);
-            put_uvarint(&mut body, subject.last_block);
-        }
+        self.subjects.encode(&mut body);
         put_uvarint(&mut body, self.blocks.len() as u64);
         for block in &self.blocks {
             encode_block(block, self.first_time.nanos(), &mut body);
@@ -212,18 +188,6 @@ impl Index {
         file.extend_from_slice(&checksum);
         Ok(file)
     }
-}
-
-fn decode_subject(cursor: &mut Cursor<'_>, version: u8) -> Result<Option<IndexSubject>, FormatError> {
-    let subject = cursor.counted("a subject")?.to_vec();
-    if subject.is_empty() {
-        return Ok(None);
-    }
-    let total = cursor.uvarint("a subject's total")?;
-    let first_block = cursor.uvarint("a subject's first block")?;
-    let has_last = version >= VERSION || total > 1;
-    let last_block = if has_last { cursor.uvarint("a subject's last block")? } else { first_block };
-    Ok(Some(IndexSubject { subject, total, first_block, last_block }))
 }
 
 fn decode_block(cursor: &mut Cursor<'_>, version: u8, base: i64) -> Result<IndexBlock, FormatError> {
@@ -301,7 +265,7 @@ mod tests {
         assert_eq!(Some(index.last_time.nanos()), decoded["last_ts"].as_i64());
         let subjects = decoded["subjects"].as_object().expect("an object");
         assert_eq!(index.subjects.len(), subjects.len());
-        for subject in &index.subjects {
+        for subject in index.subjects.to_vec() {
             let expected = &subjects[std::str::from_utf8(&subject.subject).expect("UTF-8")];
             assert_eq!(subject.total, number(&expected["total"]));
             assert_eq!(subject.first_block, number(&expected["first_block"]));

@@ -29,6 +29,7 @@ mod error;
 pub mod high_water;
 pub mod home;
 pub mod index;
+mod index_subjects;
 pub mod inventory;
 pub mod lengths;
 pub mod message_ids;

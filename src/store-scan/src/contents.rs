@@ -256,9 +256,7 @@ fn totals_of(index: &Index) -> Totals {
 pub fn subjects(reader: &StreamReader, contents: &StreamContents) -> Result<BTreeMap<String, u64>> {
     let mut counts = BTreeMap::new();
     if let Some(index) = contents.index().filter(|_| contents.index_fits()) {
-        for subject in &index.subjects {
-            counts.insert(String::from_utf8_lossy(&subject.subject).into_owned(), subject.total);
-        }
+        index.subjects.for_each(|it| _ = counts.insert(String::from_utf8_lossy(it.subject).into_owned(), it.total));
         return Ok(counts);
     }
     for_each(reader, contents, &Selection::default(), |message| {

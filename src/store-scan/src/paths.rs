@@ -16,6 +16,8 @@ pub const OWN_META: &str = "stream.meta";
 /// What the name of the second copy of a consumer's `meta.inf` ends with.
 pub const CONSUMER_META: &str = ".meta";
 pub const HIGH_WATER: &str = "high-water";
+/// An empty file. It exists while a stream removes the messages of a deleted consumer.
+pub const RELEASING: &str = "releasing";
 pub const BLOCK_STAMPS: &str = "block-stamps";
 /// The directory of the second copies of lengths, in that of ours for the stream.
 pub const LENGTHS: &str = "lengths";

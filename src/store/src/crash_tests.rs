@@ -285,6 +285,12 @@ pub(crate) fn plain() -> StoreConfig {
     }
 }
 
+/// Nothing is cached, blocks end early, and every state is written aside.
+pub(crate) fn without_memory(config: StoreConfig) -> StoreConfig {
+    static NONE: crate::CacheBudget = crate::CacheBudget::new(0);
+    StoreConfig { cache_budget: &NONE, window_len: 31, ..config }
+}
+
 /// Crashes at every operation of one run and checks each outcome.
 fn crash_everywhere(config: &StoreConfig, cipher: Option<Cipher>, seed: u64, count: &mut CrashCount) {
     let is_lazy = config.durability == Durability::Written;
@@ -365,6 +371,7 @@ fn nothing_promised_is_broken_by_a_crash_at_any_operation() {
     let with = |limits| StoreConfig { limits, ..plain() };
     let cases = [
         (plain(), None, 6),
+        (without_memory(with(Limits { msgs_per_subject_max: Some(3), ..limits })), None, 2),
         (StoreConfig { is_compressed: true, ..plain() }, None, 2),
         (plain(), Some(Cipher::Aes), 1),
         (with(Limits { msgs_max: Some(8), ..limits }), None, 3),

@@ -357,6 +357,7 @@ fn configs() -> Vec<(&'static str, StoreConfig, Option<Cipher>)> {
     vec![
         ("plain", plain.clone(), None),
         ("compressed", StoreConfig { is_compressed: true, ..plain.clone() }, None),
+        ("no memory", crate::crash_tests::without_memory(plain.clone()), None),
         ("chacha", plain.clone(), Some(Cipher::ChaCha)),
         ("aes, compressed", StoreConfig { is_compressed: true, ..plain.clone() }, Some(Cipher::Aes)),
         ("messages", with(Limits { msgs_max: Some(20), ..limits }), None),

@@ -3,7 +3,7 @@
 use std::num::NonZeroU32;
 use std::ops::ControlFlow;
 
-use store_format::index::Index;
+use store_format::index::{Index, IndexSubject, SubjectList};
 use store_scan::filter::Filter;
 use subject::SubjectTree;
 
@@ -49,9 +49,34 @@ fn high(number: u64) -> u32 {
 }
 
 /// Live messages by literal subject. Looking up a filter costs by the subjects that begin like a match.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct SubjectIndex {
     shares: SubjectTree<SubjectShare>,
+    /// The sum of the subjects' lengths.
+    text_len: usize,
+    /// How often the last message of a subject has become unknown.
+    forgotten: u64,
+}
+
+impl SubjectList for SubjectIndex {
+    fn count(&self) -> usize {
+        self.len()
+    }
+
+    fn text_len(&self) -> usize {
+        self.text_len
+    }
+
+    fn visit(&self, visit: &mut dyn FnMut(IndexSubject<&[u8]>)) {
+        self.shares.for_each(|subject, it| {
+            visit(IndexSubject {
+                subject,
+                total: it.total,
+                first_block: it.first_block(),
+                last_block: it.last_block(),
+            });
+        });
+    }
 }
 
 impl std::fmt::Debug for SubjectIndex {
@@ -64,9 +89,9 @@ impl SubjectIndex {
     /// The subjects as `index.db` has them.
     pub(crate) fn from_index(index: &Index) -> Self {
         let mut subjects = Self::default();
-        for subject in &index.subjects {
-            subjects.set(&subject.subject, SubjectShare::new(subject.total, subject.first_block, subject.last_block));
-        }
+        index
+            .subjects
+            .for_each(|it| subjects.set(it.subject, SubjectShare::new(it.total, it.first_block, it.last_block)));
         subjects
     }
 
@@ -79,7 +104,19 @@ impl SubjectIndex {
     }
 
     pub(crate) fn set(&mut self, subject: &[u8], share: SubjectShare) {
-        self.shares.insert(subject, share);
+        match self.shares.insert(subject, share) {
+            Some(_) => self.forgotten += 1,
+            None => self.text_len += subject.len(),
+        }
+    }
+
+    /// An estimate that fits subjects with a random token. Numbered ones take a quarter less.
+    pub(crate) fn memory_len(&self) -> usize {
+        64 * self.len() + self.text_len * 3 / 2
+    }
+
+    pub(crate) fn forgotten(&self) -> u64 {
+        self.forgotten
     }
 
     /// Counts a message. Returns the last one of its subject until now; 0 if there is none, or it is not known.
@@ -102,7 +139,10 @@ impl SubjectIndex {
                 share.last_seq = seq;
             }
         };
-        let make = || SubjectShare { total: count, last_seq: seq, first_block, last_block };
+        let make = || {
+            self.text_len += subject.len();
+            SubjectShare { total: count, last_seq: seq, first_block, last_block }
+        };
         self.shares.change_or_insert(subject, change, make);
         previous_seq
     }
@@ -113,9 +153,11 @@ impl SubjectIndex {
         share.total = share.total.saturating_sub(1);
         if share.last_seq == seq {
             share.last_seq = 0;
+            self.forgotten += u64::from(share.total > 0);
         }
         if share.total == 0 {
             self.shares.remove(subject);
+            self.text_len -= subject.len();
         } else if share.only_seq().is_some() && share.last_block != u32::MAX {
             share.first_block = low(share.last_block());
         }
@@ -148,11 +190,7 @@ impl SubjectIndex {
 
     pub(crate) fn clear(&mut self) {
         self.shares.clear();
-    }
-
-    /// Visits all subjects in order.
-    pub(crate) fn for_each(&self, mut visit: impl FnMut(&[u8], SubjectShare)) {
-        self.shares.for_each(|subject, share| visit(subject, *share));
+        self.text_len = 0;
     }
 
     /// Visits the subjects that at least one of the filters stands for, in order, until the visitor breaks. No filters
@@ -171,6 +209,24 @@ impl SubjectIndex {
             return self.shares.try_for_each(|subject, share| visit(subject, *share));
         }
         self.shares.try_match_any(filters, |subject, share| visit(subject, *share))
+    }
+
+    /// As [`SubjectIndex::try_matching`], for the subjects that follow one that it has visited. An empty one precedes all.
+    pub(crate) fn try_matching_after(
+        &self,
+        filters: &[Filter],
+        after: &[u8],
+        mut visit: impl FnMut(&[u8], SubjectShare) -> ControlFlow<()>,
+    ) -> ControlFlow<()> {
+        if after.is_empty() {
+            self.try_matching(filters, visit)
+        } else if matches!(filters, [only] if only.literal().is_some()) {
+            ControlFlow::Continue(())
+        } else if filters.is_empty() || filters.iter().any(Filter::is_all) {
+            self.shares.try_match_after(&[">"], after, |subject, share| visit(subject, *share))
+        } else {
+            self.shares.try_match_after(filters, after, |subject, share| visit(subject, *share))
+        }
     }
 
     /// As [`SubjectIndex::try_matching`], to the end.

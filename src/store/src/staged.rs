@@ -1,31 +1,36 @@
 //! [`Staged`]: data that a sync writes aside; the syncing thread gives it its final form while the store continues.
 
-use std::borrow::Cow;
-
+use store_format::FormatError;
+use store_format::checksum::Hasher;
 use store_format::cipher::AssetKey;
 use store_format::compression;
+use store_format::index::Index;
 
 /// The content of a file that is to take a place later.
 #[derive(Debug)]
 pub(crate) enum Staged {
     /// As it is to be written.
     File(Vec<u8>),
+    /// `index.db` of the stream with this name.
+    Index { index: Box<Index>, stream: String, key: Option<AssetKey> },
     /// A block, which is compressed and encrypted first.
     Block { plain: Vec<u8>, is_compressed: bool, key: Option<AssetKey> },
 }
 
 impl Staged {
     /// The bytes to be written.
-    pub(crate) fn to_file(&self) -> Cow<'_, [u8]> {
-        let (plain, is_compressed, key) = match self {
-            Self::File(bytes) => return Cow::Borrowed(bytes),
-            Self::Block { plain, is_compressed, key } => (plain, *is_compressed, key),
-        };
-        let mut bytes = if is_compressed { sealed(plain) } else { plain.clone() };
-        if let Some(key) = key {
-            key.apply_keystream(&mut bytes, 0);
+    pub(crate) fn into_file(self) -> Result<Vec<u8>, FormatError> {
+        match self {
+            Self::File(bytes) => Ok(bytes),
+            Self::Index { index, stream, key } => index.encode(&Hasher::named(&stream), key.as_ref()),
+            Self::Block { plain, is_compressed, key } => {
+                let mut bytes = if is_compressed { sealed(&plain) } else { plain };
+                if let Some(key) = key {
+                    key.apply_keystream(&mut bytes, 0);
+                }
+                Ok(bytes)
+            }
         }
-        Cow::Owned(bytes)
     }
 }
 

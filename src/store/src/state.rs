@@ -48,6 +48,10 @@ pub struct Lost {
     pub read_failure: Option<(u64, String)>,
     /// Why the high-water mark could not be written, until it can.
     pub mark_failure: Option<String>,
+    /// Why an empty block could not be taken out of the stamps, and so stays, until one can.
+    pub stamp_failure: Option<String>,
+    /// The last block whose map could not be written, until one can.
+    pub unmapped_block: Option<u64>,
     /// What damage to other files than blocks has caused, each as the end of a sentence that begins with the stream.
     pub other_damage: Vec<String>,
 }
@@ -60,7 +64,8 @@ impl Lost {
     pub fn faults(&self) -> Vec<String> {
         let failure = self.read_failure.iter().map(|(_, reason)| format!("cannot read its messages: {reason}"));
         let mark = self.mark_failure.iter().map(|reason| format!("cannot write its high-water mark: {reason}"));
-        failure.chain(mark).chain(self.other_damage.iter().cloned()).collect()
+        let stamp = self.stamp_failure.iter().map(|reason| format!("cannot remove an empty block: {reason}"));
+        failure.chain(mark).chain(stamp).chain(self.other_damage.iter().cloned()).collect()
     }
 
     pub(crate) fn record_place(&mut self, block: u64, offset: usize, len: usize) {

@@ -8,7 +8,7 @@ use store_format::sources::{SourceEntry, Sources};
 use store_scan::filter::Filter;
 
 use crate::blocks::held_messages::HeldMessages;
-use crate::blocks::{Backing, BlockStore, CacheState, CountSteps, ScrubStep, Searched};
+use crate::blocks::{Backing, BlockStore, CacheState, CountSteps, LastSteps, ScrubStep, Searched, StoreMemory};
 use crate::config::{Occupancy, StoreConfig};
 use crate::error::Result;
 use crate::ledger::Position;
@@ -47,6 +47,16 @@ macro_rules! stream_store {
 
             /// How much has been read, and when maintenance could free memory.
             fn cache_state(&self) -> CacheState;
+
+            /// What it holds in memory and cannot evict.
+            fn memory(&self) -> StoreMemory;
+
+            /// Notes that the stream is removing messages that no consumer needs, or has finished. The note is durable before
+            /// any later change. Returns false if it cannot be kept.
+            fn set_releasing(&mut self, is_releasing: bool) -> bool;
+
+            /// What [`StreamStore::set_releasing`] has noted last, also before a restart.
+            fn is_releasing(&self) -> bool;
 
             /// Holds the messages that are durable now, for a backup.
             ///
@@ -151,6 +161,18 @@ macro_rules! stream_store {
                 held.keep_next(self);
             }
 
+            fn memory(&self) -> StoreMemory {
+                crate::blocks::memory(self)
+            }
+
+            fn set_releasing(&mut self, is_releasing: bool) -> bool {
+                crate::blocks::release_note::set(self, is_releasing)
+            }
+
+            fn is_releasing(&self) -> bool {
+                crate::blocks::release_note::is_set(self)
+            }
+
             fn cache_state(&self) -> CacheState {
                 self.catalog().cache_state()
             }
@@ -231,6 +253,7 @@ stream_store! {
     read fn load_next_in_step(&mut self, filters: &[Filter], from: u64, message: &mut StoredMessage) -> Result<Searched>;
     read fn purge_step_end(&mut self, filter: &Filter, from: u64, msgs_max: u64) -> Result<Option<u64>>;
     read fn first_match(&mut self, filters: &[Filter], from: u64, to: u64) -> Result<Option<u64>>;
+    read fn find_lasts(&mut self, steps: &mut LastSteps, results_max: usize) -> Result<bool>;
     read fn multi_last(&mut self, filters: &[Filter], to: u64, results_max: usize) -> Result<Vec<u64>>;
     ref fn schedules(&self) -> Schedules;
     ref fn sources(&self) -> Sources;

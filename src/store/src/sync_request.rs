@@ -10,6 +10,9 @@ use crate::block_write::BlockWrite;
 use crate::ledger::Position;
 use crate::staged::Staged;
 
+/// A longer file is synced in parts. The syncs of messages may wait for what the device has to write before.
+const STAGED_PART_LEN: usize = 8 << 20;
+
 /// Files and directories that have to be synced for a store to be durable up to a position.
 ///
 /// It borrows nothing, so that it can be run on another thread while the store goes on. It must be run exactly once,
@@ -26,6 +29,8 @@ pub struct SyncRequest {
     /// All that the first of `files` has got since its last sync.
     copy: Option<Weak<BlockWrite>>,
     position: Position,
+    /// Whether it only writes a state that is durable already, so that other syncs need not wait for it.
+    pub(crate) is_aside: bool,
 }
 
 /// The outcome of a [`SyncRequest`].
@@ -33,8 +38,9 @@ pub struct SyncRequest {
 pub struct SyncOutcome {
     pub(crate) position: Position,
     pub(crate) result: Result<(), disk::Error>,
-    /// Whether everything is durable that was to be written aside.
-    pub(crate) is_staged: bool,
+    /// Whether everything is durable that was to be written aside; `None` if there was nothing.
+    pub(crate) is_staged: Option<bool>,
+    pub(crate) is_aside: bool,
 }
 
 /// Where a file is written aside that is to take a place later. Nothing else is written there, and what a crash leaves is
@@ -64,7 +70,16 @@ pub(crate) fn sync_at_once(file: &dyn File) -> Result<(), disk::Error> {
 
 impl SyncRequest {
     pub(crate) fn new(disk: Arc<dyn Disk>, files: Vec<Arc<dyn File>>, dirs: Vec<PathBuf>) -> Self {
-        Self { disk, files, closed: Vec::new(), dirs, staged: Vec::new(), copy: None, position: Position::default() }
+        Self {
+            disk,
+            files,
+            closed: Vec::new(),
+            dirs,
+            staged: Vec::new(),
+            copy: None,
+            position: Position::default(),
+            is_aside: false,
+        }
     }
 
     pub(crate) fn covering(mut self, position: Position) -> Self {
@@ -124,30 +139,36 @@ impl SyncRequest {
     }
 
     /// Syncs the files, then the directories. The first failure ends it: a failed sync is never repeated.
-    pub fn run(self) -> SyncOutcome {
+    pub fn run(mut self) -> SyncOutcome {
         let files = || self.files.iter().try_for_each(|file| file.sync_data());
         let dirs = || self.dirs.iter().try_for_each(|dir| self.disk.sync_dir(dir));
         let closed = || self.closed.iter().try_for_each(|path| sync_closed(&*self.disk, path));
         let result = files().and_then(|()| closed()).and_then(|()| dirs());
-        let is_staged = result.is_ok() && self.stage();
-        SyncOutcome { position: self.position, result, is_staged }
+        let is_staged = (!self.staged.is_empty()).then(|| result.is_ok() && self.stage());
+        SyncOutcome { position: self.position, result, is_staged, is_aside: self.is_aside }
     }
 
     /// Writes files aside and reads them back. Nothing depends on it but what was to be written.
-    fn stage(&self) -> bool {
-        let write = |(path, staged): &(PathBuf, Staged)| {
-            let path = staging_path(path);
-            let bytes = staged.to_file();
-            let file = self.disk.open(&path, OpenMode::CreateOrEmpty)?;
-            file.write_all_at(&bytes, 0)?;
-            file.sync_all()?;
-            Ok::<_, disk::Error>(self.disk.read(&path, u64::MAX)? == *bytes)
+    fn stage(&mut self) -> bool {
+        let write = |(path, staged): (&PathBuf, Staged)| {
+            let bytes = staged.into_file().ok()?;
+            let file = self.disk.open(path, OpenMode::CreateOrEmpty).ok()?;
+            let written = self.disk.open(path, OpenMode::Read).ok()?;
+            let mut back = Vec::new();
+            for (offset, part) in (0..).step_by(STAGED_PART_LEN).zip(bytes.chunks(STAGED_PART_LEN)) {
+                file.write_all_at(part, offset).and_then(|()| file.sync_all()).ok()?;
+                back.resize(part.len(), 0);
+                written.read_exact_at(&mut back, offset).ok().filter(|()| back == part)?;
+            }
+            if bytes.is_empty() { file.sync_all().ok() } else { Some(()) }
         };
-        let is_written = self.staged.iter().all(|file| write(file).unwrap_or(false));
+        let (paths, contents): (Vec<_>, Vec<_>) =
+            self.staged.drain(..).map(|(path, staged)| (staging_path(&path), staged)).unzip();
+        let is_written = paths.iter().zip(contents).try_for_each(write).is_some();
         if !is_written {
             // On a full disk they would take what others need.
-            for (path, _) in self.staged.iter() {
-                let _ = self.disk.remove_file(&staging_path(path));
+            for path in &paths {
+                let _ = self.disk.remove_file(path);
             }
         }
         is_written

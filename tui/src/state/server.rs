@@ -51,6 +51,8 @@ pub struct Load {
     /// CPU use in percent of one core.
     pub cpu_percent: f64,
     pub memory_bytes: u64,
+    /// The memory budget and its uses, if the server reports them.
+    pub budget: Option<(u64, [(&'static str, u64); 6])>,
     pub cores: u64,
     pub connections: u64,
     pub connections_total: u64,

@@ -11,6 +11,7 @@ use super::{connections, draw_warnings, header, problems_note, warning_rows};
 use crate::format::{bytes, clean};
 use crate::state::app::App;
 use crate::state::board::Board;
+use crate::state::server::Load;
 use crate::style::Theme;
 
 const FACT_ROWS: u16 = 6;
@@ -77,10 +78,7 @@ fn fact_lines(board: &Board, theme: Theme) -> Vec<Line<'static>> {
         ),
         labelled(
             theme,
-            &[
-                ("CPU ", format!("{:.1}% of {} cores", load.cpu_percent, load.cores)),
-                ("memory ", bytes(load.memory_bytes, false)),
-            ],
+            &[("CPU ", format!("{:.1}% of {} cores", load.cpu_percent, load.cores)), ("memory ", memory(load))],
         ),
         labelled(
             theme,
@@ -101,6 +99,16 @@ fn fact_lines(board: &Board, theme: Theme) -> Vec<Line<'static>> {
             ],
         ),
     ]
+}
+
+/// The largest uses come first, because a narrow terminal cuts the line.
+fn memory(load: &Load) -> String {
+    let resident = bytes(load.memory_bytes, false);
+    let Some((budget, mut uses)) = load.budget else { return resident };
+    uses.sort_by_key(|(_, used)| std::cmp::Reverse(*used));
+    let uses =
+        uses.iter().filter(|(_, used)| *used > 0).map(|(what, used)| format!("  {what} {}", bytes(*used, false)));
+    format!("{resident} of {}{}", bytes(budget, false), uses.collect::<String>())
 }
 
 fn limit(value: u64) -> String {
@@ -156,5 +164,12 @@ mod tests {
     #[test]
     fn a_usual_terminal_has_room_for_all_panels() {
         assert!(heights(22, 3).iter().all(|rows| *rows > 0));
+    }
+
+    #[test]
+    fn the_largest_use_of_the_memory_budget_comes_first() {
+        let uses = monitor_api::MemoryBudgetVarz { caches: 100, deliveries: 200, ..Default::default() }.uses();
+        let load = Load { memory_bytes: 500, budget: Some((900, uses)), ..Load::default() };
+        assert_eq!(memory(&load), "500 of 900  deliveries 200  caches 100");
     }
 }

@@ -67,6 +67,7 @@ impl<'a> EntryDecoder<'a> {
             Change::AppendLater(message) => self.change(&Change::Append { message: *message, place: None }),
             Change::TimeBack(time) => ("time-back", json!({ "time": time.to_string() })),
             Change::MemorySizes => ("memory-sizes", json!({})),
+            Change::Releasing(has_begun) => ("release-unneeded", json!({ "done": !has_begun })),
             Change::Reprieve(reprieve) => {
                 ("delay-expiry", json!({ "seconds": reprieve.map_or(0, |it| it.delay.as_secs()) }))
             }

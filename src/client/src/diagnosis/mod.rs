@@ -21,6 +21,7 @@ mod latency;
 mod leaks;
 mod limits;
 mod links;
+mod memory;
 mod mqtt;
 mod observation;
 mod servers;
@@ -91,7 +92,7 @@ impl Diagnosis {
 /// Applies all rules.
 pub fn diagnose(now: &Observation, earlier: Option<&Observation>) -> Diagnosis {
     let mut findings = Vec::new();
-    for rules in [expiries::find, flows::find, leaks::find, limits::find, set_up::find] {
+    for rules in [expiries::find, flows::find, leaks::find, limits::find, memory::find, set_up::find] {
         rules(now, earlier, &mut findings);
     }
     for rules in [groups::find, storage::find, links::find, streams::find, consumers::find, mqtt::find, servers::find] {

@@ -83,7 +83,7 @@ impl StreamRunner {
     ) {
         let mut standalone = Standalone::new(stream);
         standalone.offline_consumers = offline_consumers;
-        host.perform(Effect::Count(self.storage, standalone.stream.footprint()));
+        host.perform(Effect::Count(self.storage, standalone.stream.footprint(), standalone.stream.store().memory()));
         host.perform(Effect::Unregister);
         // The group was closed when everything was applied.
         self.waiters.finish(host.context().outputs, &Ok(()));
@@ -205,7 +205,7 @@ impl StreamRunner {
         host.perform(Effect::Availability(Availability::Ended));
         host.perform(Effect::Unsubscribe);
         host.perform(Effect::Share(Sharing::End));
-        host.perform(Effect::Count(self.storage, Footprint::default()));
+        host.perform(Effect::Count(self.storage, Footprint::default(), store::StoreMemory::default()));
         host.perform(Effect::Unregister);
     }
 }

@@ -84,6 +84,7 @@ fn choose_profile(seed: u64, rng: &mut Rng) -> Profile {
 }
 
 pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
+    crate::shell::LACKS_CACHE.set(seed % 11 < 3);
     crate::shell::KEEPS_DELETED.set(seed % 7 == 6 || Trial::of(seed) == Some(Trial::Undeletion));
     let mut rng = Rng::seeded(seed);
     let profile = choose_profile(seed, &mut rng);

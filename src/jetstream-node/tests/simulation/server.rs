@@ -391,6 +391,7 @@ impl World {
             is_encrypted: false,
             domain: None,
             block_len: Some([1500, 700, 4000][slot % 3]),
+            cache_budget: crate::shell::cache_budget(),
             snapshot_bytes: Some(profile.snapshot_bytes),
             sync: SyncSettings {
                 chunk_len: 1000,

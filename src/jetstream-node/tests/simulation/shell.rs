@@ -60,6 +60,14 @@ impl Environment for Everybody {
 thread_local! {
     /// Whether the servers of this thread's seed have `keep_deleted`.
     pub(crate) static KEEPS_DELETED: std::cell::Cell<bool> = const { std::cell::Cell::new(false) };
+    /// Whether they have no memory for caches.
+    pub(crate) static LACKS_CACHE: std::cell::Cell<bool> = const { std::cell::Cell::new(false) };
+}
+
+/// Either leaves a store the same, whatever the stores of other seeds use.
+pub(crate) fn cache_budget() -> &'static store::CacheBudget {
+    static NONE: store::CacheBudget = store::CacheBudget::new(0);
+    if LACKS_CACHE.get() { &NONE } else { store::CacheBudget::of_process() }
 }
 
 pub(crate) fn storage(settings: &ReplicaSettings) -> Storage {
@@ -71,6 +79,7 @@ pub(crate) fn storage(settings: &ReplicaSettings) -> Storage {
         checkpoint_interval: Duration::from_secs(2),
         keeps_deleted: KEEPS_DELETED.get(),
         block_len: settings.block_len,
+        cache_budget: settings.cache_budget,
     }
 }
 

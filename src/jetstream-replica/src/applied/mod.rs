@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use clock::Timestamp;
 use digest::Digests;
-use jetstream::{DirectGets, FastBatchProgress, Input, StreamContext, consumer_store_config, store_config};
+use jetstream::{DirectGets, FastBatchProgress, Input, LongGets, StreamContext, consumer_store_config, store_config};
 use jetstream_api::{ConsumerConfig, StreamConfig, json, read_consumer_config, read_stream_config};
 use raft_group::Urgency;
 use snapshot::SnapshotPace;
@@ -359,6 +359,8 @@ impl Applied {
             }
             Change::MemorySizes => store.set_memory_sizes(true),
             Change::Reprieve(reprieve) => self.reprieve = reprieve.map(Box::new),
+            // A replica without the note only leaves unneeded messages, if it takes over before they are gone.
+            Change::Releasing(is_releasing) => _ = store.set_releasing(*is_releasing),
             Change::Time(time) => self.time = self.time.max(*time),
             Change::Skip { count, time } => _ = store.skip(*count, *time)?,
             Change::Remove(seq, how) => {
@@ -542,12 +544,19 @@ impl Applied {
     }
 
     /// Responds to a direct get on a follower. A replica that has stopped does not respond.
-    pub fn answer_direct_get(&mut self, input: &Input<'_>, context: &mut StreamContext<'_>) {
-        if self.failure.is_none() && !input.reply.is_empty() {
-            let store: &mut dyn StreamStore = self.store.as_mut();
-            DirectGets { config: &self.config, store, loaded: self.loaded.get_or_insert_default() }
-                .answer(input, context);
+    pub fn answer_direct_get(&mut self, input: &Input<'_>, long_gets: &mut LongGets, context: &mut StreamContext<'_>) {
+        if let Some(mut gets) = self.direct_gets().filter(|_| !input.reply.is_empty())
+            && let Some(get) = LongGets::answer(Some(long_gets), &mut gets, input, context)
+        {
+            long_gets.push(get);
         }
+    }
+
+    /// `None` after a failure.
+    pub(crate) fn direct_gets(&mut self) -> Option<DirectGets<'_>> {
+        let store: &mut dyn StreamStore = self.store.as_mut();
+        let gets = DirectGets { config: &self.config, store, loaded: self.loaded.get_or_insert_default() };
+        self.failure.is_none().then_some(gets)
     }
 
     /// The entry up to which another replica must have come for its messages to be those that exist here.

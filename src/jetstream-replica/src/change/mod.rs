@@ -24,6 +24,7 @@
 //! | 20 | `AppendLater` (level 4) | as kind 1 |
 //! | 21, 22 | `TimeBack`; `MemorySizes` (level 4) | time; nothing |
 //! | 23 | `Reprieve` (level 4) | nothing, or first and last due time, delay in nanoseconds |
+//! | 24, 25 | `Releasing`: begun; ended (level 4) | nothing |
 //! | 28, 29 | `FastBatch`; `FastBatchEnd` (level 3) | last sequence in the batch, in the stream, ID, reply subject; ID |
 //! | 32 | `Consumer`: configuration | slot, ack policy u8, maximum deliveries (0 for none), JSON |
 //! | 33 | `Consumer`: deliveries | slot, first consumer sequence, first stream sequence, delivery count, time, length of the run |
@@ -87,6 +88,8 @@ pub enum Change<'a> {
     MemorySizes,
     /// Sets by how much later leaders delay the expiry of messages.
     Reprieve(Option<Reprieve>),
+    /// See [`store::StreamStore::set_releasing`].
+    Releasing(bool),
     /// Uses up sequences.
     Skip {
         count: u64,
@@ -255,7 +258,9 @@ impl<'a> Change<'a> {
     /// Returns the lowest level that can express the change.
     pub fn level(&self) -> Level {
         match self {
-            Self::AppendLater(_) | Self::TimeBack(_) | Self::MemorySizes | Self::Reprieve(_) => Level::FOURTH,
+            Self::AppendLater(_) | Self::TimeBack(_) | Self::MemorySizes | Self::Reprieve(_) | Self::Releasing(_) => {
+                Level::FOURTH
+            }
             Self::FastBatch { .. } | Self::FastBatchEnd(_) => FAST_BATCH_LEVEL,
             Self::Consumer(_, ConsumerChange::Skipped(_)) => Level::THIRD,
             Self::Consumer(_, ConsumerChange::Switch(_)) => Level::SECOND,
@@ -328,6 +333,7 @@ impl<'a> Change<'a> {
                 (21, &[])
             }
             Self::MemorySizes => (22, &[]),
+            Self::Releasing(is_releasing) => (if *is_releasing { 24 } else { 25 }, &[]),
             Self::Reprieve(reprieve) => {
                 put_reprieve(out, *reprieve);
                 (23, &[])
@@ -433,6 +439,8 @@ impl<'a> Change<'a> {
             21 => Self::TimeBack(time(fields)?),
             22 => Self::MemorySizes,
             23 => Self::Reprieve(reprieve(fields)?),
+            24 => Self::Releasing(true),
+            25 => Self::Releasing(false),
             28 => {
                 let last = number(fields)?;
                 let stream_seq = number(fields)?;

@@ -6,7 +6,7 @@ use store_format::consumer::{Pending, SequencePair};
 use super::*;
 use crate::{Applied, EntryId};
 
-const KINDS: u64 = 38;
+const KINDS: u64 = 39;
 
 /// One change of each kind and scope, by number.
 fn change<'a>(kind: u64, rng: &mut Rng, bytes: &'a [u8]) -> Change<'a> {
@@ -72,6 +72,7 @@ fn change<'a>(kind: u64, rng: &mut Rng, bytes: &'a [u8]) -> Change<'a> {
             last_due: time,
             delay: std::time::Duration::from_nanos(a),
         })),
+        37 => Change::Releasing(a > b),
         _ => Change::DropConsumer(1),
     }
 }

@@ -284,6 +284,7 @@ impl StreamReplica {
         }
         leader.applied_mut().store_mut().set_allows_gaps(true);
         leader.stream().start_sourcing(context)?;
+        jetstream::resume_releasing(leader.stream());
         leader.applied_mut().store_mut().set_allows_gaps(false);
         leader.follow_spec(&self.spec, context)?;
         if is_blank && leader.stream().consumer_counts().all == 0 {

@@ -26,7 +26,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use clock::Moment;
-use jetstream::{Input, InputKind, StreamContext};
+use jetstream::{Input, InputKind, LongGets, StreamContext};
 use raft_group::{HostEffect, Lane, Liveness, LogIndex, RaftGroup, ServerId, Term};
 
 use super::ReplicaOutput;
@@ -63,6 +63,7 @@ pub(super) struct FollowerReads {
     goal: Option<(LogIndex, Moment)>,
     gets: VecDeque<WaitingGet>,
     waiting_bytes: usize,
+    long_gets: LongGets,
     /// The last entry for whose commit the leader was asked.
     commit_requested: LogIndex,
 }
@@ -203,7 +204,7 @@ impl FollowerReads {
         self.is_read = true;
         let leader = self.asked.filter(|_| is_behind && self.waiting_bytes < WAITING_BYTES_MAX);
         let Some((leader, _)) = leader else {
-            applied.answer_direct_get(input, context);
+            applied.answer_direct_get(input, &mut self.long_gets, context);
             return None;
         };
         let parts = [input.subject, input.reply, input.headers, input.payload].map(<[u8]>::to_vec);
@@ -229,8 +230,15 @@ impl FollowerReads {
             if let Some(applied) = &mut applied {
                 applied.answer_direct_get(
                     &Input { kind: InputKind::DirectGet, subject, reply, headers, payload },
+                    &mut self.long_gets,
                     context,
                 );
+            }
+        }
+        if self.long_gets.deadline().is_some() {
+            match applied.and_then(Applied::direct_gets) {
+                Some(mut gets) => self.long_gets.advance(&mut gets, context),
+                None => self.long_gets = LongGets::default(),
             }
         }
     }
@@ -242,6 +250,6 @@ impl FollowerReads {
     /// Returns when a review is due without an input.
     pub(super) fn next_deadline(&self) -> Option<Moment> {
         let lag = self.goal.filter(|_| self.is_current).map(|(_, until)| until);
-        lag.into_iter().chain(self.gets.front().map(|get| get.arrived + LAG_MAX)).min()
+        lag.into_iter().chain(self.gets.front().map(|get| get.arrived + LAG_MAX)).chain(self.long_gets.deadline()).min()
     }
 }

@@ -173,7 +173,11 @@ impl Cluster {
         let mut context = StreamContext { now, outputs: &mut outputs, rng: &mut self.rng, environment: &Everybody };
         let (subject, payload) = (b"$JS.API.DIRECT.GET.S", request.as_bytes());
         let input = Input { kind: InputKind::DirectGet, subject, reply: b"r", headers: b"", payload };
-        self.followers.iter_mut().flatten().next().expect("two follow").answer_direct_get(&input, &mut context);
+        self.followers.iter_mut().flatten().next().expect("two follow").answer_direct_get(
+            &input,
+            &mut Default::default(),
+            &mut context,
+        );
         outputs.iter().map(|message| text(message.headers()) + &text(message.payload())).collect()
     }
 

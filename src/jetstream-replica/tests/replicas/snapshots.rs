@@ -48,11 +48,15 @@ impl Case {
     }
 
     pub(crate) fn local(&self) -> StoreConfig {
+        static NO_MEMORY: store::CacheBudget = store::CacheBudget::new(0);
+        let (window_len, cache_budget) =
+            if self.seed % 3 == 1 { (64, &NO_MEMORY) } else { (150, store::CacheBudget::of_process()) };
         let cache_len_max = if self.seed.is_multiple_of(2) { 600 } else { 1 << 20 };
         StoreConfig {
             block_len: 450,
-            window_len: 150,
+            window_len,
             cache_len_max,
+            cache_budget,
             ..store_config(&self.models[0].config, false, Durability::Synced)
         }
     }

@@ -1,5 +1,8 @@
 //! Requests about consumers that are there.
 
+use std::sync::Arc;
+use std::time::Duration;
+
 use jetstream::{Counted, Stream, StreamContext};
 use jetstream_api::history::HISTORY_HEADER;
 use jetstream_api::json::Strictness;
@@ -17,11 +20,12 @@ use jetstream_api::{
     ApiError, ConsumerConfig, ConsumerInfo, ErrorCode, RetentionPolicy, add_answer_metadata, headers, is_valid_group,
     set_consumer_level,
 };
-use jetstream_node::ChangeKind;
+use jetstream_node::{ChangeKind, Receipt};
 
 use super::answer::{Answer, Done, Noted, Outcome, header_line};
 use super::call::Call;
 use super::cluster::info::of_consumer;
+use super::long_requests::LongRequest;
 use super::stream::find;
 use crate::consumer_infos::{add_history, count_ahead, describe_each, described, hide_subjects};
 use crate::stream_owner::{StreamOwner, yield_claim};
@@ -160,15 +164,46 @@ pub(super) fn pending(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome
     Ok(PendingPage { messages, next_seq }.into())
 }
 
+/// How long the response to a deletion waits for the removal of the messages that only this consumer needed.
+///
+/// Applications may rely on nats-server, which responds only afterwards unless there are about 100,000 or more.
+const RELEASE_WAIT_MAX: Duration = Duration::from_millis(700);
+
 /// `CONSUMER.DELETE`.
-pub(super) fn delete(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<ConsumerDeleted> {
+pub(super) fn delete(call: &mut Call<'_>, names: Names<'_>) -> Option<Answer> {
+    let until = call.batch.now.mono + RELEASE_WAIT_MAX;
+    let done = || Answer::of(Ok(Done::from(ConsumerDeleted::DONE)));
+    let (owner, receipt) = match delete_now(call, names) {
+        Ok(Some(releasing)) => releasing,
+        Ok(None) => return Some(done()),
+        Err(error) => return Some(Answer::of::<ConsumerDeleted>(Err(error))),
+    };
+    let deferred = call.defer();
+    let step = move |batch: &mut server_core::Batch| {
+        let waits = batch.now.mono < until && owner.read_stream(batch, jetstream::is_releasing) == Some(true);
+        if !waits {
+            deferred.resume(batch, |call| {
+                call.record_change(&owner, receipt, ChangeKind::ConsumerDeletion);
+                Some(done())
+            });
+        }
+        waits
+    };
+    // With the name of the stream alone, it would wait for the purges of that stream.
+    let stream = (call.state().name.clone(), format!("{} consumers", names.0));
+    call.api.requests().continue_in_steps(LongRequest { stream, step: Box::new(step) });
+    None
+}
+
+/// Returns the change instead of recording it, if the stream is still removing the messages.
+fn delete_now(call: &mut Call<'_>, (stream, name): Names<'_>) -> Result<Option<(Arc<StreamOwner>, Receipt)>, ApiError> {
     let account = call.admit()?;
     check_empty(call.body())?;
     let owner = find(call.api.cluster(), account, stream)?;
     let offline = owner.command(call.batch, |runner, shell| runner.delete_offline_consumer(name, shell));
     if let Some(receipt) = offline.transpose()?.flatten() {
         call.record_change(&owner, receipt, ChangeKind::Consumer);
-        return Ok(ConsumerDeleted::DONE.into());
+        return Ok(None);
     }
     // The stream may finish a long deletion by itself. No new consumer may take the name before this request has noticed that.
     let changing = (owner.config().retention == RetentionPolicy::Interest).then(|| owner.lock_changes());
@@ -177,13 +212,18 @@ pub(super) fn delete(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<
         was_found = true;
         yield_claim(&owner, call.batch);
     }
-    let (deleted, receipt) = call.run_with_receipt(&owner, |stream, turn| stream.delete_consumer(name, turn))?;
+    let ((deleted, is_releasing), receipt) = call.run_with_receipt(&owner, |stream, turn| {
+        (stream.delete_consumer(name, turn), jetstream::is_releasing(stream))
+    })?;
     drop(changing);
+    if is_releasing && matches!(deleted, Ok(true)) {
+        return Ok(Some((owner, receipt)));
+    }
     let deleted = deleted.map(|is_deleted| is_deleted || was_found);
     let kind = if matches!(deleted, Ok(true)) { ChangeKind::ConsumerDeletion } else { ChangeKind::Consumer };
     call.record_change(&owner, receipt, kind);
     match deleted {
-        Ok(true) => Ok(ConsumerDeleted::DONE.into()),
+        Ok(true) => Ok(None),
         Ok(false) => Err(not_found()),
         Err(error) => Err(ErrorCode::StreamGeneral.because(error)),
     }

@@ -221,7 +221,7 @@ fn answer_consumer(call: &mut Call<'_>, verb: ConsumerVerb, names: (&str, &str))
     match verb {
         ConsumerVerb::Info => Some(Answer::of(consumer::info(call, names))),
         ConsumerVerb::Pending => Some(Answer::of(consumer::pending(call, names))),
-        ConsumerVerb::Delete => Some(Answer::of(consumer::delete(call, names))),
+        ConsumerVerb::Delete => consumer::delete(call, names),
         ConsumerVerb::Pause => Some(Answer::of(consumer::pause(call, names))),
         ConsumerVerb::Unpin => Some(Answer::of(consumer::unpin(call, names))),
         ConsumerVerb::Reset => Some(consumer::reset(call, names)),

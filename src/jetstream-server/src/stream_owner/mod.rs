@@ -30,16 +30,18 @@ use jetstream_node::{
     RunnerInput, StreamRunner,
 };
 use jetstream_replica::{Applied, LocalFault, ReplicaStatus, StreamSpec};
+use monitor_api::Symptom;
 use monitor_api::message_trace::TraceEvent;
 use parking_lot::{Condvar, Mutex, MutexGuard};
 use raft_group::{HostInput, StreamId};
 use raft_node::GroupOwner;
-use server_core::{Batch, InternalDelivery, Owner};
+use server_core::{Batch, InternalDelivery, Owner, Stall};
 use threads::fault;
 
 use super::account::JsAccount;
 use super::context::JetStreamContext;
 use super::inbox::Inbox;
+use super::memory::{StreamMemory, Verdict};
 use super::timers::Duty;
 use super::usage::StreamUsage;
 use alarm::Alarm;
@@ -115,6 +117,7 @@ pub(crate) struct StreamOwner {
     /// Whether it waits for a worker; only the pool uses it.
     pub(crate) is_queued: AtomicBool,
     usage: StreamUsage,
+    memory: Box<StreamMemory>,
     status: SharedStatus,
     files: FileGate,
     subjects: Subjects,
@@ -172,6 +175,7 @@ impl StreamOwner {
             callers: Callers::default(),
             is_queued: AtomicBool::new(false),
             usage: StreamUsage::default(),
+            memory: Box::default(),
             status: SharedStatus::default(),
             files: FileGate::default(),
             subjects: Subjects::default(),
@@ -248,7 +252,16 @@ impl StreamOwner {
         let mut inbox = self.inbox.lock();
         let was_empty = inbox.is_empty();
         let is_full = inbox.len() >= queues.messages_max || inbox.len_bytes() >= queues.bytes_max;
-        if is_full {
+        let budget = &self.context.memory;
+        let counted = inbox.counted_bytes();
+        // Acknowledgements and reads free memory, or need little.
+        let verdict = if matches!(kind, InputKind::Publish | InputKind::Heard(_)) && !is_full {
+            let len = (message.headers.len() + message.payload.len()) as u64;
+            budget.judge(&self.account.memory, &self.memory, counted, len, kind != InputKind::Publish)
+        } else {
+            Verdict::Take
+        };
+        if is_full || verdict == Verdict::Refuse {
             if kind == InputKind::Publish {
                 inbox.refuse(message.reply);
             }
@@ -260,6 +273,7 @@ impl StreamOwner {
         } else {
             let bytes_before = inbox.len_bytes();
             inbox.push(kind, message);
+            budget.count_inbox(&self.account.memory, counted, inbox.counted_bytes());
             batch.slow_down(inbox.stall(bytes_before));
         }
         let is_filled = was_empty && !inbox.is_empty();
@@ -267,8 +281,16 @@ impl StreamOwner {
         if is_filled && let Some(me) = self.me.upgrade() {
             batch.touch_owner(me);
         }
+        match verdict {
+            Verdict::Slow if batch.stall() != Stall::Memory => {
+                batch.slow_down(Stall::Memory);
+                record_slowed(self, Symptom::PublishersSlowed, "slows down its publishers");
+            }
+            Verdict::Refuse => record_slowed(self, Symptom::MemoryExhausted, "rejects messages"),
+            Verdict::Take | Verdict::Slow => {}
+        }
         if is_full {
-            let symptom = monitor_api::Symptom::StreamOverloaded;
+            let symptom = Symptom::StreamOverloaded;
             let example = || format!("stream {}: its inbox is full", self.name);
             self.context.published.symptoms.record(symptom, self.account.name(), batch.now.mono, example);
         }
@@ -535,7 +557,10 @@ impl StreamOwner {
         let end = |runner: &mut StreamRunner, shell: &mut Shell<'_>| runner.end(end_kind, clock.mono() >= until, shell);
         // After a panic, the runner has ended, and only its files are left.
         let ending = self.repeat(batch, end).or_else(|| self.repeat(batch, end));
-        self.query(batch, |_, shell| shell.release_buffers());
+        self.query(batch, |_, shell| {
+            shell.release_buffers();
+            uncount_memory(self);
+        });
         self.account.usage().uncount(&self.usage, self.config().storage);
         self.account.remove(self);
         if let Some(kept) = ending.map_or(Ok(None), jetstream_node::Ending::finish)? {
@@ -596,6 +621,28 @@ pub(crate) fn is_occupied(owner: &StreamOwner, batch: &mut Batch) -> bool {
     owner.use_claim(running, batch, |_, _| ((), Round::Done));
     batch.flush();
     false
+}
+
+/// Counts what a stream does for lack of memory, and logs when it begins.
+#[cold]
+fn record_slowed(owner: &StreamOwner, symptom: Symptom, what: &str) {
+    let (account, name) = (owner.account.name(), &owner.name);
+    let now = owner.context.clock.mono();
+    owner.context.published.symptoms.record(symptom, account, now, || format!("stream {name}"));
+    if owner.context.memory.record_slowed(account, name, symptom, now) {
+        tracing::warn!("JetStream stream '{account} > {name}' {what} to stay within the memory budget of the server");
+    }
+}
+
+fn uncount_memory(owner: &StreamOwner) {
+    owner.context.memory.count(&owner.account.memory, &owner.memory, Default::default(), Default::default());
+}
+
+impl Drop for StreamOwner {
+    fn drop(&mut self) {
+        self.context.memory.count_inbox(&self.account.memory, self.inbox.get_mut().counted_bytes(), 0);
+        uncount_memory(self);
+    }
 }
 
 /// Leaves a stream to its publishers between two steps of long work.

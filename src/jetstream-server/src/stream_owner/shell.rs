@@ -14,14 +14,16 @@ use jetstream_api::{ApiError, ErrorCode, PubAckResponse, StorageType, StreamConf
 use jetstream_meta::ClusterMetadata;
 use jetstream_node::{Availability, Effect, Event, Generation, Host, Storage, StreamRunner};
 use jetstream_replica::{ReplicaSettings, SyncSettings};
+use monitor_api::Symptom;
 use monitor_api::message_trace::TraceJetStream;
 use raft_group::{HostEffect, Lane, Liveness, LogTrust, ServerId, StoredLog, StreamId};
 use raft_node::{GroupOwner, LogKind, Node, Registration};
-use server_core::{Batch, HandOverMember, Message, Shares, publish_all};
+use server_core::{Backlog, Batch, HandOverMember, Message, Shares, publish_all};
 use threads::fault::{self, Fault};
 
-use super::StreamOwner;
+use super::{StreamOwner, record_slowed, uncount_memory};
 use crate::inbox::Inbox;
+use crate::memory::in_pieces;
 use crate::pool::{Job, Pool};
 
 /// Room that is kept for messages to clients.
@@ -41,6 +43,8 @@ const DEFERRAL: Duration = Duration::from_millis(5);
 pub(super) struct Workspace {
     /// What was taken from the inbox; `None` while the stream is idle.
     taken: Option<Box<Inbox>>,
+    /// What that counts for in the memory budget, until the stream has counted it.
+    taken_bytes: u64,
     outputs: Outputs,
     /// What is passed on when the claim is released.
     events: Vec<Event>,
@@ -153,6 +157,7 @@ impl<'a> Shell<'a> {
                 return Round::Done;
             }
             is_due = runner.advance(self) == Delivered::More;
+            self.uncount_taken();
             if self.workspace.is_holding && runner.is_accepting(self) {
                 self.workspace.is_holding = false;
                 is_due = true;
@@ -190,6 +195,7 @@ impl<'a> Shell<'a> {
             taken.clear();
             inbox.take_messages(&mut taken);
             drop(inbox);
+            self.owner.context.memory.count_inbox(&self.owner.account.memory, taken.counted_bytes(), 0);
             self.environment.may_read_files = false;
             let delivered = runner.run_from_memory(taken.iter(), self);
             self.workspace.taken = Some(taken);
@@ -216,6 +222,7 @@ impl<'a> Shell<'a> {
         }
         if has_messages && runner.is_accepting(self) {
             self.owner.inbox.lock().take_messages(&mut taken);
+            self.workspace.taken_bytes += in_pieces(taken.counted_bytes());
             // They may have arrived while this thread waited for the claim. A reader from the time of sending would miss them.
             self.batch.now = self.owner.context.clock.now();
             self.environment.clock_doubt = adjust_time(self.owner, self.workspace, self.batch);
@@ -227,6 +234,7 @@ impl<'a> Shell<'a> {
                 self.fail(runner, &fault);
                 self.pass_messages(runner, &mut taken);
             }
+            taken.clear();
         } else if has_messages {
             // The step that follows ends the hold if the reason is over.
             self.workspace.is_holding = true;
@@ -273,6 +281,12 @@ impl<'a> Shell<'a> {
         self.workspace.is_holding = false;
         self.owner.inbox.lock().hold(false);
         let _ = runner.advance(self);
+        self.uncount_taken();
+    }
+
+    fn uncount_taken(&mut self) {
+        let bytes = std::mem::take(&mut self.workspace.taken_bytes);
+        self.owner.context.memory.count_inbox(&self.owner.account.memory, bytes, 0);
     }
 
     /// Gives back the room of messages that came and went. Many streams that are used in turn would each keep their own.
@@ -355,8 +369,14 @@ impl Host for Shell<'_> {
             Effect::Subscription(change) => owner.listening.apply(owner, change),
             Effect::StopListening => owner.listening.clear(),
             Effect::Configure(config) => self.configure(config),
-            Effect::Count(storage, footprint) => owner.account.usage().count(&owner.usage, storage, footprint),
-            Effect::UncountMemory(storage) => owner.account.usage().uncount_memory(&owner.usage, storage),
+            Effect::Count(storage, footprint, memory) => {
+                owner.account.usage().count(&owner.usage, storage, footprint);
+                context.memory.count(&owner.account.memory, &owner.memory, footprint, memory);
+            }
+            Effect::UncountMemory(storage) => {
+                owner.account.usage().uncount_memory(&owner.usage, storage);
+                uncount_memory(owner);
+            }
             Effect::Availability(availability) => {
                 owner.status.availability.store(availability as u8, Ordering::Release)
             }
@@ -434,13 +454,15 @@ impl Host for Shell<'_> {
         let context = &self.owner.context;
         let settings = self.owner.account.replica_settings.get_or_init(|| {
             let server = context.settings();
-            let transfers = || SyncSettings { bytes_in_transit_max: server.catchup_bytes_max, ..Default::default() };
+            let bytes_in_transit_max = server.catchup_bytes_max.min(context.memory.transfer_bytes_max());
+            let transfers = || SyncSettings { bytes_in_transit_max, ..Default::default() };
             Arc::new(ReplicaSettings {
                 raft: self.node().group_settings(stream),
                 directory: context.directory.clone(),
                 is_encrypted: server.keys.is_some(),
                 domain: server.domain.clone(),
                 block_len: None,
+                cache_budget: store::CacheBudget::of_process(),
                 snapshot_bytes: None,
                 sync: context.transfers.get_or_init(transfers).clone(),
             })
@@ -515,7 +537,24 @@ impl Environment for StreamEnvironment<'_> {
         self.owner.account.state().pressure(subject)
     }
 
+    fn holds_deliveries(&self, subject: &[u8]) -> bool {
+        let holds = Backlog::of_process().holds_deliveries() && self.owner.account.state().has_receiver_behind(subject);
+        if holds {
+            record_slowed(self.owner, Symptom::DeliveriesHeld, "waits for clients that do not read");
+        }
+        holds
+    }
+
     fn admit(&self, storage: StorageType, held: Footprint, more: Footprint) -> Result<(), ApiError> {
+        let context = &self.owner.context;
+        if storage == StorageType::Memory
+            && more.message_bytes > 0
+            && context.memory.is_exhausted()
+            && !context.settings().has_memory_store_limit
+        {
+            record_slowed(self.owner, Symptom::MemoryExhausted, "rejects messages");
+            return Err(ErrorCode::InsufficientResources.error());
+        }
         if more.message_bytes > 0
             && let Some(cluster) = self.owner.context.membership()
             && cluster.has_overfull_replica(self.owner.account.name(), &self.owner.name, storage)

@@ -6,7 +6,7 @@ use store::{Delivery, StoredMessage};
 
 use super::Consumer;
 use super::pending::Found;
-use super::pull::Next;
+use super::pull::{Choice, Next};
 use super::stored_state::deliveries;
 use super::upstream::{Departure, Upstream};
 use crate::environment::StreamContext;
@@ -234,8 +234,13 @@ impl Consumer {
         if self.settings.is_pull {
             let counted = i64::try_from(size).unwrap_or(i64::MAX);
             let next = Next { size: counted, left: pending + 1, out: state.pending.len() as u64, consumer_seq };
-            if !self.pulls.choose(next, &self.config, &mut self.history, now, upstream, context) {
-                return Step::Blocked;
+            match self.pulls.choose(next, &self.config, &mut self.history, now, upstream, context) {
+                Choice::Front => {}
+                Choice::Later => {
+                    self.pacing.wait_for_receiver(now);
+                    return Step::Later;
+                }
+                Choice::Nobody => return Step::Blocked,
             }
         }
         let delivery = Delivery { consumer_seq, stream_seq: message.seq, count, at: self.clock.to_wall(now) };

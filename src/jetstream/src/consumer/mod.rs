@@ -134,13 +134,19 @@ impl Consumer {
     /// A store can't be read or written.
     pub fn new(
         parts: ConsumerParts,
+        lasts: Option<store::LastSteps>,
         upstream: &mut Upstream<'_>,
         context: &mut StreamContext<'_>,
     ) -> Result<Self, ApiError> {
-        Self::open(parts, upstream, context).map_err(|error| refusal(&error))
+        Self::open(parts, lasts, upstream, context).map_err(|error| refusal(&error))
     }
 
-    fn open(parts: ConsumerParts, upstream: &mut Upstream<'_>, context: &mut StreamContext<'_>) -> store::Result<Self> {
+    fn open(
+        parts: ConsumerParts,
+        lasts: Option<store::LastSteps>,
+        upstream: &mut Upstream<'_>,
+        context: &mut StreamContext<'_>,
+    ) -> store::Result<Self> {
         let ConsumerParts { config, created, mut store } = parts;
         let settings = Settings::new(&config);
         let clock = ConsumerClock::new(context.now);
@@ -155,7 +161,7 @@ impl Consumer {
             let next_seq = store.state().delivered.stream_seq + 1;
             Cursor::resume(&config, &settings.filters, created, next_seq, upstream.store)?
         } else {
-            let cursor = Cursor::start(&config, &settings.filters, upstream.store)?;
+            let cursor = Cursor::start(&config, &settings.filters, lasts, upstream.store)?;
             stored_state::keep_start(&mut *store, &config, cursor.next_seq() - 1)?;
             switches = stored_state::adapt_state(&mut *store, &config, context)?;
             cursor

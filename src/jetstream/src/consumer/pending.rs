@@ -1,10 +1,10 @@
 //! [`Cursor`]: where a consumer reads next, and the exact count of what it has not delivered yet.
 
-use std::collections::VecDeque;
+use std::collections::BTreeSet;
 
 use clock::Timestamp;
 use jetstream_api::{ConsumerConfig, DeliverPolicy};
-use store::{Filter, Result, Searched, StoredMessage, StreamStore};
+use store::{Filter, LastSteps, Result, Searched, StoredMessage, StreamStore};
 
 /// A count that looks at no more subjects is made at once.
 const QUICK_SUBJECTS_MAX: usize = 1024;
@@ -39,7 +39,7 @@ enum Count {
 /// The last messages of every subject, which come first; then everything behind `resume_after`.
 #[derive(Debug)]
 struct SkipList {
-    seqs: VecDeque<u64>,
+    seqs: BTreeSet<u64>,
     resume_after: u64,
 }
 
@@ -67,8 +67,13 @@ pub(crate) struct Cursor {
 }
 
 impl Cursor {
-    /// The cursor of a consumer that never delivered anything: where its policy puts it.
-    pub(super) fn start(config: &ConsumerConfig, filters: &[Filter], store: &mut dyn StreamStore) -> Result<Self> {
+    /// The cursor of a consumer that never delivered anything: where its policy puts it. `lasts` is a finished search.
+    pub(super) fn start(
+        config: &ConsumerConfig,
+        filters: &[Filter],
+        lasts: Option<LastSteps>,
+        store: &mut dyn StreamStore,
+    ) -> Result<Self> {
         let state = store.state();
         let mut cursor = Self::default();
         let wanted = match config.deliver_policy {
@@ -88,8 +93,11 @@ impl Cursor {
             },
             DeliverPolicy::LastPerSubject if is_last_all(store) => state.first_seq,
             DeliverPolicy::LastPerSubject => {
-                cursor.skip = skip_list(filters, state.last_seq, 0, store)?;
-                cursor.skip.as_ref().and_then(|skip| skip.seqs.front().copied()).unwrap_or(state.last_seq)
+                cursor.skip = match lasts.filter(|lasts| !lasts.found.is_empty()) {
+                    Some(lasts) => Some(SkipList { seqs: lasts.found, resume_after: lasts.to }),
+                    None => skip_list(filters, state.last_seq, 0, store)?,
+                };
+                cursor.skip.as_ref().and_then(|skip| skip.seqs.first().copied()).unwrap_or(state.last_seq)
             }
         };
         let is_clamped = config.opt_start_seq == 0;
@@ -254,7 +262,7 @@ impl Cursor {
     /// Whether a message that was never delivered is still to come.
     pub(super) fn is_ahead(&self, seq: u64) -> bool {
         match &self.skip {
-            Some(skip) if seq <= skip.resume_after => skip.seqs.binary_search(&seq).is_ok(),
+            Some(skip) if seq <= skip.resume_after => skip.seqs.contains(&seq),
             Some(_) => true,
             None => seq >= self.next_seq,
         }
@@ -275,9 +283,8 @@ impl Cursor {
         }
         self.num_pending = self.num_pending.saturating_sub(1);
         if let Some(skip) = &mut self.skip
-            && let Ok(index) = skip.seqs.binary_search(&seq)
+            && skip.seqs.remove(&seq)
         {
-            skip.seqs.remove(index);
             self.end_skipping();
         }
     }
@@ -286,13 +293,7 @@ impl Cursor {
     pub(super) fn raise(&mut self, first_seq: u64, filters: &[Filter], store: &mut dyn StreamStore) -> Result<()> {
         self.next_seq = self.next_seq.max(first_seq);
         if let Some(skip) = &mut self.skip {
-            let mut kept = VecDeque::new();
-            for seq in skip.seqs.drain(..) {
-                if store.load_seq(seq)?.is_some() {
-                    kept.push_back(seq);
-                }
-            }
-            skip.seqs = kept;
+            skip.seqs.retain(|seq| store.is_stored(*seq) || store.is_being_fetched(*seq));
             self.end_skipping();
         }
         self.forget_count(filters, store)
@@ -323,14 +324,14 @@ impl Cursor {
             return Ok(Found::Nothing);
         }
         while let Some(skip) = &mut self.skip {
-            let Some(seq) = skip.seqs.front().copied() else {
+            let Some(seq) = skip.seqs.first().copied() else {
                 self.end_skipping();
                 break;
             };
             if store.load_seq_into(seq, message)? {
                 return Ok(Found::Message { count: 1 });
             }
-            skip.seqs.pop_front();
+            skip.seqs.pop_first();
             self.num_pending = self.num_pending.saturating_sub(1);
         }
         self.is_search_paused = false;
@@ -383,7 +384,7 @@ impl Cursor {
         self.num_pending = self.num_pending.saturating_sub(1);
         self.next_seq = seq + 1;
         if let Some(skip) = &mut self.skip {
-            skip.seqs.pop_front();
+            skip.seqs.pop_first();
             self.end_skipping();
         }
     }
@@ -406,11 +407,8 @@ fn is_last_all(store: &dyn StreamStore) -> bool {
 
 /// The last messages up to `to` of every subject, as far as they are not below `from`; `None` if there are none.
 fn skip_list(filters: &[Filter], to: u64, from: u64, store: &mut dyn StreamStore) -> Result<Option<SkipList>> {
-    let mut seqs = store.multi_last(filters, to, usize::MAX)?;
-    seqs.retain(|seq| *seq >= from);
-    seqs.sort_unstable();
-    seqs.dedup();
-    Ok((!seqs.is_empty()).then(|| SkipList { seqs: seqs.into(), resume_after: to }))
+    let seqs = BTreeSet::from_iter(store.multi_last(filters, to, usize::MAX)?.into_iter().filter(|seq| *seq >= from));
+    Ok((!seqs.is_empty()).then_some(SkipList { seqs, resume_after: to }))
 }
 
 /// What is next.

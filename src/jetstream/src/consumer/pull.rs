@@ -36,6 +36,16 @@ pub(super) struct Next {
     pub(super) consumer_seq: u64,
 }
 
+/// Whether a request gets the next message.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Choice {
+    /// The one at the front does.
+    Front,
+    /// One would, once its client has read what it was sent.
+    Later,
+    Nobody,
+}
+
 /// The pull requests of a consumer, and the pin of its priority group.
 #[derive(Debug, Default)]
 pub(super) struct Pulls {
@@ -226,7 +236,7 @@ impl Pulls {
         self.round += 1;
     }
 
-    /// Brings the request that gets the next message to the front; whether there is one.
+    /// Brings the request that gets the next message to the front.
     ///
     /// Requests that have expired or whose client is gone, that don't fit or name an old pin id end here.
     pub(super) fn choose(
@@ -237,8 +247,9 @@ impl Pulls {
         now: Moment,
         upstream: &Upstream<'_>,
         context: &mut StreamContext<'_>,
-    ) -> bool {
+    ) -> Choice {
         let mut cycled = 0;
+        let mut choice = Choice::Nobody;
         while let Some(request) = self.waiting.front() {
             if request.expires.is_some_and(|at| at <= now) {
                 self.end_front(|request| status::request_timeout(context.outputs, request));
@@ -248,11 +259,19 @@ impl Pulls {
                 self.end_front(|request| status::wrong_pin(context.outputs, request));
                 continue;
             }
-            if !self.is_turn_of(request, next, config.priority_policy) {
+            let has_turn = self.is_turn_of(request, next, config.priority_policy);
+            if !has_turn || (request.seen_in != self.round && context.environment.holds_deliveries(&request.reply)) {
+                if has_turn {
+                    choice = Choice::Later;
+                }
+                // That queue is sorted.
+                if config.priority_policy == PriorityPolicy::Prioritized {
+                    break;
+                }
                 self.waiting.cycle();
                 cycled += 1;
                 if cycled >= self.waiting.len() {
-                    return false;
+                    break;
                 }
                 continue;
             }
@@ -273,9 +292,9 @@ impl Pulls {
                 continue;
             }
             self.reserve_front(next, config, now, upstream, context);
-            return true;
+            return Choice::Front;
         }
-        false
+        choice
     }
 
     fn end_front(&mut self, tell: impl FnOnce(&Request)) {

@@ -73,7 +73,9 @@ impl Push {
 
     /// Whether the receiver can't keep up.
     pub(super) fn is_congested(&self, config: &ConsumerConfig, context: &StreamContext<'_>) -> bool {
-        self.is_active && context.environment.pressure(config.deliver_subject.as_bytes()) > PRESSURE_MAX
+        let subject = config.deliver_subject.as_bytes();
+        self.is_active
+            && (context.environment.pressure(subject) > PRESSURE_MAX || context.environment.holds_deliveries(subject))
     }
 
     /// There is another deliver subject.

@@ -6,20 +6,19 @@ use clock::{Moment, Timestamp};
 use jetstream_api::api_subjects::{AckSubject, parse_flow_control};
 use jetstream_api::headers::{self, is_api_level_met};
 use jetstream_api::{API_LEVEL, AckPolicy, ApiError, ConsumerConfig, RetentionPolicy, StreamConfig};
-use store::{Filter, Position, Removal, RemovedMessage, SyncOutcome, SyncRequest, header_value};
+use store::{Filter, Removal, RemovedMessage, SyncOutcome, SyncRequest, header_value};
 
 use super::Stream;
 use super::consumer_set::{ConsumerCounts, ConsumerId, ConsumerSet};
+use super::count_ahead::FoundLasts;
 use super::dead_letters::CopyInbox;
 use super::pending_counts::PendingCounts;
+use super::releases::{self, RELEASE_STEP, Releases};
 use crate::consumer::{Consumer, ConsumerParts, Delivered, Departure, Lifetime, Upstream};
 use crate::environment::StreamContext;
 use crate::header_block::text;
 use crate::input::{Input, InputKind};
 use crate::step_pace::STEP_PAUSE;
-
-/// How many messages are checked in one step of a consumer's deletion. Each KiB counts as another message.
-const RELEASE_STEP: u64 = 2048;
 
 /// The deletions that are remembered until they take effect. Beyond that, consumers count the oldest as losses.
 const DELETING_MAX: usize = 4096;
@@ -48,9 +47,6 @@ fn take_pull_request(consumer: &mut Consumer, input: &Input<'_>, context: &mut S
     }
 }
 
-/// The pause before messages are released that could not be read. The store reports why.
-const RELEASE_RETRY: std::time::Duration = std::time::Duration::from_secs(1);
-
 /// The consumers of a stream, and what the stream keeps for them.
 #[derive(Debug, Default)]
 pub(super) struct Consumers {
@@ -66,19 +62,15 @@ pub(super) struct Consumers {
     /// Messages that requests have deleted, until consumers are notified of that.
     deleting: BTreeSet<u64>,
     /// Most streams never need it.
-    clean_up: Option<Box<CleanUp>>,
+    pub(super) long_work: Option<Box<LongWork>>,
 }
 
-/// Removals of unneeded messages that take several steps.
+/// What the stream does in steps for its consumers.
 #[derive(Debug, Default)]
-struct CleanUp {
-    /// The last step of a consumer's deletion.
-    deletion_step: Position,
-    /// From this sequence on, messages may be unneeded that could not be read. No acknowledgement will release them.
-    unreleased_from: Option<u64>,
-    /// Acknowledged messages that could not be read.
-    unreleased: BTreeSet<u64>,
-    release_again_at: Moment,
+pub(super) struct LongWork {
+    pub(super) releases: Releases,
+    /// The first messages of the consumer that is being created.
+    pub(super) lasts: Option<FoundLasts>,
 }
 
 impl Consumers {
@@ -105,7 +97,7 @@ impl Consumers {
     }
 
     /// Whether messages stay only for as long as a consumer needs them, and all consumers can say so.
-    fn decide_by_interest(&self, config: &StreamConfig) -> bool {
+    pub(super) fn decide_by_interest(&self, config: &StreamConfig) -> bool {
         config.retention == RetentionPolicy::Interest && !self.has_absent
     }
 
@@ -120,18 +112,21 @@ impl Consumers {
         self.set.next_deadline().into_iter().chain(count).chain(self.next_release()).min()
     }
 
-    fn clean_up(&mut self) -> &mut CleanUp {
-        self.clean_up.get_or_insert_default()
+    pub(super) fn releases(&mut self) -> &mut Releases {
+        &mut self.long_work.get_or_insert_default().releases
     }
 
     fn next_release(&self) -> Option<Moment> {
-        let clean_up = self.clean_up.as_ref()?;
-        (clean_up.unreleased_from.is_some() || !clean_up.unreleased.is_empty()).then_some(clean_up.release_again_at)
+        self.long_work.as_ref()?.releases.deadline()
     }
 
-    fn release_later(&mut self, seq: u64) {
-        let from = self.clean_up().unreleased_from.get_or_insert(seq);
-        *from = seq.min(*from);
+    /// Whether it needs to know which messages leave the stream.
+    pub(super) fn follow_removals(&self) -> bool {
+        self.set.len() > 0 || self.long_work.as_ref().is_some_and(|work| work.lasts.is_some())
+    }
+
+    pub(super) fn take_lasts(&mut self) -> Option<FoundLasts> {
+        self.long_work.as_mut()?.lasts.take()
     }
 
     /// Whether no consumer has work left for [`Stream::deliver`].
@@ -170,29 +165,9 @@ impl Consumers {
     }
 }
 
-/// Tries again to release some of the messages that could not be read.
-fn release_unread(stream: &mut Stream, now: Moment) {
-    let mut pause = STEP_PAUSE;
-    for _ in 0..RELEASE_STEP {
-        let Some(seq) = stream.consumers.clean_up().unreleased.pop_first() else { break };
-        stream.release(seq);
-        if stream.consumers.clean_up().unreleased.contains(&seq) {
-            pause = RELEASE_RETRY;
-            break;
-        }
-    }
-    if let Some(from) = stream.consumers.clean_up().unreleased_from.take() {
-        match stream.release_unneeded(from, RELEASE_STEP) {
-            (next_seq, true) => stream.consumers.release_later(next_seq),
-            (_, false) => pause = RELEASE_RETRY,
-        }
-    }
-    stream.consumers.clean_up().release_again_at = now + pause;
-}
-
 impl Stream {
     /// Removes a message that no consumer needs. While one is absent nothing goes: it might never get its messages.
-    fn release(&mut self, seq: u64) {
+    pub(super) fn release(&mut self, seq: u64) {
         if self.config.retention == RetentionPolicy::Limits || self.consumers.has_absent {
             return;
         }
@@ -203,7 +178,7 @@ impl Stream {
             Ok(true) => {}
             Ok(false) => return,
             Err(_) => {
-                self.consumers.clean_up().unreleased.insert(seq);
+                self.consumers.releases().unread.insert(seq);
                 return;
             }
         }
@@ -217,14 +192,14 @@ impl Stream {
 
     /// Removes the messages from a sequence on that no consumer needs, in a stream with interest retention. Returns the
     /// first sequence that it has not checked, and whether `budget` has left any. [`Stream::handle_removed`] is due afterwards.
-    fn release_unneeded(&mut self, mut from: u64, mut budget: u64) -> (u64, bool) {
+    pub(super) fn release_unneeded(&mut self, mut from: u64, mut budget: u64) -> (u64, bool) {
         let Self { config, consumers, publishing, store, loaded, .. } = self;
         while consumers.decide_by_interest(config) {
             match store.load_next_into(&[], from, loaded) {
                 Ok(true) => {}
                 Ok(false) => break,
                 Err(_) => {
-                    consumers.release_later(from);
+                    consumers.releases().continue_at(from);
                     break;
                 }
             }
@@ -244,21 +219,31 @@ impl Stream {
 
     /// Adds a consumer, new or recovered; one of the same name is replaced.
     pub fn add_consumer(&mut self, parts: ConsumerParts, context: &mut StreamContext<'_>) -> Result<(), ApiError> {
-        let made = self.lend(context, |_, upstream, context| Consumer::new(parts, upstream, context));
+        if self.consumers.long_work.is_some() {
+            self.handle_removed(context);
+        }
+        let lasts = self.consumers.take_lasts().and_then(|lasts| lasts.of(&parts.config, self.durable_seq));
+        let made = self.lend(context, |_, upstream, context| Consumer::new(parts, lasts, upstream, context));
         self.consumers.set.insert(made?);
         self.follow_removals();
         Ok(())
     }
 
-    /// Takes a consumer off the stream and deletes its state; whether it was there. What only it needed goes.
+    /// Takes a consumer off the stream and deletes its state; whether it was there. What only it needed goes, in a
+    /// long stream [afterwards](crate::is_releasing).
     ///
     /// # Errors
     /// Its store fails.
     pub fn delete_consumer(&mut self, name: &str, context: &mut StreamContext<'_>) -> Result<bool, store::Error> {
         let Some(mut consumer) = self.consumers.set.remove(name) else { return Ok(false) };
+        let is_released_later = !consumer.is_leaving() && releases::note(self);
         let deleted = self.lend(context, |_, upstream, context| consumer.delete(upstream, context));
         self.follow_removals();
-        self.release_unneeded(consumer.activity().kept_from(), u64::MAX);
+        if is_released_later {
+            self.consumers.releases().begin_pass(self.last.seq);
+        } else {
+            self.release_unneeded(consumer.activity().kept_from(), u64::MAX);
+        }
         self.handle_removed(context);
         deleted.map(|()| true)
     }
@@ -266,22 +251,25 @@ impl Stream {
     /// Removes some of the messages that only this consumer needs, so that [`Stream::delete_consumer`] is quick. Returns whether
     /// more are left. The stream's timer then finishes the deletion, unless the caller is quicker.
     ///
-    /// The consumer goes last. If it went first, a crash or a new leader would leave its other messages in the stream for good.
+    /// This is for a store that cannot [note](store::StreamStore::set_releasing) the deletion. The consumer must then go last, or a
+    /// crash or a new leader would leave its other messages in the stream for good.
     pub fn prepare_consumer_deletion(&mut self, name: &str, context: &mut StreamContext<'_>) -> bool {
+        let Some(id) = self.consumers.set.id(name).filter(|_| releases::is_long(self)) else { return false };
+        if !self.consumer(name).is_some_and(Consumer::is_leaving) && releases::note(self) {
+            return false;
+        }
         let consumers = &mut self.consumers;
         let next_at = context.now.mono + STEP_PAUSE;
-        let is_long = consumers.decide_by_interest(&self.config) && self.store.state().msgs > RELEASE_STEP;
-        let Some(id) = consumers.set.id(name).filter(|_| is_long) else { return false };
         let Some(consumer) = consumers.set.give_out(id) else { return false };
         let from = consumer.activity().kept_from();
         consumer.activity().set_leaving(from, next_at);
         // A leader that ran ahead would fill the log with steps, and messages would wait for all of them.
-        let last_step = self.consumers.clean_up().deletion_step;
+        let last_step = self.consumers.releases().last_step;
         if self.rounds.are_held() && !self.is_durable(last_step) {
             return true;
         }
         let (next_seq, has_more) = self.release_unneeded(from, RELEASE_STEP);
-        self.consumers.clean_up().deletion_step = self.store.assigned();
+        self.consumers.releases().last_step = self.store.assigned();
         self.rounds.has_stepped |= has_more;
         if let Some(consumer) = self.consumers.set.give_out(id) {
             consumer.activity().set_leaving(next_seq, next_at);
@@ -567,7 +555,7 @@ impl Stream {
             over
         });
         if self.consumers.next_release().is_some_and(|at| at <= now) {
-            release_unread(self, now);
+            releases::take_step(self, now);
         }
         over.retain(|name| !self.prepare_consumer_deletion(name, context));
         for name in &over {
@@ -608,6 +596,9 @@ impl Stream {
         if let Some(counts) = &mut self.consumers.counts {
             counts.handle_removed(&mut self.consumers.set, removed);
         }
+        if let Some(lasts) = self.consumers.long_work.as_mut().and_then(|work| work.lasts.as_mut()) {
+            lasts.handle_removed(removed.seq);
+        }
         self.lend(context, |set, upstream, context| {
             set.for_each_concerned(&removed.subject, |consumer| {
                 if departure == Departure::Unrequested {
@@ -627,6 +618,9 @@ impl Stream {
         }
         if let Some(counts) = &mut self.consumers.counts {
             counts.interrupt(&mut self.consumers.set);
+        }
+        if let Some(lasts) = self.consumers.long_work.as_mut().and_then(|work| work.lasts.as_mut()) {
+            lasts.handle_purged(self.store.as_ref());
         }
         self.lend(context, |set, upstream, context| {
             for id in set.ids() {

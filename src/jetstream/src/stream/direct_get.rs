@@ -6,16 +6,17 @@ use jetstream_api::api_subjects::DIRECT_GET_PREFIX;
 use jetstream_api::headers::{self, is_api_level_met};
 use jetstream_api::request::MsgGetRequest;
 use jetstream_api::{API_LEVEL, StreamConfig, json};
-use store::{Filter, StoredMessage, StreamStore};
+use store::{Filter, LastSteps, StoredMessage, StreamStore};
 
 use super::Stream;
 use super::consumers::send_no_responders;
+use super::long_gets::LongGets;
 use crate::environment::StreamContext;
 use crate::header_block::{FieldWriter, Fields, text, write_decimal};
 use crate::input::Input;
 
 /// At most so many subjects are answered for in one request.
-const MULTI_MAX: usize = 1024;
+pub(super) const MULTI_MAX: usize = 1024;
 
 /// Why there is nothing, or nothing more: the status line behind `NATS/1.0 `.
 type Status = &'static str;
@@ -95,11 +96,22 @@ impl Stream {
     pub(super) fn answer_direct_get(&mut self, input: &Input<'_>, context: &mut StreamContext<'_>) {
         // What is durable already is settled first, so that no reader sees what was replaced.
         self.handle_durable(context);
-        self.direct_gets().answer(input, context);
+        let gets = &mut DirectGets { config: &self.config, store: self.store.as_mut(), loaded: &mut self.loaded };
+        if let Some(get) = LongGets::answer(self.postponed.as_ref().map(|it| &it.long_gets), gets, input, context) {
+            self.postponed.get_or_insert_default().long_gets.push(get);
+        }
     }
 
     pub(super) fn direct_gets(&mut self) -> DirectGets<'_> {
         DirectGets { config: &self.config, store: self.store.as_mut(), loaded: &mut self.loaded }
+    }
+}
+
+pub(super) fn advance_long_gets(stream: &mut Stream, context: &mut StreamContext<'_>) {
+    if stream.postponed.as_ref().is_some_and(|it| it.long_gets.deadline().is_some()) {
+        stream.handle_durable(context);
+        let gets = &mut DirectGets { config: &stream.config, store: stream.store.as_mut(), loaded: &mut stream.loaded };
+        stream.postponed.iter_mut().for_each(|it| it.long_gets.advance(gets, context));
     }
 }
 
@@ -116,14 +128,27 @@ pub struct DirectGets<'a> {
 impl DirectGets<'_> {
     /// Responds to a direct get that has a reply subject.
     pub fn answer(&mut self, input: &Input<'_>, context: &mut StreamContext<'_>) {
-        let is_for_itself = stream_of(input.subject) == self.config.name.as_bytes();
-        let is_allowed = if is_for_itself { self.config.allow_direct } else { self.config.mirror_direct };
-        if !is_allowed {
+        if !self.is_allowed(input) {
             return send_no_responders(input, context);
         }
         if let Err(status) = self.answer_get(input, context) {
             send_status(input.reply, status, context);
         }
+    }
+
+    fn is_allowed(&self, input: &Input<'_>) -> bool {
+        let is_for_itself = stream_of(input.subject) == self.config.name.as_bytes();
+        if is_for_itself { self.config.allow_direct } else { self.config.mirror_direct }
+    }
+
+    /// The search that a valid request for the last messages of many subjects needs.
+    #[inline]
+    pub(super) fn search_of(&mut self, input: &Input<'_>) -> Option<LastSteps> {
+        // No other request has a list.
+        if !input.payload.contains(&b'[') || !self.is_allowed(input) {
+            return None;
+        }
+        self.plan_multi(&Self::read_get(input).ok()?).ok()
     }
 
     fn answer_get(&mut self, input: &Input<'_>, context: &mut StreamContext<'_>) -> Result<(), Status> {
@@ -236,12 +261,7 @@ impl DirectGets<'_> {
         Ok(())
     }
 
-    fn get_multi(
-        &mut self,
-        request: &MsgGetRequest,
-        reply: &[u8],
-        context: &mut StreamContext<'_>,
-    ) -> Result<(), Status> {
+    fn plan_multi(&mut self, request: &MsgGetRequest) -> Result<LastSteps, Status> {
         let mut to = request.up_to_seq;
         if let Some(time) = request.up_to_time {
             let behind = self.store.seq_from_time(time).map_err(|_| UNAVAILABLE)?;
@@ -259,6 +279,16 @@ impl DirectGets<'_> {
         if filters.is_empty() {
             return Err(NO_RESULTS);
         }
+        Ok(LastSteps::new(filters, to))
+    }
+
+    fn get_multi(
+        &mut self,
+        request: &MsgGetRequest,
+        reply: &[u8],
+        context: &mut StreamContext<'_>,
+    ) -> Result<(), Status> {
+        let LastSteps { filters, to, .. } = self.plan_multi(request)?;
         let mut seqs = match self.store.multi_last(&filters, to, MULTI_MAX) {
             Ok(seqs) => seqs,
             Err(store::Error::TooManyResults { .. }) => return Err("413 Too Many Results"),

@@ -78,7 +78,9 @@ impl Stream {
         };
         let upstream = self.sourcing.next_deadline().map(|due_at| (wall(due_at), "upstream"));
         let consumer = self.consumers.next_deadline().map(|due_at| (wall(due_at), "consumer"));
-        [expiry, batch, schedule, ids, upstream, consumer].into_iter().flatten().min()
+        let get =
+            self.postponed.as_ref().and_then(|it| it.long_gets.deadline()).map(|due_at| (wall(due_at), "direct get"));
+        [expiry, batch, schedule, ids, upstream, consumer, get].into_iter().flatten().min()
     }
 
     /// Does what is due: expiry, schedules, batches that nothing came for, other streams, consumers. Returns the names of consumers that were
@@ -89,6 +91,7 @@ impl Stream {
         self.publishing.fast.expire(context);
         self.dedupe.expire(context.now.wall);
         self.left_ids.age(self.store.as_mut(), &self.dedupe, self.created, context.now.wall);
+        super::direct_get::advance_long_gets(self, context);
         self.expire_messages(context)?;
         self.run_schedules(SCHEDULED_PER_TURN, context);
         self.run_upstream_timers(context);

@@ -42,6 +42,7 @@ fn len_bytes(input: &Input<'_>) -> usize {
 pub(super) struct PostponedRequests {
     waiting: VecDeque<Postponed>,
     bytes: usize,
+    pub(super) long_gets: super::long_gets::LongGets,
 }
 
 impl PostponedRequests {

@@ -171,7 +171,7 @@ impl Stream {
     /// Has the store report messages that leave the stream, if consumers or message ids need that.
     pub(super) fn follow_removals(&mut self) {
         let has_schedules = self.config.allow_msg_schedules;
-        self.store.set_reports_removed(self.consumers.set.len() > 0 || self.keeps_ids() || has_schedules);
+        self.store.set_reports_removed(self.consumers.follow_removals() || self.keeps_ids() || has_schedules);
     }
 
     /// Takes note of a message that has left the stream.

@@ -252,6 +252,15 @@ catalogue! {
     StreamOverloaded = "stream_overloaded", NEVER, times(1), Latency,
         "messages are dropped: they arrive faster than a stream takes them",
         "Let publishers wait for acknowledgements, check the disk, or raise max_buffered_msgs and max_buffered_size.";
+    MemoryExhausted = "memory_exhausted", NEVER, times(1), Latency,
+        "publishes are rejected: the server has used up its memory budget",
+        "Let publishers wait for acknowledgements, check the disk, limit streams in memory, or give the server more memory.";
+    PublishersSlowed = "publishers_slowed", lasting(10, 5), NEVER, Latency,
+        "publishers are slowed: their messages wait for a stream, and the memory budget has little room for more",
+        "Let publishers wait for acknowledgements, check the disk, or give the server more memory.";
+    DeliveriesHeld = "deliveries_held", lasting(10, 5), NEVER, Connections,
+        "consumers wait for clients that do not read: the memory budget has no room for more deliveries",
+        "Check the clients with many pending bytes, or let them fetch less at a time.";
     PublishFailed = "publish_failed", NEVER, lasting(10, 5), JetStream,
         "publishes fail: a stream cannot store them",
         "Check the disks and the leaders. Publishers should repeat them with the same Nats-Msg-Id.";

@@ -333,6 +333,7 @@ impl<'a> Comparison<'a> {
             if sync.is_interval_set { format_duration(sync.interval) } else { "unset".to_owned() }
         });
         self.fixed("SyncAlways", |o| o.jetstream.sync.is_always);
+        self.fixed("JetStream memory_budget", |o| o.jetstream.memory_budget_bytes.unwrap_or(0));
         self.live("JetStream keep_deleted", ChangeKind::JetStream, |o| format_duration(o.jetstream.keep_deleted));
         self.live_unprinted("JetStream limits", ChangeKind::JetStream, |o| &o.jetstream.limits);
     }

@@ -148,7 +148,10 @@ impl Driver {
 
     /// Whether so much waits for the disk that a follower drops appends. The leader sends them again.
     pub(super) fn is_backlogged(&self) -> bool {
-        self.bytes_after(self.node.raft.raft_log.persisted) > 4 * self.settings.window_bytes_max
+        let unwritten = self.bytes_after(self.node.raft.raft_log.persisted);
+        let settings = &self.settings;
+        unwritten > 4 * settings.window_bytes_max
+            || (unwritten > settings.append_bytes_max && settings.budget.is_exhausted())
     }
 
     /// Frees the buffers that only a busy group needs.

@@ -10,6 +10,8 @@
 //! reading for a millisecond, unless its last read had other receivers. Monitoring does not count this as a stall. The
 //! price is that a producer which also sends to others sometimes waits for one receiver.
 
+mod backlog;
+
 use std::collections::VecDeque;
 use std::io::{self, IoSlice};
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -19,6 +21,9 @@ use parking_lot::Mutex;
 
 use crate::batch::MessageCount;
 use crate::subscription::Subscription;
+use backlog::PIECE_BYTES;
+
+pub use backlog::Backlog;
 
 /// The socket side of a connection, reachable from every thread.
 pub trait Link: Send + Sync {
@@ -232,6 +237,40 @@ impl Outbound {
         self.pending.load(Ordering::Relaxed)
     }
 
+    /// The caller holds the lock.
+    #[inline]
+    fn show_pending(&self, bytes: usize) {
+        let before = self.pending_bytes() / PIECE_BYTES;
+        self.pending.store(bytes, Ordering::Relaxed);
+        if before != bytes / PIECE_BYTES {
+            self.count_pieces(before);
+        }
+    }
+
+    #[cold]
+    fn count_pieces(&self, before: usize) {
+        let pieces = self.pending_bytes() / PIECE_BYTES;
+        Backlog::of_process().record(before, pieces);
+        if pieces > before && self.exceeds_budget() {
+            self.link.wake();
+        }
+    }
+
+    fn finish(&self, state: &mut State, end: QueueEnd) {
+        state.finish(end);
+        self.show_pending(0);
+    }
+
+    /// Whether so much waits that it counts in the [`Backlog`].
+    pub fn is_behind(&self) -> bool {
+        self.pending_bytes() >= PIECE_BYTES
+    }
+
+    /// Whether the owner should close a client, to keep the server within its memory.
+    pub fn exceeds_budget(&self) -> bool {
+        Backlog::of_process().closes(self.pending_bytes(), self.pending_max)
+    }
+
     /// Bytes that may wait.
     pub fn pending_max(&self) -> usize {
         self.pending_max
@@ -308,8 +347,7 @@ impl Outbound {
             Ok(written) => written,
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => 0,
             Err(_) => {
-                state.finish(QueueEnd::WriteFailed);
-                self.pending.store(0, Ordering::Relaxed);
+                self.finish(&mut state, QueueEnd::WriteFailed);
                 self.link.wake();
                 return Appended::Closed;
             }
@@ -413,8 +451,7 @@ impl Outbound {
             return Some(Appended::Closed);
         }
         if state.pending + size > self.pending_max {
-            state.finish(QueueEnd::Overflow);
-            self.pending.store(0, Ordering::Relaxed);
+            self.finish(state, QueueEnd::Overflow);
             self.link.wake();
             return Some(Appended::Overflow);
         }
@@ -424,7 +461,7 @@ impl Outbound {
     #[inline]
     fn appended(&self, state: &mut State, size: usize, batch: u64, flush_at: usize) -> Appended {
         state.pending += size;
-        self.pending.store(state.pending, Ordering::Relaxed);
+        self.show_pending(state.pending);
         let first = state.batch != batch;
         state.batch = batch;
         Appended::Queued { first, full: state.pending >= flush_at && !state.writing && !state.blocked }
@@ -463,7 +500,7 @@ impl Outbound {
             state.writing = false;
             state.pending = state.pending.saturating_sub(work.written);
             state.written += work.written as u64;
-            self.pending.store(state.pending, Ordering::Relaxed);
+            self.show_pending(state.pending);
             match result {
                 Ok(()) => work.give_back_buffer(&mut state, pool),
                 Err(error) => return self.flush_stopped(state, work, &error),
@@ -487,7 +524,7 @@ impl Outbound {
                 Flushed::Blocked
             }
             Err(_) => {
-                state.finish(QueueEnd::WriteFailed);
+                self.finish(&mut state, QueueEnd::WriteFailed);
                 self.link.wake();
                 Flushed::Closed
             }
@@ -499,8 +536,7 @@ impl Outbound {
             return Flushed::Closed;
         }
         if error.kind() != io::ErrorKind::WouldBlock {
-            state.finish(QueueEnd::WriteFailed);
-            self.pending.store(0, Ordering::Relaxed);
+            self.finish(&mut state, QueueEnd::WriteFailed);
             self.link.wake();
             return Flushed::Closed;
         }
@@ -552,13 +588,18 @@ impl Outbound {
 
     /// Drops what waits and takes no more.
     pub fn close(&self) {
-        self.state.lock().finish(QueueEnd::Closed);
-        self.pending.store(0, Ordering::Relaxed);
+        self.finish(&mut self.state.lock(), QueueEnd::Closed);
     }
 
     /// Wakes the owner.
     pub fn wake(&self) {
         self.link.wake();
+    }
+}
+
+impl Drop for Outbound {
+    fn drop(&mut self) {
+        self.show_pending(0);
     }
 }
 
@@ -571,8 +612,7 @@ struct Unfinished<'a> {
 impl Drop for Unfinished<'_> {
     fn drop(&mut self) {
         if !self.is_done {
-            self.outbound.state.lock().finish(QueueEnd::WriteFailed);
-            self.outbound.pending.store(0, Ordering::Relaxed);
+            self.outbound.finish(&mut self.outbound.state.lock(), QueueEnd::WriteFailed);
             self.outbound.link.wake();
         }
     }

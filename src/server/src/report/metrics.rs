@@ -76,6 +76,9 @@ impl Reports {
         let withheld = self.shared.published.counters.withheld_messages.load(Ordering::Relaxed) as f64;
         let help = "Messages that were not sent to another server, because it could execute them as requests";
         metrics.add("natsrs_withheld_messages", help, MetricKind::Counter, &labels, withheld);
+        if let Some(budget) = &varz.jetstream.memory_budget {
+            add_memory(&mut metrics, &labels, budget);
+        }
         if let Some(jetstream) = self.jetstream.get() {
             add_losses(&mut metrics, &labels, jetstream.scrub_counts(), jsz.as_ref());
             jetstream.add_cluster_metrics(&mut metrics, &labels);
@@ -92,6 +95,22 @@ impl Reports {
         let name = "natsrs_unauthenticated_closed";
         let help = "Connections closed before authentication, to make room for others";
         metrics.add(name, help, MetricKind::Counter, labels, newcomers.closed_total() as f64);
+    }
+}
+
+#[expect(clippy::cast_precision_loss, reason = "the format knows only floating point numbers")]
+fn add_memory(metrics: &mut Exposition, labels: &[(&str, &str)], budget: &monitor_api::MemoryBudgetVarz) {
+    let help = "Memory that the server may use";
+    metrics.add("natsrs_memory_budget_bytes", help, MetricKind::Gauge, labels, budget.limit as f64);
+    for (name, bytes) in budget.uses() {
+        let labels = [labels, &[("use", name)]].concat();
+        metrics.add(
+            "natsrs_memory_used_bytes",
+            "Estimated use of the memory budget",
+            MetricKind::Gauge,
+            &labels,
+            bytes as f64,
+        );
     }
 }
 

@@ -48,6 +48,7 @@ fn for_other_servers(mut jetstream: JetStreamVarz, own: &str) -> JetStreamVarz {
     if let Some(meta) = jetstream.meta.as_mut().filter(|meta| meta.leader != own) {
         meta.replicas.clear();
     }
+    jetstream.memory_budget = None;
     if let Some(config) = &mut jetstream.config {
         config.store_dir.clear();
     }

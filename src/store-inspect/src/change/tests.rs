@@ -93,8 +93,9 @@ fn an_index_made_from_the_blocks_says_what_the_server_wrote() {
                 (index.msgs, index.bytes, index.first_seq, last)
             };
             assert_eq!(totals(&built), totals(&written), "{name} {}", entry.name);
-            let subjects =
-                |index: &Index| index.subjects.iter().map(|of| (of.subject.clone(), of.total)).collect::<BTreeSet<_>>();
+            let subjects = |index: &Index| {
+                index.subjects.to_vec().iter().map(|of| (of.subject.clone(), of.total)).collect::<BTreeSet<_>>()
+            };
             assert_eq!(subjects(&built), subjects(&written), "{name} {}", entry.name);
             let live = |index: &Index| {
                 index

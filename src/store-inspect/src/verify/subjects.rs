@@ -36,7 +36,8 @@ impl SubjectCheck {
         let mut check = Self::default();
         // Some streams don't track subjects.
         let Some(index) = contents.index().filter(|index| !index.subjects.is_empty()) else { return check };
-        let hashes = index.subjects.iter().map(|of| (check.hasher.hash_one(of.subject.as_slice()), of.total));
+        let hashes =
+            index.subjects.to_vec().into_iter().map(|of| (check.hasher.hash_one(of.subject.as_slice()), of.total));
         if contents.index_fits() {
             check.left = Some(hashes.fold(0, |sum, (hash, total)| sum.wrapping_add(hash.wrapping_mul(total))));
         } else {
@@ -88,7 +89,7 @@ impl Check<'_> {
     }
 
     fn misplaced(&self, contents: &StreamContents, is_counted: bool, doubtful: &SequenceSet) -> Result<Vec<Misplaced>> {
-        let listed = contents.index().map_or(&[][..], |index| &index.subjects);
+        let listed = contents.index().map(|index| index.subjects.to_vec()).unwrap_or_default();
         let mut left: BTreeMap<Vec<u8>, i64> =
             listed.iter().map(|of| (of.subject.clone(), of.total.cast_signed())).collect();
         if is_counted {

@@ -117,6 +117,7 @@ impl<B: Backing> BlockStore<B> {
 
     /// Lets the last block take `len` more bytes, after the pending tombstones. What is in the way is kept for [`BlockStore::obstacle`].
     fn make_room(&mut self, len: usize) -> Result<()> {
+        let len = if self.reader().is_tail_over_budget(len) { self.config.block_len.max(len) } else { len };
         let made = self.prepare_tail(len).and_then(|()| self.write_pending_tombstones());
         if let Err(Error::Disk(error)) = &made {
             self.pending.obstacle = Some(error.to_string());

@@ -103,7 +103,6 @@ impl Block {
     /// What `index.db` says of a block.
     pub(crate) fn from_index(entry: &IndexBlock) -> Self {
         Self {
-            number: entry.number,
             first: Edge { seq: entry.first_seq, time: entry.first_time },
             last: Edge { seq: entry.last_seq, time: entry.last_time },
             bytes: entry.bytes,
@@ -112,17 +111,9 @@ impl Block {
             tombstones: None,
             ttls: entry.ttls,
             schedules: entry.schedules,
-            is_damaged: false,
             content: None,
-            windows: None,
-            end: None,
-            records: None,
-            spent: SpentTombstones::default(),
-            is_mapped: false,
-            last_searches: 0,
-            counted: None,
             are_lasts_known: false,
-            used_at: 0,
+            ..Self::empty(entry.number, Edge::default())
         }
     }
 

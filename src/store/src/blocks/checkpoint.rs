@@ -11,6 +11,9 @@ use crate::sync_request::SyncRequest;
 /// The state is not written when its deletions would take more than this; it is then rebuilt at the next start.
 const INDEX_DELETIONS_LEN_MAX: u64 = 64 << 20;
 
+/// With more than one subject for so many bytes of a window, usually 4,096 in all, encoding them takes as long as a sync.
+const WINDOW_LEN_PER_SUBJECT: usize = 32;
+
 impl<B: Backing> BlockStore<B> {
     /// Makes everything durable and writes the state, for a clean stop. What damage took is handed over first, see
     /// [`BlockStore::prepare_for_go`].
@@ -56,10 +59,7 @@ impl<B: Backing> BlockStore<B> {
     /// Writes the state; everything must be durable.
     fn write_state(&mut self) -> Result<()> {
         debug_assert!(self.ledger.first_in_flight().is_none());
-        let place = self.backing.location().map(|location| (location, self.config.name.as_str()));
-        if let Some(positions) = &mut self.side.sources {
-            positions.write_with_state(place, self.catalog.last().seq + 1)?;
-        }
+        write_positions(self)?;
         let Some((index, side)) = self.present_state()? else { return Ok(()) };
         self.backing.write_state(&index, &side)?;
         self.pending.obstacle = None;
@@ -90,8 +90,9 @@ impl<B: Backing> BlockStore<B> {
     pub(super) fn stage_state(&mut self, sync: Option<SyncRequest>, now: Timestamp) -> Result<Option<SyncRequest>> {
         debug_assert!(!self.ledger.is_syncing() && !self.is_applying());
         let Some((index, side)) = self.present_state()? else { return Ok(sync) };
+        let request = self.backing.stage_state(&index, &side, sync)?;
         self.maintenance.staged = Some((self.ledger.assigned(), now));
-        self.backing.stage_state(&index, &side, sync)
+        Ok(request)
     }
 
     /// Puts a state in its place that a sync was to write, if it has and nothing speaks against it since. Else it is due as before.
@@ -110,7 +111,6 @@ impl<B: Backing> BlockStore<B> {
     /// Notes that blocks look different from what the state says that is there, and from what is being written aside.
     pub(super) fn outdate_checkpoint(&mut self) {
         self.maintenance.checkpointed = None;
-        self.maintenance.staged = None;
         self.maintenance.rewriting = None;
         self.backing.drop_staged_state();
     }
@@ -136,4 +136,26 @@ impl<B: Backing> BlockStore<B> {
         self.maintenance.checkpointed_at = Some(now);
         Ok(true)
     }
+}
+
+/// Makes everything durable in a store that syncs its messages, and returns the write of that state if it has many subjects.
+/// Further messages and their syncs do not wait for that write.
+pub(super) fn stage_large_state<B: Backing>(store: &mut BlockStore<B>, now: Timestamp) -> Result<Option<SyncRequest>> {
+    let is_large = store.catalog.subjects().len() > store.config.window_len / WINDOW_LEN_PER_SUBJECT;
+    if !is_large || store.maintenance.checkpointed == Some(store.ledger.assigned()) {
+        return Ok(None);
+    }
+    store.sync_now()?;
+    // The limits may have removed messages after that sync.
+    store.sync_now()?;
+    write_positions(store)?;
+    let mut request = store.stage_state(None, now)?;
+    request.iter_mut().for_each(|request| request.is_aside = true);
+    Ok(request)
+}
+
+fn write_positions<B: Backing>(store: &mut BlockStore<B>) -> Result<()> {
+    let place = store.backing.location().map(|location| (location, store.config.name.as_str()));
+    let stamp = store.catalog.last().seq + 1;
+    store.side.sources.as_mut().map_or(Ok(()), |positions| positions.write_with_state(place, stamp))
 }

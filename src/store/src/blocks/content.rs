@@ -198,6 +198,11 @@ impl Content {
         self.slots_from(0)
     }
 
+    /// Those of them with a lower sequence.
+    pub(crate) fn slots_before(&self, seq: u64) -> impl DoubleEndedIterator<Item = Slot> + '_ {
+        self.offsets.get(..self.place_of(seq)).unwrap_or_default().iter().map(|offset| self.slot_at(*offset))
+    }
+
     fn slots_from(&self, start: usize) -> impl DoubleEndedIterator<Item = Slot> + ExactSizeIterator + '_ {
         self.offsets.get(start..).unwrap_or_default().iter().map(|offset| self.slot_at(*offset))
     }

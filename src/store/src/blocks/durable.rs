@@ -125,13 +125,21 @@ impl<B: Backing> BlockStore<B> {
     /// Starts a sync of a store that does not wait for the device otherwise, if its maintenance is about to: the caller runs it while
     /// the store goes on. It writes the state, too, if that is due or `wants_state`, else a block that is mostly dead. `None` if
     /// there is nothing of that kind, or if it has failed: the rest is for [`BlockStore::maintain`].
+    ///
+    /// A store that syncs its messages only has a large state written in this way.
     pub fn start_maintenance_sync(&mut self, now: Timestamp, wants_state: bool) -> Result<Option<SyncRequest>> {
-        let is_lazy = !B::IS_VOLATILE && !self.is_applying() && self.config.durability == Durability::Written;
         let has_failed = std::mem::take(&mut self.maintenance.has_failed_aside);
-        if !is_lazy || has_failed || self.ledger.is_syncing() || !(wants_state || self.is_maintenance_slow(now)) {
+        let is_busy = self.ledger.is_syncing() || self.maintenance.staged.is_some();
+        if B::IS_VOLATILE || self.is_applying() || has_failed || is_busy {
             return Ok(None);
         }
         let is_state_due = wants_state || self.is_checkpoint_due(now);
+        if self.config.durability == Durability::Synced {
+            return if is_state_due { super::checkpoint::stage_large_state(self, now) } else { Ok(None) };
+        }
+        if !wants_state && !self.is_maintenance_slow(now) {
+            return Ok(None);
+        }
         let rewriting = match is_state_due {
             true => None,
             false => self.prepare_sealing()?.map_or_else(|| self.prepare_rewriting(), |sealing| Ok(Some(sealing)))?,
@@ -157,13 +165,19 @@ impl<B: Backing> BlockStore<B> {
     /// A failed sync poisons the store: nothing after the last durable position can be vouched for, and trying again
     /// could succeed without the bytes being there.
     pub fn handle_synced(&mut self, outcome: SyncOutcome) -> Result<Position> {
+        if outcome.is_aside {
+            self.put_staged_state(outcome.is_staged == Some(true) && self.ledger.check_healthy().is_ok());
+            return Ok(self.ledger.durable());
+        }
         self.ledger.set_syncing(false);
         match outcome.result {
             Ok(()) => {
                 self.ledger.check_healthy()?;
                 self.settle(outcome.position)?;
-                self.put_staged_state(outcome.is_staged);
-                self.put_rewritten(outcome.is_staged);
+                if let Some(is_staged) = outcome.is_staged {
+                    self.put_staged_state(is_staged);
+                    self.put_rewritten(is_staged);
+                }
                 self.backing.rest();
                 Ok(self.ledger.durable())
             }

@@ -26,6 +26,7 @@ mod message_hold;
 mod purge;
 mod purge_room;
 mod reform;
+pub(crate) mod release_note;
 mod remove;
 mod repair;
 mod replica;
@@ -61,7 +62,7 @@ pub use backing::{Backing, NoBacking, SideFiles};
 pub(crate) use batches::remove_torn_batches;
 pub(crate) use block::Block;
 pub(crate) use catalog::Catalog;
-pub use catalog::{CacheState, CountSteps, MessageReader, STEP_LEN, Searched};
+pub use catalog::{CacheState, CountSteps, LastSteps, MessageReader, STEP_LEN, Searched, StoreMemory};
 pub(crate) use content::{Content, Parsed, side_counts};
 pub use damage::ScrubStep;
 pub use hold::Hold;
@@ -109,6 +110,8 @@ struct Maintenance {
     reform_from: Option<u64>,
     /// Whether compression was switched, so that it counts for blocks that were full before.
     reforms_compression: bool,
+    /// The [`release_note`] of a store in memory.
+    is_releasing: bool,
 }
 
 /// What has changed in memory, and is not yet done on disk.
@@ -383,6 +386,15 @@ fn remove_map(backing: &mut impl Backing, number: u64) {
     if let Some(mut files) = backing.maps() {
         files.remove(number);
     }
+}
+
+/// See [`StreamStore::memory`](crate::StreamStore::memory).
+#[inline]
+pub(crate) fn memory<B: Backing>(store: &BlockStore<B>) -> StoreMemory {
+    /// What the store and its stream keep beside a message in flight.
+    const IN_FLIGHT_LEN: u64 = 160;
+    let (msgs, bytes) = store.ledger.in_flight();
+    StoreMemory { unsynced_bytes: bytes + msgs * IN_FLIGHT_LEN, ..store.catalog.held_memory(B::IS_VOLATILE) }
 }
 
 /// See [`StreamStore::mark_rollup`](crate::StreamStore::mark_rollup).

@@ -441,7 +441,7 @@ impl<B: Backing> BlockStore<B> {
         self.enforce_totals()?;
         let Some(max) = self.config.limits.kept_per_subject() else { return Ok(()) };
         let mut over = Vec::new();
-        self.catalog.subjects().for_each(|subject, share| {
+        self.catalog.subjects().for_matching(&[], |subject, share| {
             if share.total > max {
                 over.push(subject.to_vec());
             }

@@ -246,10 +246,15 @@ impl<B: Backing> BlockStore<B> {
         // The high-water mark accounts for the blocks before the first message.
         let is_inner = |block: &&Block| self.catalog.first().seq < block.last.seq && !self.is_applying();
         if let Some(number) = self.catalog.blocks().get(index).filter(is_inner).map(|block| block.number) {
-            match self.backing.record_emptied(number) {
-                // Maintenance tries again. On a full disk, the room matters more than a false report.
-                Err(error) if !error.is_disk_full() => return Ok(false),
-                Ok(()) | Err(_) => {}
+            // On a full disk, the room matters more than a false report.
+            let failure = self.backing.record_emptied(number).err().filter(|error| !error.is_disk_full());
+            let failure = failure.map(|error| error.to_string());
+            if self.lost.stamp_failure != failure {
+                self.lost.stamp_failure = failure;
+            }
+            if self.lost.stamp_failure.is_some() {
+                // Maintenance tries again.
+                return Ok(false);
             }
         }
         self.retire_block(index);

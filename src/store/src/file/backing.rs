@@ -634,7 +634,7 @@ impl Backing for FileBacking {
     ) -> Result<Option<SyncRequest>> {
         self.make_current()?;
         self.cut_filling()?;
-        self.stage(index, side, sync).map(Some)
+        Ok(Some(self.stage(index, side, sync)))
     }
 
     fn put_staged_state(&mut self) -> Result<bool> {

@@ -36,7 +36,7 @@ impl MapFiles<'_> {
         self.0.stream_key.as_deref()
     }
 
-    fn unwritten(&self, number: u64) -> Option<&Vec<u8>> {
+    pub(crate) fn unwritten(&self, number: u64) -> Option<&Vec<u8>> {
         self.0.unwritten_maps.as_ref()?.0.get(&number)
     }
 

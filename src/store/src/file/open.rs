@@ -129,7 +129,13 @@ fn recover(mut backing: FileBacking, config: StoreConfig, numbers: Vec<u64>) -> 
 fn exceeds(index: &Index, limits: &Limits) -> bool {
     limits.msgs_max.is_some_and(|max| index.msgs > max)
         || limits.bytes_max.is_some_and(|max| index.bytes > max)
-        || limits.msgs_per_subject_max.is_some_and(|max| index.subjects.iter().any(|subject| subject.total > max))
+        || limits.msgs_per_subject_max.is_some_and(|max| highest_total(index) > max)
+}
+
+fn highest_total(index: &Index) -> u64 {
+    let mut highest = 0;
+    index.subjects.for_each(|subject| highest = subject.total.max(highest));
+    highest
 }
 
 /// Creates the store, reports the losses, and keeps their sequences used.

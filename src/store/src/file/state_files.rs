@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use store_format::block_stamps::{self, BlockStamp};
-use store_format::checksum::{CHECKSUM_LEN, Checksum, Hasher};
+use store_format::checksum::Hasher;
 use store_format::index::Index;
 use store_format::sources::Sources;
 use store_scan::files::FILE_LEN_MAX;
@@ -20,9 +20,7 @@ use crate::sync_request::{SyncRequest, staging_path};
 #[derive(Debug)]
 pub(super) struct StateFiles {
     /// In the order in which they get their places, the index last; those without bytes are not to be there.
-    files: Vec<(PathBuf, Option<Vec<u8>>)>,
-    /// The last bytes of the index.
-    checksum: Checksum,
+    files: Vec<(PathBuf, Option<Staged>)>,
     /// The stamps of the blocks. Without them, the modification times of the files are used.
     stamps: Option<Vec<BlockStamp>>,
     /// The bytes of `sources.db`, to be copied.
@@ -44,31 +42,37 @@ impl FileBacking {
         }
     }
 
-    fn state_files(&self, index: &Index, side: &SideFiles) -> Result<StateFiles> {
+    fn state_files(&self, index: &Index, side: &SideFiles) -> StateFiles {
         let SideFiles { expiries, schedules, sources } = side;
         let mut files = Vec::new();
-        files.extend(expiries.as_ref().map(|expiries| (self.msgs_dir().join(EXPIRIES), Some(expiries.encode()))));
-        files.extend(schedules.as_ref().map(|schedules| (self.msgs_dir().join(SCHEDULES), Some(schedules.encode()))));
+        files.extend(
+            expiries.as_ref().map(|expiries| (self.msgs_dir().join(EXPIRIES), Some(Staged::File(expiries.encode())))),
+        );
+        files.extend(
+            schedules
+                .as_ref()
+                .map(|schedules| (self.msgs_dir().join(SCHEDULES), Some(Staged::File(schedules.encode())))),
+        );
         let written = sources.as_ref().filter(|sources| !sources.entries.is_empty()).map(Sources::encode);
-        files.extend(sources.as_ref().map(|_| (self.location.dir.join(SOURCES), written.clone())));
-        let bytes = index.encode(&Hasher::named(self.stream()), self.stream_key.as_deref());
-        let bytes = bytes.map_err(|source| Error::Format { file: INDEX.to_owned(), source })?;
-        let checksum = bytes.last_chunk::<CHECKSUM_LEN>().copied().unwrap_or_default();
-        files.push((self.msgs_dir().join(INDEX), Some(bytes)));
+        files.extend(sources.as_ref().map(|_| (self.location.dir.join(SOURCES), written.clone().map(Staged::File))));
+        let key = self.stream_key.as_deref().cloned();
+        let content = Staged::Index { index: Box::new(index.clone()), stream: self.stream().to_owned(), key };
+        files.push((self.msgs_dir().join(INDEX), Some(content)));
         let stamps =
             index.blocks.iter().map(|block| self.files().block_stamp(block.number)).collect::<disk::Result<_>>().ok();
-        Ok(StateFiles { files, checksum, stamps, sources: written })
+        StateFiles { files, stamps, sources: written }
     }
 
     /// Writes the state; durable on return.
     pub(super) fn put_state(&mut self, index: &Index, side: &SideFiles) -> Result<()> {
         self.staged = None;
         self.record_state_end(index);
-        let state = self.state_files(index, side)?;
-        for (path, bytes) in &state.files {
-            match bytes {
-                Some(bytes) => self.disk().replace(path, bytes)?,
-                None => _ = self.remove_if_there(path)?,
+        let mut state = self.state_files(index, side);
+        for (path, content) in state.files.drain(..) {
+            let bytes = content.map(Staged::into_file).transpose();
+            match bytes.map_err(|source| Error::Format { file: INDEX.to_owned(), source })? {
+                Some(bytes) => self.disk().replace(&path, &bytes)?,
+                None => _ = self.remove_if_there(&path)?,
             }
         }
         self.record_stamps(&state);
@@ -76,25 +80,28 @@ impl FileBacking {
     }
 
     /// Lets a sync write the state aside once it has synced the blocks that the state describes.
-    pub(super) fn stage(&mut self, index: &Index, side: &SideFiles, sync: Option<SyncRequest>) -> Result<SyncRequest> {
+    pub(super) fn stage(&mut self, index: &Index, side: &SideFiles, sync: Option<SyncRequest>) -> SyncRequest {
         // The state that is there counts, too, until this one has its place.
         let empty = self.empty_in_state;
         self.record_state_end(index);
         self.empty_in_state = self.empty_in_state.or(empty);
-        let mut state = self.state_files(index, side)?;
+        let mut state = self.state_files(index, side);
         // Afterwards it only matters which files there are.
-        let taken = |(path, bytes): &mut (PathBuf, Option<Vec<u8>>)| {
-            bytes.as_mut().map(|bytes| (path.clone(), Staged::File(std::mem::take(bytes))))
+        let taken = |(path, content): &mut (PathBuf, Option<Staged>)| {
+            content.as_mut().map(|content| (path.clone(), std::mem::replace(content, Staged::File(Vec::new()))))
         };
         let files = state.files.iter_mut().filter_map(taken).collect();
         self.staged = Some(Box::new(state));
-        Ok(sync.unwrap_or_else(|| self.nothing_to_sync()).staging(files))
+        sync.unwrap_or_else(|| self.nothing_to_sync()).staging(files)
     }
 
     /// Gives the files their places, without a sync: a crash leaves the state before or this one, and both are good.
     /// Returns false if no state is staged, or a later change has discarded it.
     pub(super) fn put_staged(&mut self) -> Result<bool> {
-        let Some(state) = self.staged.take().map(|state| *state) else { return Ok(false) };
+        let Some(state) = self.staged.take().map(|state| *state) else {
+            // It may have the subject of a message that was erased meanwhile.
+            return self.remove_if_there(&staging_path(&self.msgs_dir().join(INDEX))).map(|_| false);
+        };
         for (path, bytes) in &state.files {
             match bytes {
                 Some(_) => self.disk().rename(&staging_path(path), path)?,
@@ -107,10 +114,11 @@ impl FileBacking {
     }
 
     fn record_stamps(&self, state: &StateFiles) {
+        let Some(checksum) = self.files().index_checksum() else { return };
         // Without them the next start reads more.
-        let _ = state.stamps.as_ref().map(|stamps| self.evidence.write_stamps(self.disk(), state.checksum, stamps));
+        let _ = state.stamps.as_ref().map(|stamps| self.evidence.write_stamps(self.disk(), checksum, stamps));
         // Without a copy damage goes unnoticed.
-        let keep = |file: &Vec<u8>| keep(self.disk(), &self.location.dir, self.stream(), state.checksum, file);
+        let keep = |file: &Vec<u8>| keep(self.disk(), &self.location.dir, self.stream(), checksum, file);
         let _ = state.sources.as_ref().map(keep);
     }
 }

@@ -273,3 +273,66 @@ fn a_block_that_went_with_its_tombstones_after_the_last_state_is_not_lost() {
     site.reopen();
     assert_eq!(Vec::from_iter(site.store.lost().seqs.ranges()), [(21, 30)], "only the block that another has removed");
 }
+
+#[test]
+fn a_busy_stream_ends_its_blocks_early_instead_of_exceeding_the_budget() {
+    static BUDGET: CacheBudget = CacheBudget::new(BLOCK_LEN / 4);
+    let mut site = Site::new(StoreConfig { cache_budget: &BUDGET, ..config() }, false);
+    for _ in 0..100 {
+        site.fill(20, 1000, |_| "s".into());
+        assert!(site.store.catalog().tail().unwrap().1.bytes().len() <= BLOCK_LEN / 4);
+    }
+    site.restart();
+    assert_eq!(site.on("s").len(), 2000);
+}
+
+#[test]
+fn a_large_state_is_written_as_it_was_while_later_messages_are_synced() {
+    let mut site = Site::new(config(), false);
+    site.fill(2000, 10, |seq| format!("s.{seq}"));
+    let write = site.store.start_maintenance_sync(site.now, true).unwrap().unwrap();
+    site.store.remove(7, Removal::Tombstone).unwrap();
+    site.fill(100, 10, |seq| format!("s.{}", seq - 50));
+    assert_eq!(site.store.durable(), site.store.assigned());
+    site.store.handle_synced(write.run()).unwrap();
+    let subjects = site.store.backing().read_index().unwrap().subjects.to_vec();
+    assert!(subjects.len() == 2000 && subjects.iter().all(|it| it.total == 1));
+    site.disk = site.disk.after_crash(CrashOutcome::Kept);
+    site.reopen();
+    assert_eq!((site.store.state().subjects, site.on("s.7"), site.on("s.2000")), (2049, vec![], vec![2000, 2050]));
+}
+
+#[test]
+fn last_messages_are_found_in_steps_that_read_each_block_once_and_follow_removals() {
+    let mut site = Site::new(config(), false);
+    site.fill(60_000, 10, |seq| format!("s.{}", seq % 5000 + seq / 20_000 * 5000));
+    let mut expected = site.store.multi_last(&[], 59_999, usize::MAX).unwrap();
+    site.restart();
+    let mut steps = crate::LastSteps::new(Vec::new(), 59_999);
+    let mut has_more = true;
+    let mut total = 0;
+    let mut is_removed = false;
+    while has_more {
+        let cost = site.cost(|site| has_more = site.store.find_lasts(&mut steps, usize::MAX).unwrap());
+        assert!(cost < 2 * BLOCK_LEN as u64, "{cost}");
+        total += cost;
+        // Its last two messages are in the part of the block that is done, and two earlier ones are not.
+        if !is_removed && site.store.newest_on(b"s.4999") == Some(19_999) && site.store.newest_on(b"s.999").is_some() {
+            site.store.remove(19_999, Removal::Tombstone).unwrap();
+            is_removed = true;
+        }
+    }
+    expected.retain(|seq| *seq != 19_999);
+    expected.insert(0, 14_999);
+    assert!(Vec::from_iter(steps.found) == expected);
+    assert!(total < 3 * site.store.state().bytes, "{total}");
+}
+
+#[test]
+fn the_note_of_a_release_survives_a_power_cut() {
+    let mut site = Site::new(config(), false);
+    assert!(!site.store.is_releasing() && site.store.set_releasing(true));
+    site.disk = site.disk.after_crash(CrashOutcome::Lost);
+    site.reopen();
+    assert!(site.store.is_releasing() && site.store.set_releasing(false) && !site.store.is_releasing());
+}

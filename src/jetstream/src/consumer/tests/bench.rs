@@ -404,7 +404,7 @@ fn open(
     let parts = ConsumerParts { config, created, store };
     let upstream = &mut upstream(stream, retention, &mut released);
     let consumer =
-        Consumer::new(parts, upstream, &mut context(now, &mut outputs, rng, ears)).expect("stores that work");
+        Consumer::new(parts, None, upstream, &mut context(now, &mut outputs, rng, ears)).expect("stores that work");
     stream.commit();
     consumer
 }

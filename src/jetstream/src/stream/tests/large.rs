@@ -148,7 +148,35 @@ fn purges_in_every_turn_do_not_keep_a_consumer_from_its_count() {
 }
 
 #[test]
-fn a_consumer_of_a_long_interest_stream_is_deleted_in_steps_after_its_messages() {
+fn the_messages_of_a_deleted_consumer_go_afterwards_also_if_the_stream_is_opened_again() {
+    let test = || {
+        let mut bench = shops(RetentionPolicy::Interest);
+        if let Some(leader) = bench.stream.store_as_mut::<jetstream_replica::LeaderStore>() {
+            leader.set_level(level::Level::FOURTH);
+        }
+        let delete = |name, stream: &mut Stream, context: &mut StreamContext<'_>| {
+            assert!(!stream.prepare_consumer_deletion(name, context) && stream.delete_consumer(name, context).unwrap());
+        };
+        turn(&mut bench, |stream, context| delete("3", stream, context));
+        assert_eq!((bench.stream.state(false).messages, bench.stream.consumer_counts().all), (MESSAGES, SHOPS));
+        bench.stream.consumers.long_work = None;
+        crate::resume_releasing(&mut bench.stream);
+        for number in 0..8 {
+            bench.now.mono = bench.now.mono + crate::STEP_PAUSE;
+            turn(&mut bench, |stream, context| _ = stream.handle_timer(context).unwrap());
+            if number == 0 {
+                turn(&mut bench, |stream, context| delete("4", stream, context));
+            }
+        }
+        assert_eq!(bench.stream.state(false).messages, MESSAGES - 2 * MESSAGES / SHOPS);
+        assert!(!crate::is_releasing(&bench.stream) && !bench.stream.store.is_releasing());
+    };
+    test();
+    as_leader(test);
+}
+
+#[test]
+fn below_level_four_a_consumer_of_a_long_interest_stream_is_deleted_after_its_messages() {
     let test = || {
         let mut bench = shops(RetentionPolicy::Interest);
         turn(&mut bench, |stream, context| assert!(stream.prepare_consumer_deletion("3", context)));
@@ -159,7 +187,6 @@ fn a_consumer_of_a_long_interest_stream_is_deleted_in_steps_after_its_messages()
         turn(&mut bench, |stream, context| assert_eq!(stream.handle_timer(context).expect("memory"), ["3"]));
         assert_eq!((bench.stream.state(false).messages, bench.stream.consumer_counts().all), (left, SHOPS));
     };
-    test();
     as_leader(test);
 }
 

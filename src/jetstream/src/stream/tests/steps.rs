@@ -294,3 +294,58 @@ fn a_fetch_with_a_few_matches_in_each_block_takes_steps() {
     }
     assert_eq!(bench.stream.consumer("C").expect("it exists").store_state().pending.len(), 30);
 }
+
+#[test]
+fn a_watcher_of_many_subjects_starts_in_steps_and_counts_what_changes_meanwhile() {
+    let mut bench = Bench::new(|config| config.max_msgs_per_subject = 2);
+    turn(&mut bench, |stream, context| (0..20_000).for_each(|at| publish(stream, &format!("s.{at}"), b"", context)));
+    let config = ConsumerConfig {
+        name: "W".to_owned(),
+        filter_subject: "s.*".to_owned(),
+        deliver_policy: jetstream_api::DeliverPolicy::LastPerSubject,
+        ..ConsumerConfig::default()
+    };
+    let mut ahead = CountAhead::new(Counted::Configured(&config));
+    assert!(ahead.step(&mut bench.stream));
+    turn(&mut bench, |stream, context| (0..2).for_each(|_| publish(stream, "s.0", b"", context)));
+    assert!(!ahead.step(&mut bench.stream));
+    let store = Box::new(store::MemoryConsumerStore::new(crate::consumer_store_config(&config, Durability::Synced)));
+    let parts = crate::ConsumerParts { created: bench.now.wall, config, store };
+    turn(&mut bench, |stream, context| {
+        stream.add_consumer(parts, context).unwrap();
+        let info = stream.with_consumer("W", context, |it, upstream, context| it.info(upstream, context)).unwrap();
+        assert_eq!((info.num_pending, info.delivered.stream_seq), (20_001, 1));
+    });
+}
+
+#[test]
+fn a_get_of_many_cold_keys_reads_in_steps_and_misses_none_that_is_replaced_meanwhile() {
+    let disk = SimDisk::new(1);
+    let open = |config| -> Box<dyn store::StreamStore> {
+        let location = StoreLocation::plain(Arc::new(disk.clone()), Path::new("/data/jetstream/A/streams/S"));
+        let config = StoreConfig { block_len: 1 << 20, durability: Durability::Written, ..config };
+        Box::new(FileStore::open(location, config, Timestamp::EPOCH).expect("it opens"))
+    };
+    let bucket = |config: &mut StreamConfig| {
+        config.allow_direct = true;
+        config.max_msgs_per_subject = 1;
+    };
+    let mut bench = Bench::on(bucket, open);
+    turn(&mut bench, |stream, context| {
+        (0..600).for_each(|at| publish(stream, &format!("s.{}.{at}", at % 4), &[0; 5000], context))
+    });
+    bench.stream.store.drop_caches();
+    let (subject, payload) = (b"$JS.API.DIRECT.GET.S", br#"{"multi_last":["s.0.*"]}"#);
+    let get = Input { kind: InputKind::DirectGet, subject, reply: b"reader", headers: b"", payload };
+    let (_, mut sent) = turn(&mut bench, |stream, context| stream.handle(&get, context));
+    assert_eq!(sent, []);
+    turn(&mut bench, |stream, context| publish(stream, "s.0.596", b"", context));
+    while sent.is_empty() {
+        assert_eq!(bench.stream.next_deadline(bench.now).map(|(_, why)| why), Some("direct get"));
+        bench.now.mono = bench.now.mono + STEP_PAUSE;
+        let before = disk.bytes_read();
+        (_, sent) = turn(&mut bench, |stream, context| _ = stream.handle_timer(context).unwrap());
+        assert!(disk.bytes_read() - before < 40 * 5000);
+    }
+    assert_eq!(sent.len(), 150 + 1);
+}

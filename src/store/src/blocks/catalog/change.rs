@@ -39,6 +39,9 @@ impl Catalog {
             full.used_at = self.cache.uses;
             full.content.iter_mut().filter(|_| is_volatile).for_each(Content::shrink);
         }
+        if is_volatile {
+            self.count_overhead();
+        }
         self.blocks.push_back(Block::with_content(number, self.last, content));
     }
 

@@ -16,6 +16,8 @@ use crate::cache_budget::{CacheBudget, CacheShare};
 const SWEEP_INTERVAL: Duration = Duration::from_secs(5);
 /// A quiet stream keeps so many windows of its last block. Dropping them takes a read of that block, for its map.
 const QUIET_WINDOWS_MAX: usize = 8;
+/// However many streams share the budget, each keeps so many windows of its last block.
+const APPENDED_WINDOWS_MIN: usize = 3;
 /// The least that can be read is this part of a window.
 const SPANS_PER_WINDOW: usize = 32;
 
@@ -26,6 +28,17 @@ pub struct CacheState {
     pub read_len: u64,
     /// When maintenance could free memory.
     pub sweep_at: Option<Timestamp>,
+}
+
+/// Estimates of what a store holds in memory and cannot evict.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct StoreMemory {
+    /// The blocks of a store in memory, including the records of removed messages.
+    pub message_bytes: u64,
+    /// What it knows of subjects and blocks.
+    pub index_bytes: u64,
+    /// Messages that wait for a sync or a quorum.
+    pub unsynced_bytes: u64,
 }
 
 /// The state at the last sweep.
@@ -43,6 +56,8 @@ pub(super) struct CacheMemory {
     /// The bytes of windows, maps and full blocks, as of the last eviction and the reads since.
     pub(super) len: usize,
     pub(super) read_len: u64,
+    /// In memory: what the blocks took beyond their live messages at the last count.
+    overhead_len: u64,
     share: CacheShare,
     /// Exists while a later sweep could drop something.
     sweep: Option<Box<Sweep>>,
@@ -50,7 +65,7 @@ pub(super) struct CacheMemory {
 
 impl CacheMemory {
     pub(super) fn new(budget: &'static CacheBudget) -> Box<Self> {
-        Box::new(Self { len: 0, read_len: 0, share: CacheShare::new(budget), sweep: None })
+        Box::new(Self { len: 0, read_len: 0, overhead_len: 0, share: CacheShare::new(budget), sweep: None })
     }
 }
 
@@ -59,6 +74,19 @@ impl Catalog {
     pub(crate) fn cache_state(&self) -> CacheState {
         let sweep_at = self.memory.sweep.as_ref().map(|sweep| sweep.at + SWEEP_INTERVAL);
         CacheState { read_len: self.memory.read_len, sweep_at }
+    }
+
+    #[inline]
+    pub(crate) fn held_memory(&self, is_volatile: bool) -> StoreMemory {
+        // Blocks that are mostly dead are rewritten, so more than this is only a count from before a purge.
+        let message_bytes = if is_volatile { self.bytes + self.memory.overhead_len.min(2 * self.bytes) } else { 0 };
+        let index_bytes = (self.subjects.memory_len() + self.blocks.capacity() * size_of::<Block>()) as u64;
+        StoreMemory { message_bytes, index_bytes, unsynced_bytes: 0 }
+    }
+
+    pub(super) fn count_overhead(&mut self) {
+        let contents = self.blocks.iter().filter_map(|block| block.content.as_ref());
+        self.memory.overhead_len = contents.map(|it| it.memory_len() as u64).sum::<u64>().saturating_sub(self.bytes);
     }
 
     /// The bytes of the last block that are in memory for appends.
@@ -72,6 +100,27 @@ impl<B: Backing> MessageReader<'_, B> {
     pub(super) fn cache_len_max(&self) -> usize {
         let share = self.catalog.memory.share.len_max();
         self.config.cache_len_max.min(share.saturating_sub(self.catalog.appended_len()).max(share / 2))
+    }
+
+    fn appended_len_max(&self) -> usize {
+        self.catalog.memory.share.len_max().max(APPENDED_WINDOWS_MIN * self.config.window_len)
+    }
+
+    /// Whether the last block should end before `len` more bytes, although it is not full.
+    ///
+    /// A busy stream always has messages in flight, so its last block stays in memory. A hundred such streams would take 800 MiB.
+    #[inline]
+    pub(crate) fn is_tail_over_budget(&mut self, len: usize) -> bool {
+        let used = self.catalog.appended_len();
+        // The shared count is written about once for each window.
+        if B::IS_VOLATILE || (used ^ (used + len)) < self.config.window_len {
+            return false;
+        }
+        self.report_share();
+        // A gap that has no record must be within a block.
+        let last = self.catalog.tail().and_then(|(_, content)| content.slots().next_back());
+        used + len + self.config.window_len > self.appended_len_max()
+            && last.is_some_and(|slot| slot.seq == self.catalog.last.seq)
     }
 
     /// Counts a window or a part of a map that has entered the cache.
@@ -153,6 +202,11 @@ impl<B: Backing> MessageReader<'_, B> {
         if let Some((content, mut files)) = content.zip(self.backing.maps()) {
             let span_len = self.config.window_len / SPANS_PER_WINDOW;
             block.is_mapped = files.renew(block.number, content.bytes(), |key| content.encode_map(span_len, key));
+            let unmapped = files.unwritten(block.number).map(|_| block.number);
+            // Any change allocates the record of losses.
+            if self.lost.unmapped_block != unmapped {
+                self.lost.unmapped_block = unmapped;
+            }
         }
     }
 
@@ -168,17 +222,19 @@ impl<B: Backing> MessageReader<'_, B> {
         // A stream that was not read while the block filled up needs no cache.
         let is_read = std::mem::take(&mut cache.is_read);
         let buffer = self.evict(if is_read { self.cache_len_max() } else { 0 }, 0);
+        let len_max = self.config.block_len.min(self.appended_len_max());
         let mut blocks = self.catalog.blocks.iter_mut().rev();
         if let (Some(Block { content: Some(content), .. }), Some(full)) = (blocks.next(), blocks.next()) {
             // It gets as long as the last one, so it need not grow step by step.
-            content.take_buffer(buffer.unwrap_or_default(), full.raw_len.unwrap_or(0).min(self.config.block_len));
+            let len = full.raw_len.unwrap_or(0).min(len_max);
+            content.take_buffer(buffer.filter(|it| it.capacity() / 2 <= len).unwrap_or_default(), len);
         }
     }
 
     /// Drops what is above this store's share, and from time to time what was not used.
     pub(crate) fn sweep(&mut self, now: Timestamp) {
         if B::IS_VOLATILE {
-            return;
+            return self.catalog.count_overhead();
         }
         let quiet_len = QUIET_WINDOWS_MAX * self.config.window_len;
         let tail = self.catalog.blocks.back().map_or((0, 0), |block| (block.number, block.raw_len.unwrap_or(0)));
@@ -186,7 +242,7 @@ impl<B: Backing> MessageReader<'_, B> {
         let is_quiet = due.as_ref().is_some_and(|last| tail < (last.tail.0, last.tail.1 + quiet_len));
         self.catalog.cache.uses += 1;
         self.evict(self.cache_len_max(), due.map_or(0, |last| last.uses));
-        let kept_len = if is_quiet { quiet_len } else { quiet_len.max(self.catalog.memory.share.len_max()) };
+        let kept_len = self.appended_len_max().min(if is_quiet { quiet_len } else { usize::MAX });
         // A buffer that was taken over from a full block is resident, however little of it is used.
         if self.catalog.appended_len() > kept_len {
             self.unload_tail();

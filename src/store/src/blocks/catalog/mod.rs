@@ -8,6 +8,7 @@ mod change;
 mod count;
 mod eviction;
 mod filter_counts;
+mod lasts;
 mod mapped;
 mod query;
 mod reader;
@@ -17,7 +18,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use clock::Timestamp;
 use store_format::checksum::{CHECKSUM_LEN, Checksum, Hasher};
-use store_format::index::{Index, IndexSubject};
+use store_format::index::{Index, IndexSubjects};
 use store_format::record::{Record, RecordKind};
 use store_scan::block_scan::Edge;
 use store_scan::filter::Filter;
@@ -29,7 +30,8 @@ use crate::per_subject::SubjectIndex;
 use crate::state::StreamState;
 
 pub use count::CountSteps;
-pub use eviction::CacheState;
+pub use eviction::{CacheState, StoreMemory};
+pub use lasts::LastSteps;
 pub use reader::MessageReader;
 pub(super) use steps::tombstones_len;
 pub use steps::{STEP_LEN, Searched};
@@ -297,17 +299,8 @@ impl Catalog {
         (self.subjects.len() - only_hidden) as u64
     }
 
-    /// The catalog as `index.db` and snapshots record it.
+    /// The catalog as `index.db` and snapshots record it. The subjects are shared until they change.
     pub(crate) fn to_index(&self, state: &StreamState) -> Index {
-        let mut subjects = Vec::with_capacity(self.subjects.len());
-        self.subjects.for_each(|subject, share| {
-            subjects.push(IndexSubject {
-                subject: subject.to_vec(),
-                total: share.total,
-                first_block: share.first_block(),
-                last_block: share.last_block(),
-            });
-        });
         Index {
             msgs: state.msgs,
             bytes: state.bytes,
@@ -315,7 +308,7 @@ impl Catalog {
             first_time: state.first_time,
             last_seq: self.last.seq,
             last_time: self.last.time,
-            subjects,
+            subjects: IndexSubjects::new(self.subjects.clone()),
             blocks: self.blocks.iter().map(|block| block.to_index()).collect(),
             last_block: self.blocks.back().map_or(0, |block| block.number),
             last_checksum: self.last_checksum(),

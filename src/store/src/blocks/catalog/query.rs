@@ -4,10 +4,10 @@ use clock::Timestamp;
 use store_format::record::Record;
 use store_scan::filter::Filter;
 
+use super::MessageReader;
 use super::mapped::Wanted;
-use super::{Catalog, MessageReader};
 use crate::blocks::{Backing, Block};
-use crate::error::{Error, Result};
+use crate::error::Result;
 use crate::message::StoredMessage;
 use crate::per_subject::SubjectShare;
 use crate::state::SubjectState;
@@ -82,66 +82,6 @@ impl<B: Backing> MessageReader<'_, B> {
             Some(subject) => self.last_on(subject),
             None => self.previous_match(std::slice::from_ref(filter), u64::MAX),
         }
-    }
-
-    /// The last durable message on a subject.
-    pub(super) fn last_on(&mut self, subject: &[u8]) -> Result<Option<u64>> {
-        let Some(share) = self.catalog.subjects.get(subject) else { return Ok(None) };
-        if share.last_seq != 0 && share.last_seq <= self.catalog.visible_last(self.ledger) {
-            return Ok(Some(share.last_seq));
-        }
-        let Some(seq) = self.previous_match(&[Filter::literally(subject)], u64::MAX)? else { return Ok(None) };
-        if self.ledger.first_in_flight().is_none()
-            && let Some(index) = self.catalog.block_index(seq)
-            && let Some(block) = self.catalog.blocks.get_mut(index)
-        {
-            self.catalog.subjects.set_last(subject, seq, block.number);
-            // So many searches have cost as much as a read of the whole block.
-            block.last_searches = block.last_searches.saturating_add(1);
-            if !block.are_lasts_known && (block.content.is_some() || block.last_searches == u8::MAX) {
-                self.ensure_indexed(index)?;
-                self.learn_lasts(index);
-            }
-        }
-        Ok(Some(seq))
-    }
-
-    /// Notes the last message of each subject that ends in a block, now that the block is in memory: after a start from
-    /// the written state every block would be read for nearly every subject otherwise.
-    fn learn_lasts(&mut self, index: usize) {
-        let Catalog { blocks, subjects, .. } = &mut *self.catalog;
-        let Some(block) = blocks.get_mut(index) else { return };
-        let Some(content) = &block.content else { return };
-        for (subject, _, last_seq, _) in content.edges(&[], u64::MAX) {
-            subjects.learn_last(subject, last_seq, block.number);
-        }
-        block.are_lasts_known = true;
-    }
-
-    /// The last message up to `to` of every subject that the filters stand for, ascending by sequence.
-    ///
-    /// # Errors
-    /// [`Error::TooManyResults`] if there are more than `results_max`; the disk fails.
-    pub fn multi_last(&mut self, filters: &[Filter], to: u64, results_max: usize) -> Result<Vec<u64>> {
-        let mut found = Vec::new();
-        for subject in self.subjects_matching(filters) {
-            let seq = match self.last_on(&subject)? {
-                Some(seq) if seq > to => self.previous_match(&[Filter::literally(&subject)], to)?,
-                other => other,
-            };
-            found.extend(seq);
-            if found.len() > results_max {
-                return Err(Error::TooManyResults { results_max });
-            }
-        }
-        found.sort_unstable();
-        Ok(found)
-    }
-
-    fn subjects_matching(&self, filters: &[Filter]) -> Vec<Vec<u8>> {
-        let mut subjects = Vec::new();
-        self.catalog.subjects.for_matching(filters, |subject, _| subjects.push(subject.to_vec()));
-        subjects
     }
 
     pub(crate) fn next_match(&mut self, filters: &[Filter], from: u64) -> Result<Option<u64>> {

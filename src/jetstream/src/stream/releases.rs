@@ -1,0 +1,135 @@
+//! [`Releases`]: removes messages that no consumer needs, and that no acknowledgement will release, in steps.
+//!
+//! After the deletion of a consumer, a *pass* checks every message. The store notes that before the consumer goes, and until the
+//! last removal is durable, so a start or a new leader repeats an unfinished pass. A consumer that is created meanwhile gets the
+//! messages that the pass has not reached, as with nats-server.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use clock::Moment;
+use store::Position;
+
+use super::Stream;
+use crate::step_pace::STEP_PAUSE;
+
+/// How many messages are checked in one step. Each KiB counts as another message.
+pub(super) const RELEASE_STEP: u64 = 2048;
+
+/// The pause after the store has failed to read or write. It reports why.
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
+
+#[derive(Debug, Default)]
+pub(super) struct Releases {
+    /// Acknowledged messages that could not be read.
+    pub(super) unread: BTreeSet<u64>,
+    /// The removals of the last step.
+    pub(super) last_step: Position,
+    /// Where the pass continues.
+    from: Option<u64>,
+    /// Its last sequence, or publishers could keep it from ending.
+    to: Option<u64>,
+    /// Whether another pass follows. If each deletion began this one again, it might never reach the end.
+    repeats: bool,
+    is_noted: bool,
+    next_at: Moment,
+}
+
+impl Releases {
+    pub(super) fn deadline(&self) -> Option<Moment> {
+        (self.is_noted || self.from.is_some() || !self.unread.is_empty()).then_some(self.next_at)
+    }
+
+    pub(super) fn begin_pass(&mut self, to: u64) {
+        self.repeats = self.from.is_some_and(|from| from > 1);
+        if !self.repeats {
+            self.from = Some(1);
+            self.to = Some(to);
+        }
+    }
+
+    /// Has all messages from this one on checked later, because it could not be read.
+    pub(super) fn continue_at(&mut self, seq: u64) {
+        self.from = Some(self.from.map_or(seq, |from| from.min(seq)));
+        self.to = None;
+    }
+}
+
+/// Whether the messages of a deleted consumer are still being removed.
+pub fn is_releasing(stream: &Stream) -> bool {
+    stream.consumers.long_work.as_ref().is_some_and(|work| work.releases.is_noted)
+}
+
+/// Repeats a pass that a stop or a change of the leader has interrupted. The stream must have all its consumers.
+pub fn resume_releasing(stream: &mut Stream) {
+    if stream.consumers.decide_by_interest(&stream.config) && stream.store.is_releasing() {
+        let releases = stream.consumers.releases();
+        releases.is_noted = true;
+        releases.begin_pass(stream.last.seq);
+    }
+}
+
+/// Whether a pass takes more than a step.
+pub(super) fn is_long(stream: &Stream) -> bool {
+    let state = || stream.store.state();
+    stream.consumers.decide_by_interest(&stream.config) && state().msgs + state().bytes / 4096 > RELEASE_STEP
+}
+
+/// Has the store note a long pass. Returns whether it has.
+pub(super) fn note(stream: &mut Stream) -> bool {
+    let is_noted = is_long(stream) && (is_releasing(stream) || stream.store.set_releasing(true));
+    if is_noted {
+        stream.consumers.releases().is_noted = true;
+    }
+    is_noted
+}
+
+/// [`Stream::handle_removed`] is due afterwards.
+pub(super) fn take_step(stream: &mut Stream, now: Moment) {
+    let last_step = stream.consumers.releases().last_step;
+    let mut has_failed = !release_unread(stream) || stream.store.obstacle().or(stream.store.failure()).is_some();
+    // Otherwise the steps would fill the log or the buffer, and messages would wait for all of them.
+    if stream.is_durable(last_step) {
+        has_failed |= !continue_pass(stream);
+    }
+    stream.consumers.releases().next_at = now + if has_failed { RETRY_PAUSE } else { STEP_PAUSE };
+}
+
+/// Returns false if a message still cannot be read.
+fn release_unread(stream: &mut Stream) -> bool {
+    for _ in 0..RELEASE_STEP {
+        let Some(seq) = stream.consumers.releases().unread.pop_first() else { break };
+        stream.release(seq);
+        if stream.consumers.releases().unread.contains(&seq) {
+            return false;
+        }
+    }
+    true
+}
+
+/// Returns false if a message cannot be read.
+fn continue_pass(stream: &mut Stream) -> bool {
+    let releases = stream.consumers.releases();
+    let Some(from) = releases.from.take() else {
+        if releases.repeats {
+            releases.begin_pass(stream.last.seq);
+        } else if std::mem::take(&mut releases.is_noted) {
+            // A note that stays only costs another pass after the next start.
+            stream.store.set_releasing(false);
+        }
+        return true;
+    };
+    let before = stream.store.assigned();
+    let (next_seq, has_more) = stream.release_unneeded(from, RELEASE_STEP);
+    stream.rounds.has_stepped |= has_more;
+    let releases = stream.consumers.releases();
+    if stream.store.assigned() != before {
+        stream.removed = stream.store.assigned();
+        releases.last_step = stream.removed;
+    }
+    let has_read = releases.from.is_none();
+    if has_more && releases.to.is_none_or(|to| next_seq <= to) {
+        releases.from = Some(next_seq);
+    }
+    has_read
+}
