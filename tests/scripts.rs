@@ -84,6 +84,11 @@ fn long_requests_have_the_results_of_short_ones() {
 }
 
 #[test]
+fn a_server_without_memory_slows_refuses_and_reports() {
+    succeed(&mut script("bench/aging/budget.py"));
+}
+
+#[test]
 fn stops_and_long_requests_misreport_nothing() {
     succeed(&mut script("restarts.py"));
 }
@@ -183,6 +188,27 @@ mod repeated {
     #[test]
     fn the_official_clients_with_three_replicas() {
         succeed(script("interop/run.py").arg("--replicated"));
+    }
+
+    fn keep_goals(loads: &str, replicas: &[&str]) {
+        let mut command = script("bench/aging/run.py");
+        command.args(["--strict", "--scales", "0.1", "1", "--only"]).args(loads.split(' '));
+        succeed(command.arg("--replicas").args(replicas));
+    }
+
+    #[test]
+    fn memory_does_not_grow_with_the_load() {
+        keep_goals("quiet quiet_unlimited burst burst_wide burst_small slow_syncs stalled_pulls", &["1", "3"]);
+    }
+
+    #[test]
+    fn reads_and_writes_do_not_grow_with_the_data() {
+        keep_goals("lagging lagging_many rare bucket filtered subjects trickle deletion", &["1", "3"]);
+    }
+
+    #[test]
+    fn a_hundred_million_messages_are_served_in_512_mib() {
+        keep_goals("huge", &["1"]);
     }
 
     #[test]

@@ -1,0 +1,154 @@
+"""Loads that must not fill the memory of a server."""
+
+import json
+import subprocess
+from collections.abc import Iterator
+from pathlib import Path
+
+from rig import MIB, Figure, Rig, fetch, in_threads, settled, store
+
+from support.client import NatsClient
+from support.programs import OURS
+from support.wait import wait_until
+
+LIMIT_MIB = 256
+
+
+def quiet(rig: Rig, limit_mib: int | None = LIMIT_MIB) -> Iterator[Figure]:
+    """20 streams that have each held 47 MiB get a small message every second."""
+    client = rig.start(limit_mib)
+    for number in range(20):
+        rig.stream(client, f"S{number}")
+        rig.consumer(client, f"S{number}", "C")
+
+    def traffic(count: int, size: int) -> float:
+        for number in range(20):
+            store(client, [b"S%d.x" % number] * count, size)
+            fetch(client, f"S{number}", "C", count)
+        return rig.memory_mib("RssAnon")
+
+    for _ in range(rig.scaled(12)):
+        traffic(64, 64_000)
+    yield Figure("peak", rig.memory_mib("VmHWM"), "MiB", limit_mib)
+    yield Figure("heap afterwards", settled(lambda: traffic(1, 10), 40, 40), "MiB", 64)
+
+
+def quiet_unlimited(rig: Rig) -> Iterator[Figure]:
+    """The same without a limit."""
+    return quiet(rig, None)
+
+
+def flood(rig: Rig, streams: int, mib: int, size: int) -> int:
+    """Publishes without waiting, with a connection for each stream. Returns the number of messages."""
+    clients = [rig.client() for _ in range(streams)]
+    count = MIB // (size + 20)
+
+    def publish(number: int) -> None:
+        chunk = b"PUB S%d.x %d\r\n%s\r\n" % (number, size, b"x" * size) * count
+        for _ in range(mib):
+            clients[number].transport.sendall(chunk)
+        clients[number].flush()
+
+    in_threads(publish, streams)
+    return streams * mib * count
+
+
+def after_flood(rig: Rig, client: NatsClient, streams: int, sent: int) -> Iterator[Figure]:
+    def counts() -> list[int]:
+        return [json.loads(client.request(f"S{number}.x").payload)["seq"] for number in range(streams)]
+
+    wait_until("the streams accept messages", lambda: all(counts()))
+    stored = sum(counts()) - 2 * streams
+    yield Figure("peak", rig.memory_mib("VmHWM"), "MiB", LIMIT_MIB)
+    yield Figure("dropped", 100 * max(0, 1 - stored / sent), "%")
+    if rig.side == OURS:
+        wait_until("no message is counted as waiting", lambda: not any(it["publishes"] for it in rig.budgets()))
+        logs = "".join(server.log() for server in rig.servers)
+        assert stored >= sent or "rejects messages" in logs or "Dropping messages" in logs, "a loss is logged"
+
+
+def burst(rig: Rig, streams: int = 10, mib: int = 60, size: int = 16_000) -> Iterator[Figure]:
+    """Ten publishers each send 60 MiB to a stream without waiting."""
+    client = rig.start(LIMIT_MIB)
+    for number in range(streams):
+        rig.stream(client, f"S{number}")
+    yield from after_flood(rig, client, streams, flood(rig, streams, rig.scaled(mib), size))
+
+
+def burst_wide(rig: Rig) -> Iterator[Figure]:
+    """The same with 100 publishers and 10 MiB."""
+    return burst(rig, 100, 10)
+
+
+def burst_small(rig: Rig) -> Iterator[Figure]:
+    """The same with 20 MiB in messages of 32 bytes."""
+    return burst(rig, 10, 20, 32)
+
+
+def start_with_slow_syncs(rig: Rig, limit_mib: int | None, jetstream: str = "") -> tuple[NatsClient, Path]:
+    """Returns also the file that switches the delay on. It has no effect on nats-server, which needs no C library."""
+    library = rig.directory / "slow_sync.so"
+    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, Path(__file__).with_name("slow_sync.c")], check=True)
+    switch = rig.directory / "slow"
+    return rig.start(limit_mib, jetstream, LD_PRELOAD=str(library), SLOW_SYNCS=str(switch)), switch
+
+
+def slow_syncs(rig: Rig) -> Iterator[Figure]:
+    """Four publishers each send 150 MiB without waiting, while a sync takes 3 s."""
+    client, switch = start_with_slow_syncs(rig, LIMIT_MIB)
+    for number in range(4):
+        rig.stream(client, f"S{number}")
+    switch.touch()
+    sent = flood(rig, 4, rig.scaled(150), 64_000)
+    switch.unlink()
+    yield from after_flood(rig, client, 4, sent)
+
+
+def stall_pulls(rig: Rig, client: NatsClient, workers: int, count: int) -> list[NatsClient]:
+    """Returns clients that have pulled `count` messages of 64 KB, and do not read them."""
+    rig.stream(client, "S")
+    store(client, [b"S.x"] * count, 64_000)
+    stalled = [rig.client() for _ in range(workers)]
+    for number, worker in enumerate(stalled):
+        rig.consumer(client, "S", f"C{number}", ack_wait=600 * 10**9)
+        worker.publish(f"$JS.API.CONSUMER.MSG.NEXT.S.C{number}", str(count), worker.inbox)
+    return stalled
+
+
+def stalled_pulls(rig: Rig) -> Iterator[Figure]:
+    """20 clients each pull 50 MB and stop reading. Another one reads all."""
+    client = rig.start(LIMIT_MIB)
+    batches = rig.scaled(80)
+    stall_pulls(rig, client, 20, 10 * batches)
+    rig.consumer(client, "S", "healthy")
+    for _ in range(batches):
+        fetch(client, "S", "healthy", 10)
+    yield Figure("peak", rig.memory_mib("VmHWM"), "MiB", LIMIT_MIB)
+
+
+def huge(rig: Rig) -> Iterator[Figure]:
+    """100 consumers are behind in 100 million messages of 32 bytes on a million subjects, beside a publisher."""
+    client = rig.start(512)
+    rig.stream(client, "S")
+    subjects = [b"S.%d.%d" % (number % 100, number // 100) for number in range(rig.scaled(1_000_000))]
+    for _ in range(100):
+        store(client, subjects, 32)
+    with rig.probe("wait beside the creation of consumers", "S.probe") as wait:
+        for number in range(100):
+            # Every tenth wants a hundredth of the subjects.
+            subject = "" if number % 10 else f"S.{number}.*"
+            start = {"deliver_policy": "by_start_sequence", "opt_start_seq": 1 + number * len(subjects) * 9 // 10}
+            rig.consumer(client, "S", f"C{number}", filter_subject=subject, **start)
+    yield wait
+    with rig.probe("wait beside their fetches", "S.probe") as wait:
+        for _ in range(rig.scaled(50)):
+            for number in range(100):
+                fetch(client, "S", f"C{number}", 1000)
+    yield wait
+    yield Figure("peak", rig.memory_mib("VmHWM"), "MiB", 512)
+    client = rig.restart("S", killed=True)
+    assert client.stored("S") >= 100 * len(subjects)
+    yield Figure("peak of a start after a kill", rig.memory_mib("VmHWM"), "MiB", 512)
+
+
+LOADS = [quiet, quiet_unlimited, burst, burst_wide, burst_small, slow_syncs, stalled_pulls, huge]
