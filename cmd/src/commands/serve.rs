@@ -184,7 +184,6 @@ fn run_as_process(start: Start) -> ExitCode {
     let before_ready = move |commands| {
         server_signals::listen(commands, early);
         threads::fault::report_faults_in_log();
-        platform::release_code_pages();
     };
     let mut server = match Server::start(start, before_ready) {
         Ok(server) => server,

@@ -3,7 +3,6 @@
 //! Each function also compiles on other Unix systems, and documents what it returns there.
 
 mod arguments;
-mod code_pages;
 mod cores;
 mod file;
 mod host_names;
@@ -13,7 +12,6 @@ mod process;
 mod thread;
 
 pub use arguments::{restart_with_arguments, take_hidden_arguments};
-pub use code_pages::release_code_pages;
 pub use cores::{allowed_cores, cores};
 pub use file::{Advice, advise, is_damaged_file_system, raise_open_file_limit, reserve_space};
 pub use host_names::resolve_host_names_without_libraries;
