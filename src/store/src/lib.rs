@@ -31,6 +31,7 @@ mod consumer;
 mod consumer_store;
 #[cfg(test)]
 mod crash_tests;
+mod creation_journal;
 mod directory;
 mod error;
 mod expiry;
@@ -42,7 +43,6 @@ mod held_snapshot;
 mod high_water_tests;
 #[cfg(test)]
 mod hold_tests;
-mod journal;
 mod ledger;
 mod location;
 mod memory;
@@ -76,6 +76,7 @@ pub use cache_budget::CacheBudget;
 pub use config::{Limits, Occupancy, StoreConfig};
 pub use consumer::{ConsumerLocation, FileConsumerStore, MemoryConsumerStore, StateWrite};
 pub use consumer_store::{ConsumerStore, LastActive};
+pub use creation_journal::CreationJournal;
 pub use directory::{
     CLUSTER_DIRECTORIES, Deletion, FoundAsset, KeptStream, Label, StoreDirectory, check_name, is_unmade, sync_names,
 };
@@ -83,7 +84,6 @@ pub use error::{Error, Refusal, Result};
 pub use expiry::{is_listed_expiry_right, message_ttl, own_expiry};
 pub use file::{CATCH_UP, Evidence, FileBacking, FileStore, SOURCE_TIME_PREFIX, SOURCES_SINCE, before_damage};
 pub use held_snapshot::HeldSnapshot;
-pub use journal::CreationJournal;
 pub use ledger::Position;
 pub use location::{StoreKeys, StoreLocation};
 pub use memory::MemoryStore;

@@ -24,8 +24,8 @@ use store_scan::key_copy::{is_damaged, key_copy_path};
 use store_scan::meta_files::{META_LEN_MAX, MetaBytes, MetaFiles, MetaProblem, is_json};
 use store_scan::paths::{META, SUM};
 
+use crate::creation_journal::{Creation, CreationJournal, LateFile};
 use crate::error::{Error, Result};
-use crate::journal::{Creation, CreationJournal, LateFile};
 use crate::location::StoreKeys;
 use crate::sync_request::staging_path;
 

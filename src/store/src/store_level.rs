@@ -13,7 +13,7 @@ use std::sync::Arc;
 use disk::Disk;
 use level::Level;
 
-use crate::journal::CreationJournal;
+use crate::creation_journal::CreationJournal;
 
 const FILE: &str = "nats-rs/level";
 const NAMES: &str = "nats-rs/.levels";
@@ -50,7 +50,7 @@ pub enum LevelError {
 pub fn check_level(disk: &Arc<dyn Disk>, store_dir: &Path, supported: Level) -> Result<(), LevelError> {
     read_level(&**disk, store_dir, supported)?;
     if CreationJournal::new(Arc::clone(disk), store_dir).is_newer() {
-        return Err(LevelError::NewerJournal { path: store_dir.join(crate::journal::FILE) });
+        return Err(LevelError::NewerJournal { path: store_dir.join(crate::creation_journal::FILE) });
     }
     Ok(())
 }

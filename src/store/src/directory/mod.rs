@@ -35,9 +35,9 @@ use store_scan::paths::{
 };
 
 use crate::consumer::{ConsumerLocation, FileConsumerStore};
+use crate::creation_journal::CreationJournal;
 use crate::error::{Error, Result};
 use crate::file::{Evidence, MESSAGE_IDS, OLD_MESSAGE_IDS, POSITIONS};
-use crate::journal::CreationJournal;
 use crate::location::{StoreKeys, StoreLocation};
 use crate::meta_pair::{Meta, MetaPair, create_dir, create_dir_durably};
 use crate::snapshot_write::SNAPSHOT;
