@@ -12,6 +12,7 @@
 //! - Interest in an unknown account is kept (`AccountDirectory`), because the account may be loaded later.
 //! - A reload checks the login and the pinned certificate of every connection again, whichever side has opened it.
 
+mod backlog;
 mod compression;
 mod credentials;
 mod exchange;

@@ -320,6 +320,8 @@ impl Wire {
             has_account: self.grammar.has_account,
             has_headers: info.headers && self.view.settings.headers,
             has_traces: info.proto >= PROTOCOL,
+            // A leafnode does not name its implementation.
+            is_nats_server: info.implementation.is_empty() && !info.response_mark,
             has_response_mark: info.response_mark,
             line_bytes_max: self.line_bytes_max(),
             ..PeerTraits::default()

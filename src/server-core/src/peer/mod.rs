@@ -106,6 +106,8 @@ pub struct PeerTraits {
     pub has_account: bool,
     pub has_headers: bool,
     pub has_traces: bool,
+    /// Nothing shows that it is nats-rs. That is also true of a leafnode of release 0.3.0 or earlier.
+    pub is_nats_server: bool,
     /// It knows the mark of messages that must not become requests.
     pub has_response_mark: bool,
     /// It must not learn the interest of other leafnodes.

@@ -14,6 +14,7 @@ use clock::Moment;
 use protocol::{ClosedReason, PeerConnect, PeerGrammar, ServerError};
 use server_core::{Batch, Connection, ConnectionCommand, LogLine, Published, SessionOutput, Throttle};
 
+use crate::backlog::Backlog;
 use crate::credentials::Credentials;
 use crate::gateway::Gateway;
 use crate::leafnode::{Carrier, Leafnode};
@@ -87,6 +88,7 @@ pub struct PeerSession {
     login: Login,
     input: Input,
     probe: Probe,
+    backlog: Backlog,
     /// As [`server_core::ClientSession::throttle`]. Only a leafnode that has logged in here has limits.
     pub throttle: Throttle,
     /// The input is paused before a message that the throttle has not admitted.
@@ -164,6 +166,7 @@ impl PeerSession {
             login: Login::default(),
             input: Input::default(),
             probe: Probe::default(),
+            backlog: Backlog::default(),
             throttle: Throttle::default(),
             is_held_by_rate: false,
             announce_at: Moment::default(),
@@ -285,6 +288,9 @@ impl PeerSession {
             self.take_held_input(batch);
         }
         self.take_input(batch, bytes);
+        if !bytes.is_empty() && self.failure.is_none() {
+            self.backlog.handle_traffic(&mut self.wire, batch);
+        }
         // Much interest may precede the response that confirms a connection.
         if let Some(until) = self.wire.timers.handshake_until.as_mut().filter(|_| self.wire.dial.is_some()) {
             *until = batch.now.mono + HANDSHAKE_TIMEOUT;
