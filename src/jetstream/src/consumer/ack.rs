@@ -117,7 +117,9 @@ impl Consumer {
         context: &mut StreamContext<'_>,
     ) {
         let now = self.read_time(context);
-        if !self.push.record_flow_reply(subject) || self.settings.ack_policy != store::AckPolicy::FlowControl {
+        if !self.push.record_flow_reply(subject, context.now.mono)
+            || self.settings.ack_policy != store::AckPolicy::FlowControl
+        {
             return;
         }
         let number = |name| {
