@@ -213,6 +213,9 @@ impl Feeds {
         {
             let reply = bytes::Bytes::copy_from_slice(&message.reply);
             self.feed(&stream_name).request.send_replace(Some(Request { reply, config }));
+        } else if message.reply.starts_with(b"$JSC.R.") {
+            // A mirror of nats-rs that hears nothing sends an invalid request, and requests a new consumer after any response.
+            self.wire.try_signal(&String::from_utf8_lossy(&message.reply), "NATS/1.0 400 Bad Request\r\n\r\n");
         }
     }
 }

@@ -4,15 +4,18 @@
 //! other: the other stream may be of another account or domain, and of another server. What comes in is stored like what
 //! clients publish, but for most checks, which it has passed already. `upstream` is the conversation with one other stream,
 //! `request` what is sent to it, `mirror` and `source` what becomes of its messages, `positions` how far it was taken,
-//! `origin` whether a mirror still reaches the same stream, `identity` how others recognise this one.
+//! `origin` whether a mirror still reaches the same stream, `identity` how others recognise this one, `flow` the answers
+//! to flow control, `silence` whether a silent consumer is gone.
 //!
 //! Source: NATS documentation, "Source and mirror streams".
 
+mod flow;
 mod identity;
 mod mirror;
 mod origin;
 mod positions;
 mod request;
+mod silence;
 mod source;
 mod subscription_change;
 #[cfg(test)]
@@ -228,7 +231,9 @@ impl Stream {
         let Sourcing { sourcing: all, subscription_changes, has_unsaved_identity, .. } = &mut sourcing;
         let mut is_caught_up = false;
         let mut is_in_doubt = false;
-        if let Some(upstream) = all.iter_mut().find(|upstream| upstream.listens(listener)) {
+        if let Some(upstream) = all.iter_mut().find(|upstream| upstream.listens(listener))
+            && !upstream.take_end_of_wait(listener, subscription_changes, context)
+        {
             let checks_origin =
                 upstream.role == Role::Mirror && (upstream.is_asking() || upstream.origin.awaited.is_some());
             if upstream.is_resting() {
@@ -262,7 +267,7 @@ impl Stream {
                     is_caught_up = upstream.role == Role::Mirror && accepted.pending < CAUGHT_UP_BELOW;
                 }
             } else {
-                upstream.record_heard(context.now.mono);
+                upstream.record_heard(context.now.mono, subscription_changes);
                 is_caught_up = self.take_fed(upstream, input, subscription_changes, context);
             }
             *has_unsaved_identity |=
@@ -287,7 +292,7 @@ impl Stream {
         context: &mut StreamContext<'_>,
     ) -> bool {
         if Upstream::is_control(input) {
-            if upstream.take_control(input, self.store.assigned()) {
+            if upstream.take_control(input, self.store.assigned(), context.now.mono) {
                 upstream.retry(subscription_changes, context);
             }
             upstream.answer_flow(self.store.durable(), context);
@@ -347,7 +352,7 @@ impl Stream {
                 continue;
             }
             if !upstream.is_resting() {
-                upstream.give_up(&mut sourcing.subscription_changes, context);
+                upstream.handle_silence(&mut sourcing.subscription_changes, context);
                 continue;
             }
             if upstream.role == Role::Mirror

@@ -2,6 +2,8 @@
 //!
 //! Source: NATS documentation, "Source and mirror streams"; ADR-44, API levels.
 
+use std::time::Duration;
+
 use clock::{Rng, Timestamp};
 use jetstream_api::api_subjects::{API_PREFIX, ConsumerVerb};
 use jetstream_api::headers::{REQUIRED_API_LEVEL, STREAM_IDENTITY};
@@ -148,6 +150,36 @@ pub(super) fn reset_subject(source: &StreamSource, consumer: &str) -> String {
 pub(super) struct Creation {
     pub(super) subject: String,
     pub(super) body: Vec<u8>,
+}
+
+/// A request that the origin's leader rejects with a short response, and that changes nothing.
+#[derive(Debug)]
+pub(super) struct Check {
+    pub(super) subject: String,
+    pub(super) headers: Vec<u8>,
+    pub(super) body: Vec<u8>,
+    /// The longest pause between repetitions.
+    pub(super) pause_max: Duration,
+}
+
+impl Check {
+    /// `subject` is that of the request for the consumer, because permissions and imports may allow no other.
+    ///
+    /// Both the header and the body are reasons for a rejection, since older servers ignore the header. No stream has that
+    /// identity, and a direct consumer needs a deliver subject. In a cluster of nats-server, `direct` also selects the stream's
+    /// leader instead of the meta leader, whose response could take another connection.
+    pub(super) fn new(subject: String, source: &StreamSource, pause_max: Duration) -> Self {
+        if source.consumer.is_some() {
+            let headers = headers(Role::Mirror, Offer::Level(u8::MAX), "");
+            return Self { subject, headers, body: b"-".to_vec(), pause_max };
+        }
+        let (filter_subject, _) = filters(source);
+        let config = ConsumerConfig { direct: true, filter_subject, ..ConsumerConfig::default() };
+        let request =
+            CreateConsumerRequest { stream_name: source.name.clone(), config, ..CreateConsumerRequest::default() };
+        let headers = format!("NATS/1.0\r\n{STREAM_IDENTITY}: -\r\n\r\n").into_bytes();
+        Self { subject, headers, body: json::encode(&request), pause_max }
+    }
 }
 
 /// What a new consumer is to be like.

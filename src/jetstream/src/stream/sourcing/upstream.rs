@@ -6,16 +6,18 @@
 use std::time::Duration;
 
 use clock::Moment;
-use jetstream_api::api_subjects::{AckSubject, FLOW_CONTROL_PREFIX};
+use jetstream_api::api_subjects::AckSubject;
 use jetstream_api::response::{ConsumerCreated, decode_response};
 use jetstream_api::{AckPolicy, ApiError, ConsumerInfo, ErrorCode, Nanos, StreamSource, StreamSourceInfo, headers};
 use store::{Position, header_value};
 use store_format::sources::SourceEntry;
 use subject::SubjectTransform;
 
+use super::flow::{Flow, FlowRequest};
 use super::origin::{self, Origin};
 use super::positions::{Standing, Unread};
-use super::request::{self, Asker, Offer, Role, Start, Wanted};
+use super::request::{self, Asker, Check, Offer, Role, Start, Wanted};
+use super::silence::{REACH_CHECK, REPORTED_AFTER, Silence};
 use super::subscription_change::{Listener, SubscriptionChanges};
 use crate::environment::StreamContext;
 use crate::header_block::text;
@@ -42,10 +44,6 @@ const SHORT_WAITS: [Duration; 5] = [
     Duration::from_secs(8),
     Duration::from_secs(16),
 ];
-/// A consumer that is silent for longer is given up; it should be heard every second.
-const SILENCE_MAX: Duration = Duration::from_secs(10);
-/// How often a stream whose request has reached no server checks whether that has changed.
-const REACH_CHECK: Duration = Duration::from_secs(1);
 /// What statuses of consumers begin with: heartbeats and flow control.
 const CONTROL: &[u8] = b"NATS/1.0 100 ";
 
@@ -63,13 +61,20 @@ const CONTROL: &[u8] = b"NATS/1.0 100 ";
 /// | any | the store fails, or an update changes the durable consumer | `Resting` |
 /// | `Asking`, `Resting` | the last request reached no server, and one is reachable now | `Resting`, due at once |
 ///
-/// An upstream starts in `Resting`.
+/// An upstream starts in `Resting`. If the origin may be on another server, [`Silence`] decides when a wait is over.
 #[derive(Debug)]
 enum State {
     /// A request is due. Where a durable consumer didn't answer, a sound from it cuts the pause short.
     Resting { due_at: Moment, probe: Option<Listener> },
-    /// A request was sent.
-    Asking { answers: Listener, until: Moment, deliver_subject: String, offer: Offer, is_by_time: bool },
+    /// A request was sent. If its answer is late, the stream already listens for `messages`.
+    Asking {
+        answers: Listener,
+        messages: Option<Listener>,
+        until: Moment,
+        deliver_subject: String,
+        offer: Offer,
+        is_by_time: bool,
+    },
     /// The consumer sends messages.
     Following { messages: Listener, consumer: String },
 }
@@ -111,25 +116,6 @@ impl Progress {
     fn start_over(&mut self) {
         *self = Self { has_gone_back: true, ..Self::default() };
     }
-}
-
-/// A flow control request: answered when everything before it is durable.
-#[derive(Debug)]
-struct FlowRequest {
-    reply: Vec<u8>,
-    position: Position,
-    consumer_seq: u64,
-    stream_seq: u64,
-}
-
-/// The answers that the consumer waits for.
-#[derive(Debug, Default)]
-struct Flow {
-    open: Option<FlowRequest>,
-    /// The subject of the last answer.
-    answered: Vec<u8>,
-    /// Whether that answer was given a second time.
-    is_repeated: bool,
 }
 
 /// What the other server said to a request.
@@ -179,6 +165,9 @@ pub(super) struct Upstream {
     transforms: Vec<SubjectTransform>,
     state: State,
     flow: Flow,
+    silence: Silence,
+    /// What belongs to the last request, if that may have gone to another server.
+    check: Option<Check>,
     requested_at: Option<Moment>,
     /// The subject of the last request if it has reached no server, and when to check that again.
     unreached: Option<(String, Moment)>,
@@ -210,6 +199,8 @@ impl Upstream {
             transforms,
             state: State::Resting { due_at: context.now.mono, probe: None },
             flow: Flow::default(),
+            silence: Silence::default(),
+            check: None,
             requested_at: None,
             unreached: None,
             unanswered: 0,
@@ -248,18 +239,26 @@ impl Upstream {
     }
 
     fn state_deadline(&self) -> Moment {
+        if let Some(due_at) = self.silence.deadline() {
+            return due_at;
+        }
         match &self.state {
             State::Resting { due_at, .. } => *due_at,
             State::Asking { until, .. } => *until,
-            State::Following { .. } => self.heard_at.unwrap_or_default() + SILENCE_MAX,
+            State::Following { .. } => {
+                self.heard_at.unwrap_or_default() + self.silence.limit(self.config.external.is_some())
+            }
         }
     }
 
     /// Whether a subscription is this upstream's.
     pub(super) fn listens(&self, listener: Listener) -> bool {
+        if self.silence.listens(listener) {
+            return true;
+        }
         match &self.state {
             State::Resting { probe, .. } => *probe == Some(listener),
-            State::Asking { answers, .. } => *answers == listener,
+            State::Asking { answers, messages, .. } => *answers == listener || *messages == Some(listener),
             State::Following { messages, .. } => *messages == listener,
         }
     }
@@ -277,13 +276,52 @@ impl Upstream {
         matches!(self.standing, Standing::Unread(_))
     }
 
+    /// Continues to wait for an answer or for messages while they may be on their way, and otherwise gives up.
+    pub(super) fn handle_silence(
+        &mut self,
+        subscription_changes: &mut SubscriptionChanges,
+        context: &mut StreamContext<'_>,
+    ) {
+        let check = self.check.as_ref().filter(|_| self.unreached.is_none());
+        if !check.is_some_and(|check| self.silence.keep_waiting(check, subscription_changes, context)) {
+            return self.give_up(subscription_changes, context);
+        }
+        // The origin deletes a new consumer that has no subscriber for 10 s, and the answer may take longer. The messages then
+        // queue behind the answer. A user's consumer stays anyway, and would send what precedes its reset.
+        if let State::Asking { messages: messages @ None, deliver_subject, .. } = &mut self.state
+            && self.silence.is_check_late()
+            && self.config.consumer.is_none()
+        {
+            *messages = Some(subscription_changes.listen(deliver_subject.clone()));
+        }
+    }
+
+    /// Takes what shows that a wait is in vain: the response to a check, or a consumer whose answer was lost. Returns whether
+    /// `listener` is for one of these.
+    pub(super) fn take_end_of_wait(
+        &mut self,
+        listener: Listener,
+        subscription_changes: &mut SubscriptionChanges,
+        context: &mut StreamContext<'_>,
+    ) -> bool {
+        if self.silence.listens(listener) {
+            self.silence.handle_response(context.now.mono);
+            return true;
+        }
+        let lacks_answer = matches!(self.state, State::Asking { messages, .. } if messages == Some(listener));
+        if lacks_answer {
+            self.give_up(subscription_changes, context);
+        }
+        lacks_answer
+    }
+
     /// Gives up on what doesn't come: an answer, or messages.
-    pub(super) fn give_up(&mut self, subscription_changes: &mut SubscriptionChanges, context: &mut StreamContext<'_>) {
+    fn give_up(&mut self, subscription_changes: &mut SubscriptionChanges, context: &mut StreamContext<'_>) {
         let is_asking = self.is_asking();
         if is_asking {
             self.unanswered += 1;
         }
-        if is_asking && self.short_wait(context).is_none() {
+        if is_asking && self.short_wait().is_none() {
             self.failures += 1;
             self.error = Some(self.setup_failed("no answer to the request for a consumer"));
         }
@@ -296,9 +334,8 @@ impl Upstream {
     }
 
     /// How long the next answer may take, if a missing one is more likely lost than late.
-    fn short_wait(&self, context: &StreamContext<'_>) -> Option<Duration> {
-        let may_leave_server = self.config.external.is_some() || context.environment.is_clustered();
-        SHORT_WAITS.get(self.unanswered).copied().filter(|_| may_leave_server && self.unreached.is_none())
+    fn short_wait(&self) -> Option<Duration> {
+        SHORT_WAITS.get(self.unanswered).copied().filter(|_| self.check.is_some() && self.unreached.is_none())
     }
 
     /// A durable consumer that didn't answer was heard.
@@ -342,12 +379,13 @@ impl Upstream {
     /// Listens to nothing any more.
     pub(super) fn stop(&mut self, subscription_changes: &mut SubscriptionChanges) {
         self.flow = Flow::default();
-        let listener = match &mut self.state {
-            State::Resting { probe, .. } => probe.take(),
-            State::Asking { answers, .. } => Some(*answers),
-            State::Following { messages, .. } => Some(*messages),
+        self.silence.end_checks(subscription_changes);
+        let listeners = match &mut self.state {
+            State::Resting { probe, .. } => [probe.take(), None],
+            State::Asking { answers, messages, .. } => [Some(*answers), messages.take()],
+            State::Following { messages, .. } => [Some(*messages), None],
         };
-        if let Some(listener) = listener {
+        for listener in listeners.into_iter().flatten() {
             subscription_changes.stop_listening(listener);
         }
     }
@@ -419,10 +457,19 @@ impl Upstream {
         };
         let answers = subscription_changes.listen(reply.clone());
         context.outputs.request(subject.as_bytes(), reply.as_bytes(), &headers, &body);
+        let may_leave_server = self.config.external.is_some() || context.environment.is_clustered();
+        self.check = may_leave_server.then(|| Check::new(subject.clone(), &self.config, wait));
         self.unreached = (!context.environment.is_reachable(subject.as_bytes()))
             .then_some((subject, context.now.mono + REACH_CHECK));
-        let wait = self.short_wait(context).map_or(wait, |short| short.min(wait));
-        self.state = State::Asking { answers, until: context.now.mono + wait, deliver_subject, offer, is_by_time };
+        let wait = self.short_wait().map_or(wait, |short| short.min(wait));
+        self.state = State::Asking {
+            answers,
+            messages: None,
+            until: context.now.mono + wait,
+            deliver_subject,
+            offer,
+            is_by_time,
+        };
     }
 
     /// Takes the answer to a request. If it is good, [`Upstream::follow`] is next.
@@ -525,11 +572,15 @@ impl Upstream {
         subscription_changes: &mut SubscriptionChanges,
         context: &StreamContext<'_>,
     ) {
-        let State::Asking { deliver_subject, .. } = &self.state else { return };
+        let State::Asking { deliver_subject, messages, .. } = &mut self.state else { return };
         let promised = info.config.map(|config| config.deliver_subject).filter(|subject| !subject.is_empty());
         let subject = promised.filter(|_| self.config.consumer.is_none()).unwrap_or_else(|| deliver_subject.clone());
+        let messages = messages.take_if(|_| subject == *deliver_subject);
         self.stop(subscription_changes);
-        self.state = State::Following { messages: subscription_changes.listen(subject), consumer: info.name };
+        let messages = messages.unwrap_or_else(|| subscription_changes.listen(subject));
+        self.state = State::Following { messages, consumer: info.name };
+        self.flow = Flow::since(self.requested_at.filter(|_| self.check.is_some()));
+        self.silence.record_consumer(info.num_pending, context.now.mono);
         self.progress.is_start |= stream_seq > self.progress.stream_seq;
         self.progress.stream_seq = stream_seq;
         self.progress.consumer_seq = 0;
@@ -541,7 +592,9 @@ impl Upstream {
     }
 
     /// Notes that the consumer was heard.
-    pub(super) fn record_heard(&mut self, now: Moment) {
+    pub(super) fn record_heard(&mut self, now: Moment, subscription_changes: &mut SubscriptionChanges) {
+        self.silence.end_checks(subscription_changes);
+        self.silence.record_heard(now);
         self.heard_at = Some(now);
     }
 
@@ -552,9 +605,9 @@ impl Upstream {
 
     /// Takes a heartbeat, or a flow control request; `assigned` is how far the stream is. Answers are sent by
     /// [`Upstream::answer_flow`]. Returns whether a message was lost on the way.
-    pub(super) fn take_control(&mut self, input: &Input<'_>, assigned: Position) -> bool {
+    pub(super) fn take_control(&mut self, input: &Input<'_>, assigned: Position, now: Moment) -> bool {
         if !input.reply.is_empty() {
-            self.open_flow(input.reply, assigned);
+            self.flow.open = Some(self.flow_request(input.reply, assigned));
             return false;
         }
         let last = header_value(input.headers, headers::LAST_CONSUMER).and_then(|text| std::str::from_utf8(text).ok());
@@ -562,33 +615,22 @@ impl Upstream {
         if last > 0 && last != self.progress.consumer_seq {
             return true;
         }
-        if let Some(stalled) = header_value(input.headers, headers::CONSUMER_STALLED).filter(|reply| !reply.is_empty())
-        {
-            self.take_stall(stalled, assigned);
+        let Some(stalled) = header_value(input.headers, headers::CONSUMER_STALLED).filter(|reply| !reply.is_empty())
+        else {
+            self.silence.record_pending(0);
+            return false;
+        };
+        if self.flow.take_stall(self.flow_request(stalled, assigned), now) {
+            self.error = Some(ErrorCode::SourceConsumerFlowControlStalled.error());
         }
         false
     }
 
-    /// The consumer waits for an answer. Either the request was lost, or the answer: then it is given again, and if that
-    /// doesn't help either, whoever looks is told.
-    fn take_stall(&mut self, reply: &[u8], assigned: Position) {
-        if self.flow.open.as_ref().is_some_and(|open| open.reply == reply) {
-            return;
-        }
-        if self.flow.answered == reply {
-            if self.flow.is_repeated {
-                self.error = Some(ErrorCode::SourceConsumerFlowControlStalled.error());
-            }
-            self.flow.is_repeated = true;
-        }
-        self.open_flow(reply, assigned);
-    }
-
-    fn open_flow(&mut self, reply: &[u8], position: Position) {
+    fn flow_request(&self, reply: &[u8], position: Position) -> FlowRequest {
         let Progress { consumer_seq, stream_seq, delivered_seq, .. } = self.progress;
         // Some servers ignore the acknowledgement of a message that they have not sent, and then send no more.
         let stream_seq = if delivered_seq > 0 { delivered_seq } else { stream_seq };
-        self.flow.open = Some(FlowRequest { reply: reply.to_vec(), position, consumer_seq, stream_seq });
+        FlowRequest { reply: reply.to_vec(), position, consumer_seq, stream_seq }
     }
 
     /// Whether a flow control request waits for its answer.
@@ -606,20 +648,7 @@ impl Upstream {
         if self.origin.is_in_doubt() {
             return;
         }
-        let FlowRequest { reply, consumer_seq, stream_seq, .. } = request;
-        let consumer = headers::LAST_CONSUMER;
-        let stream = headers::LAST_STREAM;
-        let headers = format!("NATS/1.0\r\n{consumer}: {consumer_seq}\r\n{stream}: {stream_seq}\r\n\r\n");
-        // The other stream has named the subject. If that is no answer to flow control, it must not become a request of ours.
-        if reply.starts_with(FLOW_CONTROL_PREFIX.as_bytes()) {
-            context.outputs.request(&reply, b"", headers.as_bytes(), b"");
-        } else {
-            context.outputs.send(&reply, b"", headers.as_bytes(), b"");
-        }
-        if self.flow.answered != reply {
-            self.flow.answered = reply;
-            self.flow.is_repeated = false;
-        }
+        self.flow.answer(request, context);
     }
 
     /// Says what a message is, by the subject of its acknowledgement.
@@ -628,6 +657,7 @@ impl Upstream {
         if ack.consumer != consumer || ack.delivered > 1 {
             return Arrival::Old;
         }
+        self.silence.record_pending(ack.pending);
         let Progress { stream_seq, consumer_seq, delivered_seq, begun_seq, newest_ns, is_start, has_gone_back, .. } =
             &mut self.progress;
         let is_next = ack.consumer_seq == *consumer_seq + 1;
@@ -665,6 +695,7 @@ impl Upstream {
         self.progress.consumer_seq = ack.consumer_seq;
         self.progress.newest_ns = self.progress.newest_ns.max(Some(ack.timestamp_ns));
         self.progress.lag = ack.pending.saturating_sub(1);
+        self.silence.record_advance();
         self.error = None;
         self.logged = None;
     }
@@ -704,7 +735,7 @@ impl Upstream {
         StreamSourceInfo {
             name: name.clone(),
             external: external.clone(),
-            lag: self.progress.lag,
+            lag: self.silence.reported_lag().unwrap_or(self.progress.lag),
             seq: if self.role == Role::Source && !self.progress.is_start { self.progress.stream_seq } else { 0 },
             active: self.heard_at.map_or(Nanos::new(-1), silence),
             error: self.shown_error(),
@@ -714,7 +745,12 @@ impl Upstream {
     }
 
     fn shown_error(&self) -> Option<ApiError> {
-        self.error.clone().or_else(|| self.origin.is_in_doubt().then(origin::replaced))
+        let silent = |_| {
+            let seconds = REPORTED_AFTER.as_secs();
+            self.setup_failed(&format!("nothing has arrived from the origin for over {seconds} s; the line is slow, or the origin is unavailable"))
+        };
+        let error = self.error.clone().or_else(|| self.origin.is_in_doubt().then(origin::replaced));
+        error.or_else(|| self.silence.reported_lag().map(silent))
     }
 
     fn setup_failed(&self, reason: &str) -> ApiError {

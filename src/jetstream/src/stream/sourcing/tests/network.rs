@@ -45,7 +45,9 @@ impl World {
     fn new(origin: &StreamConfig, copy: &StreamConfig, seed: u64) -> Self {
         let hosts = || (Host::new(origin, seed), Host::new(copy, seed + 1000));
         // Every third world consists of leaders, whose crashes are failovers.
-        let (origin, copy) = if seed.is_multiple_of(3) { as_leader(hosts) } else { hosts() };
+        let (origin, mut copy) = if seed.is_multiple_of(3) { as_leader(hosts) } else { hosts() };
+        // In a cluster, silence leads to checks.
+        copy.ears.1 = seed.is_multiple_of(2);
         Self {
             origin,
             copy,
@@ -125,57 +127,11 @@ impl World {
         } else if sent.to.starts_with("$JS.FC.") {
             self.origin.handle(InputKind::FlowReply, &sent);
         } else if sent.to.starts_with("$JS.API.CONSUMER.CREATE.") {
-            let answer = Response::from_result(self.create(&sent).map(|info| ConsumerCreated { info: Some(info) }));
-            let headers = format!("NATS/1.0\r\n{STREAM_IDENTITY}: {}\r\n\r\n", self.origin.stream.identity());
-            let payload = String::from_utf8(answer.encode()).expect("text");
-            let (to, reply) = (sent.reply.clone(), String::new());
-            self.send(false, Sent { subject: to.clone(), to, reply, headers, payload });
-        }
-    }
-
-    /// What a server does with a request for a consumer that feeds a stream.
-    fn create(&mut self, sent: &Sent) -> Result<jetstream_api::ConsumerInfo, ApiError> {
-        let request: CreateConsumerRequest =
-            serde_json::from_str(&sent.payload).map_err(|error| ErrorCode::InvalidJson.because(error))?;
-        let wanted = header_value(sent.headers.as_bytes(), STREAM_IDENTITY).filter(|wanted| !wanted.is_empty());
-        if wanted.is_some_and(|wanted| wanted != self.origin.stream.identity().as_bytes()) {
-            return Err(ErrorCode::ConsumerStreamIdentityMismatch.error());
-        }
-        let mut config = request.config;
-        let keeps_what_is_needed = self.origin.stream.config().retention != RetentionPolicy::Limits;
-        if keeps_what_is_needed {
-            (config.direct, config.durable_name, config.ack_policy) =
-                (false, config.name.clone(), AckPolicy::FlowControl);
-            (config.ack_wait, config.max_deliver, config.inactive_threshold) = (Nanos::ZERO, -1, Nanos::ZERO);
-            config.max_ack_pending = 20;
-        } else {
+            self.origin.ears.0 = self.copy.listeners.values().map(|subject| subject.as_bytes().to_vec()).collect();
             self.consumers += 1;
-            config.name = format!("{}-{}", config.name, self.consumers);
+            let response = respond(&mut self.origin, &sent, self.consumers);
+            self.send(false, response);
         }
-        let (name, now) = (config.name.clone(), self.origin.now.wall);
-        let is_there = self.origin.stream.consumer(&name).is_some();
-        self.origin.ears.0 = self.copy.listeners.values().map(|subject| subject.as_bytes().to_vec()).collect();
-        self.origin.context(|stream, context| {
-            if is_there {
-                let updated = stream.with_consumer(&name, context, |consumer, upstream, context| {
-                    let config = ConsumerConfig {
-                        deliver_policy: consumer.config().deliver_policy,
-                        opt_start_seq: consumer.config().opt_start_seq,
-                        opt_start_time: consumer.config().opt_start_time,
-                        ..config.clone()
-                    };
-                    consumer.update(config, b"{}", upstream, context).expect("memory doesn't fail");
-                    consumer.reset(0, upstream)
-                });
-                updated.expect("it is there")?;
-            } else {
-                let store = Box::new(MemoryConsumerStore::new(consumer_store_config(&config, Durability::Synced)));
-                stream.add_consumer(ConsumerParts { created: now, config, store }, context)?;
-            }
-            let info =
-                stream.with_consumer(&name, context, |consumer, upstream, context| consumer.info(upstream, context));
-            info.ok_or_else(|| ErrorCode::ConsumerNotFound.error())
-        })
     }
 
     /// Something happens: mostly a message is published.
@@ -237,11 +193,61 @@ impl World {
     }
 }
 
+/// Responds to a request for a consumer. `number` makes its name unique.
+pub(super) fn respond(origin: &mut Host, sent: &Sent, number: u64) -> Sent {
+    let answer = Response::from_result(create(origin, sent, number).map(|info| ConsumerCreated { info: Some(info) }));
+    let headers = format!("NATS/1.0\r\n{STREAM_IDENTITY}: {}\r\n\r\n", origin.stream.identity());
+    let payload = String::from_utf8(answer.encode()).expect("text");
+    let (to, reply) = (sent.reply.clone(), String::new());
+    Sent { subject: to.clone(), to, reply, headers, payload }
+}
+
+/// What a server does with a request for a consumer that feeds a stream.
+fn create(origin: &mut Host, sent: &Sent, number: u64) -> Result<jetstream_api::ConsumerInfo, ApiError> {
+    let request: CreateConsumerRequest =
+        serde_json::from_str(&sent.payload).map_err(|error| ErrorCode::InvalidJson.because(error))?;
+    let wanted = header_value(sent.headers.as_bytes(), STREAM_IDENTITY).filter(|wanted| !wanted.is_empty());
+    if wanted.is_some_and(|wanted| wanted != origin.stream.identity().as_bytes()) {
+        return Err(ErrorCode::ConsumerStreamIdentityMismatch.error());
+    }
+    let mut config = request.config;
+    let keeps_what_is_needed = origin.stream.config().retention != RetentionPolicy::Limits;
+    if keeps_what_is_needed {
+        (config.direct, config.durable_name, config.ack_policy) = (false, config.name.clone(), AckPolicy::FlowControl);
+        (config.ack_wait, config.max_deliver, config.inactive_threshold) = (Nanos::ZERO, -1, Nanos::ZERO);
+        config.max_ack_pending = 20;
+    } else {
+        config.name = format!("{}-{number}", config.name);
+    }
+    let (name, now) = (config.name.clone(), origin.now.wall);
+    let is_there = origin.stream.consumer(&name).is_some();
+    origin.context(|stream, context| {
+        if is_there {
+            let updated = stream.with_consumer(&name, context, |consumer, upstream, context| {
+                let config = ConsumerConfig {
+                    deliver_policy: consumer.config().deliver_policy,
+                    opt_start_seq: consumer.config().opt_start_seq,
+                    opt_start_time: consumer.config().opt_start_time,
+                    ..config.clone()
+                };
+                consumer.update(config, b"{}", upstream, context).expect("memory doesn't fail");
+                consumer.reset(0, upstream)
+            });
+            updated.expect("it is there")?;
+        } else {
+            let store = Box::new(MemoryConsumerStore::new(consumer_store_config(&config, Durability::Synced)));
+            stream.add_consumer(ConsumerParts { created: now, config, store }, context)?;
+        }
+        let info = stream.with_consumer(&name, context, |consumer, upstream, context| consumer.info(upstream, context));
+        info.ok_or_else(|| ErrorCode::ConsumerNotFound.error())
+    })
+}
+
 fn text(bytes: &[u8]) -> String {
     String::from_utf8(bytes.to_vec()).expect("text")
 }
 
-fn named(name: &str, json: &str) -> StreamConfig {
+pub(super) fn named(name: &str, json: &str) -> StreamConfig {
     StreamConfig { name: name.to_owned(), ..config(json) }
 }
 

@@ -58,6 +58,16 @@ impl Runner {
                 let code = ErrorCode::from_number(rest.parse().expect("a number")).expect("a row");
                 self.answer(&Response::<ConsumerCreated>::refused(code.error()).encode());
             }
+            "reject-check" => {
+                let check = self.requests.pop_back().expect("a check");
+                self.answer_to(&check, "", b"{}");
+            }
+            "overtake" => {
+                let request: CreateConsumerRequest =
+                    serde_json::from_str(&self.next_request().payload).expect("a request");
+                self.consumers.push(("C".to_owned(), request.config.deliver_subject));
+                self.message(verb, "", "o.a 1 1 0 one");
+            }
             "answer" => self.answer(rest.as_bytes()),
             "message" | "message-again" | "message-later" => self.message(verb, "", rest),
             "message-with" => {
