@@ -94,6 +94,11 @@ fn stops_and_long_requests_misreport_nothing() {
 }
 
 #[test]
+fn mirrors_advance_on_narrow_lines() {
+    succeed(&mut script("narrow_lines.py"));
+}
+
+#[test]
 fn a_busy_cluster_is_restored_after_the_loss_of_all_disks() {
     succeed(&mut script("backups/drill.py"));
 }
