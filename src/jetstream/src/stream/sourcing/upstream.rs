@@ -133,7 +133,7 @@ pub(super) enum Arrival {
     Next,
     /// Nothing: it was here before, or belongs to an earlier consumer.
     Old,
-    /// One too far: something before it was lost on the way.
+    /// One too far: something before it may have been lost on the way.
     TooFar,
     /// One that this consumer has passed, so it has begun again, perhaps in a stream that has lost its messages. An answer to its
     /// flow control would acknowledge messages that were never stored here.
@@ -678,13 +678,9 @@ impl Upstream {
             return Arrival::Old;
         }
         let is_adjacent = self.role == Role::Mirror && ack.stream_seq == *stream_seq + 1;
-        if is_next || is_adjacent {
-            Arrival::Next
-        } else if ack.consumer_seq > *consumer_seq || self.role == Role::Mirror {
-            Arrival::TooFar
-        } else {
-            Arrival::Old
-        }
+        // Observed: after a restart, nats-server 2.15.1 numbers the deliveries of a durable consumer from 1 again. So a new message
+        // with a low number is not old. If it were ignored, the acknowledgement of a later one would remove it from a work queue.
+        if is_next || is_adjacent { Arrival::Next } else { Arrival::TooFar }
     }
 
     /// Takes note of a message that was stored, or needs no storing.
