@@ -6,10 +6,6 @@ use jetstream::{Input, InputKind};
 use jetstream_node::RunnerInput;
 use server_core::{InternalDelivery, Stall, StreamVerdict};
 
-/// Room that is kept for the next time, in bytes and in messages.
-const KEPT_BYTES_MAX: usize = 1 << 20;
-const KEPT_MESSAGES_MAX: usize = 1 << 14;
-
 /// What a stream and its store keep beside the bytes of a message, until it is durable.
 const MESSAGE_BYTES: usize = 160;
 
@@ -179,14 +175,15 @@ impl Inbox {
         }
     }
 
-    pub(super) fn clear(&mut self) {
+    /// Keeps up to `kept_bytes` of its room.
+    pub(super) fn clear(&mut self, kept_bytes: usize) {
         self.bytes.clear();
         self.messages.clear();
         self.traced.clear();
         self.refused.clear();
         self.listened_to.clear();
         self.inputs.clear();
-        if self.bytes.capacity() > KEPT_BYTES_MAX || self.messages.capacity() > KEPT_MESSAGES_MAX {
+        if self.bytes.capacity() > kept_bytes || self.messages.capacity() * size_of::<Waiting>() > kept_bytes {
             *self = Self::default();
         }
     }
@@ -256,7 +253,7 @@ mod tests {
         let taken: Vec<_> =
             inbox.iter().map(|input| (input.subject.len(), input.reply.len(), input.payload[0])).collect();
         assert_eq!(taken, [(2, 0, 0), (2, 1, 1), (2, 0, 2)]);
-        inbox.clear();
+        inbox.clear(1000);
         assert!(inbox.is_empty());
         assert_eq!(Arc::strong_count(&account), 1);
     }

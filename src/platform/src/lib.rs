@@ -16,7 +16,9 @@ pub use cores::{allowed_cores, cores};
 pub use file::{Advice, advise, is_damaged_file_system, raise_open_file_limit, reserve_space};
 pub use host_names::resolve_host_names_without_libraries;
 pub use machine::{boot_id, interface_addresses};
-pub use memory::{cgroup_memory_bytes_max, machine_memory_bytes, resident_bytes};
+pub use memory::{
+    cgroup_memory_bytes_max, is_memory_short_after, machine_memory_bytes, resident_bytes, set_memory_limit,
+};
 pub use process::{Process, is_same_file, other_command_lines};
 pub use thread::{describe_threads, lower_thread_priority};
 

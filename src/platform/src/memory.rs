@@ -1,6 +1,36 @@
 //! How much memory there is, how much this process may use, and how much it uses.
 
 use std::path::Path;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+
+static LIMIT_BYTES: AtomicU64 = AtomicU64::new(u64::MAX);
+static UNCHECKED_BYTES: AtomicU64 = AtomicU64::new(0);
+
+/// Notes the limit for [`is_memory_short_after`].
+pub fn set_memory_limit(bytes: u64) {
+    LIMIT_BYTES.store(bytes, Relaxed);
+}
+
+/// Counts an allocation, and after each 32nd of the limit returns whether the heap has more than half of that. An allocator may
+/// call it, because it allocates nothing.
+pub fn is_memory_short_after(allocated_bytes: usize) -> bool {
+    let limit = LIMIT_BYTES.load(Relaxed);
+    if UNCHECKED_BYTES.fetch_add(allocated_bytes as u64, Relaxed) + (allocated_bytes as u64) < limit / 32 {
+        return false;
+    }
+    UNCHECKED_BYTES.store(0, Relaxed);
+    anonymous_bytes().is_some_and(|bytes| bytes > limit / 2)
+}
+
+/// Source: `proc_pid_statm(5)`; the second and the third number are the resident pages, and those of them that are shared.
+fn anonymous_bytes() -> Option<u64> {
+    use rustix::fs::{Mode, OFlags};
+    let file = rustix::fs::open(c"/proc/self/statm", OFlags::RDONLY | OFlags::CLOEXEC, Mode::empty()).ok()?;
+    let mut text = [0; 128];
+    let len = rustix::io::read(file, &mut text).ok()?;
+    let mut pages = std::str::from_utf8(text.get(..len)?).ok()?.split(' ').skip(1).map(|it| it.parse::<u64>().ok());
+    Some(pages.next()??.saturating_sub(pages.next()??) * rustix::param::page_size() as u64)
+}
 
 /// Returns the memory of the machine; `None` if the system does not report it.
 pub fn machine_memory_bytes() -> Option<u64> {
@@ -96,5 +126,14 @@ mod tests {
         ] {
             assert_eq!(lowest_limit(cgroups, read), limit, "{cgroups}");
         }
+    }
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn memory_is_checked_after_a_part_of_the_limit() {
+        set_memory_limit(1 << 40);
+        assert!(!is_memory_short_after(1 << 36));
+        set_memory_limit(3200);
+        assert_eq!([60, 60, 60].map(is_memory_short_after), [false, true, false]);
     }
 }

@@ -76,6 +76,10 @@ impl WindowBudget {
         Self { own_bytes: Arc::default(), ..self.clone() }
     }
 
+    pub fn bytes_max(&self) -> u64 {
+        self.bytes_max
+    }
+
     /// Returns the bytes in all windows.
     pub fn used_bytes(&self) -> u64 {
         self.used_bytes.load(Ordering::Relaxed)

@@ -13,7 +13,7 @@ use server_core::{Batch, BufferPool, Connection, ConnectionCommand, Owner};
 
 use crate::relay::frame_start;
 
-/// While more bytes wait for a server, appends to it are dropped.
+/// While more bytes wait for a server, appends to it are dropped. A server that lacks memory allows a quarter.
 const CONGESTION_BYTES: usize = 16 << 20;
 
 /// Items that may wait cause one write in this period, unless they have so many bytes.
@@ -58,7 +58,9 @@ impl Link {
     }
 
     pub(crate) fn is_congested(&self) -> bool {
-        self.connection.outbound.pending_bytes() > CONGESTION_BYTES
+        let pending = self.connection.outbound.pending_bytes();
+        pending > CONGESTION_BYTES
+            || (pending > CONGESTION_BYTES / 4 && server_core::Backlog::of_process().holds_deliveries())
     }
 
     /// Adds an item to the frame that leaves when the batch is flushed.

@@ -155,7 +155,9 @@ impl LogWriter {
         debug_assert_eq!(queue.changes.len(), queue.owners.len(), "a write is confirmed to its own group");
         let mut count = 0;
         let mut bytes = 0;
-        while count < queue.changes.len() && bytes < WRITE_BYTES_MAX {
+        // The engine copies all of it.
+        let bytes_max = WRITE_BYTES_MAX.min(node.logs.settings.budget.bytes_max() / 2);
+        while count < queue.changes.len() && bytes < bytes_max {
             bytes += queue.changes[count].len_bytes();
             count += 1;
         }

@@ -119,8 +119,8 @@ pub enum Stall {
     Short,
     /// A receiver is full.
     Long,
-    /// A stream has more messages waiting than the memory of the server allows.
-    Memory,
+    /// The memory for waiting messages is running out: so many per cent of the way from the first pause to the limit.
+    Memory(u8),
 }
 
 impl Batch {

@@ -26,6 +26,7 @@ use crate::events::ClientEvent;
 use crate::network::{Accepted, READ_BYTES, READ_START, ThreadContext};
 use crate::session::{Arrival, ConnectionSetup, Session};
 use crate::socket_link::SocketLink;
+use crate::stall_gate::StallGate;
 use crate::tls::Progress;
 use crate::websocket::FrameInput;
 
@@ -34,15 +35,6 @@ const FLUSH_NOW_MIN: usize = 4 * 1024;
 
 /// After so many bytes, other connections of the thread have their turn.
 pub(crate) const TURN_BYTES: usize = 256 * 1024;
-
-/// How long a producer pauses whose only receiver has enough to do.
-const PAUSE: Duration = Duration::from_millis(1);
-
-/// How long a producer waits for a slow receiver after one read.
-const STALL_SHORT: Duration = Duration::from_millis(2);
-const STALL_LONG: Duration = Duration::from_millis(5);
-/// It allows 5 MiB a second, so a PING gets through the buffers of a socket within about a second.
-const STALL_FOR_MEMORY: Duration = Duration::from_millis(50);
 
 /// How long a connection that ends is still read: after its last bytes, and in all.
 pub(crate) const LINGER_PAUSE: Duration = Duration::from_millis(250);
@@ -116,6 +108,7 @@ pub(crate) struct Driver {
     newcomer: Option<usize>,
     /// The peer's side of the socket is closed.
     has_hung_up: bool,
+    gate: StallGate,
 }
 
 impl Drop for Driver {
@@ -153,6 +146,7 @@ impl Driver {
             turn_bytes: 0,
             newcomer: None,
             has_hung_up: false,
+            gate: StallGate::default(),
         }
     }
 
@@ -316,6 +310,8 @@ impl Driver {
     /// Handles the bytes of a read, or without one the frames that are left.
     pub(crate) async fn handle_input(&mut self, count: Option<usize>) -> Option<ClosedReason> {
         let context = Rc::clone(&self.context);
+        // A large message may have begun in earlier reads.
+        let bytes = self.session.bytes_kept() + count.unwrap_or(TURN_BYTES);
         let (stall, ended) = match count {
             None => self.handle_frames_left(&context),
             Some(count) if self.link.has_tls() => self.handle_records(&context, count),
@@ -332,7 +328,7 @@ impl Driver {
                     + self.frames.as_ref().map_or(0, |frames| frames.bytes_kept()),
             );
         }
-        self.wait_for_receivers(stall).await;
+        self.wait_for_receivers(stall, bytes).await;
         self.turn_bytes += count.unwrap_or(TURN_BYTES);
         if self.turn_bytes >= TURN_BYTES {
             self.turn_bytes = 0;
@@ -423,16 +419,8 @@ impl Driver {
     }
 
     /// The stall gate: a producer that is faster than its receivers waits a little, and holds no lock meanwhile.
-    pub(crate) async fn wait_for_receivers(&mut self, stall: Stall) {
-        let wait = match stall {
-            Stall::None => return,
-            Stall::Pause => PAUSE,
-            Stall::Short => STALL_SHORT,
-            Stall::Long => STALL_LONG,
-            // Its connection also carries what frees memory, and the messages of other clients.
-            Stall::Memory if self.session.peer().is_some() => STALL_LONG,
-            Stall::Memory => STALL_FOR_MEMORY,
-        };
+    pub(crate) async fn wait_for_receivers(&mut self, stall: Stall, bytes: usize) {
+        let Some(wait) = self.gate.pause(stall, bytes, self.session.peer().is_some()) else { return };
         if stall != Stall::Pause {
             let counters = &self.context.shared.published.counters;
             self.connection.counters.stalls.fetch_add(1, std::sync::atomic::Ordering::Relaxed);

@@ -38,7 +38,7 @@ impl Driver {
                 if self.session.end_rate_wait(context.shared.clock.mono()) {
                     let stall = self.handle_bytes(&context, &[]);
                     self.flush_now();
-                    self.wait_for_receivers(stall).await;
+                    self.wait_for_receivers(stall, 0).await;
                 }
                 self.handle_deadline()
             }

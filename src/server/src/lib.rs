@@ -41,6 +41,7 @@ mod resolver;
 mod session;
 mod shared;
 mod socket_link;
+mod stall_gate;
 mod start;
 mod start_error;
 mod symptoms;

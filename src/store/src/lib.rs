@@ -67,10 +67,11 @@ mod stream_store;
 mod sync_request;
 mod usage;
 
+pub use blocks::catalog::lasts::LastSteps;
 pub use blocks::held_messages::{HeldMessages, StoreAccess};
 pub use blocks::{
-    Backing, BlockStore, CacheState, CountSteps, Hold, LastSteps, MessageReader, NoBacking, STEP_LEN, ScrubStep,
-    Searched, SideFiles, StoreMemory, supersedes,
+    Backing, BlockStore, CacheState, CountSteps, Hold, MessageReader, NoBacking, STEP_LEN, ScrubStep, Searched,
+    SideFiles, StoreMemory, supersedes,
 };
 pub use cache_budget::CacheBudget;
 pub use config::{Limits, Occupancy, StoreConfig};

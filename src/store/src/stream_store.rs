@@ -7,8 +7,9 @@ use store_format::schedule::{ScheduleEntry, Schedules};
 use store_format::sources::{SourceEntry, Sources};
 use store_scan::filter::Filter;
 
+use crate::blocks::catalog::lasts::LastSteps;
 use crate::blocks::held_messages::HeldMessages;
-use crate::blocks::{Backing, BlockStore, CacheState, CountSteps, LastSteps, ScrubStep, Searched, StoreMemory};
+use crate::blocks::{Backing, BlockStore, CacheState, CountSteps, ScrubStep, Searched, StoreMemory};
 use crate::config::{Occupancy, StoreConfig};
 use crate::error::Result;
 use crate::ledger::Position;

@@ -28,7 +28,8 @@ const PIECE_BYTES: u64 = 16 << 10;
 /// The limits of the buffers follow what cannot be evicted in such steps.
 const REPLAN_BYTES: u64 = 1 << 20;
 
-const SLOWED_MAX: usize = 32;
+/// For each reason.
+const SLOWED_MAX: usize = 16;
 const SLOWED_SPAN: Duration = Duration::from_secs(60);
 
 #[derive(Debug)]
@@ -62,6 +63,7 @@ impl MemoryBudget {
         let windows = WindowBudget::new(Plan { limit: limit.bytes, held: 0 }.replication_bytes());
         let budget = Self { limit, held, indexes, waiting, windows, slowed: Mutex::default() };
         budget.set_limits();
+        platform::set_memory_limit(limit.bytes);
         budget
     }
 
@@ -87,6 +89,12 @@ impl MemoryBudget {
     pub(crate) fn is_exhausted(&self) -> bool {
         let plan = self.plan();
         plan.held >= plan.usable()
+    }
+
+    /// The room that a stream may keep in a buffer for its next round. Hundreds may be busy at once.
+    #[inline]
+    pub(crate) fn kept_bytes(&self) -> usize {
+        (self.limit.bytes / 2048).min(1 << 20) as usize
     }
 
     /// Counts a stream with what it holds now.
@@ -149,7 +157,8 @@ impl MemoryBudget {
         let mut slowed = self.slowed.lock();
         slowed.retain(|_, at| now < *at + SLOWED_SPAN);
         let key = (account.to_owned(), stream.to_owned(), symptom);
-        (slowed.len() < SLOWED_MAX || slowed.contains_key(&key)) && slowed.insert(key, now).is_none()
+        let has_room = slowed.keys().filter(|(_, _, reason)| *reason == symptom).count() < SLOWED_MAX;
+        (has_room || slowed.contains_key(&key)) && slowed.insert(key, now).is_none()
     }
 
     pub(crate) fn report(&self, now: Moment) -> MemoryBudgetVarz {

@@ -3,7 +3,7 @@
 const MIB: u64 = 1 << 20;
 
 /// A stream with less waiting is not the cause of a shortage.
-const BEHIND_BYTES: u64 = 256 << 10;
+const BEHIND_BYTES: u64 = 64 << 10;
 
 /// Each account keeps this fraction of the part for publishes.
 const SHARES: u64 = 16;
@@ -26,9 +26,8 @@ pub(super) struct Waiting {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Verdict {
     Take,
-    /// Take it, and read its connection more slowly.
-    Slow,
-    /// The connection is read at full speed again, because it also carries acknowledgements and PINGs.
+    /// Take it, and read its connection more slowly: the more, the nearer this is to 100.
+    Slow(u8),
     Refuse,
 }
 
@@ -38,7 +37,7 @@ impl Plan {
         self.limit / 5 * 4
     }
 
-    /// What the buffers divide. They get little more than half of it: messages are copied on their way, and the allocator keeps
+    /// What the buffers divide. They get about half of it: messages are copied on their way, and the allocator keeps
     /// freed memory for a while.
     fn free(self) -> u64 {
         self.usable().saturating_sub(self.held).max(self.limit / 8)
@@ -58,14 +57,18 @@ impl Plan {
         (self.limit / 16).clamp(8 * MIB, 512 * MIB)
     }
 
+    pub(super) fn publish_bytes(self) -> u64 {
+        (self.free() / 5).max(8 * MIB)
+    }
+
     /// `is_paced`: it is for a mirror or source, which has flow control, and would have to fetch all later messages again.
     pub(super) fn judge(self, waiting: Waiting, is_paced: bool) -> Verdict {
-        let max = (self.free() / 4).max(8 * MIB);
+        let max = self.publish_bytes();
         let is_cause = !is_paced && waiting.of_stream >= BEHIND_BYTES && waiting.of_account > max / SHARES;
         if waiting.of_server > if is_cause { max } else { 2 * max } {
             Verdict::Refuse
-        } else if is_cause && waiting.of_server > max / 2 {
-            Verdict::Slow
+        } else if is_cause && waiting.of_server > max / 4 {
+            Verdict::Slow(((waiting.of_server - max / 4) / (max / 4 * 3 / 99)) as u8)
         } else {
             Verdict::Take
         }
@@ -78,12 +81,12 @@ mod tests {
 
     #[test]
     fn a_flood_is_slowed_and_then_refused_while_other_streams_and_accounts_continue() {
-        let plan = Plan { limit: 320 * MIB, held: 0 };
+        let plan = Plan { limit: 400 * MIB, held: 0 };
         let judge = |sizes: [u64; 3]| {
             let [of_stream, of_account, of_server] = sizes.map(|size| size * MIB);
             plan.judge(Waiting { of_stream, of_account, of_server }, false)
         };
-        assert_eq!([[32; 3], [33; 3], [65; 3]].map(judge), [Verdict::Take, Verdict::Slow, Verdict::Refuse]);
+        assert_eq!([[16; 3], [40; 3], [65; 3]].map(judge), [Verdict::Take, Verdict::Slow(49), Verdict::Refuse]);
         assert_eq!([[0, 65, 65], [4, 4, 69]].map(judge), [Verdict::Take; 2]);
         assert_eq!([[5, 5, 70], [0, 0, 129]].map(judge), [Verdict::Refuse; 2]);
     }

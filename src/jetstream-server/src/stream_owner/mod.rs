@@ -282,12 +282,17 @@ impl StreamOwner {
             batch.touch_owner(me);
         }
         match verdict {
-            Verdict::Slow if batch.stall() != Stall::Memory => {
-                batch.slow_down(Stall::Memory);
-                record_slowed(self, Symptom::PublishersSlowed, "slows down its publishers");
+            Verdict::Take => {}
+            Verdict::Slow(percent) => {
+                if batch.stall() < Stall::Memory(0) {
+                    record_slowed(self, Symptom::PublishersSlowed, "slows down its publishers");
+                }
+                batch.slow_down(Stall::Memory(percent));
             }
-            Verdict::Refuse => record_slowed(self, Symptom::MemoryExhausted, "rejects messages"),
-            Verdict::Take | Verdict::Slow => {}
+            Verdict::Refuse => {
+                record_slowed(self, Symptom::MemoryExhausted, "rejects messages");
+                batch.slow_down(Stall::Memory(100));
+            }
         }
         if is_full {
             let symptom = Symptom::StreamOverloaded;
@@ -636,13 +641,6 @@ fn record_slowed(owner: &StreamOwner, symptom: Symptom, what: &str) {
 
 fn uncount_memory(owner: &StreamOwner) {
     owner.context.memory.count(&owner.account.memory, &owner.memory, Default::default(), Default::default());
-}
-
-impl Drop for StreamOwner {
-    fn drop(&mut self) {
-        self.context.memory.count_inbox(&self.account.memory, self.inbox.get_mut().counted_bytes(), 0);
-        uncount_memory(self);
-    }
 }
 
 /// Leaves a stream to its publishers between two steps of long work.

@@ -26,9 +26,6 @@ use crate::inbox::Inbox;
 use crate::memory::in_pieces;
 use crate::pool::{Job, Pool};
 
-/// Room that is kept for messages to clients.
-const KEPT_OUTPUT_BYTES: usize = 1 << 20;
-
 /// A part of a transfer of this size ends the rounds of a thread. A worker continues.
 const BULK_BYTES_MIN: usize = 64 << 10;
 
@@ -192,7 +189,7 @@ impl<'a> Shell<'a> {
                 Need::DiskLater | Need::Disk => break,
             }
             let mut taken = self.workspace.taken.take().unwrap_or_default();
-            taken.clear();
+            taken.clear(self.owner.context.memory.kept_bytes());
             inbox.take_messages(&mut taken);
             drop(inbox);
             self.owner.context.memory.count_inbox(&self.owner.account.memory, taken.counted_bytes(), 0);
@@ -213,7 +210,7 @@ impl<'a> Shell<'a> {
             return false;
         }
         let mut taken = self.workspace.taken.take().unwrap_or_default();
-        taken.clear();
+        taken.clear(self.owner.context.memory.kept_bytes());
         let has_messages = inbox.take_inputs(&mut taken);
         drop(inbox);
         let mut is_fed = !taken.inputs.is_empty();
@@ -234,7 +231,7 @@ impl<'a> Shell<'a> {
                 self.fail(runner, &fault);
                 self.pass_messages(runner, &mut taken);
             }
-            taken.clear();
+            taken.clear(self.owner.context.memory.kept_bytes());
         } else if has_messages {
             // The step that follows ends the hold if the reason is over.
             self.workspace.is_holding = true;
@@ -319,7 +316,7 @@ impl<'a> Shell<'a> {
             Some((Message { shown: protocol::Word::required(subject)?, ..message }, is_request))
         });
         publish_all(self.batch, &published.counters, &published.view(), self.owner.account.state(), messages);
-        outputs.clear(KEPT_OUTPUT_BYTES);
+        outputs.clear(self.owner.context.memory.kept_bytes());
     }
 
     fn configure(&self, config: Arc<StreamConfig>) {

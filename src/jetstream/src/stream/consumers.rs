@@ -10,8 +10,9 @@ use store::{Filter, Removal, RemovedMessage, SyncOutcome, SyncRequest, header_va
 
 use super::Stream;
 use super::consumer_set::{ConsumerCounts, ConsumerId, ConsumerSet};
-use super::count_ahead::FoundLasts;
 use super::dead_letters::CopyInbox;
+use super::direct_get::send_no_responders;
+use super::found_lasts::FoundLasts;
 use super::pending_counts::PendingCounts;
 use super::releases::{self, RELEASE_STEP, Releases};
 use crate::consumer::{Consumer, ConsumerParts, Delivered, Departure, Lifetime, Upstream};
@@ -22,20 +23,6 @@ use crate::step_pace::STEP_PAUSE;
 
 /// The deletions that are remembered until they take effect. Beyond that, consumers count the oldest as losses.
 const DELETING_MAX: usize = 4096;
-
-/// Tells who asks that nobody is there to answer, as a server does for subjects without subscriptions.
-pub(super) fn send_no_responders(input: &Input<'_>, context: &mut StreamContext<'_>) {
-    if input.reply.is_empty() {
-        return;
-    }
-    context.outputs.send_with(input.reply, b"", |bytes| {
-        let start = bytes.len();
-        for part in [b"NATS/1.0 503\r\nNats-Subject: ", input.subject, b"\r\n\r\n"] {
-            bytes.extend_from_slice(part);
-        }
-        bytes.len() - start
-    });
-}
 
 /// Hands a consumer a request for messages that asks for no higher API level than this server's.
 fn take_pull_request(consumer: &mut Consumer, input: &Input<'_>, context: &mut StreamContext<'_>) {

@@ -2,9 +2,10 @@
 
 use clock::Timestamp;
 use jetstream_api::{ConsumerConfig, DeliverPolicy};
-use store::{CountSteps, Filter, LastSteps, StreamStore};
+use store::CountSteps;
 
 use super::Stream;
+use super::found_lasts::FoundLasts;
 use super::pending_counts::steps_for;
 
 /// The consumer that a response is about to describe.
@@ -15,32 +16,6 @@ pub enum Counted<'a> {
     Configured(&'a ConsumerConfig),
     /// One that starts again at a sequence, or after its ack floor with 0.
     Reset(&'a str, u64),
-}
-
-/// The last message of each subject, for a consumer that is about to be created. Creations take turns, so there is one at a time.
-#[derive(Debug)]
-pub(super) struct FoundLasts {
-    consumer: String,
-    steps: LastSteps,
-    is_complete: bool,
-    is_long: bool,
-}
-
-impl FoundLasts {
-    pub(super) fn handle_removed(&mut self, seq: u64) {
-        self.steps.found.remove(&seq);
-    }
-
-    pub(super) fn handle_purged(&mut self, store: &dyn StreamStore) {
-        self.steps.found.retain(|seq| store.is_stored(*seq) || store.is_being_fetched(*seq));
-    }
-
-    /// Returns the search if this consumer can start with it. After a long one, the consumer starts as if it had been created at
-    /// its beginning, and gets all later messages.
-    pub(super) fn of(self, config: &ConsumerConfig, last_seq: u64) -> Option<LastSteps> {
-        let is_current = self.is_long || self.steps.to == last_seq;
-        (self.is_complete && is_current && self.consumer == config.name).then_some(self.steps)
-    }
 }
 
 /// The stream and its consumers may change in any way between two steps.
@@ -76,15 +51,9 @@ impl<'a> CountAhead<'a> {
     fn find_lasts(&mut self, config: &ConsumerConfig, stream: &mut Stream) -> bool {
         let lasts = &mut stream.consumers.long_work.get_or_insert_default().lasts;
         if !std::mem::replace(&mut self.is_finding_lasts, true) {
-            let filters = config.filters().iter().map(|filter| Filter::new(filter.as_bytes())).collect();
-            let steps = LastSteps::new(filters, stream.durable_seq);
-            *lasts = Some(FoundLasts { consumer: config.name.clone(), steps, is_complete: false, is_long: false });
+            *lasts = Some(FoundLasts::new(config, stream.durable_seq));
         }
-        let Some(lasts) = lasts else { return false };
-        let outcome = stream.store.find_lasts(&mut lasts.steps, usize::MAX).ok();
-        let has_more = outcome == Some(true);
-        lasts.is_complete = outcome == Some(false);
-        lasts.is_long |= has_more;
+        let has_more = lasts.as_mut().is_some_and(|lasts| lasts.step(stream.store.as_mut()));
         stream.rounds.has_stepped |= has_more;
         stream.follow_removals();
         has_more

@@ -8,9 +8,6 @@ use jetstream_api::request::MsgGetRequest;
 use jetstream_api::{API_LEVEL, StreamConfig, json};
 use store::{Filter, LastSteps, StoredMessage, StreamStore};
 
-use super::Stream;
-use super::consumers::send_no_responders;
-use super::long_gets::LongGets;
 use crate::environment::StreamContext;
 use crate::header_block::{FieldWriter, Fields, text, write_decimal};
 use crate::input::Input;
@@ -52,67 +49,6 @@ pub(super) fn only_key<'a>(input: &Input<'a>) -> Option<&'a [u8]> {
     let key = rest.get(1 + stream_of(input.subject).len() + 1..)?;
     let is_only = input.payload.is_empty() && !key.is_empty() && std::str::from_utf8(key).is_ok();
     is_only.then_some(key)
-}
-
-impl Stream {
-    /// Answers a direct get, on `$JS.API.DIRECT.GET.<stream>` or with a subject behind it.
-    pub(super) fn handle_direct_get(&mut self, input: &Input<'_>, context: &mut StreamContext<'_>) {
-        if !input.reply.is_empty() && !self.postpone(input, Self::misses_messages, context) {
-            self.answer_direct_get(input, context);
-        }
-    }
-
-    /// Whether the response to a direct get would miss a message that is not durable yet.
-    fn misses_messages(&mut self, input: &Input<'_>) -> bool {
-        if let Some(key) = only_key(input) {
-            return self.checks().is_in_flight(&Filter::new(key));
-        }
-        let Ok(request) = DirectGets::read_get(input) else { return false };
-        if !request.last_by_subj.is_empty() {
-            return self.checks().is_in_flight(&Filter::new(request.last_by_subj.as_bytes()));
-        }
-        if !request.multi_last.is_empty() {
-            let is_past = (1..=self.durable_seq).contains(&request.up_to_seq);
-            let mut filters = request.multi_last.iter().map(|subject| Filter::new(subject.as_bytes()));
-            return !is_past && filters.any(|filter| self.checks().is_in_flight(&filter));
-        }
-        let filter = Filter::new(request.next_by_subj.as_bytes());
-        if filter.is_all() && request.batch == 0 && request.start_time.is_none() {
-            return request.seq > self.durable_seq && request.seq <= self.last.seq;
-        }
-        if !self.checks().is_in_flight(&filter) {
-            return false;
-        }
-        // Those who read on from a sequence mostly find enough that is durable.
-        let Ok(from) = self.direct_gets().start_of(&request) else { return true };
-        let filters = [filter];
-        match u64::try_from(request.batch).unwrap_or(0) {
-            0 | 1 => !self.store.load_next_into(&filters, from, &mut self.loaded).unwrap_or(false),
-            wanted => self.store.count_matches(&filters, from).is_ok_and(|found| found < wanted),
-        }
-    }
-
-    /// Responds to a direct get with what is durable.
-    pub(super) fn answer_direct_get(&mut self, input: &Input<'_>, context: &mut StreamContext<'_>) {
-        // What is durable already is settled first, so that no reader sees what was replaced.
-        self.handle_durable(context);
-        let gets = &mut DirectGets { config: &self.config, store: self.store.as_mut(), loaded: &mut self.loaded };
-        if let Some(get) = LongGets::answer(self.postponed.as_ref().map(|it| &it.long_gets), gets, input, context) {
-            self.postponed.get_or_insert_default().long_gets.push(get);
-        }
-    }
-
-    pub(super) fn direct_gets(&mut self) -> DirectGets<'_> {
-        DirectGets { config: &self.config, store: self.store.as_mut(), loaded: &mut self.loaded }
-    }
-}
-
-pub(super) fn advance_long_gets(stream: &mut Stream, context: &mut StreamContext<'_>) {
-    if stream.postponed.as_ref().is_some_and(|it| it.long_gets.deadline().is_some()) {
-        stream.handle_durable(context);
-        let gets = &mut DirectGets { config: &stream.config, store: stream.store.as_mut(), loaded: &mut stream.loaded };
-        stream.postponed.iter_mut().for_each(|it| it.long_gets.advance(gets, context));
-    }
 }
 
 /// What direct gets are answered from. A follower has it without a [`Stream`].
@@ -179,7 +115,7 @@ impl DirectGets<'_> {
         Ok(())
     }
 
-    fn read_get(input: &Input<'_>) -> Result<MsgGetRequest, Status> {
+    pub(super) fn read_get(input: &Input<'_>) -> Result<MsgGetRequest, Status> {
         let rest = input.subject.strip_prefix(DIRECT_GET_PREFIX.as_bytes()).unwrap_or_default();
         let prefix = 1 + stream_of(input.subject).len() + 1;
         let subject = rest.get(prefix..);
@@ -226,7 +162,7 @@ impl DirectGets<'_> {
     }
 
     /// The sequence to begin at; 0 if none is asked for.
-    fn start_of(&mut self, request: &MsgGetRequest) -> Result<u64, Status> {
+    pub(super) fn start_of(&mut self, request: &MsgGetRequest) -> Result<u64, Status> {
         match request.start_time {
             Some(time) => self.store.seq_from_time(time).map_err(|_| UNAVAILABLE),
             None => Ok(request.seq),
@@ -389,6 +325,20 @@ fn bytes_max(request: &MsgGetRequest, context: &StreamContext<'_>) -> usize {
 
 fn is_found(loaded: store::Result<bool>) -> Result<bool, Status> {
     loaded.map_err(|_| UNAVAILABLE)
+}
+
+/// Tells who asks that nobody is there to answer, as a server does for subjects without subscriptions.
+pub(super) fn send_no_responders(input: &Input<'_>, context: &mut StreamContext<'_>) {
+    if input.reply.is_empty() {
+        return;
+    }
+    context.outputs.send_with(input.reply, b"", |bytes| {
+        let start = bytes.len();
+        for part in [b"NATS/1.0 503\r\nNats-Subject: ", input.subject, b"\r\n\r\n"] {
+            bytes.extend_from_slice(part);
+        }
+        bytes.len() - start
+    });
 }
 
 fn send_status(reply: &[u8], status: Status, context: &mut StreamContext<'_>) {

@@ -91,7 +91,7 @@ impl Stream {
         self.publishing.fast.expire(context);
         self.dedupe.expire(context.now.wall);
         self.left_ids.age(self.store.as_mut(), &self.dedupe, self.created, context.now.wall);
-        super::direct_get::advance_long_gets(self, context);
+        super::gets::advance_long_gets(self, context);
         self.expire_messages(context)?;
         self.run_schedules(SCHEDULED_PER_TURN, context);
         self.run_upstream_timers(context);

@@ -8,7 +8,7 @@ mod change;
 mod count;
 mod eviction;
 mod filter_counts;
-mod lasts;
+pub(crate) mod lasts;
 mod mapped;
 mod query;
 mod reader;
@@ -31,7 +31,6 @@ use crate::state::StreamState;
 
 pub use count::CountSteps;
 pub use eviction::{CacheState, StoreMemory};
-pub use lasts::LastSteps;
 pub use reader::MessageReader;
 pub(super) use steps::tombstones_len;
 pub use steps::{STEP_LEN, Searched};
