@@ -395,12 +395,17 @@ impl Standalone {
         Ok(())
     }
 
+    /// `None` if the stream has no files, or has this configuration: applications declare their streams at each start.
+    pub(crate) fn config_write(&self, config: &StreamConfig, host: &impl Host) -> Option<ConfigWrite> {
+        ConfigWrite::of(config, self.stream.created(), host).filter(|_| !self.stream.config().is_written_as(config))
+    }
+
     /// Writes another configuration and puts it in force. After an error, the old one stays.
     pub(crate) fn update(&mut self, config: &StreamConfig, host: &mut impl Host) -> Result<(), ApiError> {
         let old = Arc::clone(self.stream.shared_config());
         let created = self.stream.created();
         if self.written.take().is_none_or(|written| *written.0 != *config) {
-            drop(ConfigWrite::of(config, created, host).map(ConfigWrite::run).transpose()?);
+            drop(self.config_write(config, host).map(ConfigWrite::run).transpose()?);
         }
         if let Err(error) = self.changing().update(config.clone(), &mut host.context()) {
             if let Some(Err(error)) = ConfigWrite::of(&old, created, host).map(ConfigWrite::run) {

@@ -405,14 +405,12 @@ impl StreamRunner {
     /// Returns the file work that [`Self::update`] would do, if there is any.
     pub fn start_config_write(&self, config: &StreamConfig, host: &impl Host) -> Option<ConfigWrite> {
         let Role::Standalone(standalone) = &self.role else { return None };
-        ConfigWrite::of(config, standalone.stream.created(), host)
+        standalone.config_write(config, host)
     }
 
     /// The same for [`Self::follow`].
     pub fn start_following(&self, spec: &StreamSpec, host: &impl Host) -> Option<ConfigWrite> {
-        let Role::Standalone(standalone) = &self.role else { return None };
-        let is_update = spec.is_standalone && !standalone.stream.config().is_written_as(&spec.config);
-        is_update.then(|| self.start_config_write(&spec.config, host))?
+        spec.is_standalone.then(|| self.start_config_write(&spec.config, host))?
     }
 
     /// Takes the result of that work. The update must follow.

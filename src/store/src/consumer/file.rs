@@ -593,6 +593,12 @@ impl ConsumerStore for FileConsumerStore {
     }
 
     fn update_config(&mut self, config: ConsumerStoreConfig, meta: &[u8]) -> Result<Position> {
+        self.ledger.check_healthy()?;
+        // Applications declare their consumers at each start, often all at once.
+        let is_stored = |found: Meta| found.json == meta && !found.is_restored;
+        if config == self.config && self.location.meta_pair().read().is_ok_and(|found| found.is_ok_and(is_stored)) {
+            return Ok(self.ledger.assigned());
+        }
         self.fold_if_old()?;
         let pair = MetaPair { durability: config.durability, ..self.location.meta_pair() };
         self.key = pair.write(meta).map_err(|error| self.poison_unless_full(error))?;

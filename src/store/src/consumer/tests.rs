@@ -666,3 +666,17 @@ fn delivery_times_that_ran_ahead_are_corrected_when_the_consumer_is_opened() {
     store.stop().expect("a whole disk");
     assert_eq!(times(&open(&disk, config).0), Some(at(3)), "it is corrected once");
 }
+
+#[test]
+fn an_update_writes_only_if_the_files_have_another_configuration() {
+    let disk = SimDisk::new(1);
+    let config = ConsumerStoreConfig::new(AckPolicy::Explicit);
+    let mut store = create(&disk, config);
+    let mut writes = |meta| {
+        let before = disk.changes();
+        store.update_config(config, meta).unwrap();
+        disk.changes() > before
+    };
+    assert_eq!([META, b"{}", b"{}"].map(&mut writes), [false, true, false]);
+    assert!(disk.flip(&location(&disk, None).dir.join("meta.inf"), 0, 1) && writes(b"{}"));
+}
