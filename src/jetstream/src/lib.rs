@@ -54,5 +54,6 @@ pub use stream::releases::{is_releasing, resume_releasing};
 pub use stream::{
     BATCH_BYTES_MAX, ConsumerBackup, ConsumerCounts, ConsumerId, DirectGets, FastBatchProgress, FastBatches,
     HandedOver, Listener, OpenedStream, Purged, StateWrites, Stream, StreamOnDisk, StreamParts, SubscriptionChange,
-    TraceResult, WrittenStates, has_ready_consumers, store_config, store_for_backup, store_state, take_redefined,
+    TraceResult, WrittenStates, has_ready_consumers, only_key, store_config, store_for_backup, store_state,
+    take_redefined,
 };

@@ -348,5 +348,10 @@ impl StreamReplica {
         // A new leader may have replaced the entries that a direct get waits for.
         let is_behind = self.group().is_some_and(|group| group.entries_in_flight() > 0);
         self.follower_reads.answer_gets(self.contents.applied_mut(), if is_behind { index } else { u64::MAX }, context);
+        if let Some((applied, group)) =
+            self.contents.applied_mut().zip(self.local_peer.as_ref().and_then(|it| it.group()))
+        {
+            self.follower_reads.answer_quiet_keys(applied, group, context);
+        }
     }
 }

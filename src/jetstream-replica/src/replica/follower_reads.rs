@@ -10,7 +10,7 @@
 //!
 //! A follower learns of a commit later than the publisher does. So that a client reads its own write, a direct get
 //! waits for the entries that the follower has received before it, and the leader is asked to send their commit without
-//! delay.
+//! delay. A get of one key waits only if one of them can change that key.
 //!
 //! | message | fields | meaning |
 //! |---|---|---|
@@ -30,6 +30,7 @@ use jetstream::{Input, InputKind, LongGets, StreamContext};
 use raft_group::{HostEffect, Lane, Liveness, LogIndex, RaftGroup, ServerId, Term};
 
 use super::ReplicaOutput;
+use super::changing_keys::ChangingKeys;
 use crate::Applied;
 
 const ASK_END: u8 = 0x80;
@@ -63,6 +64,9 @@ pub(super) struct FollowerReads {
     goal: Option<(LogIndex, Moment)>,
     gets: VecDeque<WaitingGet>,
     waiting_bytes: usize,
+    /// How many of the last gets have arrived in this round.
+    new_gets: usize,
+    changing: Option<Box<ChangingKeys>>,
     long_gets: LongGets,
     /// The last entry for whose commit the leader was asked.
     commit_requested: LogIndex,
@@ -77,6 +81,11 @@ struct WaitingGet {
 }
 
 impl WaitingGet {
+    fn input(&self) -> Input<'_> {
+        let [subject, reply, headers, payload] = &self.parts;
+        Input { kind: InputKind::DirectGet, subject, reply, headers, payload }
+    }
+
     fn len_bytes(&self) -> usize {
         size_of::<Self>() + self.parts.iter().map(Vec::len).sum::<usize>()
     }
@@ -211,8 +220,37 @@ impl FollowerReads {
         let get = WaitingGet { index: last, arrived: context.now.mono, parts };
         self.waiting_bytes += get.len_bytes();
         self.gets.push_back(get);
+        self.new_gets += 1;
         (std::mem::replace(&mut self.commit_requested, last) != last)
             .then(|| control(leader, Bytes::from_static(&[REQUEST_COMMIT])))
+    }
+
+    /// Responds to the gets of this round whose keys no entry in flight can change.
+    pub(super) fn answer_quiet_keys(
+        &mut self,
+        applied: &mut Applied,
+        group: &RaftGroup,
+        context: &mut StreamContext<'_>,
+    ) {
+        let count = std::mem::take(&mut self.new_gets).min(self.gets.len());
+        // The entries of an incomplete round count as applied, and have not changed the store yet.
+        if count == 0 || applied.has_incomplete_round() {
+            return;
+        }
+        let Some(unapplied) = group.all_unapplied() else { return };
+        let changing = self.changing.get_or_insert_default();
+        changing.follow(unapplied);
+        let limits = applied.store().config().limits;
+        let pushes_out = !limits.refuses_new && limits.msgs_max.or(limits.bytes_max).is_some();
+        for get in self.gets.split_off(self.gets.len() - count) {
+            let key = jetstream::only_key(&get.input());
+            if key.is_some_and(|key| changing.last_change(key, pushes_out) <= group.applied_index()) {
+                self.waiting_bytes -= get.len_bytes();
+                applied.answer_direct_get(&get.input(), &mut self.long_gets, context);
+            } else {
+                self.gets.push_back(get);
+            }
+        }
     }
 
     /// Responds to the direct gets that wait for no entry after `index`, or have waited too long. Without a store, drops them.
@@ -226,13 +264,8 @@ impl FollowerReads {
         while let Some(get) = self.gets.pop_front_if(|get| get.index <= index || now >= get.arrived + LAG_MAX) {
             self.waiting_bytes -= get.len_bytes();
             debug_assert!(self.gets.is_empty() == (self.waiting_bytes == 0), "the bytes are those of the waiting gets");
-            let [subject, reply, headers, payload] = &get.parts;
             if let Some(applied) = &mut applied {
-                applied.answer_direct_get(
-                    &Input { kind: InputKind::DirectGet, subject, reply, headers, payload },
-                    &mut self.long_gets,
-                    context,
-                );
+                applied.answer_direct_get(&get.input(), &mut self.long_gets, context);
             }
         }
         if self.long_gets.deadline().is_some() {
@@ -245,6 +278,7 @@ impl FollowerReads {
 
     pub(super) fn shrink(&mut self) {
         self.gets.shrink_to_fit();
+        self.changing = None;
     }
 
     /// Returns when a review is due without an input.

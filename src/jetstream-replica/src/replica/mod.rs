@@ -25,6 +25,7 @@
 //!   does any fault within a step. Files and logs stay for the next start.
 
 mod advance;
+mod changing_keys;
 mod contents;
 mod ending;
 mod follower_reads;

@@ -44,7 +44,7 @@ fn stream_of(subject: &[u8]) -> &[u8] {
 }
 
 /// The subject behind the stream's name, if the request says nothing else.
-pub(super) fn only_key<'a>(input: &Input<'a>) -> Option<&'a [u8]> {
+pub fn only_key<'a>(input: &Input<'a>) -> Option<&'a [u8]> {
     let rest = input.subject.strip_prefix(DIRECT_GET_PREFIX.as_bytes())?;
     let key = rest.get(1 + stream_of(input.subject).len() + 1..)?;
     let is_only = input.payload.is_empty() && !key.is_empty() && std::str::from_utf8(key).is_ok();

@@ -83,7 +83,7 @@ pub use backup::{ConsumerBackup, store_for_backup};
 pub use batch::BATCH_BYTES_MAX;
 pub use consumer_set::{ConsumerCounts, ConsumerId};
 pub use consumers::{has_ready_consumers, take_redefined};
-pub use direct_get::DirectGets;
+pub use direct_get::{DirectGets, only_key};
 pub use fast_batch::{FastBatchProgress, FastBatches};
 pub use from_disk::{OpenedStream, StreamOnDisk};
 pub use hand_over::HandedOver;

@@ -9,6 +9,7 @@ mod reconfigure;
 mod throttle;
 mod timeline;
 mod translate;
+mod unapplied;
 mod window;
 
 use std::fmt;
@@ -477,10 +478,6 @@ impl RaftGroup {
 
     pub(crate) fn committed(&self) -> LogIndex {
         self.driver.committed()
-    }
-
-    pub(crate) fn unapplied(&self) -> impl Iterator<Item = &Entry> {
-        self.driver.node.store().entries_from(self.driver.applied() + 1)
     }
 
     /// Ends all activity. Returns the outputs that are still due; messages that wait for a write are never sent.

@@ -76,7 +76,7 @@ impl Window {
     }
 
     /// Returns the entries in memory from `first` on.
-    pub(super) fn entries_from(&self, first: LogIndex) -> impl Iterator<Item = &Entry> {
+    pub(super) fn entries_from(&self, first: LogIndex) -> impl Iterator<Item = &Entry> + Clone {
         let skipped = first.saturating_sub(self.first_in_memory()).min(self.recent.len() as u64);
         self.recent.range(skipped as usize..).map(|(entry, _)| entry)
     }
