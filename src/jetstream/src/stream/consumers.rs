@@ -227,7 +227,7 @@ impl Stream {
         let deleted = self.lend(context, |_, upstream, context| consumer.delete(upstream, context));
         self.follow_removals();
         if is_released_later {
-            self.consumers.releases().begin_pass(self.last.seq);
+            releases::begin(self, context);
         } else {
             self.release_unneeded(consumer.activity().kept_from(), u64::MAX);
         }

@@ -8,9 +8,12 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use clock::Moment;
+use jetstream_api::request::PurgeRequest;
 use store::Position;
 
 use super::Stream;
+use super::remove::purge_part;
+use crate::environment::StreamContext;
 use crate::step_pace::STEP_PAUSE;
 
 /// How many messages are checked in one step. Each KiB counts as another message.
@@ -40,7 +43,7 @@ impl Releases {
         (self.is_noted || self.from.is_some() || !self.unread.is_empty()).then_some(self.next_at)
     }
 
-    pub(super) fn begin_pass(&mut self, to: u64) {
+    fn begin_pass(&mut self, to: u64) {
         self.repeats = self.from.is_some_and(|from| from > 1);
         if !self.repeats {
             self.from = Some(1);
@@ -82,6 +85,20 @@ pub(super) fn note(stream: &mut Stream) -> bool {
         stream.consumers.releases().is_noted = true;
     }
     is_noted
+}
+
+/// Begins the pass for a deletion that is noted.
+///
+/// Without consumers, all messages go at once, as with nats-server. Applications delete and create their consumer to skip a backlog.
+pub(super) fn begin(stream: &mut Stream, context: &mut StreamContext<'_>) {
+    // If the purge fails, the pass removes the messages or reports why it cannot.
+    if stream.consumers.set.len() == 0
+        && !stream.config.allow_msg_schedules
+        && let Ok(purged) = purge_part(stream, &PurgeRequest::default(), false, context)
+    {
+        stream.consumers.releases().last_step = purged.position;
+    }
+    stream.consumers.releases().begin_pass(stream.last.seq);
 }
 
 /// [`Stream::handle_removed`] is due afterwards.

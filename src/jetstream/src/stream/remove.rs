@@ -33,14 +33,15 @@ fn missing(config: &StreamConfig, store: &dyn StreamStore, seq: u64) -> ApiError
     missing_message(config.storage, &state, seq)
 }
 
-/// See [`Stream::purge`]. `is_step`: it is one of the [`PurgeSteps`](crate::PurgeSteps), and others follow.
+/// As [`Stream::purge`], also if the stream denies purges.
+///
+/// `is_step`: it is one of the [`PurgeSteps`](crate::PurgeSteps), and others follow.
 pub(super) fn purge_part(
     stream: &mut Stream,
     request: &PurgeRequest,
     is_step: bool,
     context: &mut StreamContext<'_>,
 ) -> Result<Purged, ApiError> {
-    check_purge(&stream.config, request)?;
     // Below the first sequence is nothing.
     if request.seq == 1 && !stream.rounds.are_held() {
         return Ok(Purged { msgs: 0, position: stream.store.assigned() });
@@ -108,6 +109,7 @@ impl Stream {
     ///
     /// Source: NATS documentation, "JetStream wire API reference", purging.
     pub fn purge(&mut self, request: &PurgeRequest, context: &mut StreamContext<'_>) -> Result<Purged, ApiError> {
+        check_purge(&self.config, request)?;
         purge_part(self, request, false, context)
     }
 

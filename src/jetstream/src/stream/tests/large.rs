@@ -176,6 +176,23 @@ fn the_messages_of_a_deleted_consumer_go_afterwards_also_if_the_stream_is_opened
 }
 
 #[test]
+fn all_messages_go_at_once_with_the_last_consumer() {
+    let test = || {
+        let mut bench = Bench::new(|config| (config.retention, config.deny_purge) = (RetentionPolicy::Interest, true));
+        if let Some(leader) = bench.stream.store_as_mut::<jetstream_replica::LeaderStore>() {
+            leader.set_level(level::Level::FOURTH);
+        }
+        bench.add_consumer("all", "s.>");
+        turn(&mut bench, |stream, context| (1..=MESSAGES).for_each(|number| store_order(stream, number, context)));
+        turn(&mut bench, |stream, context| assert!(stream.delete_consumer("all", context).unwrap()));
+        let state = bench.stream.state(false);
+        assert_eq!((state.messages, state.last_seq), (0, MESSAGES));
+    };
+    test();
+    as_leader(test);
+}
+
+#[test]
 fn below_level_four_a_consumer_of_a_long_interest_stream_is_deleted_after_its_messages() {
     let test = || {
         let mut bench = shops(RetentionPolicy::Interest);
