@@ -265,7 +265,6 @@ impl StreamStore for LeaderStore {
         fn hold_messages(&mut self) -> Result<HeldMessages>;
         fn keep_next_block(&mut self, held: &HeldMessages);
         ref fn cache_state(&self) -> store::CacheState;
-        ref fn is_releasing(&self) -> bool;
         ref fn is_stored(&self, seq: u64) -> bool;
         ref fn schedules(&self) -> Schedules;
         ref fn deleted(&self) -> SequenceSet;
@@ -376,6 +375,10 @@ impl StreamStore for LeaderStore {
 
     fn reprieve(&self) -> Option<Reprieve> {
         self.applied.reprieve.as_deref().copied()
+    }
+
+    fn is_releasing(&self) -> bool {
+        self.applied.is_releasing
     }
 
     fn set_releasing(&mut self, is_releasing: bool) -> bool {

@@ -52,6 +52,8 @@ pub struct Applied {
     pub(crate) fast_batches: Option<Box<OpenFastBatches>>,
     time: Timestamp,
     pub(crate) reprieve: Option<Box<store::Reprieve>>,
+    /// See [`Change::Releasing`].
+    pub(crate) is_releasing: bool,
     /// The last entry that was given.
     last: EntryId,
     /// The last entry that is not part of an incomplete round.
@@ -208,6 +210,7 @@ impl Applied {
             fast_batches: None,
             time: Timestamp::EPOCH,
             reprieve: None,
+            is_releasing: false,
             last: EntryId::default(),
             settled: EntryId::default(),
             incomplete: Vec::new(),
@@ -242,7 +245,7 @@ impl Applied {
 
     /// Returns the lowest level that can express the state.
     pub fn level(&self) -> level::Level {
-        if self.reprieve.is_some() || self.store.config().has_memory_sizes {
+        if self.reprieve.is_some() || self.is_releasing || self.store.config().has_memory_sizes {
             return level::Level::FOURTH;
         }
         if self.lineage.last().is_some() || self.consumers.values().any(|consumer| consumer.skipped_to > 0) {
@@ -359,8 +362,7 @@ impl Applied {
             }
             Change::MemorySizes => store.set_memory_sizes(true),
             Change::Reprieve(reprieve) => self.reprieve = reprieve.map(Box::new),
-            // A replica without the note only leaves unneeded messages, if it takes over before they are gone.
-            Change::Releasing(is_releasing) => _ = store.set_releasing(*is_releasing),
+            Change::Releasing(is_releasing) => self.is_releasing = *is_releasing,
             Change::Time(time) => self.time = self.time.max(*time),
             Change::Skip { count, time } => _ = store.skip(*count, *time)?,
             Change::Remove(seq, how) => {

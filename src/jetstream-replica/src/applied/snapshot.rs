@@ -13,7 +13,7 @@
 //! | the hash of all entries; how many erasures and purges there were | numbers |
 //! | consumers | count, then slot, name, creation time, JSON, ack policy, maximum deliveries, flags u8 (1: the state was set; 2: the next number exists, from level 3 on), how far the filters have skipped, state |
 //! | message IDs | count, then sequence, time, bytes |
-//! | from level 4 on: whether messages have the sizes of memory; the reprieve | u8; bytes, as in its change |
+//! | from level 4 on: flags (1: messages have the sizes of memory; 2: those of a deleted consumer are being removed); the reprieve | u8; bytes, as in its change |
 //! | from level 3 on: the [`Lineage`] | up to the end: group, term, index |
 
 use std::collections::BTreeMap;
@@ -229,7 +229,8 @@ impl Applied {
         applied.time = rest.time;
         applied.ids = rest.ids;
         applied.reprieve = rest.reprieve;
-        applied.store.set_memory_sizes(rest.has_memory_sizes);
+        applied.is_releasing = rest.flags & IS_RELEASING != 0;
+        applied.store.set_memory_sizes(rest.flags & 1 != 0);
         applied.config_version = rest.config_version;
         applied.digests.hash = rest.hash;
         applied.inexact_index = rest.inexact_index;
@@ -307,7 +308,7 @@ impl Applied {
             self.ids.encode(out)
         }
         if self.level() >= Level::FOURTH {
-            out.push(self.store.config().has_memory_sizes.into());
+            out.push(u8::from(self.store.config().has_memory_sizes) | if self.is_releasing { IS_RELEASING } else { 0 });
             let mut reprieve = Vec::new();
             put_reprieve(&mut reprieve, self.reprieve.as_deref().copied());
             put_counted(out, &reprieve);
@@ -319,6 +320,8 @@ impl Applied {
 
 /// The flag of a consumer whose filters have skipped messages.
 const HAS_SKIPPED: u8 = 2;
+/// The flag of a stream that has yet to remove the messages of a deleted consumer.
+const IS_RELEASING: u8 = 2;
 
 /// The snapshot that a replica finds when it starts. Nothing is cut off before [`FoundSnapshot::open`].
 #[derive(Debug)]
@@ -344,7 +347,7 @@ struct Rest {
     time: Timestamp,
     consumers: Vec<(u64, AppliedConsumer)>,
     ids: MessageIds,
-    has_memory_sizes: bool,
+    flags: u8,
     reprieve: Option<Box<store::Reprieve>>,
     lineage: Lineage,
 }
@@ -461,7 +464,7 @@ fn decode(bytes: &[u8]) -> Result<(Group, EntryId, &[u8], Rest), FormatError> {
             time: last_time,
             consumers,
             ids: MessageIds::decode(cursor)?,
-            has_memory_sizes: level >= Level::FOURTH.0 && cursor.u8("the kind of sizes")? != 0,
+            flags: if level >= Level::FOURTH.0 { cursor.u8("the flags of the stream")? } else { 0 },
             reprieve: if level >= Level::FOURTH.0 {
                 reprieve(&mut Cursor::new(cursor.counted("the reprieve")?))?.map(Box::new)
             } else {

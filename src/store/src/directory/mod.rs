@@ -31,7 +31,7 @@ use store_scan::key_ring::DirectoryKeys;
 use store_scan::meta_files::MetaProblem;
 use store_scan::own_name::own_name;
 use store_scan::paths::{
-    CONSUMER_META, CONSUMERS, HIGH_WATER, LENGTHS, MAPS, MSGS, OWN_CONSUMERS, OWN_META, own_stream_dir,
+    CONSUMER_META, CONSUMERS, HIGH_WATER, LENGTHS, MAPS, MSGS, OWN_CONSUMERS, OWN_META, RELEASING, own_stream_dir,
 };
 
 use crate::consumer::{ConsumerLocation, FileConsumerStore};
@@ -366,8 +366,8 @@ impl StoreDirectory {
         self.disk.remove_tree(&own.join(LENGTHS))?;
         self.disk.remove_tree(&own.join(MAPS))?;
         // The new stream has neither the sequences nor the message ids of the old one.
-        for file in
-            [SNAPSHOT, OWN_META, STREAM_KEY, HIGH_WATER, MESSAGE_IDS, OLD_MESSAGE_IDS].map(|name| own.join(name))
+        for file in [SNAPSHOT, OWN_META, STREAM_KEY, HIGH_WATER, MESSAGE_IDS, OLD_MESSAGE_IDS, RELEASING]
+            .map(|name| own.join(name))
         {
             if self.disk.exists(&file)? {
                 self.disk.remove_file(&file)?;
