@@ -98,13 +98,17 @@ impl<B: Backing> BlockStore<B> {
     /// Puts a state in its place that a sync was to write, if it has and nothing speaks against it since. Else it is due as before.
     pub(super) fn put_staged_state(&mut self, is_written: bool) {
         let Some((position, at)) = self.maintenance.staged.take() else { return };
-        if !is_written {
-            self.backing.drop_staged_state();
-            self.maintenance.has_failed_aside = true;
-        } else if self.backing.put_staged_state().is_ok_and(|is_put| is_put) {
-            self.maintenance.checkpointed = Some(position);
-            self.maintenance.checkpointed_at = Some(at);
-            self.record_high_water(false);
+        match is_written.then(|| self.backing.put_staged_state()) {
+            Some(Ok(true)) => {
+                self.maintenance.checkpointed = Some(position);
+                self.maintenance.checkpointed_at = Some(at);
+                self.record_high_water(false);
+            }
+            Some(Ok(false)) => {}
+            Some(Err(_)) | None => {
+                self.backing.drop_staged_state();
+                self.maintenance.has_failed_aside = true;
+            }
         }
     }
 
