@@ -271,7 +271,7 @@ impl FollowerReads {
         if self.long_gets.deadline().is_some() {
             match applied.and_then(Applied::direct_gets) {
                 Some(mut gets) => self.long_gets.advance(&mut gets, context),
-                None => self.long_gets = LongGets::default(),
+                None => self.long_gets.reject_all(context),
             }
         }
     }

@@ -24,7 +24,7 @@ const MALFORMED: Status = "408 Malformed Request";
 const NOT_FOUND: Status = "404 Message Not Found";
 const NO_RESULTS: Status = "404 No Results";
 /// A read has failed, or a replica is being repaired. The message may exist.
-const UNAVAILABLE: Status = "503";
+pub(super) const UNAVAILABLE: Status = "503";
 
 /// How far the answer to a batch is.
 #[derive(Debug, Clone, Copy, Default)]
@@ -341,7 +341,7 @@ pub(super) fn send_no_responders(input: &Input<'_>, context: &mut StreamContext<
     });
 }
 
-fn send_status(reply: &[u8], status: Status, context: &mut StreamContext<'_>) {
+pub(super) fn send_status(reply: &[u8], status: Status, context: &mut StreamContext<'_>) {
     context.outputs.send_with(reply, b"", |body| {
         for part in ["NATS/1.0 ", status, "\r\n\r\n"] {
             body.extend_from_slice(part.as_bytes());

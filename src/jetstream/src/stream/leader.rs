@@ -46,6 +46,7 @@ impl Stream {
         if !self.config.no_ack {
             self.publishing.fast.report_progress(context.outputs);
         }
+        self.postponed.iter_mut().for_each(|it| it.long_gets.reject_all(context));
         let mut late = late_responses(self, context);
         self.abandon_batches(context.environment);
         while let Some(mut consumer) = self.consumers.set.pop_first() {

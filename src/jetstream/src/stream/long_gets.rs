@@ -9,7 +9,7 @@ use std::time::Duration;
 use clock::Moment;
 use store::LastSteps;
 
-use super::direct_get::{DirectGets, MULTI_MAX};
+use super::direct_get::{DirectGets, MULTI_MAX, UNAVAILABLE, send_status};
 use crate::environment::StreamContext;
 use crate::input::{Input, InputKind};
 use crate::step_pace::StepPace;
@@ -84,6 +84,13 @@ impl LongGets {
             self.pace.record_step(get.arrived);
         }
         self.waiting.push_back(get);
+    }
+
+    /// Rejects the waiting requests, so that their clients need not wait for a timeout.
+    pub fn reject_all(&mut self, context: &mut StreamContext<'_>) {
+        for LongGet { parts: [_, reply, ..], .. } in self.waiting.drain(..) {
+            send_status(&reply, UNAVAILABLE, context);
+        }
     }
 
     /// When [`Self::advance`] is due.
