@@ -32,9 +32,9 @@ impl PoolPlan {
     }
 }
 
-/// Threads that answer requests.
+/// Threads that answer requests. An account can use all but one.
 pub(crate) fn api_threads() -> u16 {
-    platform::cores().clamp(2, 32) as u16
+    platform::cores().clamp(2, 32) as u16 + 1
 }
 
 /// Threads that compress and rewrite blocks, and write states.

@@ -32,7 +32,7 @@ pub(crate) struct ApiContext {
 impl ApiContext {
     /// Returns a context in which no request waits.
     pub(crate) fn new(streams: Arc<JetStreamContext>, cluster: Option<Arc<Cluster>>) -> Self {
-        let requests = RequestQueue::new(streams.queues);
+        let requests = RequestQueue::new(streams.queues, crate::thread_plan::api_threads());
         Self {
             requests,
             streams,

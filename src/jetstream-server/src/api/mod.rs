@@ -93,7 +93,7 @@ fn run(api: &Arc<Api>, mut batch: Batch) {
             return;
         }
         batch.begin(api.clock().now());
-        let is_request = matches!(next, Some(Next::Request(_)));
+        let account = if let Some(Next::Request(it)) = &next { Some(it.message.account.name.clone()) } else { None };
         let stepped = if let Some(Next::Step(request)) = &next { Some(request.stream.clone()) } else { None };
         let mut unfinished = None;
         let handled = fault::catch(|| {
@@ -117,8 +117,8 @@ fn run(api: &Arc<Api>, mut batch: Batch) {
         if let Some(stream) = stepped {
             api.requests().end_step(&stream, unfinished);
         }
-        if is_request {
-            api.requests().done();
+        if let Some(account) = account {
+            api.requests().done(&account);
         }
     }
 }

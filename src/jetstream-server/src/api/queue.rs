@@ -100,6 +100,7 @@ impl Lines {
 
 #[derive(Debug, Default)]
 struct Waiting {
+    threads: usize,
     changing: Lines,
     asking: Lines,
     /// The account that had the last turn.
@@ -110,8 +111,8 @@ struct Waiting {
     has_stepped: bool,
     /// Requests that were forgotten and not told of.
     dropped: u64,
-    /// Requests that are being answered.
-    at_work: u64,
+    /// The account of each request that is being answered.
+    at_work: Vec<AccountName>,
     /// Requests that wait for messages to become durable, or take steps.
     parked: BTreeMap<AccountName, usize>,
     /// The number of the last request.
@@ -120,10 +121,14 @@ struct Waiting {
 }
 
 impl Waiting {
+    /// An account leaves one thread to the others, because a request may search a large stream or wait for one that does.
     fn next_account(&self) -> Option<AccountName> {
+        let has_room =
+            |account: &AccountName| self.at_work.iter().filter(|it| *it == account).count() + 1 < self.threads;
         let first = |from: Bound<&AccountName>| {
-            let firsts = [&self.changing, &self.asking]
-                .map(|lines| lines.of.range::<AccountName, _>((from, Bound::Unbounded)).next());
+            let firsts = [&self.changing, &self.asking].map(|lines| {
+                lines.of.range::<AccountName, _>((from, Bound::Unbounded)).find(|(account, _)| has_room(account))
+            });
             firsts.into_iter().flatten().map(|(account, _)| account).min().cloned()
         };
         self.served.as_ref().and_then(|served| first(Bound::Excluded(served))).or_else(|| first(Bound::Unbounded))
@@ -138,8 +143,8 @@ impl Waiting {
 
     fn take_turn(&mut self, account: AccountName) -> Option<Next> {
         let request = self.changing.pop(&account).or_else(|| self.asking.pop(&account))?;
+        self.at_work.push(account.clone());
         self.served = Some(account);
-        self.at_work += 1;
         Some(Next::Request(Box::new(request)))
     }
 }
@@ -184,10 +189,11 @@ fn only_asks(subject: &[u8]) -> bool {
 
 impl RequestQueue {
     /// A queue of the configured lengths.
-    pub(crate) fn new(queues: Queues) -> Self {
+    pub(crate) fn new(queues: Queues, threads: u16) -> Self {
         let Queues { requests_max, infos_max, bytes_max, .. } = queues;
         let held = [requests_max, requests_max / 2, requests_max / 2].map(Shares::new);
-        let (waiting, arrived, dropped_relayed) = Default::default();
+        let waiting = Mutex::new(Waiting { threads: threads.into(), ..Waiting::default() });
+        let (arrived, dropped_relayed) = Default::default();
         Self { waiting, arrived, requests_max, infos_max, held, bytes_max, dropped_relayed }
     }
 
@@ -236,7 +242,7 @@ impl RequestQueue {
                 return Some(Next::Task(task));
             }
             // Half of the threads stay free for other requests.
-            let step_at = waiting.long.next_due(usize::from(crate::thread_plan::api_threads() / 2));
+            let step_at = waiting.long.next_due(waiting.threads / 2);
             let account = waiting.next_account();
             if step_at.is_some_and(|at| at <= Instant::now()) && (account.is_none() || !waiting.has_stepped) {
                 waiting.has_stepped = true;
@@ -358,16 +364,18 @@ impl RequestQueue {
     }
 
     /// A request was answered.
-    pub(super) fn done(&self) {
+    pub(super) fn done(&self, account: &AccountName) {
         let mut waiting = self.waiting.lock();
-        waiting.at_work = waiting.at_work.saturating_sub(1);
+        if let Some(index) = waiting.at_work.iter().position(|it| it == account) {
+            waiting.at_work.swap_remove(index);
+        }
     }
 
     /// Requests that wait or are being answered.
     pub(crate) fn inflight(&self) -> u64 {
         let waiting = self.waiting.lock();
         let waits = waiting.changing.len + waiting.asking.len + waiting.parked.values().sum::<usize>();
-        waits as u64 + waiting.at_work
+        (waits + waiting.at_work.len()) as u64
     }
 
     /// Ends the threads that answer; what still waits is not answered.
@@ -437,7 +445,7 @@ mod tests {
 
     #[test]
     fn a_line_that_is_too_long_is_forgotten_and_told_of() {
-        let queue = RequestQueue::new(QUEUES);
+        let queue = RequestQueue::new(QUEUES, 16);
         push(&queue, "$JS.API.INFO");
         push(&queue, "$JS.API.STREAM.CREATE.S");
         assert_eq!(next(&queue), "$JS.API.STREAM.CREATE.S");
@@ -452,7 +460,7 @@ mod tests {
 
     #[test]
     fn a_line_of_too_many_bytes_is_forgotten_as_well() {
-        let queue = RequestQueue::new(QUEUES);
+        let queue = RequestQueue::new(QUEUES, 16);
         for _ in 0..3 {
             push_with(&queue, "$JS.API.STREAM.CREATE.S", &[b'x'; 150]);
             assert_eq!(next(&queue), "$JS.API.STREAM.CREATE.S", "what left the line counts no longer");
@@ -464,7 +472,7 @@ mod tests {
 
     #[test]
     fn accounts_take_turns_and_only_the_longest_line_is_forgotten() {
-        let queue = RequestQueue::new(Queues { requests_max: 5, ..QUEUES });
+        let queue = RequestQueue::new(Queues { requests_max: 5, ..QUEUES }, 16);
         ["a1", "a2", "a3"].into_iter().for_each(|subject| push(&queue, subject));
         push_of(&queue, "B", "$JS.API.INFO", b"");
         assert_eq!([(); 3].map(|()| next(&queue)), ["a1", "$JS.API.INFO", "a2"]);
@@ -474,8 +482,20 @@ mod tests {
     }
 
     #[test]
+    fn an_account_leaves_a_thread_to_the_others() {
+        let queue = RequestQueue::new(Queues { requests_max: 9, ..QUEUES }, 3);
+        ["a1", "a2", "a3"].into_iter().for_each(|subject| push(&queue, subject));
+        assert_eq!([(); 2].map(|()| next(&queue)), ["a1", "a2"]);
+        assert_eq!(queue.waiting.lock().next_account(), None);
+        push_of(&queue, "B", "b1", b"");
+        assert_eq!(next(&queue), "b1");
+        queue.done(&AccountName::new("A"));
+        assert_eq!(next(&queue), "a3");
+    }
+
+    #[test]
     fn held_messages_leave_room_for_other_accounts_and_for_tasks() {
-        let queue = RequestQueue::new(Queues { requests_max: 32, ..QUEUES });
+        let queue = RequestQueue::new(Queues { requests_max: 32, ..QUEUES }, 16);
         let hold = |account| queue.hold(super::Held::Request, &AccountName::new(account), Duration::ZERO, 1, |_, _| {});
         assert_eq!(["A", "B"].map(|account| (0..99).filter(|_| hold(account)).count()), [32, 2]);
         assert!(queue.schedule(Duration::ZERO, 0, |_, _| {}).is_some());
@@ -483,7 +503,7 @@ mod tests {
 
     #[test]
     fn tasks_run_when_they_are_due_and_are_limited() {
-        let queue = RequestQueue::new(QUEUES);
+        let queue = RequestQueue::new(QUEUES, 16);
         let schedule = |delay, bytes| queue.schedule(delay, bytes, |_, _| {});
         let never = schedule(Duration::from_hours(1), 1).expect("there is room");
         assert!(schedule(Duration::from_millis(1), 2).is_some() && schedule(Duration::from_hours(1), 3).is_some());
