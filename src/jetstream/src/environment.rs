@@ -60,6 +60,14 @@ pub trait Environment {
         false
     }
 
+    /// Checks that the memory budget has room for a message of a stream in memory. One that `replaces` others needs none.
+    ///
+    /// # Errors
+    /// 10023.
+    fn admit_to_memory(&self, _replaces: &dyn Fn() -> bool) -> Result<(), ApiError> {
+        Ok(())
+    }
+
     /// Counts a stream that holds `held` with `more` on top, if server and account have room for that; otherwise with `held`.
     /// That replaces what the stream was counted with before. Unlimited unless said otherwise.
     ///

@@ -61,11 +61,18 @@ def subscribers_that_do_not_read_are_closed_before_their_own_limits(rig: Rig) ->
 
 def the_index_counts_against_the_default_limit_of_memory_storage(rig: Rig, setting: str = "") -> None:
     client = rig.start(None, f"{BUDGET}\n{setting}")
-    rig.stream(client, "M", storage="memory")
+    other = rig.client("b")
+    rig.stream(other, "M", storage="memory")
+    rig.stream(client, "M", storage="memory", max_msgs_per_subject=1)
+    store(client, [b"M.x"], 10)
     for number in range(4000):
         client.publish(f"M.{number}.{'k' * 3000}", b"", client.inbox)
         response = json.loads(client.wait_for("inbox").payload)
     assert response.get("error", {}).get("err_code") == (None if setting else 10023), response
+    # Keys can still be replaced, and another account has its share.
+    store(client, [b"M.x"], 10)
+    store(other, [b"M.x"], 10)
+    api(other, "STREAM.DELETE.M")
     api(client, "STREAM.PURGE.M")
     store(client, [b"M.x"], 10)
     api(client, "STREAM.DELETE.M")

@@ -45,9 +45,12 @@ pub(crate) struct MemoryBudget {
     slowed: Mutex<BTreeMap<(String, String, Symptom), Moment>>,
 }
 
-/// The waiting bytes of one account.
+/// The part of one account.
 #[derive(Debug, Default)]
-pub(crate) struct AccountMemory(AtomicU64);
+pub(crate) struct AccountMemory {
+    held: AtomicU64,
+    waiting: AtomicU64,
+}
 
 /// What one stream is counted with, apart from its inbox. Only the holder of its claim changes that.
 #[derive(Debug, Default)]
@@ -86,9 +89,9 @@ impl MemoryBudget {
 
     /// Whether there is no room for further messages in memory.
     #[inline]
-    pub(crate) fn is_exhausted(&self) -> bool {
+    pub(crate) fn is_exhausted(&self, account: &AccountMemory) -> bool {
         let plan = self.plan();
-        plan.held >= plan.usable()
+        plan.is_exhausted(account.held.load(Relaxed), plan.held.saturating_sub(self.indexes.load(Relaxed)))
     }
 
     /// The room that a stream may keep in a buffer for its next round. Hundreds may be busy at once.
@@ -111,6 +114,7 @@ impl MemoryBudget {
             self.indexes.fetch_add(growth, Relaxed);
         }
         if let Some(growth) = change(&stream.held, indexes + store.message_bytes) {
+            account.held.fetch_add(growth, Relaxed);
             let before = self.held.fetch_add(growth, Relaxed);
             if before / REPLAN_BYTES != before.wrapping_add(growth) / REPLAN_BYTES {
                 self.set_limits();
@@ -131,7 +135,7 @@ impl MemoryBudget {
 
     fn add_waiting(&self, account: &AccountMemory, growth: u64) {
         self.waiting.fetch_add(growth, Relaxed);
-        account.0.fetch_add(growth, Relaxed);
+        account.waiting.fetch_add(growth, Relaxed);
     }
 
     /// Decides about a message of `len` bytes for an inbox. See [`Plan::judge`].
@@ -148,7 +152,8 @@ impl MemoryBudget {
         if of_stream + len < PIECE_BYTES {
             return Verdict::Take;
         }
-        let waiting = Waiting { of_stream, of_account: account.0.load(Relaxed), of_server: self.waiting.load(Relaxed) };
+        let waiting =
+            Waiting { of_stream, of_account: account.waiting.load(Relaxed), of_server: self.waiting.load(Relaxed) };
         self.plan().judge(waiting, is_paced)
     }
 

@@ -5,7 +5,7 @@ const MIB: u64 = 1 << 20;
 /// A stream with less waiting is not the cause of a shortage.
 const BEHIND_BYTES: u64 = 64 << 10;
 
-/// Each account keeps this fraction of the part for publishes.
+/// Each account keeps this fraction of the part for publishes, and of that for streams in memory.
 const SHARES: u64 = 16;
 
 #[derive(Clone, Copy, Debug)]
@@ -37,6 +37,11 @@ impl Plan {
         self.limit / 5 * 4
     }
 
+    /// Whether an account that holds `of_account` can store no further messages in memory. `messages` are those of all accounts.
+    pub(super) fn is_exhausted(self, of_account: u64, messages: u64) -> bool {
+        self.held >= self.usable() && (of_account >= self.usable() / SHARES || messages >= self.limit / 10 * 9)
+    }
+
     /// What the buffers divide. They get about half of it: messages are copied on their way, and the allocator keeps
     /// freed memory for a while.
     fn free(self) -> u64 {
@@ -64,8 +69,14 @@ impl Plan {
     /// `is_paced`: it is for a mirror or source, which has flow control, and would have to fetch all later messages again.
     pub(super) fn judge(self, waiting: Waiting, is_paced: bool) -> Verdict {
         let max = self.publish_bytes();
-        let is_cause = !is_paced && waiting.of_stream >= BEHIND_BYTES && waiting.of_account > max / SHARES;
-        if waiting.of_server > if is_cause { max } else { 2 * max } {
+        let is_over_share = waiting.of_account > max / SHARES;
+        let is_cause = is_over_share && !is_paced && waiting.of_stream >= BEHIND_BYTES;
+        let refused_above = match (is_cause, is_over_share) {
+            (true, _) => max,
+            (false, true) => max + max / 2,
+            (false, false) => 2 * max,
+        };
+        if waiting.of_server > refused_above {
             Verdict::Refuse
         } else if is_cause && waiting.of_server > max / 4 {
             Verdict::Slow(((waiting.of_server - max / 4) / (max / 4 * 3 / 99)) as u8)
@@ -87,8 +98,8 @@ mod tests {
             plan.judge(Waiting { of_stream, of_account, of_server }, false)
         };
         assert_eq!([[16; 3], [40; 3], [65; 3]].map(judge), [Verdict::Take, Verdict::Slow(49), Verdict::Refuse]);
-        assert_eq!([[0, 65, 65], [4, 4, 69]].map(judge), [Verdict::Take; 2]);
-        assert_eq!([[5, 5, 70], [0, 0, 129]].map(judge), [Verdict::Refuse; 2]);
+        assert_eq!([[0, 65, 65], [4, 4, 101]].map(judge), [Verdict::Take; 2]);
+        assert_eq!([[5, 5, 70], [0, 97, 97], [0, 0, 129]].map(judge), [Verdict::Refuse; 3]);
     }
 
     #[test]

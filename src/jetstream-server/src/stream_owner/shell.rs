@@ -542,16 +542,16 @@ impl Environment for StreamEnvironment<'_> {
         holds
     }
 
-    fn admit(&self, storage: StorageType, held: Footprint, more: Footprint) -> Result<(), ApiError> {
-        let context = &self.owner.context;
-        if storage == StorageType::Memory
-            && more.message_bytes > 0
-            && context.memory.is_exhausted()
-            && !context.settings().has_memory_store_limit
-        {
+    fn admit_to_memory(&self, replaces: &dyn Fn() -> bool) -> Result<(), ApiError> {
+        let (context, account) = (&self.owner.context, &self.owner.account);
+        if context.memory.is_exhausted(&account.memory) && !context.settings().has_memory_store_limit && !replaces() {
             record_slowed(self.owner, Symptom::MemoryExhausted, "rejects messages");
             return Err(ErrorCode::InsufficientResources.error());
         }
+        Ok(())
+    }
+
+    fn admit(&self, storage: StorageType, held: Footprint, more: Footprint) -> Result<(), ApiError> {
         if more.message_bytes > 0
             && let Some(cluster) = self.owner.context.membership()
             && cluster.has_overfull_replica(self.owner.account.name(), &self.owner.name, storage)

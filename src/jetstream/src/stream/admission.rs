@@ -3,7 +3,7 @@
 //! [`Stream::store_as`] asks for every message, whatever its origin is. The answer counts the bytes at once, so streams that run
 //! on different threads cannot take the same room.
 
-use jetstream_api::ApiError;
+use jetstream_api::{ApiError, StorageType};
 
 use super::Stream;
 use super::dedupe::Dedupe;
@@ -42,17 +42,32 @@ impl Stream {
             batch_bytes: 0,
             id_bytes: cost.id_bytes.saturating_sub(covered.id_bytes),
         };
-        self.admit(more, context)?;
+        self.admit(more, Some(message), context)?;
         message.covered = cost;
         Ok(())
     }
 
     /// Takes room in the account and the server. What is not used is given back by the next call, or when the turn ends.
     #[inline]
-    pub(super) fn admit(&self, more: Footprint, context: &StreamContext<'_>) -> Result<(), ApiError> {
+    pub(super) fn admit(
+        &self,
+        more: Footprint,
+        single: Option<&Message<'_>>,
+        context: &StreamContext<'_>,
+    ) -> Result<(), ApiError> {
         if more == Footprint::default() {
             return Ok(());
         }
+        if self.config.storage == StorageType::Memory && more.message_bytes > 0 {
+            context.environment.admit_to_memory(&|| single.is_some_and(|message| replaces_others(self, message)))?;
+        }
         context.environment.admit(self.config.storage, self.footprint(), more)
     }
+}
+
+/// Whether a message removes older ones of its subject. That is how the keys of a bucket are changed, deleted and purged.
+fn replaces_others(stream: &Stream, message: &Message<'_>) -> bool {
+    let kept_max =
+        if message.fields.rollup.is_empty() { stream.store.config().limits.msgs_per_subject_max } else { Some(1) };
+    kept_max.is_some_and(|max| stream.store.occupancy(&message.subject).on_subject >= max)
 }

@@ -48,7 +48,7 @@ impl Stream {
         let names = StreamNames { stream: &self.config.name, domain: self.domain.as_deref() };
         let bytes = message.stored_bytes();
         // A batch that does not fit ends at once, so that its room is free for others.
-        self.admit(Footprint { message_bytes: bytes, batch_bytes: bytes, id_bytes: 0 }, context)
+        self.admit(Footprint { message_bytes: bytes, batch_bytes: bytes, id_bytes: 0 }, None, context)
             .inspect_err(|_| self.publishing.atomic.abandon(&id, BatchAbandonReason::Large, names, context))?;
         check_size(&self.config, &message)?;
         if !self.config.allow_atomic {
@@ -117,7 +117,7 @@ impl Stream {
             cost = cost.plus(self.cost_of(message));
             message.covered = ADMITTED;
         }
-        self.admit(cost, context)?;
+        self.admit(cost, None, context)?;
         let first = self.last.seq + 1;
         let count = checked.len();
         for (place, (mut message, mut extra)) in checked.into_iter().enumerate() {
