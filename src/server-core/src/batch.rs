@@ -119,7 +119,10 @@ pub enum Stall {
     Short,
     /// A receiver is full.
     Long,
-    /// The memory for waiting messages is running out: so many per cent of the way from the first pause to the limit.
+    /// A stream has rejected a message for lack of memory.
+    Rejected,
+    /// The memory for waiting messages is running out: so many per cent of the way from the first pause to the limit. Routes
+    /// reject nothing, so they can be beyond it.
     Memory(u8),
 }
 

@@ -55,7 +55,9 @@ def flood(rig: Rig, streams: int, mib: int, size: int) -> int:
 
 def after_flood(rig: Rig, client: NatsClient, streams: int, sent: int) -> Iterator[Figure]:
     def counts() -> list[int]:
-        return [json.loads(client.request(f"S{number}.x").payload)["seq"] for number in range(streams)]
+        # The response is empty while a stream has no leader.
+        responses = [client.request(f"S{number}.x").payload for number in range(streams)]
+        return [json.loads(response)["seq"] if response else 0 for response in responses]
 
     wait_until("the streams accept messages", lambda: all(counts()))
     stored = sum(counts()) - 2 * streams

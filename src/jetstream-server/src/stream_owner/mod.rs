@@ -291,7 +291,7 @@ impl StreamOwner {
             }
             Verdict::Refuse => {
                 record_slowed(self, Symptom::MemoryExhausted, "rejects messages");
-                batch.slow_down(Stall::Memory(100));
+                batch.slow_down(Stall::Rejected);
             }
         }
         if is_full {

@@ -39,10 +39,10 @@ impl Backlog {
         self.bytes() > self.hold_bytes.load(Relaxed)
     }
 
-    /// By how many per cent it exceeds the limit for consumers, up to 100.
+    /// By how many per cent it exceeds the limit for consumers, up to 250.
     pub(crate) fn excess_percent(&self) -> Option<u8> {
         let limit = self.hold_bytes.load(Relaxed);
-        Some((self.bytes().checked_sub(limit)? / (limit / 100).max(1)).min(100) as u8)
+        Some((self.bytes().checked_sub(limit)? / (limit / 100).max(1)).min(250) as u8)
     }
 
     /// Whether a queue has to go. One alone may always use its `max_pending`.
