@@ -3,6 +3,7 @@
 //! The written state has only the last block of a subject. So after a start, the sequence is looked up when it is first needed. If
 //! that happens often in one block, the block is read once for all its subjects.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
@@ -92,8 +93,13 @@ impl<B: Backing> MessageReader<'_, B> {
         if let Some(content) = &block.content {
             let mut slots = content.slots_before(below).rev();
             let live = slots.by_ref().take(count).filter(|slot| block.is_live(slot.seq));
-            for record in live.filter_map(|slot| content.record(slot)) {
-                subjects.learn_last(record.subject, record.seq, block.number);
+            let mut records: Vec<_> =
+                live.filter_map(|slot| content.record(slot)).map(|it| (it.subject, Reverse(it.seq))).collect();
+            // In any other order, nearly each level of a large tree misses the processor's cache.
+            records.sort_unstable();
+            records.dedup_by_key(|(subject, _)| *subject);
+            for (subject, Reverse(seq)) in records {
+                subjects.learn_last(subject, seq, block.number);
             }
             if let Some(next) = slots.next() {
                 return Ok(Some(Learning { below: next.seq + 1, ..learning }));
