@@ -191,7 +191,11 @@ impl World {
         let (name, now) = (record.name(), self.now);
         let is_healthy = self.oracle.healthy_since.is_some_and(|since| now >= since + STALENESS_MAX);
         let floor = if is_healthy { self.history(record.id).floor_at(now - STALENESS_MAX) } else { 0 };
-        let (subject, body) = (format!("$JS.API.DIRECT.GET.{name}"), format!(r#"{{"last_by_subj":"{name}.{key}"}}"#));
+        let (subject, body) = if key.is_multiple_of(2) {
+            (format!("$JS.API.DIRECT.GET.{name}.{name}.{key}"), String::new())
+        } else {
+            (format!("$JS.API.DIRECT.GET.{name}"), format!(r#"{{"last_by_subj":"{name}.{key}"}}"#))
+        };
         let request = message(InputKind::DirectGet, subject, format!("got.{key}.{floor}"), &body);
         self.request(record, Command::Traffic(request));
     }
