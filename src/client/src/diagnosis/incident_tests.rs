@@ -72,6 +72,11 @@ fn each_symptom_gives_one_finding() {
             Rule::Disk,
             "running out of inodes",
         ),
+        (
+            vec![("b", "/varz", json!({"jetstream": {"memory_budget": {"limit": 125, "usable": 100, "indexes": 95}}}))],
+            Rule::StorageLimit,
+            "(95 B of 100 B) of the usable memory",
+        ),
         (vec![("abc", "/varz", json!({"expiring_certificates": authority}))], Rule::Certificate, "authority CN=ca"),
         (vec![usage(json!({"tiers": {"R3": {"storage": 285, "limits": {"max_storage": 100}}}}))], Rule::Limit, "95%"),
         (vec![usage(json!({"tiers": {"R3": {"streams": 1, "limits": {"max_streams": 1}}}}))], Rule::Limit, "tier R3"),
