@@ -22,9 +22,12 @@ impl<B: Backing> BlockStore<B> {
     /// The disk fails or is full; the block stays as it was.
     pub fn maintain(&mut self, now: Timestamp) -> Result<bool> {
         self.ledger.check_healthy()?;
+        let is_replica = !B::IS_VOLATILE && self.is_applying();
+        // A replica's newest messages are unwritten until here, and would keep its whole last block in memory.
+        let flushed = if is_replica { self.flush() } else { Ok(()) };
         self.reader().sweep(now);
-        if !B::IS_VOLATILE && self.is_applying() {
-            return self.maintain_replica();
+        if is_replica {
+            return flushed.and_then(|()| self.maintain_replica());
         }
         if self.high_water.is_behind(self.visible_last()) {
             self.record_high_water(false);

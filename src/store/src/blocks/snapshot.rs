@@ -189,9 +189,8 @@ impl<B: Backing> BlockStore<B> {
     }
 
     /// As [`BlockStore::maintain`], but it touches only blocks before the one in which the last durable snapshot ends, and none
-    /// during a transfer or a repair.
+    /// during a transfer or a repair. The store must be flushed.
     pub(super) fn maintain_replica(&mut self) -> Result<bool> {
-        self.flush()?;
         if self.missing().is_some() || self.snapshots.as_ref().is_some_and(|snapshots| snapshots.holds.is_held()) {
             return Ok(false);
         }

@@ -204,6 +204,20 @@ fn a_quiet_stream_keeps_only_its_newest_messages_and_writes_few_lengths() {
 }
 
 #[test]
+fn a_quiet_replica_frees_its_last_block_although_its_newest_message_is_never_written() {
+    static BUDGET: CacheBudget = CacheBudget::new(usize::MAX);
+    let mut site = Site::new(StoreConfig { cache_budget: &BUDGET, ..config() }, false);
+    site.fill(9000, 69, |_| "s".into());
+    crate::ReplicaStore::begin_applying(&mut site.store).unwrap();
+    for _ in 0..3 {
+        site.store.append(NewMessage { subject: b"s", headers: b"", payload: b"" }, site.now).unwrap();
+        site.maintain(5);
+    }
+    assert!(BUDGET.used_len() < BLOCK_LEN / 100, "{}", BUDGET.used_len());
+    assert_eq!(site.on("s").len(), 9003);
+}
+
+#[test]
 fn stores_share_one_budget() {
     static BUDGET: CacheBudget = CacheBudget::new(BLOCK_LEN);
     let mut sites = [(); 4].map(|()| Site::new(StoreConfig { cache_budget: &BUDGET, ..config() }, false));
