@@ -35,6 +35,8 @@ pub(crate) struct Windows {
     pub(super) firsts: BTreeMap<Box<[u8]>, u64>,
     /// Ascending, and none overlaps another.
     windows: Vec<Window>,
+    /// Where the window that was used last may still be. Each delivery looks it up several times.
+    last_place: usize,
     pub(super) used_at: u64,
 }
 
@@ -56,12 +58,16 @@ impl Windows {
             pages: BTreeMap::new(),
             firsts: BTreeMap::new(),
             windows: Vec::new(),
+            last_place: 0,
             used_at: 0,
         }
     }
 
     /// The place of the window that has a sequence, or else of the next one.
     fn place_of(&self, seq: u64) -> usize {
+        if self.windows.get(self.last_place).is_some_and(|window| (window.from..=window.to).contains(&seq)) {
+            return self.last_place;
+        }
         self.windows.partition_point(|window| window.to < seq)
     }
 
@@ -72,6 +78,7 @@ impl Windows {
     /// Notes a use of the window with a sequence. Returns whether there is one.
     pub(super) fn touch(&mut self, seq: u64, now: u64) -> bool {
         let place = self.place_of(seq);
+        self.last_place = place;
         self.used_at = now;
         self.windows.get_mut(place).filter(|window| window.from <= seq).map(|window| window.used_at = now).is_some()
     }
