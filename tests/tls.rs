@@ -37,7 +37,9 @@ impl Credentials {
         let config = format!(
             "http: \"127.0.0.1:@HTTP_PORT@\"\ntls {{ cert_file: \"@DIR@/server.pem\", key_file: \"@DIR@/server-key.pem\"\n{rest}"
         );
+        // Each network thread has buffers of its own, and some tests have fixed limits for memory.
         Launch::new(implementation)
+            .environment("GOMAXPROCS", "2")
             .config(config)
             .file("ca.pem", self.authority.certificate_pem())
             .file("server.pem", self.server.certificate_pem.clone())

@@ -40,7 +40,9 @@ use support::{Client, Implementation, Launch, Peer, Server};
 /// Starts our server.
 fn start(config: &str) -> Server {
     let config = format!("http: \"127.0.0.1:@HTTP_PORT@\"\n{config}");
-    Launch::new(Implementation::NatsRs).config(config).ready_when_listening().start().expect("a server")
+    // Each network thread has buffers of its own, and the tests have fixed limits for memory.
+    let launch = Launch::new(Implementation::NatsRs).environment("GOMAXPROCS", "2");
+    launch.config(config).ready_when_listening().start().expect("a server")
 }
 
 /// What the server does with a configuration at its start: nothing to say, or why it refuses.

@@ -5,6 +5,7 @@ NATS_RS_BIN=… tests/backups/run.py making|directories|restoring|transfers [PAR
 
 import concurrent.futures
 import importlib
+import os
 import sys
 import time
 import traceback
@@ -27,6 +28,8 @@ def passes(case: Callable[..., None], *arguments: object) -> bool:
 
 
 def main() -> None:
+    # With more threads, nats-server has compressed a whole stream before a test can change it.
+    os.environ["GOMAXPROCS"] = "2"
     module = importlib.import_module(sys.argv[1])
     cases = [case for case in module.CASES if "".join(sys.argv[2:]) in case[0].__name__]
     assert cases, "no test has this name"
