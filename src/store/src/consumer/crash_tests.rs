@@ -77,6 +77,7 @@ fn run(disk: &SimDisk, keys: Option<StoreKeys>, config: ConsumerStoreConfig, see
     witness.is_created = true;
     witness.note(&store);
     let mut writing = None;
+    let mut meta = META.to_vec();
     for _ in 0..STEPS {
         let kind = u8::try_from(rng.below(34)).expect("small");
         let outcome = match kind {
@@ -88,7 +89,11 @@ fn run(disk: &SimDisk, keys: Option<StoreKeys>, config: ConsumerStoreConfig, see
             20..=25 => sync(&mut store),
             26 => store.flush(),
             27 => store.stop(),
-            28 => store.update_config(config, META).map(|_| ()),
+            28 => {
+                // The same metadata would not be written.
+                meta.insert(1, b' ');
+                store.update_config(config, &meta).map(|_| ())
+            }
             29 if rng.below(40) == 0 => {
                 witness.is_deleted = true;
                 store.delete()
