@@ -51,7 +51,8 @@ const REQUESTS: [(&str, &str); 6] = [
 
 /// Answers as text, without what differs from run to run.
 fn comparable(mut value: Value) -> String {
-    for field in ["server", "now", "server_id", "total_connections"] {
+    // Only nats-rs has a memory budget.
+    for field in ["server", "now", "server_id", "total_connections", "memory_budget"] {
         value.as_object_mut().map(|members| members.remove(field));
     }
     if let Some(config) = value.pointer_mut("/config/store_dir") {

@@ -7,7 +7,8 @@ use monitor_api::{
 
 /// The heartbeat of a server. The number of active servers and accounts is unknown.
 pub(super) fn heartbeat(varz: Varz, routes: Option<&Routez>, gateways: Option<&Gatewayz>) -> ServerStats {
-    let Varz { process, traffic, statistics, jetstream, implementation, identity, .. } = varz;
+    let Varz { process, traffic, statistics, mut jetstream, implementation, identity, .. } = varz;
+    jetstream.memory_budget = None;
     ServerStats {
         usage: ServerUsage::from(&process),
         traffic: ServerTraffic {

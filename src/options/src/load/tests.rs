@@ -319,6 +319,7 @@ pub(super) fn sample(key: &KeyHelp) -> String {
         (_, "routes") => "[ \"nats://h:1\" ]",
         (_, "lame_duck_duration") => "\"45s\"",
         (_, "max_concurrent_io") => "8",
+        (_, "memory_budget") => "1GB",
         (_, "jetstream") => "enabled",
         (_, "feature_flags") => "{ x: true }",
         (_, "cert_file" | "ca_file") => "\"certs/server.pem\"",

@@ -25,7 +25,9 @@ impl Reports {
     }
 
     pub(super) fn exposition(&self, series_max: usize) -> Exposition {
-        let varz = self.varz();
+        let mut varz = self.varz();
+        // The names that start with `gnatsd_` are those of the official exporter.
+        let budget = varz.jetstream.memory_budget.take();
         // Sums over all connections, hence all of them on one page.
         let connz = self.connz(&ConnzOptions { limit: i64::MAX, ..ConnzOptions::default() }).ok();
         let subsz = self.subsz(&SubszOptions::default()).ok();
@@ -76,7 +78,7 @@ impl Reports {
         let withheld = self.shared.published.counters.withheld_messages.load(Ordering::Relaxed) as f64;
         let help = "Messages that were not sent to another server, because it could execute them as requests";
         metrics.add("natsrs_withheld_messages", help, MetricKind::Counter, &labels, withheld);
-        if let Some(budget) = &varz.jetstream.memory_budget {
+        if let Some(budget) = &budget {
             add_memory(&mut metrics, &labels, budget);
         }
         if let Some(jetstream) = self.jetstream.get() {
