@@ -97,7 +97,7 @@ impl MemoryBudget {
     /// The room that a stream may keep in a buffer for its next round. Hundreds may be busy at once.
     #[inline]
     pub(crate) fn kept_bytes(&self) -> usize {
-        (self.limit.bytes / 2048).min(1 << 20) as usize
+        (self.limit.bytes / 8192).min(1 << 20) as usize
     }
 
     /// Counts a stream with what it holds now.

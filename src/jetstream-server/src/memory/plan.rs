@@ -42,7 +42,7 @@ impl Plan {
         self.held >= self.usable() && (of_account >= self.usable() / SHARES || messages >= self.limit / 10 * 9)
     }
 
-    /// What the buffers divide. They get about half of it: messages are copied on their way, and the allocator keeps
+    /// What the buffers divide. They get less than half of it: messages are copied on their way, and the allocator keeps
     /// freed memory for a while.
     fn free(self) -> u64 {
         self.usable().saturating_sub(self.held).max(self.limit / 8)
@@ -54,7 +54,7 @@ impl Plan {
 
     /// Consumers wait above the first figure, and clients are closed above the second.
     pub(super) fn delivery_bytes(self) -> (u64, u64) {
-        (self.free() / 8, self.limit / 2)
+        (self.free() / 12, self.limit / 2)
     }
 
     /// For Raft entries, and again for the transfers to replicas. It does not change while the server runs.
@@ -63,7 +63,7 @@ impl Plan {
     }
 
     pub(super) fn publish_bytes(self) -> u64 {
-        (self.free() / 5).max(8 * MIB)
+        (self.free() / 8).max(8 * MIB)
     }
 
     /// `is_paced`: it is for a mirror or source, which has flow control, and would have to fetch all later messages again.
@@ -92,7 +92,7 @@ mod tests {
 
     #[test]
     fn a_flood_is_slowed_and_then_refused_while_other_streams_and_accounts_continue() {
-        let plan = Plan { limit: 400 * MIB, held: 0 };
+        let plan = Plan { limit: 640 * MIB, held: 0 };
         let judge = |sizes: [u64; 3]| {
             let [of_stream, of_account, of_server] = sizes.map(|size| size * MIB);
             plan.judge(Waiting { of_stream, of_account, of_server }, false)
