@@ -346,10 +346,12 @@ impl Cursor {
         }
         let end = self.allocated.min(self.offset + (FILLED_SYNCS * unsynced).max(ZEROS.len() as u64));
         file.filled.store(end, Ordering::Relaxed);
+        // Linux caches a long write as one unit, all of which counts as dirty after each later append to it.
+        let piece_len = (unsynced.next_power_of_two() as usize).clamp(4096, ZEROS.len());
         // Without space for the zeros, there may still be enough for the data.
         let _ = (self.offset..end)
-            .step_by(ZEROS.len())
-            .try_for_each(|offset| file.file.write_all_at(&ZEROS[..ZEROS.len().min((end - offset) as usize)], offset));
+            .step_by(piece_len)
+            .try_for_each(|offset| file.file.write_all_at(&ZEROS[..piece_len.min((end - offset) as usize)], offset));
     }
 }
 
