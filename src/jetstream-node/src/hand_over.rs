@@ -336,6 +336,9 @@ impl HandOver {
                 (Stage::Restricted, HandOverStep::Restricted)
             }
             Stage::Joining if self.confirmed.is_some() => (Stage::Joined, HandOverStep::Joined),
+            // A step is lost if its connection breaks, and passed messages would then extend this stage for ever.
+            Stage::Restricted if now >= self.since + HOLD_TIMEOUT => (Stage::Restricted, HandOverStep::Restricted),
+            Stage::Joined if now >= self.since + HOLD_TIMEOUT => (Stage::Joined, HandOverStep::Joined),
             // Until all senders know that it has left, some still choose the old leader, and no other server takes their copy.
             Stage::Leaving if (is_quiet && self.backlog.is_empty()) || Bug::HandOverEndsEarly.is_on() => {
                 return self.end(replica, host);
