@@ -371,7 +371,6 @@ fn nothing_promised_is_broken_by_a_crash_at_any_operation() {
     let with = |limits| StoreConfig { limits, ..plain() };
     let cases = [
         (plain(), None, 6),
-        (without_memory(with(Limits { msgs_per_subject_max: Some(3), ..limits })), None, 2),
         (StoreConfig { is_compressed: true, ..plain() }, None, 2),
         (plain(), Some(Cipher::Aes), 1),
         (with(Limits { msgs_max: Some(8), ..limits }), None, 3),
@@ -391,6 +390,18 @@ fn nothing_promised_is_broken_by_a_crash_at_any_operation() {
     // The stamps are torn, and the first block is gone without its tombstone.
     crash_everywhere(&StoreConfig { durability: Durability::Written, ..plain() }, None, 63, &mut count);
     count.tell("streams", 1400);
+}
+
+#[test]
+fn nothing_promised_is_broken_by_a_crash_without_memory() {
+    let limits = Limits { msgs_per_subject_max: Some(3), ..Limits::default() };
+    let config = without_memory(StoreConfig { limits, ..plain() });
+    let mut count = CrashCount::default();
+    // In seed 9, a power cut keeps the stamps of a new state, and the old state.
+    for seed in (0..seeds(2)).chain([9]) {
+        crash_everywhere(&config, None, seed, &mut count);
+    }
+    count.tell("streams without memory", 300);
 }
 
 #[test]

@@ -95,7 +95,7 @@ impl FileBacking {
         sync.unwrap_or_else(|| self.nothing_to_sync()).staging(files)
     }
 
-    /// Gives the files their places, without a sync: a crash leaves the state before or this one, and both are good.
+    /// Gives the files their places, mostly without a sync: a crash leaves the state before or this one, and both are good.
     /// Returns false if no state is staged, or a later change has discarded it.
     pub(super) fn put_staged(&mut self) -> Result<bool> {
         let Some(state) = self.staged.take().map(|state| *state) else {
@@ -109,6 +109,11 @@ impl FileBacking {
             }
         }
         self.is_dir_unsynced = true;
+        // Only the old stamps say which inner blocks of the old state were emptied. Without them, those would count as lost.
+        let has_gap = |stamps: &Vec<BlockStamp>| !stamps.is_sorted_by(|block, next| block.number + 1 == next.number);
+        if state.stamps.as_ref().is_some_and(has_gap) {
+            self.disk().sync_dir(&self.msgs_dir())?;
+        }
         self.record_stamps(&state);
         Ok(true)
     }
