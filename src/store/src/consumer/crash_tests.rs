@@ -180,7 +180,8 @@ fn crash_everywhere(keys: Option<&StoreKeys>, config: ConsumerStoreConfig, seed:
 fn no_promised_change_is_lost_by_a_crash_at_any_operation() {
     let mut count = CrashCount::default();
     // In seed 219, an update of sealed metadata is killed between its second copy and its files.
-    for seed in (0..seeds(16)).chain([219]) {
+    // In seed 97, an update follows the first `o.dat`, whose name is not synced.
+    for seed in (0..seeds(16)).chain([97, 219]) {
         let policy = [AckPolicy::Explicit, AckPolicy::All, AckPolicy::None, AckPolicy::Explicit][seed as usize % 4];
         let max_deliver = (seed % 3 == 0).then_some(2);
         let config = ConsumerStoreConfig { max_deliver, ..ConsumerStoreConfig::new(policy) };

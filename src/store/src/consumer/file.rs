@@ -600,6 +600,9 @@ impl ConsumerStore for FileConsumerStore {
             return Ok(self.ledger.assigned());
         }
         self.fold_if_old()?;
+        // The log names the old metadata. If a power cut took the first `o.dat`, nothing would tie the log to this consumer.
+        self.is_name_unsynced |= std::mem::take(&mut self.is_name_inherited);
+        self.sync_name().map_err(|error| self.poison_unless_full(error))?;
         let pair = MetaPair { durability: config.durability, ..self.location.meta_pair() };
         self.key = pair.write(meta).map_err(|error| self.poison_unless_full(error))?;
         self.config = config;
