@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clock::Timestamp;
+use disk::Gathering;
 use jetstream::{ConsumerParts, Delivered, FromMemory, Input, InputKind, StateWrites, Stream, WrittenStates};
 use jetstream_api::{ApiError, ErrorCode, StreamConfig};
 use jetstream_meta::StreamReport;
@@ -33,6 +34,9 @@ const DELIVERY_BUDGET: usize = 256;
 
 /// Bytes that may arrive during a sync before they are written, although they cannot be synced yet.
 const UNWRITTEN_BYTES_MAX: usize = 1 << 20;
+
+/// A sync of more bytes does not wait for further publishers: its time depends on its size.
+const GATHERED_BYTES_MAX: usize = 256 << 10;
 
 /// The state is written after so many bytes, to bound what a start after a kill reads.
 const CHECKPOINT_BYTES: u64 = 128 << 20;
@@ -87,6 +91,7 @@ pub(crate) enum LostConsumers {
 struct Syncs {
     is_syncing: bool,
     has_synced: bool,
+    gathering: Gathering,
     consumers: u32,
     is_maintaining: bool,
     /// The write of a large state, until maintenance takes it. Nothing is lost if it never runs.
@@ -247,6 +252,7 @@ impl Standalone {
         match target {
             SyncTarget::Messages => {
                 self.syncs.is_syncing = false;
+                self.syncs.gathering.end(host.context().now.mono);
                 self.stream.handle_synced(outcome, &mut host.context());
             }
             SyncTarget::Consumer(id) => {
@@ -283,9 +289,7 @@ impl Standalone {
     /// Starts syncs, and lets consumers deliver. Returns also when the next round is due without an input.
     pub(crate) fn advance(&mut self, waiters: &mut Waiters, host: &mut impl Host) -> (Delivered, Option<Timestamp>) {
         self.write_checkpoint_if_due(host);
-        if !self.syncs.is_draining {
-            self.start_sync(waiters.has_answers(), host);
-        }
+        let pause_end = if self.syncs.is_draining { None } else { self.start_sync(waiters.has_answers(), host) };
         self.answer(waiters, host);
         let stream = &mut self.stream;
         let now = host.context().now;
@@ -318,7 +322,7 @@ impl Standalone {
             deadline = deadline.into_iter().chain([now.wall + FULL_PAUSE]).min();
         }
         forward_subscriptions(stream, host);
-        (delivered, deadline)
+        (delivered, deadline.into_iter().chain(pause_end).min())
     }
 
     /// See [`StreamRunner::run_from_memory`](crate::StreamRunner::run_from_memory).
@@ -344,19 +348,29 @@ impl Standalone {
         delivered
     }
 
-    fn start_sync(&mut self, has_answers: bool, host: &mut impl Host) {
+    /// Returns when to call again, if the sync waits for further publishers.
+    fn start_sync(&mut self, has_answers: bool, host: &mut impl Host) -> Option<Timestamp> {
+        let now = host.context().now;
         let syncs = &mut self.syncs;
         let is_wanted = syncs.has_changes || has_answers || self.unreported.is_some() || self.stream.has_waiting();
+        syncs.gathering.count(now.mono, || jetstream::messages_in_flight(&self.stream));
         if syncs.unwritten_bytes > UNWRITTEN_BYTES_MAX || (is_wanted && !syncs.is_syncing) {
+            if let Some(end) =
+                syncs.gathering.pause_end(now.mono).filter(|_| syncs.unwritten_bytes <= GATHERED_BYTES_MAX)
+            {
+                return Some(now.wall + end.since(now.mono));
+            }
             syncs.has_changes &= syncs.is_syncing;
             syncs.unwritten_bytes = 0;
             let request = self.stream.start_sync(&mut host.context());
             if let Some(request) = request {
                 syncs.is_syncing = true;
                 syncs.has_synced = true;
+                syncs.gathering.begin(now.mono);
                 host.perform(Effect::Sync(SyncTarget::Messages, request));
             }
         }
+        None
     }
 
     /// Ends the waiting for changes that are durable, and for all of them if nothing becomes durable any more.

@@ -190,6 +190,7 @@ impl StreamLeader {
     /// Applies the next committed entry and acknowledges what it makes durable. [`Stream::deliver`] is due afterwards.
     pub fn apply(&mut self, id: EntryId, bytes: &[u8], context: &mut StreamContext<'_>) -> Result<(), LocalFault> {
         if self.store().apply(id, bytes)? {
+            self.proposals.gathering.end(context.now.mono);
             self.stream.handle_applied(context);
         }
         Ok(())

@@ -3,28 +3,20 @@
 //! A few streams are fastest when each syncs its own block at once: they write their bytes only once, and none waits for the sync of
 //! another. So sharing begins when a sync would have to wait for a thread, and ends when few streams are busy again.
 
-use std::time::Duration;
+use clock::Moment;
+use disk::Gathering;
 
 /// Sharing ends after so many commits in a row in which few streams were busy.
 const QUIET_COMMITS_MAX: u8 = 16;
-
-/// A commit that takes longer is followed by a pause, of at most the second time.
-const SLOW_COMMIT: Duration = Duration::from_micros(500);
-const PAUSE_MAX: Duration = Duration::from_millis(2);
-
-/// Returns how long the next commit waits after one that `took` so long.
-///
-/// The publishers that a commit has acknowledged send their next messages at once. On a slow disk they would just miss the next
-/// commit, and wait for two syncs each time.
-pub(crate) fn pause_after_commit(took: Duration) -> Option<Duration> {
-    (took > SLOW_COMMIT).then(|| (took / 4).min(PAUSE_MAX))
-}
 
 /// The syncs that wait. Each stream has at most one.
 #[derive(Debug)]
 pub(crate) struct SharedSyncs<T> {
     waiting: Vec<T>,
     is_committing: bool,
+    gathering: Gathering,
+    /// Whether the next commit waits for the streams of the last one.
+    is_paused: bool,
     /// How many syncs the last commit had.
     last_len: usize,
     /// How many quiet commits are left; 0 while nothing is shared.
@@ -33,7 +25,14 @@ pub(crate) struct SharedSyncs<T> {
 
 impl<T> Default for SharedSyncs<T> {
     fn default() -> Self {
-        Self { waiting: Vec::new(), is_committing: false, last_len: 0, commits_left: 0 }
+        Self {
+            waiting: Vec::new(),
+            is_committing: false,
+            gathering: Gathering::default(),
+            is_paused: false,
+            last_len: 0,
+            commits_left: 0,
+        }
     }
 }
 
@@ -46,19 +45,29 @@ impl<T> SharedSyncs<T> {
         self.commits_left > 0
     }
 
-    pub(crate) fn push(&mut self, sync: T) {
+    pub(crate) fn push(&mut self, sync: T, now: Moment) {
         self.waiting.push(sync);
+        self.review_pause(now);
+    }
+
+    /// Returns when the pause after a commit ends at the latest. The thread of that commit calls this until it returns `None`.
+    pub(crate) fn review_pause(&mut self, now: Moment) -> Option<Moment> {
+        self.gathering.count(now, || self.waiting.len() + if self.is_committing { self.last_len } else { 0 });
+        let end = self.gathering.pause_end(now).filter(|_| self.is_paused);
+        self.is_paused = end.is_some();
+        end
     }
 
     /// One commit runs at a time, so that the next one has all that came meanwhile.
     pub(crate) fn is_commit_due(&self) -> bool {
-        !self.is_committing && !self.waiting.is_empty()
+        !self.is_committing && !self.is_paused && !self.waiting.is_empty()
     }
 
     /// Returns the syncs of the next commit. `threads` is how many syncs run side by side if they are not shared.
-    pub(crate) fn begin_commit(&mut self, threads: usize) -> Vec<T> {
+    pub(crate) fn begin_commit(&mut self, threads: usize, now: Moment) -> Vec<T> {
+        self.gathering.begin(now);
         let len = self.waiting.len();
-        // Streams whose publishers wait take part in every other commit.
+        // Streams whose publishers wait may take part in every other commit.
         let is_quiet = len + self.last_len <= threads;
         self.commits_left = if is_quiet { self.commits_left.saturating_sub(1) } else { QUIET_COMMITS_MAX };
         self.last_len = len;
@@ -66,8 +75,11 @@ impl<T> SharedSyncs<T> {
         std::mem::replace(&mut self.waiting, Vec::with_capacity(len))
     }
 
-    pub(crate) fn end_commit(&mut self) {
+    pub(crate) fn end_commit(&mut self, now: Moment) {
+        self.gathering.end(now);
         self.is_committing = false;
+        self.is_paused = true;
+        self.review_pause(now);
     }
 }
 
@@ -76,10 +88,10 @@ mod tests {
     use super::*;
 
     fn commit(syncs: &mut SharedSyncs<()>, len: usize) {
-        (0..len).for_each(|_| syncs.push(()));
+        (0..len).for_each(|_| syncs.push((), Moment::default()));
         assert!(syncs.is_commit_due());
-        assert_eq!(syncs.begin_commit(4).len(), len);
-        syncs.end_commit();
+        assert_eq!(syncs.begin_commit(4, Moment::default()).len(), len);
+        syncs.end_commit(Moment::default());
     }
 
     #[test]
@@ -98,20 +110,30 @@ mod tests {
     }
 
     #[test]
-    fn only_a_slow_commit_is_followed_by_a_pause() {
-        let pause = |micros| pause_after_commit(Duration::from_micros(micros)).map(|pause| pause.as_micros());
-        assert_eq!([100, 2_000, 60_000_000].map(pause), [None, Some(500), Some(2_000)]);
+    fn a_slow_commit_waits_for_the_streams_of_the_last_one_but_not_for_ever() {
+        let (mut syncs, mut now) = (SharedSyncs::default(), Moment::default());
+        for _ in 0..20 {
+            (0..5).for_each(|_| syncs.push((), now));
+            assert!(syncs.is_commit_due());
+            syncs.begin_commit(4, now);
+            now = now + std::time::Duration::from_millis(3);
+            syncs.end_commit(now);
+        }
+        syncs.push((), now);
+        assert!(!syncs.is_commit_due());
+        let end = syncs.review_pause(now).expect("four are missing");
+        assert_eq!((syncs.review_pause(end), syncs.is_commit_due()), (None, true));
     }
 
     #[test]
     fn what_comes_during_a_commit_waits_for_the_next() {
         let mut syncs = SharedSyncs::default();
-        syncs.push(1);
-        assert_eq!(syncs.begin_commit(4), [1]);
-        syncs.push(2);
-        syncs.push(3);
+        syncs.push(1, Moment::default());
+        assert_eq!(syncs.begin_commit(4, Moment::default()), [1]);
+        syncs.push(2, Moment::default());
+        syncs.push(3, Moment::default());
         assert!(!syncs.is_commit_due());
-        syncs.end_commit();
-        assert_eq!(syncs.begin_commit(4), [2, 3]);
+        syncs.end_commit(Moment::default());
+        assert_eq!(syncs.begin_commit(4, Moment::default()), [2, 3]);
     }
 }

@@ -8,13 +8,15 @@
 //! owners delay the next sync, and that a leader can hang in a write. The thread of the server heartbeats then
 //! announces its resignation for it.
 
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use clock::Moment;
+use disk::Gathering;
 use parking_lot::{Condvar, Mutex, MutexGuard};
-use raft_group::{EngineLog, HostInput, LogChange, RaftLog, WriteLatencies, WriteTimer};
+use raft_group::{EngineLog, HostInput, LogChange, PeerId, RaftLog, WriteLatencies, WriteTimer};
 use server_core::{Batch, Owner};
 
 use crate::node::{LOG_BATCHES, LogStatus, Node};
@@ -59,6 +61,11 @@ struct Queue {
     /// Whether maintenance waits for the turn.
     is_turn_wanted: bool,
     has_stopped: bool,
+    gathering: Gathering,
+    /// On a slow disk, the groups that wait for this sync or the next. One whose follower lags waits for both.
+    waiting: BTreeSet<PeerId>,
+    /// When a log thread wakes by itself to end a pause.
+    wakes_at: Option<Moment>,
     timer: WriteTimer,
     status: LogStatus,
 }
@@ -66,6 +73,23 @@ struct Queue {
 impl Queue {
     fn can_write(&self) -> bool {
         !self.changes.is_empty() && !self.is_turn_taken && !self.is_turn_wanted
+    }
+
+    /// Adds the changes from this one on to the groups that wait.
+    fn count_waiting(&mut self, first: usize, now: Moment) {
+        self.gathering.count(now, || {
+            self.waiting.extend(self.changes[first..].iter().filter_map(|change| match change {
+                LogChange::Write(write) if write.must_sync => Some(write.state.identity.peer),
+                LogChange::Write(_) | LogChange::Remove(_) => None,
+            }));
+            self.waiting.len()
+        });
+    }
+
+    /// Returns until when the next sync waits for the groups of the last one.
+    fn pause_end(&self, node: &Node) -> Option<Moment> {
+        let may_pause = self.gathering.is_active() && self.must_sync && self.bytes <= SMALL_BYTES_MAX;
+        may_pause.then(|| self.gathering.pause_end(node.clock.mono()))?
     }
 }
 
@@ -103,7 +127,9 @@ impl LogWriter {
         queue.bytes += change.len_bytes();
         queue.must_sync |= change.must_sync();
         queue.submitted += 1;
+        let position = queue.changes.len();
         queue.changes.push(change);
+        queue.count_waiting(position, batch.now.mono);
         queue.owners.push(owner);
         if queue.bytes > SMALL_BYTES_MAX && queue.can_write() {
             self.wake_one();
@@ -115,14 +141,30 @@ impl LogWriter {
     /// One step of a log thread: waits for changes, writes them, and runs their owners. Returns false after the stop.
     pub(crate) fn serve(&self, node: &Node, batch: &mut Batch) -> bool {
         let mut queue = self.queue.lock();
+        let has_work = &self.has_work[usize::from(log_thread(batch) == Some(1))];
         while !queue.can_write() {
             if queue.has_stopped && queue.changes.is_empty() {
                 self.wake_both();
                 return false;
             }
-            self.has_work[usize::from(log_thread(batch) == Some(1))].wait(&mut queue);
+            has_work.wait(&mut queue);
         }
-        self.write_and_confirm(queue, node, batch);
+        if let Some(end) = queue.pause_end(node) {
+            queue.wakes_at = Some(end);
+            has_work.wait_for(&mut queue, end.since(node.clock.mono()));
+            queue.wakes_at = None;
+        } else {
+            self.write_and_confirm(queue, node, batch);
+        }
+        true
+    }
+
+    /// Returns whether the next write pauses. A log thread then ends the pause.
+    fn leave_to_pause(&self, queue: &Queue, node: &Node) -> bool {
+        let Some(end) = queue.pause_end(node) else { return false };
+        if queue.wakes_at.is_none_or(|at| end < at) {
+            self.wake_one();
+        }
         true
     }
 
@@ -137,7 +179,7 @@ impl LogWriter {
         flushed.unwrap_or_else(|fault| fault.report("work for a replicated stream was cut short"));
         let mut queue = self.queue.lock();
         queue.volunteer.take_if(|thread| *thread == batch.thread());
-        if queue.can_write() {
+        if queue.can_write() && !self.leave_to_pause(&queue, node) {
             self.write_and_confirm(queue, node, batch);
         }
     }
@@ -168,7 +210,9 @@ impl LogWriter {
         // It is not known which of the changes need the sync, so those that are left get one too.
         queue.must_sync = is_sync && !queue.changes.is_empty();
         queue.is_turn_taken = true;
-        queue.timer.begin(node.clock.mono());
+        let began = node.clock.mono();
+        queue.timer.begin(began);
+        queue.gathering.begin(began);
         drop(queue);
 
         let outcome = if node.has_failed() { Ok(()) } else { self.log.write(&changes) };
@@ -184,7 +228,10 @@ impl LogWriter {
             self.sync_latency.record(ended, took);
             queue.status.syncs += 1;
             queue.status.sync_latency = took;
+            queue.gathering.end(ended);
         }
+        queue.waiting.clear();
+        queue.count_waiting(0, ended);
         self.end_turn(queue);
         if self.unmeasured_bytes.fetch_add(bytes, Ordering::Relaxed) + bytes >= self.space_step_bytes {
             self.unmeasured_bytes.store(0, Ordering::Relaxed);
@@ -276,7 +323,7 @@ impl Owner for LogWriter {
         let mut queue = self.queue.lock();
         queue.batch = None;
         // Otherwise the thread that has the turn finds the changes.
-        if !queue.can_write() || queue.volunteer == Some(batch.thread()) {
+        if !queue.can_write() || queue.volunteer == Some(batch.thread()) || self.leave_to_pause(&queue, &node) {
             return;
         }
         if disk::may_wait() && !queue.must_sync && queue.bytes <= SMALL_BYTES_MAX && self.log.has_room_for(queue.bytes)

@@ -532,7 +532,7 @@ impl StreamRunner {
         }
         self.waiters.add_answer(receipt.position, answer);
         if let Role::Replicated(replicated) = &mut self.role {
-            replicated.replica.propose_now();
+            replicated.replica.propose_for_request(receipt.position);
         }
     }
 
@@ -548,9 +548,8 @@ impl StreamRunner {
             if is_read {
                 replicated.next_reads.push(Waiter::clone(&waiter));
             }
-            if position.is_some() {
-                // The request waits for this change, so do not hold the round back.
-                replicated.replica.propose_now();
+            if let Some(position) = position {
+                replicated.replica.propose_for_request(position);
             }
         }
         if let Some(position) = position {

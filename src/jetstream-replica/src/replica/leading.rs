@@ -6,12 +6,16 @@
 //!
 //! The price is that a new leader repeats the deliveries of the last `ROUND_DELAY`, and does not confirm their
 //! acknowledgements.
+//!
+//! If commits are slow and clients return after each, they all share one entry at a time, see [`Gathering`]. A second entry would
+//! only wait for the sync of the first.
 
 use std::collections::VecDeque;
 use std::time::Duration;
 
 use bytes::Bytes;
 use clock::{Moment, Now, Timestamp};
+use disk::Gathering;
 use jetstream::{Delivered, StreamContext};
 use level::Level;
 use raft_group::{LogPoint, RaftGroup, Refusal};
@@ -46,10 +50,15 @@ pub(crate) struct Proposals {
     pub(crate) rounds: VecDeque<(LogPoint, Position)>,
     /// Whether an API request waits for the recorded changes.
     is_urgent: bool,
+    /// The changes that API requests wait for.
+    awaited: Vec<Position>,
+    pub(crate) gathering: Gathering,
     /// Whether the group was handing the leadership over at the last proposal.
     was_handing_over: bool,
     /// When the recorded changes are proposed at the latest, unless entries are in flight.
     round_due: Option<Moment>,
+    /// Until when they wait for the clients of the last commit.
+    pause_end: Option<Moment>,
     /// The stream's own deadline, as it was last returned.
     timer_due: Option<Timestamp>,
     /// The newest version of the configuration that was recorded.
@@ -68,18 +77,30 @@ impl Proposals {
             taken: start,
             rounds: VecDeque::new(),
             is_urgent: true,
+            awaited: Vec::new(),
+            gathering: Gathering::default(),
             was_handing_over: false,
             round_due: None,
+            pause_end: None,
             timer_due: Some(now),
             config_version,
             reported_version: None,
         }
+    }
+
+    fn has_room(&self, group: &RaftGroup) -> bool {
+        group.entries_in_flight() < if self.gathering.is_active() { 1 } else { ENTRIES_IN_FLIGHT_MAX }
     }
 }
 
 impl StreamLeader {
     pub(super) fn propose_now(&mut self) {
         self.proposals.is_urgent = true;
+    }
+
+    pub(super) fn propose_for_request(&mut self, position: Position) {
+        self.proposals.awaited.push(position);
+        self.propose_now();
     }
 
     /// Records the configuration of the meta log, unless the stream's log has it or a newer one.
@@ -128,6 +149,11 @@ impl StreamLeader {
         }
         let has_batches = allowed >= FAST_BATCH_LEVEL && self.has_fast_batch_changes();
         let bytes = self.recorded_bytes() + usize::from(has_batches);
+        let (messages, durable) = (jetstream::messages_in_flight(self.stream()), self.stream().store().durable());
+        let Proposals { awaited, gathering, .. } = &mut self.proposals;
+        awaited.retain(|position| *position > durable);
+        gathering.count(now.mono, || messages + awaited.len());
+        self.proposals.pause_end = None;
         if bytes == 0 {
             self.proposals.is_urgent = false;
         } else {
@@ -135,13 +161,17 @@ impl StreamLeader {
             let latest = now.mono + if is_only_notes { NOTE_DELAY } else { ROUND_DELAY };
             let due = self.proposals.round_due.map_or(latest, |due| due.min(latest));
             self.proposals.round_due = Some(due);
-            let has_room = group.entries_in_flight() < ENTRIES_IN_FLIGHT_MAX;
+            self.proposals.pause_end = self.proposals.gathering.pause_end(now.mono);
+            let has_room = self.proposals.has_room(group) && self.proposals.pause_end.is_none();
             // While entries are in flight, clients wait for those, and not for notes.
             let is_awaited = !(is_only_notes && group.entries_in_flight() > 0) && self.stream().has_waiting();
             if must
                 || bytes >= ROUND_BYTES_MAX
                 || (has_room && (self.proposals.is_urgent || due <= now.mono || is_awaited))
             {
+                if group.entries_in_flight() == 0 {
+                    self.proposals.gathering.begin(now.mono);
+                }
                 if has_batches {
                     self.record_fast_batches();
                 }
@@ -161,7 +191,6 @@ impl StreamLeader {
             }
             match group.propose(entry.clone()) {
                 Ok(point) => {
-                    let durable = self.stream().store().durable();
                     let Proposals { unproposed, rounds, taken, .. } = &mut self.proposals;
                     unproposed.pop_front();
                     while rounds.pop_front_if(|(_, position)| *position <= durable).is_some() {}
@@ -198,7 +227,7 @@ impl StreamLeader {
     /// Returns when [`Self::run`] or [`Self::propose`] is due without an input.
     pub(super) fn next_deadline(&mut self, group: &RaftGroup, now: Now) -> Option<Timestamp> {
         self.proposals.timer_due = self.stream().next_deadline(now).map(|(at, _)| at);
-        let round = self.proposals.round_due.filter(|_| group.entries_in_flight() < ENTRIES_IN_FLIGHT_MAX);
+        let round = self.proposals.pause_end.or(self.proposals.round_due).filter(|_| self.proposals.has_room(group));
         self.proposals.timer_due.into_iter().chain(round.map(|due| now.wall + due.since(now.mono))).min()
     }
 }

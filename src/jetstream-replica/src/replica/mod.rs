@@ -419,6 +419,13 @@ impl StreamReplica {
         }
     }
 
+    /// The same for a request that waits for a position.
+    pub fn propose_for_request(&mut self, position: Position) {
+        if let Some(leader) = self.contents.leader() {
+            leader.propose_for_request(position);
+        }
+    }
+
     /// Returns whether a change of the leader's stream is durable: `None` while it is in flight, and `Some(false)` if the leadership
     /// has ended, so that this replica does not know.
     pub fn durability(&mut self, position: Position) -> Option<bool> {

@@ -111,6 +111,10 @@ impl InFlight {
         self.entries.is_empty()
     }
 
+    pub(super) fn len(&self) -> usize {
+        self.entries.len()
+    }
+
     /// Frees the room that earlier messages needed.
     pub(super) fn shrink(&mut self) {
         self.entries.shrink_to_fit();

@@ -99,3 +99,8 @@ impl Stream {
 pub fn take_stepped(stream: &mut Stream) -> bool {
     std::mem::take(&mut stream.rounds.has_stepped)
 }
+
+/// Returns how many messages wait to become durable.
+pub fn messages_in_flight(stream: &Stream) -> usize {
+    stream.in_flight.len()
+}
