@@ -7,7 +7,7 @@
 //! When many streams wait for a sync, one thread commits them all to the message journal, see [`SharedSyncs`].
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use clock::{Clock, Rng};
@@ -17,9 +17,10 @@ use raft_node::Node;
 use server_core::Batch;
 use store::SyncRequest;
 use threads::fault;
+use threads::polling::Poll;
 use threads::tasks::Threads;
 
-use crate::shared_syncs::{SharedSyncs, pause_after_commit};
+use crate::shared_syncs::SharedSyncs;
 use crate::stream_owner::StreamOwner;
 use crate::thread_plan::PoolPlan;
 use crate::turns::Turns;
@@ -29,6 +30,9 @@ const CROWD: usize = 4;
 
 /// For so long a thread adds further streams to its batch. Their frames and log entries then leave together.
 const BATCH_SPAN_MAX: Duration = Duration::from_micros(500);
+
+/// The pause after a commit is checked this often, because it ends earlier once most streams have returned.
+const PAUSE_STEP: Duration = Duration::from_micros(500);
 
 /// A background thread gets about a tenth of a processor that another thread wants too.
 const BACKGROUND_NICENESS: i32 = 10;
@@ -49,6 +53,8 @@ pub(crate) struct Pool {
     state: Mutex<State>,
     /// One for each thread.
     woken: Vec<Condvar>,
+    /// Wakes the thread that polls. It changes only while `state` is locked.
+    is_poller_woken: AtomicBool,
 }
 
 #[derive(Debug, Default)]
@@ -65,6 +71,8 @@ struct State {
     idle: Vec<usize>,
     /// Whether a thread was woken and has not taken anything yet. It wakes the next one if more waits.
     is_waking: bool,
+    /// Whether a thread polls for work. It is woken before the idle ones.
+    has_poller: bool,
     has_stopped: bool,
     /// Whether the threads have ended.
     is_closed: bool,
@@ -73,7 +81,8 @@ struct State {
 impl Pool {
     /// Returns a pool whose threads have not started.
     pub(super) fn new(plan: PoolPlan) -> Arc<Self> {
-        Arc::new(Self { plan, state: Mutex::default(), woken: (0..plan.threads()).map(|_| Condvar::new()).collect() })
+        let woken = (0..plan.threads()).map(|_| Condvar::new()).collect();
+        Arc::new(Self { plan, state: Mutex::default(), woken, is_poller_woken: AtomicBool::new(false) })
     }
 
     /// Starts the threads. They help to write the log of `node`.
@@ -115,7 +124,7 @@ impl Pool {
             Job::Sync(SyncTarget::Messages, request)
                 if request.can_be_shared() && state.shared.wants(are_threads_busy) =>
             {
-                state.shared.push((owner, request));
+                state.shared.push((owner, request), batch.now.mono);
             }
             Job::Sync(..) | Job::Work(_) => state.jobs.push(account_of(&owner), (owner, job)),
         }
@@ -155,10 +164,13 @@ impl Pool {
 
     /// Unlocks, and wakes a thread if there is something for it.
     fn unlock(&self, mut state: MutexGuard<'_, State>) {
-        if !state.is_waking
-            && (self.can_run(&state) || self.can_start_job(&state) || self.can_commit(&state))
-            && let Some(thread) = state.idle.pop()
-        {
+        if state.is_waking || !(self.can_run(&state) || self.can_start_job(&state) || self.can_commit(&state)) {
+            return;
+        }
+        if state.has_poller {
+            state.is_waking = true;
+            self.is_poller_woken.store(true, Ordering::Relaxed);
+        } else if let Some(thread) = state.idle.pop() {
             state.is_waking = true;
             drop(state);
             self.woken[thread].notify_one();
@@ -171,15 +183,21 @@ impl Pool {
         }
         let batch = &mut Batch::new(self.plan.first_batch - index, Rng::from_system());
         let mut state = self.state.lock();
+        let mut has_polled_in_vain = false;
         loop {
+            let may_poll = !std::mem::take(&mut has_polled_in_vain) && !state.has_poller && !self.plan.is_background;
             if self.can_commit(&state) {
-                let syncs = state.shared.begin_commit(self.plan.jobs.into());
+                let syncs = state.shared.begin_commit(self.plan.jobs.into(), clock.mono());
                 state.jobs_under_way += 1;
                 self.unlock(state);
                 contain(batch, |_| self.commit(syncs, clock));
                 state = self.state.lock();
+                while let Some(end) = state.shared.review_pause(clock.mono()) {
+                    self.unlock(state);
+                    std::thread::sleep(end.since(clock.mono()).min(PAUSE_STEP));
+                    state = self.state.lock();
+                }
                 state.jobs_under_way -= 1;
-                state.shared.end_commit();
             } else if self.can_start_job(&state)
                 && let Some((owner, job)) = state.jobs.pop()
             {
@@ -201,6 +219,19 @@ impl Pool {
                 state = self.state.lock();
             } else if state.has_stopped {
                 return;
+            } else if may_poll && let Some(mut poll) = Poll::of_worker(batch.now.wall) {
+                state.has_poller = true;
+                drop(state);
+                while !self.is_poller_woken.load(Ordering::Relaxed) && poll.step() {
+                    std::hint::spin_loop();
+                }
+                state = self.state.lock();
+                state.has_poller = false;
+                if self.is_poller_woken.swap(false, Ordering::Relaxed) {
+                    state.is_waking = false;
+                } else {
+                    has_polled_in_vain = true;
+                }
             } else {
                 state.idle.push(index.into());
                 self.woken[usize::from(index)].wait(&mut state);
@@ -233,17 +264,16 @@ impl Pool {
     /// Makes syncs durable together. Their streams then run as they do for messages, so a slow one holds up no other. What the journal
     /// does not take becomes a job.
     fn commit(&self, mut syncs: Vec<(Arc<StreamOwner>, SyncRequest)>, clock: &Clock) {
-        let Some(context) = syncs.first().map(|(owner, _)| Arc::clone(owner.account().context())) else { return };
+        let context = Arc::clone(syncs.first().expect("a commit is due for a sync").0.account().context());
         let began = clock.mono();
         let mut requests = Vec::from_iter(syncs.iter_mut().map(|(_, request)| request));
         if let Err(fault) = fault::catch(|| context.flusher.commit(&mut requests)) {
             fault.report("a commit of the journal was cut short, so its streams sync their own files");
         }
-        let mut pause = None;
+        let now = clock.mono();
+        self.state.lock().shared.end_commit(now);
         if syncs.iter().any(|(_, request)| request.is_done()) {
-            let now = clock.mono();
             context.sync_latency.record(now, now.since(began));
-            pause = pause_after_commit(now.since(began));
         }
         for (owner, request) in syncs {
             if request.is_done() {
@@ -251,10 +281,6 @@ impl Pool {
             } else {
                 self.state.lock().jobs.push(account_of(&owner), (owner, Job::Sync(SyncTarget::Messages, request)));
             }
-        }
-        if let Some(pause) = pause {
-            self.unlock(self.state.lock());
-            std::thread::sleep(pause);
         }
     }
 

@@ -373,6 +373,7 @@ impl Driver {
     pub(crate) fn handle_bytes(&mut self, context: &ThreadContext, bytes: &[u8]) -> Stall {
         let mut batch = context.batch.borrow_mut();
         batch.begin(context.shared.clock.now());
+        context.polling.borrow_mut().count_read(batch.now.wall, bytes.len());
         #[cfg(test)]
         crate::tests::break_on_trigger(bytes);
         self.session.handle_mail(&mut batch);

@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use clock::Rng;
 use server_core::{Batch, Touched};
 use threads::fault;
+use threads::polling::PollTrial;
 use tokio::sync::{Notify, mpsc};
 
 use crate::session::ConnectionSetup;
@@ -81,6 +82,7 @@ pub(crate) struct ThreadContext {
     pub(crate) plain: RefCell<Vec<u8>>,
     /// Where compressed WebSocket messages are inflated to; empty until it is needed, and never borrowed across an await.
     pub(crate) inflated: RefCell<Vec<u8>>,
+    pub(crate) polling: RefCell<PollTrial>,
     later: RefCell<Touched>,
     flush: Notify,
     flush_asked: Cell<bool>,
@@ -95,6 +97,7 @@ impl ThreadContext {
             scratch: RefCell::new(vec![0; READ_START + READ_BYTES].into_boxed_slice()),
             plain: RefCell::new(Vec::new()),
             inflated: RefCell::default(),
+            polling: RefCell::default(),
             later: RefCell::default(),
             flush: Notify::new(),
             flush_asked: Cell::new(false),
@@ -114,15 +117,25 @@ impl ThreadContext {
         loop {
             self.flush.notified().await;
             self.flush_asked.set(false);
-            let mut batch = self.batch.borrow_mut();
-            // The time of the turn's last read, which was just now.
-            let now = batch.now;
-            batch.begin(now);
-            batch.take_touched(&mut self.later.borrow_mut());
-            while batch.has_touched() {
-                if let Err(fault) = fault::catch(|| batch.flush()) {
-                    fault.report("writing what was left to the end of a turn has failed");
-                }
+            self.flush_turn();
+            let Some(mut poll) = self.polling.borrow().begin_poll() else { continue };
+            // While a task yields, the runtime checks its sockets without sleeping.
+            while !self.flush_asked.get() && poll.step() {
+                tokio::task::yield_now().await;
+            }
+            self.polling.borrow_mut().end_poll(&poll);
+        }
+    }
+
+    fn flush_turn(&self) {
+        let mut batch = self.batch.borrow_mut();
+        // The time of the turn's last read, which was just now.
+        let now = batch.now;
+        batch.begin(now);
+        batch.take_touched(&mut self.later.borrow_mut());
+        while batch.has_touched() {
+            if let Err(fault) = fault::catch(|| batch.flush()) {
+                fault.report("writing what was left to the end of a turn has failed");
             }
         }
     }

@@ -11,4 +11,5 @@
 //! `recover.rs` of `jetstream-server`, which joins its threads before it returns.
 
 pub mod fault;
+pub mod polling;
 pub mod tasks;
