@@ -96,6 +96,12 @@ impl MetaLeader {
         self.watch.refused.values()
     }
 
+    /// Whether the newest stream that a request waits for has not reported its members.
+    pub(crate) fn awaits_bootstrap(&self) -> bool {
+        let newest = self.replies.newest_awaited().and_then(|stream| self.draft.metadata.stream(stream));
+        newest.is_some_and(|record| matches!(record.phase, Phase::Bootstrapping { .. }))
+    }
+
     pub(crate) fn stalled(&self) -> Vec<(StreamId, Vec<ServerId>)> {
         self.recoveries.stalled()
     }

@@ -145,6 +145,10 @@ impl Replies {
         }
     }
 
+    pub(super) fn newest_awaited(&self) -> Option<StreamId> {
+        self.waiting.keys().next_back().copied()
+    }
+
     pub(super) fn awaited(&self) -> Vec<StreamId> {
         self.waiting.keys().copied().collect()
     }

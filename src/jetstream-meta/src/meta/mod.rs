@@ -48,6 +48,8 @@ const TICK: Duration = Duration::from_secs(1);
 /// After this time without a change, an empty entry takes the commit index to all logs. A server that then restarts
 /// knows that its metadata is current, and runs its streams without a meta leader.
 const SEAL_DELAY: Duration = Duration::from_millis(100);
+/// The same while a new group is about to report its members. On a slow disk, that report would wait for the empty entry.
+const BOOTSTRAP_SEAL_DELAY: Duration = Duration::from_millis(500);
 
 /// The replica of the meta group on one server.
 ///
@@ -439,7 +441,9 @@ impl Meta {
             }
             Output::Apply(_, entry) => {
                 self.replica.apply(&entry, self.settings.tuning.level)?;
-                self.seal_due = self.leader.as_ref().map(|_| turn.now.mono + SEAL_DELAY);
+                let delay =
+                    |leader: &MetaLeader| if leader.awaits_bootstrap() { BOOTSTRAP_SEAL_DELAY } else { SEAL_DELAY };
+                self.seal_due = self.leader.as_ref().map(|leader| turn.now.mono + delay(leader));
                 None
             }
             Output::Serving(true) => {

@@ -9,6 +9,12 @@
 //! Step 4 protects acknowledged data. If a vote left before its sync, a restart could make this peer vote twice in one
 //! term. If the response to an append did, the leader could commit an entry that a power failure then removes from the
 //! quorum.
+//!
+//! # The first write
+//!
+//! The bootstrap server of a new stream is its only voter, so it commits its first entry, the learners and the joint membership by
+//! itself. These share one write. Until that is complete, no message leaves and no snapshot is taken, so nothing outside the process
+//! depends on them. A crash leaves all of them or no log, and without a log the meta leader names a new group.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -52,6 +58,8 @@ pub(super) struct Driver {
     pub(super) first_term: Term,
     /// The state in the last write.
     stored: LogState,
+    /// Whether entries stay in the window for [the first write](self#the-first-write).
+    pub(super) defers_first_write: bool,
     pending: VecDeque<Pending>,
     writes: u64,
     strangers: VecDeque<(PeerId, ServerId)>,
@@ -102,6 +110,7 @@ impl Driver {
             data_loss: None,
             first_term: term,
             stored,
+            defers_first_write: false,
             pending: VecDeque::new(),
             writes: 0,
             strangers: VecDeque::new(),
@@ -208,6 +217,10 @@ impl Driver {
         let mut ready = self.node.ready();
         let raft = &self.node.raft;
         let changes_vote = (raft.term, raft.vote) != (self.stored.term, self.stored.vote.map_or(0, |vote| vote.0));
+        if self.defers_first_write {
+            // The followers get all entries in one message afterwards.
+            drop((ready.take_messages(), ready.take_persisted_messages()));
+        }
         let mut held = self.address(ready.take_messages());
         // The raft crate makes a single voter leader before its new term is durable. Hold its messages until then:
         // after a crash it could lead the same term again, and append different entries at the same indexes.
@@ -286,10 +299,38 @@ impl Driver {
         if !Bug::CommitNotStored.is_on() {
             self.stored.commit = raft.raft_log.committed;
         }
+        if self.defers_first_write {
+            return;
+        }
         // With `sync_interval`, the operator accepts that entries are lost, but a lost vote could elect two leaders in a term.
         let must_sync = changes_vote || self.settings.syncs_entries;
         let number = self.write(entries, must_sync);
         self.pending.push_back(Pending { number, ready: 0, changes_vote, changes_log, held: Vec::new() });
+    }
+
+    /// Writes the entries that were deferred. The next append to each follower begins with them.
+    pub(super) fn begin_first_write(&mut self) {
+        if !std::mem::take(&mut self.defers_first_write) {
+            return;
+        }
+        self.stored.commit = self.committed();
+        let entries: Vec<_> = self.node.store().entries_from(1).cloned().collect();
+        assert_eq!(entries.len() as u64, self.last(), "the window has all deferred entries");
+        let number = self.write(entries, true);
+        self.pending.push_back(Pending { number, ready: 0, changes_vote: true, changes_log: true, held: Vec::new() });
+        for (_, progress) in self.node.raft.mut_prs().iter_mut().filter(|(_, progress)| progress.matched == 0) {
+            progress.become_probe();
+        }
+    }
+
+    /// Whether the applied entries are written. Only those of the first write are applied before that.
+    pub(super) fn is_applied_written(&self) -> bool {
+        let is_first = |write: &Pending| write.number == 1 && self.first_term == 0 && self.is_bootstrap_server();
+        !self.defers_first_write && !self.pending.front().is_some_and(is_first)
+    }
+
+    pub(super) fn is_bootstrap_server(&self) -> bool {
+        self.peer() == PeerId::bootstrap_server(self.identity().group)
     }
 
     fn write(&mut self, entries: Vec<Entry>, must_sync: bool) -> u64 {
@@ -363,6 +404,6 @@ impl Driver {
     pub(super) fn snapshot(&self) -> Option<RaftSnapshot> {
         let point = self.node.store().point(self.applied())?;
         let snapshot = RaftSnapshot { group: self.stored.identity.group, point, membership: self.membership.clone() };
-        (!snapshot.membership.members.is_empty() && point.index > 0).then_some(snapshot)
+        (!snapshot.membership.members.is_empty() && point.index > 0 && self.is_applied_written()).then_some(snapshot)
     }
 }

@@ -19,7 +19,7 @@ use super::timeline::Timeline;
 use crate::assignment::{Assignment, CommittedMembership};
 use crate::bugs::Bug;
 use crate::error::Refusal;
-use crate::ids::{LogIndex, PeerId, ReadId, ServerId, Term};
+use crate::ids::{LogIndex, PeerId, ReadId, ServerId, StreamId, Term};
 use crate::liveness::RaftContext;
 use crate::log::Payload;
 use crate::membership::{Member, Role};
@@ -281,6 +281,7 @@ impl RaftLeader {
     ) {
         debug_assert!(driver.is_leader() && self.term == driver.node.raft.term, "this state ends with its term");
         if !self.has_quorum(driver, context) {
+            driver.begin_first_write();
             return driver.forget_leader();
         }
         // A new leader has all committed entries, but knows which they are only when one of its own term is applied. Before
@@ -290,6 +291,7 @@ impl RaftLeader {
         // record for one that has acknowledged nothing, and could replace it with an empty one.
         let has_own_term = driver.node.raft.apply_to_current_term();
         if !self.is_serving
+            && !driver.defers_first_write
             && (has_own_term || Bug::ServesBeforeOwnTerm.is_on())
             && (assignment.reported_membership().is_some() || Bug::ServesBeforeReport.is_on())
         {
@@ -305,7 +307,14 @@ impl RaftLeader {
         if !driver.is_leader() {
             return;
         }
-        if !self.is_gathering(driver, assignment, context)
+        let is_gathering = self.is_gathering(driver, assignment, context);
+        if driver.defers_first_write && !is_gathering {
+            if !driver.membership.is_joint() && self.reconfigure(driver, assignment, last_copy, context) {
+                return;
+            }
+            driver.begin_first_write();
+        }
+        if !is_gathering
             && has_own_term
             && !is_taking_over
             && self.hand_over.is_none()
@@ -392,7 +401,8 @@ impl RaftLeader {
         if is_settled || (membership.is_joint() && Bug::JointStateKept.is_on()) {
             return false;
         }
-        let goal = self.goal.max(membership.index);
+        // The first members of an empty stream have nothing to catch up with.
+        let goal = if driver.defers_first_write { 0 } else { self.goal.max(membership.index) };
         let is_caught_up =
             |member: &Member| driver.node.raft.prs().get(member.peer.0).is_some_and(|it| it.matched >= goal);
         let is_reachable = |member: &Member| self.is_reachable(member, context);
@@ -465,6 +475,15 @@ impl RaftLeader {
             driver.node.ping();
         }
     }
+}
+
+/// Whether a peer bootstraps a stream that has never served, with an empty store and for several voters.
+pub(super) fn begins_stream(driver: &Driver, assignment: &Assignment) -> bool {
+    driver.is_bootstrap_server()
+        && (driver.first_term, driver.last()) == (0, 0)
+        && assignment.stream != StreamId::META
+        && assignment.reported.is_none()
+        && assignment.voters.len() > 1
 }
 
 /// All groups of a server choose the same times, so that its timer wakes once for all of them.

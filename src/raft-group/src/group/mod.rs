@@ -438,7 +438,8 @@ impl RaftGroup {
         needs_snapshot: bool,
         rng: Rng,
     ) -> Self {
-        let driver = Driver::new(settings, log, applied, membership);
+        let mut driver = Driver::new(settings, log, applied, membership);
+        driver.defers_first_write = leader::begins_stream(&driver, &assignment);
         let election = Election::new(driver.node.raft.term);
         let timeout = (ELECTION_TICKS, 0, raft::StateRole::Leader);
         Self {
@@ -759,7 +760,8 @@ impl RaftGroup {
             [driver.node.store().start().index, applied, driver.committed(), driver.last()].is_sorted(),
             "an entry is appended, committed, applied and compacted in this order"
         );
-        driver.node.mut_store().evict(applied, needed, bytes_max);
+        let written = if driver.is_applied_written() { applied } else { 0 };
+        driver.node.mut_store().evict(written, needed, bytes_max);
         debug_assert!(driver.node.store().first_in_memory() <= applied + 1, "entries stay in memory until applied");
         if !is_waiting {
             self.tick_due = None;

@@ -40,6 +40,13 @@ fn an_idle_group_has_no_deadline_and_keeps_its_leader() {
 }
 
 #[test]
+fn a_new_group_adds_its_voters_without_reading_its_log() {
+    let is_new = |world: &World| world.servers.iter().all(|it| it.status(world.now).is_some_and(|it| it.start == 0));
+    let worlds = Vec::from_iter((1..10).map(idle_world).filter(is_new));
+    assert!(!worlds.is_empty() && worlds.iter().all(|world| !world.counts.contains_key("old entries read")));
+}
+
+#[test]
 fn a_leader_that_was_paused_serves_nobody() {
     let mut world = idle_world(2);
     let leader = world.leader().unwrap();
