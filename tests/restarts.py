@@ -3,18 +3,24 @@
 NATS_RS_BIN=… tests/restarts.py [PART_OF_A_NAME]
 """
 
+import contextlib
 import json
+import os
 import shutil
 import sys
 import tempfile
 import time
+from collections.abc import Iterator
 from pathlib import Path
+from unittest import mock
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 
 from backups.scene import Scene
+from support.client import NatsClient
 from support.programs import GO, OURS
+from support.slow_disk import slow_sync_environment
 from support.wait import wait_until
 
 APP = {"user": "app", "pass": "app"}
@@ -88,12 +94,74 @@ def a_volume_with_only_the_streams_gets_a_warning() -> None:
         assert "another file system" in json.dumps(server.monitor("/healthz"))
 
 
+@contextlib.contextmanager
+def slow_scene() -> Iterator[Scene]:
+    """Its syncs hang while the file `slow` exists."""
+    scene = Scene()
+    with mock.patch.dict(os.environ, slow_sync_environment(scene.directory, 60, scene.directory / "slow")), scene:
+        yield scene
+
+
+def begin_deletion(scene: Scene, consumer: str) -> NatsClient:
+    directory = scene.members[0].directory / "store/jetstream/APP/streams/S/obs" / consumer
+    scene.members[0].restart()
+    scene.start_servers()
+    client = scene.members[0].nats(**APP)
+    (scene.directory / "slow").touch()
+    client.publish(f"$JS.API.CONSUMER.DELETE.S.{consumer}", b"", client.inbox)
+    wait_until("its files have moved", lambda: not directory.exists())
+    return client
+
+
+def a_stop_finishes_the_deletion_of_a_consumer() -> None:
+    with slow_scene() as scene:
+        [server] = scene.members
+        scene.stream("S", retention="interest")
+        scene.consumer("S", "old")
+        scene.publish("S", "1", "2", "3")
+        begin_deletion(scene, "old")
+        server.process.terminate()
+        wait_until("it stops", lambda: server.log().count("Initiating JetStream Shutdown") == 2)
+        (scene.directory / "slow").unlink()
+        server.process.wait()
+        scene.start_servers()
+        assert (scene.state("S")["consumer_count"], scene.state("S")["messages"]) == (0, 0)
+
+
+def a_consumer_that_is_being_deleted_is_in_the_way_of_no_request() -> None:
+    create = {"stream_name": "S", "config": {"durable_name": "new", "ack_policy": "explicit"}}
+    for operation, body, code in ("CREATE.S.new", create, 0), ("PAUSE.S.old", {}, 10014), ("DELETE.S.old", {}, 10014):
+        with slow_scene() as scene:
+            scene.stream("S", retention="workqueue", max_consumers=1)
+            scene.consumer("S", "old")
+            client = begin_deletion(scene, "old")
+            client.publish(f"$JS.API.CONSUMER.{operation}", json.dumps(body), client.inbox)
+            client.flush()
+            (scene.directory / "slow").unlink()
+            responses = [json.loads(client.receive().payload) for _ in range(2)]
+            assert sorted(each.get("error", {}).get("err_code", 0) for each in responses) == [0, code], responses
+
+
+def nats_server_finds_the_start_of_a_new_consumer_after_a_kill() -> None:
+    with Scene() as scene:
+        scene.stream("S")
+        scene.consumer("S", "reader", deliver_policy="new")
+        scene.publish("S", "1", "2", "3")
+        scene.members[0].kill()
+        scene.members[0].side = GO
+        scene.start_servers()
+        assert scene.api("CONSUMER.INFO.S.reader")["num_pending"] == 3
+
+
 def main(part: str = "") -> None:
     for test in [
         a_message_is_not_older_than_its_sending,
         a_stop_does_not_make_a_stream_unknown,
         nats_server_continues_after_the_first_confirmed_batch,
         a_volume_with_only_the_streams_gets_a_warning,
+        a_stop_finishes_the_deletion_of_a_consumer,
+        a_consumer_that_is_being_deleted_is_in_the_way_of_no_request,
+        nats_server_finds_the_start_of_a_new_consumer_after_a_kill,
     ]:
         if part in test.__name__:
             test()

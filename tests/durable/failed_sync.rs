@@ -125,3 +125,38 @@ fn streams_sync_their_own_blocks_if_the_journal_fails() {
     many_streams::publish_round(&mut client.0, "it");
     server.wait_for_log("cannot use its journal").expect("it is logged");
 }
+
+#[test]
+#[cfg(target_os = "linux")]
+fn a_consumer_is_neither_created_nor_deleted_with_success_if_its_sync_fails() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let mark = folder.path().join("failing");
+    let launch = Launch::new(Implementation::NatsRs)
+        .config("jetstream { store_dir: \"@DIR@/js\" }")
+        .environment("LD_PRELOAD", library(folder.path()))
+        .environment("FAILING_SYNCS", &mark);
+    let mut server = launch.start().expect("the server starts");
+    let mut client = Client::connect(&server);
+    client.api("STREAM.CREATE.S", &json!({ "name": "S" }));
+    let config = json!({ "durable_name": "C", "ack_policy": "explicit", "deliver_policy": "new" });
+    let create = json!({ "stream_name": "S", "config": config });
+
+    std::fs::write(&mark, "/C.log").expect("the folder can be written");
+    let refused = client.ask("CONSUMER.CREATE.S.C", &create);
+    assert_eq!(refused["error"]["err_code"], 10012, "{refused}");
+    assert_eq!(client.api("STREAM.INFO.S", &json!({}))["state"]["consumer_count"], 0);
+
+    std::fs::remove_file(&mark).expect("it exists");
+    client.api("CONSUMER.CREATE.S.C", &create);
+    publish(&mut client, "S", 5);
+    server.kill().expect("it runs");
+    server.restart().expect("it starts again");
+    let mut client = Client::connect(&server);
+    assert_eq!(client.api("CONSUMER.CREATE.S.C", &create)["num_pending"], 1, "it has kept its start");
+
+    std::fs::write(&mark, "/S/obs").expect("the folder can be written");
+    let refused = client.ask("CONSUMER.DELETE.S.C", &json!({}));
+    assert_eq!(refused["error"]["err_code"], 10051, "{refused}");
+    std::fs::remove_file(&mark).expect("it exists");
+    assert_eq!(client.api("CONSUMER.CREATE.S.C", &create)["num_pending"], 0, "it inherits nothing");
+}

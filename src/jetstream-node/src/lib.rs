@@ -29,6 +29,7 @@ mod response;
 mod route;
 mod runner;
 mod standalone;
+mod starting_consumers;
 mod storage;
 mod undeletion;
 mod waiters;

@@ -19,7 +19,7 @@ use crate::host::{Availability, Effect, Event, Host};
 use crate::kept_consumers;
 use crate::runner::not_leading;
 use crate::standalone::{MAINTENANCE_DELAY, MAINTENANCE_PAUSE};
-use crate::waiters::{Waiter, Waiters};
+use crate::waiters::{Awaited, Waiter, Waiters};
 
 /// How long the messages of a stream that was standalone wait for it to lead its new group.
 const LEAD_WAIT_MAX: Duration = Duration::from_secs(5);
@@ -263,7 +263,8 @@ impl Replicated {
             let replica = &mut self.replica;
             host.perform(Effect::Count(replica.spec().config.storage, replica.footprint(), replica.memory()));
             waiters.release(|position| replica.durability(position).is_some());
-            waiters.answer(host.context().outputs, |position| {
+            waiters.answer(host.context().outputs, |awaited| {
+                let Awaited::Change(position) = awaited else { return Some(Err(not_leading())) };
                 replica.durability(position).map(|is_durable| if is_durable { Ok(()) } else { Err(not_leading()) })
             });
         }

@@ -8,8 +8,8 @@ use jetstream::Purged;
 use jetstream_api::api_subjects::{ApiRequest, ConsumerVerb, StreamVerb};
 use jetstream_api::{ApiError, ErrorCode};
 use jetstream_meta::{Phase, StreamRecord};
-use store::Position;
 
+use crate::waiters::Awaited;
 use crate::{Availability, Generation};
 
 /// Whether the server that has received a backup confirms the restore. `availability` and `is_subscribed` describe its own stream, and
@@ -52,7 +52,7 @@ pub struct Receipt {
     pub(crate) generation: Generation,
     pub(crate) is_replicated: bool,
     pub(crate) has_interest_retention: bool,
-    pub(crate) position: Position,
+    pub(crate) awaited: Awaited,
 }
 
 /// What a request has changed.
@@ -105,8 +105,8 @@ impl Receipt {
     pub fn is_awaited(self, kind: ChangeKind) -> bool {
         match kind {
             ChangeKind::Stream => true,
-            // A standalone stream has written the files of its consumer when the call returns.
-            ChangeKind::Consumer => self.is_replicated,
+            // A standalone stream has written the files of an existing consumer when the call returns.
+            ChangeKind::Consumer => self.is_replicated || matches!(self.awaited, Awaited::Start(_)),
             // The messages that only this consumer needed must stay removed.
             ChangeKind::ConsumerDeletion => self.is_replicated || self.has_interest_retention,
         }

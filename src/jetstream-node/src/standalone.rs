@@ -6,7 +6,9 @@ use std::time::Duration;
 
 use clock::Timestamp;
 use disk::Gathering;
-use jetstream::{ConsumerParts, Delivered, FromMemory, Input, InputKind, StateWrites, Stream, WrittenStates};
+use jetstream::{
+    ConsumerId, ConsumerParts, Delivered, FromMemory, Input, InputKind, StateWrites, Stream, WrittenStates,
+};
 use jetstream_api::{ApiError, ErrorCode, StreamConfig};
 use jetstream_meta::StreamReport;
 use raft_group::StreamId;
@@ -16,8 +18,10 @@ use crate::file_jobs::{ConfigWrite, ConfigWritten, ConsumerCreation, NewConsumer
 use crate::host::{Effect, Event, Host, SyncTarget};
 use crate::kept_consumers;
 use crate::losses::LoggedLosses;
+use crate::response::no_consumer_store;
 use crate::runner::{forward_subscriptions, log_error};
-use crate::waiters::Waiters;
+use crate::starting_consumers::{StartingConsumers, delete_if_failed};
+use crate::waiters::{Awaited, Waiters};
 
 /// How long after a change the maintenance of a stream is due.
 pub(crate) const MAINTENANCE_DELAY: Duration = Duration::from_secs(1);
@@ -93,6 +97,7 @@ struct Syncs {
     has_synced: bool,
     gathering: Gathering,
     consumers: u32,
+    starting: StartingConsumers,
     is_maintaining: bool,
     /// The write of a large state, until maintenance takes it. Nothing is lost if it never runs.
     state_write: Option<Box<SyncRequest>>,
@@ -259,6 +264,9 @@ impl Standalone {
                 debug_assert!(self.syncs.consumers > 0, "each outcome belongs to a sync of this stream");
                 self.syncs.consumers = self.syncs.consumers.saturating_sub(1);
                 self.stream.handle_consumer_synced(id, outcome, &mut host.context());
+                if let Err(error) = self.syncs.starting.handle_synced(id, &mut self.stream, &mut host.context()) {
+                    log_error(host, format_args!("cannot create a consumer: {error}"));
+                }
             }
         }
     }
@@ -381,7 +389,12 @@ impl Standalone {
             if stream.is_durable(position) { Some(Ok(())) } else { failed() }
         };
         if waiters.has_answers() {
-            waiters.answer(host.context().outputs, outcome);
+            waiters.answer(host.context().outputs, |awaited| match awaited {
+                Awaited::Change(position) => outcome(position),
+                Awaited::Start(id) => {
+                    Some(self.syncs.starting.has_started(id, stream)?.then_some(()).ok_or_else(no_consumer_store))
+                }
+            });
         }
         waiters.release(|position| stream.is_settled(position));
         if let Some(unreported) = self.unreported.take_if(|unreported| outcome(unreported.0).is_some()) {
@@ -453,7 +466,9 @@ impl Standalone {
         let config = new.config;
         // It may deliver everything at once, and nothing may follow.
         host.perform(Effect::MaintainAt(created + MAINTENANCE_DELAY));
-        let added = self.start_consumer(ConsumerParts { config, created, store }, host);
+        // No response waits for a consumer that is created again after a loss.
+        let syncs_here = new.created.is_some() || self.syncs.is_draining;
+        let added = self.start_consumer(ConsumerParts { config, created, store }, syncs_here, host);
         if added.is_err() && has_files {
             let (account, stream) = host.names();
             let location = host.storage().directory.consumer_location(account, stream, &name);
@@ -464,23 +479,31 @@ impl Standalone {
         added
     }
 
-    /// Adds a consumer and syncs its start position. Without that, its policy would choose a later one after a crash, and it
-    /// would skip messages.
-    fn start_consumer(&mut self, parts: ConsumerParts, host: &mut impl Host) -> Result<(), ApiError> {
+    /// Adds a consumer and has its start position synced.
+    fn start_consumer(&mut self, parts: ConsumerParts, syncs_here: bool, host: &mut impl Host) -> Result<(), ApiError> {
         let name = parts.config.name.clone();
         let stream = self.changing();
         let context = &mut host.context();
         stream.add_consumer(parts, context)?;
-        let failure = stream.with_consumer(&name, context, |consumer, upstream, context| {
-            if let Some(request) = consumer.start_sync(upstream, context) {
+        let request = stream.with_consumer(&name, context, |consumer, upstream, context| {
+            let mut request = consumer.start_sync(upstream, context);
+            if let Some(request) = request.take_if(|_| syncs_here) {
                 consumer.handle_synced(request.run(), upstream, context);
             }
-            consumer.take_failure()
+            request
         });
-        let Some(error) = failure.flatten() else { return Ok(()) };
-        // It stops running in any case, and the caller removes what is left of its files.
-        drop(stream.delete_consumer(&name, context));
-        Err(ErrorCode::ConsumerStoreFailed.because(error))
+        delete_if_failed(&name, stream, context)?;
+        if let Some((request, id)) = request.flatten().zip(jetstream::consumer_id(stream, &name)) {
+            self.syncs.consumers += 1;
+            self.syncs.starting.insert(id, name);
+            host.perform(Effect::Sync(SyncTarget::Consumer(id), request));
+        }
+        Ok(())
+    }
+
+    /// Returns the consumer of this name, if its start position is being synced.
+    pub(crate) fn starting_consumer(&self, name: &str) -> Option<ConsumerId> {
+        jetstream::consumer_id(&self.stream, name).filter(|id| self.syncs.starting.contains(*id))
     }
 
     /// Removes the files of a consumer that cannot run, durably. Returns whether there was one.

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use jetstream::Outputs;
+use jetstream::{ConsumerId, Outputs};
 use jetstream_api::ApiError;
 use store::Position;
 
@@ -12,16 +12,24 @@ pub type Answer = Box<dyn FnOnce(Result<(), ApiError>, &mut Outputs) + Send>;
 /// A request that continues when this is dropped.
 pub type Waiter = Arc<dyn Send + Sync>;
 
+/// What must be durable before a response.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Awaited {
+    Change(Position),
+    /// The start position of a new consumer of a standalone stream.
+    Start(ConsumerId),
+}
+
 /// The requests in progress bound both lists.
 #[derive(Default)]
 pub(crate) struct Waiters {
-    answers: Vec<(Position, Answer)>,
+    answers: Vec<(Awaited, Answer)>,
     requests: Vec<(Position, Waiter)>,
 }
 
 impl Waiters {
-    pub(crate) fn add_answer(&mut self, position: Position, answer: Answer) {
-        self.answers.push((position, answer));
+    pub(crate) fn add_answer(&mut self, awaited: Awaited, answer: Answer) {
+        self.answers.push((awaited, answer));
     }
 
     pub(crate) fn add_request(&mut self, position: Position, waiter: Waiter) {
@@ -32,16 +40,16 @@ impl Waiters {
         !self.answers.is_empty()
     }
 
-    /// Gives the answers whose positions have an outcome.
+    /// Gives the answers that have an outcome.
     pub(crate) fn answer(
         &mut self,
         outputs: &mut Outputs,
-        mut outcome: impl FnMut(Position) -> Option<Result<(), ApiError>>,
+        mut outcome: impl FnMut(Awaited) -> Option<Result<(), ApiError>>,
     ) {
-        for (position, answer) in std::mem::take(&mut self.answers) {
-            match outcome(position) {
+        for (awaited, answer) in std::mem::take(&mut self.answers) {
+            match outcome(awaited) {
                 Some(result) => answer(result, outputs),
-                None => self.answers.push((position, answer)),
+                None => self.answers.push((awaited, answer)),
             }
         }
     }

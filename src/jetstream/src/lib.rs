@@ -36,7 +36,7 @@ mod stream;
 
 pub use consumer::{
     Consumer, ConsumerParts, Delivered, Departure, Lifetime, Pause, REDELIVER_ALL, Upstream, ack_route,
-    consumer_store_config, switches_info,
+    consumer_store_config, is_discarded, switches_info,
 };
 pub use environment::{BatchKind, Environment, Footprint, InterestWatch, PublishLimits, StreamContext};
 pub use input::{Input, InputKind};
@@ -48,12 +48,12 @@ pub use stream::count_ahead::{CountAhead, Counted};
 pub use stream::from_memory::{FromMemory, Need};
 pub use stream::leader::round_time;
 pub use stream::long_gets::{LongGet, LongGets};
-pub use stream::maintenance::messages_in_flight, take_stepped;
+pub use stream::maintenance::{messages_in_flight, take_stepped};
 pub use stream::purge_steps::PurgeSteps;
 pub use stream::releases::{is_releasing, resume_releasing};
 pub use stream::{
     BATCH_BYTES_MAX, ConsumerBackup, ConsumerCounts, ConsumerId, DirectGets, FastBatchProgress, FastBatches,
     HandedOver, Listener, OpenedStream, Purged, StateWrites, Stream, StreamOnDisk, StreamParts, SubscriptionChange,
-    TraceResult, WrittenStates, has_ready_consumers, only_key, store_config, store_for_backup, store_state,
-    take_redefined,
+    TraceResult, WrittenStates, consumer_id, delete_discarded, discard_consumer, has_ready_consumers, only_key,
+    store_config, store_for_backup, store_state, take_redefined,
 };

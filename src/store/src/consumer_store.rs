@@ -169,6 +169,22 @@ pub trait ConsumerStore: std::fmt::Debug + Send {
     /// The disk fails or is full; what was durable is.
     fn stop(&mut self) -> Result<()>;
 
+    /// Writes the start position where nats-server finds it after a kill. It is durable before the creation is confirmed.
+    ///
+    /// # Errors
+    /// The disk fails or is full.
+    fn write_start(&mut self) -> Result<()> {
+        self.stop()
+    }
+
+    /// Begins the deletion if it can share its syncs with others, see [`finish_removals`](crate::CreationJournal::finish_removals).
+    /// Every later change is then refused. [`ConsumerStore::delete`] must follow.
+    fn discard(&mut self) {}
+
+    fn is_discarded(&self) -> bool {
+        false
+    }
+
     /// Removes the consumer's files, durable on return; every later change is refused.
     ///
     /// # Errors

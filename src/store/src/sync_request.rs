@@ -4,7 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Weak};
 
-use disk::{Disk, File, OpenMode};
+use disk::{Disk, File, OpenMode, work_in_order};
 
 use crate::block_write::BlockWrite;
 use crate::ledger::Position;
@@ -138,12 +138,16 @@ impl SyncRequest {
         self.files.is_empty() && self.has_only_open_files()
     }
 
-    /// Syncs the files, then the directories. The first failure ends it: a failed sync is never repeated.
+    /// Syncs the files, and beside them the directories. The first failure ends it: a failed sync is never repeated.
     pub fn run(mut self) -> SyncOutcome {
         let files = || self.files.iter().try_for_each(|file| file.sync_data());
         let dirs = || self.dirs.iter().try_for_each(|dir| self.disk.sync_dir(dir));
         let closed = || self.closed.iter().try_for_each(|path| sync_closed(&*self.disk, path));
-        let result = files().and_then(|()| closed()).and_then(|()| dirs());
+        let contents = || files().and_then(|()| closed());
+        let has_both = !self.dirs.is_empty() && self.files.len() + self.closed.len() > 0;
+        let threads = if has_both { self.disk.syncs_at_once() } else { 1 };
+        let parts: [&(dyn Fn() -> Result<(), disk::Error> + Sync); 2] = [&contents, &dirs];
+        let result = work_in_order(threads, &parts, |sync| sync(), |synced| synced);
         let is_staged = (!self.staged.is_empty()).then(|| result.is_ok() && self.stage());
         SyncOutcome { position: self.position, result, is_staged, is_aside: self.is_aside }
     }

@@ -35,7 +35,7 @@ use crate::host::{Availability, Effect, Host, SyncTarget};
 use crate::replicated::Replicated;
 use crate::response::Receipt;
 use crate::standalone::{LostConsumers, MAINTENANCE_DELAY, MaintenanceJob, MaintenanceStep, Standalone};
-use crate::waiters::{Answer, Waiter, Waiters};
+use crate::waiters::{Answer, Awaited, Waiter, Waiters};
 
 /// Messages to clients are published in the middle of a round when they have so many bytes.
 const OUTPUT_BYTES_MAX: usize = 256 << 10;
@@ -399,7 +399,24 @@ impl StreamRunner {
             Role::Replicated(_) | Role::Ended(_) => {}
         }
         let is_replicated = matches!(self.role, Role::Replicated(_));
-        Some((acted, Receipt { generation: self.generation, is_replicated, has_interest_retention, position }))
+        let awaited = Awaited::Change(position);
+        Some((acted, Receipt { generation: self.generation, is_replicated, has_interest_retention, awaited }))
+    }
+
+    /// The same for a request that declares a consumer. Its response also waits for a creation that is under way.
+    pub fn declare_consumer<T>(
+        &mut self,
+        name: &str,
+        host: &mut impl Host,
+        act: impl FnOnce(&mut Stream, &mut StreamContext<'_>) -> T,
+    ) -> Option<(T, Receipt)> {
+        let (acted, mut receipt) = self.change(host, act)?;
+        if let Role::Standalone(standalone) = &self.role
+            && let Some(id) = standalone.starting_consumer(name)
+        {
+            receipt.awaited = Awaited::Start(id);
+        }
+        Some((acted, receipt))
     }
 
     /// Returns the file work that [`Self::update`] would do, if there is any.
@@ -460,7 +477,8 @@ impl StreamRunner {
         then: impl FnOnce(&mut Stream, &mut StreamContext<'_>) -> T,
     ) -> Result<(T, Receipt), ApiError> {
         let new: NewConsumer = new.into();
-        self.check_consumer_name(&new.config.name)?;
+        let name = new.config.name.clone();
+        self.check_consumer_name(&name)?;
         // The checks of an earlier generation say nothing: another leader may have created a consumer of this name since, and
         // this one would replace it with its position.
         match &mut self.role {
@@ -482,7 +500,7 @@ impl StreamRunner {
             Role::Ended(_) if self.logged_as.is_none() => return Err(Reason::Closed.error()),
             Role::Standalone(_) | Role::Replicated(_) | Role::Ended(_) => return Err(not_leading()),
         }
-        self.change(host, then).ok_or_else(not_leading)
+        self.declare_consumer(&name, host, then).ok_or_else(not_leading)
     }
 
     /// Returns the consumers that cannot run, each with the reason.
@@ -530,9 +548,9 @@ impl StreamRunner {
             // A standalone stream has made everything durable before it became a replica.
             return answer(if receipt.is_replicated { Err(not_leading()) } else { Ok(()) }, host.context().outputs);
         }
-        self.waiters.add_answer(receipt.position, answer);
-        if let Role::Replicated(replicated) = &mut self.role {
-            replicated.replica.propose_for_request(receipt.position);
+        self.waiters.add_answer(receipt.awaited, answer);
+        if let (Role::Replicated(replicated), Awaited::Change(position)) = (&mut self.role, receipt.awaited) {
+            replicated.replica.propose_for_request(position);
         }
     }
 

@@ -1,5 +1,6 @@
 //! What a request does on the server that responds to it, and what its response promises.
 
+use jetstream::discard_consumer;
 use jetstream_api::request::{MsgDeleteRequest, MsgGetRequest, PurgeRequest};
 use jetstream_api::{ApiError, ConsumerConfig, RetentionPolicy};
 use jetstream_node::{ChangeKind, Generation, NewConsumer, Receipt, not_leading, successors};
@@ -62,7 +63,10 @@ impl World {
                 let (promise, meta) = (exists(&config), consumer_meta(&config, created));
                 stream.update_consumer(config, &meta, context)?.ok().map(|()| promise)
             }),
-            Command::DeleteConsumer(name) => self.delete_consumer(slot, id, name),
+            Command::DeleteConsumer(name) => match self.find_consumer(slot, id, name) {
+                Ok(Some(number)) => return self.discard_consumer(slot, id, (name, number), call),
+                other => other.map(|_| None),
+            },
             Command::StepDown => self.step_down(slot, id, &call),
             Command::Backup => self.back_up(slot, id).map(|()| None).ok_or_else(not_leading),
             Command::Traffic(_) | Command::Meta(_) | Command::Restore(..) => Ok(None),
@@ -153,13 +157,32 @@ impl World {
         added.map(|((), receipt)| Some((promise, receipt)))
     }
 
-    fn delete_consumer(&mut self, slot: usize, id: OwnerId, name: &str) -> Executed {
-        let (stream, found) = (self.owner(slot, id).record.id, self.find_consumer(slot, id, name)?);
-        let Some(number) = found else { return Ok(None) };
+    /// Begins a deletion. The stream can take messages, change its role or end while the files are removed.
+    fn discard_consumer(&mut self, slot: usize, id: OwnerId, consumer: (&'static str, usize), call: Box<Call>) {
+        let (stream, (name, number)) = (self.owner(slot, id).record.id, consumer);
         self.history(stream).consumers[number].is_doomed = true;
-        self.change(slot, id, |stream, context| {
-            stream.delete_consumer(name, context).ok()?.then_some(Promise::ConsumerDeleted(number))
-        })
+        let discarded =
+            self.command(slot, id, |runner, shell| runner.change(shell, |it, _| discard_consumer(it, name)));
+        if self.has_crashed(slot) {
+            return;
+        }
+        if discarded.is_some_and(|(created, _)| created.is_some()) {
+            let delay = self.disk_delay(slot);
+            self.schedule_input(slot, delay, Input::DeleteConsumer(id, consumer, call));
+        } else {
+            self.delete_consumer(slot, id, consumer, call);
+        }
+    }
+
+    pub(crate) fn delete_consumer(&mut self, slot: usize, id: OwnerId, (name, number): (&str, usize), call: Box<Call>) {
+        let deleted = self.change(slot, id, |stream, context| {
+            if stream.consumer(name).is_some_and(|it| number_of_consumer(it.config()) == number) {
+                stream.delete_consumer(name, context).ok()?;
+                return Some(Promise::ConsumerDeleted(number));
+            }
+            None
+        });
+        self.respond(slot, id, call, deleted);
     }
 
     /// Returns the number of the consumer of a name.

@@ -173,6 +173,8 @@ pub(crate) enum Input {
     Handle(Box<Call>),
     /// A consumer was checked in this generation, and is created now.
     AddConsumer(OwnerId, &'static str, Generation, Box<Call>),
+    /// The second half of the deletion of the consumer with this name and number.
+    DeleteConsumer(OwnerId, (&'static str, usize), Box<Call>),
     /// The journal is committed, and the response with this promise continues.
     CommitCreation(OwnerId, usize, Receipt),
     Uploaded(Arc<StreamRecord>, Arc<Backup>),
@@ -196,6 +198,7 @@ impl Input {
                 | Self::Alarm(..)
                 | Self::Handle(_)
                 | Self::AddConsumer(..)
+                | Self::DeleteConsumer(..)
                 | Self::CommitCreation(..)
                 | Self::Uploaded(..)
                 | Self::Restored(_)
@@ -509,6 +512,7 @@ impl World {
                 let added = self.add_consumer(slot, id, name, generation);
                 self.respond(slot, id, call, added);
             }
+            Input::DeleteConsumer(id, consumer, call) => self.delete_consumer(slot, id, consumer, call),
             Input::CommitCreation(id, promise, receipt) => {
                 if process.journal.commit().is_ok() {
                     self.send_promise(slot, id, promise, receipt);

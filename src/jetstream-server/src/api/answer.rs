@@ -5,6 +5,7 @@ use std::sync::Arc;
 use jetstream_api::response::{Response, ResponseBody, encode_system_refusal};
 use jetstream_api::{ApiError, json};
 use jetstream_node::Receipt;
+use server_core::Batch;
 
 use crate::stream_owner::StreamOwner;
 
@@ -13,6 +14,15 @@ pub(super) type Pending = (Arc<StreamOwner>, Receipt);
 
 /// A consumer that sends its messages after the response, see [`jetstream::Consumer::hold`].
 pub(super) type Held = (Arc<StreamOwner>, String);
+
+/// The rest of the deletion of a consumer, which is due when its files are gone.
+pub(super) struct AfterRemovals(pub(super) Box<dyn FnOnce(&mut Batch)>);
+
+impl std::fmt::Debug for AfterRemovals {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        out.write_str("AfterRemovals")
+    }
+}
 
 /// What was done for a request.
 #[derive(Debug)]

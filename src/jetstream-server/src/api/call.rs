@@ -14,7 +14,7 @@ use parking_lot::RwLock;
 use server_core::{AccountState, Batch, InternalMessage, Message, publish_internal};
 use store::header_value;
 
-use super::answer::{Answer, Held, Noted, Pending};
+use super::answer::{AfterRemovals, Answer, Held, Noted, Pending};
 use super::audit::Audit;
 use super::cluster::envelope::{Envelope, Stage};
 use super::cluster::routing::{after_interest, hold, lacks_interest, route_again};
@@ -296,6 +296,7 @@ pub(super) struct Call<'a> {
     pub(super) envelope: Envelope,
     /// The change that the response waits for, see [`Call::record_change`].
     pub(super) changed: Option<Pending>,
+    pub(super) after_removals: Option<AfterRemovals>,
     account: Option<&'a Arc<JsAccount>>,
 }
 
@@ -307,7 +308,7 @@ impl<'a> Call<'a> {
         message: &'a Arc<InternalMessage>,
     ) -> Self {
         let envelope = api.cluster().map(|_| Envelope::of(&api.context, &message.as_delivery())).unwrap_or_default();
-        Self { api, batch, message, envelope, changed: None, account }
+        Self { api, batch, message, envelope, changed: None, after_removals: None, account }
     }
 
     /// The means to respond later. The handler then returns no answer.

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use jetstream::{Counted, Stream, StreamContext};
+use clock::Timestamp;
+use jetstream::{Consumer, Counted, Stream, StreamContext};
 use jetstream_api::history::HISTORY_HEADER;
 use jetstream_api::json::Strictness;
 use jetstream_api::pending::{PendingPage, PendingRequest};
@@ -22,11 +23,12 @@ use jetstream_api::{
 };
 use jetstream_node::{ChangeKind, Receipt};
 
-use super::answer::{Answer, Done, Noted, Outcome, header_line};
+use super::answer::{AfterRemovals, Answer, Done, Noted, Outcome, header_line};
 use super::call::Call;
 use super::cluster::info::of_consumer;
 use super::long_requests::LongRequest;
 use super::stream::find;
+use crate::account::JsAccount;
 use crate::consumer_infos::{add_history, count_ahead, describe_each, described, hide_subjects};
 use crate::stream_owner::{StreamOwner, yield_claim};
 use protocol::EMULATED_VERSION;
@@ -36,6 +38,28 @@ type Names<'a> = (&'a str, &'a str);
 
 fn not_found() -> ApiError {
     ErrorCode::ConsumerNotFound.error()
+}
+
+/// Finds the stream of a consumer, after a deletion of that consumer which an earlier request has begun.
+fn find_stream(
+    call: &mut Call<'_>,
+    account: &Arc<JsAccount>,
+    (stream, name): Names<'_>,
+) -> Result<Arc<StreamOwner>, ApiError> {
+    let owner = find(call.api.cluster(), account, stream)?;
+    finish_deletions_if(call, &owner, |stream| stream.consumer(name).is_some_and(jetstream::is_discarded));
+    Ok(owner)
+}
+
+/// Finishes the deletions of a stream's consumers now, if a request depends on them.
+pub(super) fn finish_deletions_if(call: &mut Call<'_>, owner: &StreamOwner, depends: impl FnOnce(&Stream) -> bool) {
+    if owner.read_stream(call.batch, depends) != Some(true) {
+        return;
+    }
+    call.api.context().journal.finish_removals();
+    if let Some(Err(error)) = owner.with_stream(call.batch, jetstream::delete_discarded) {
+        tracing::error!("Cannot delete a consumer of '{} > {}': {error}", owner.account().name(), owner.name());
+    }
 }
 
 /// A consumer as answers about it alone show it.
@@ -110,7 +134,7 @@ pub(super) fn list(call: &mut Call<'_>, stream: &str) -> Outcome<ConsumerList> {
 pub(super) fn info(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<ConsumerInfoGiven> {
     check_empty(call.body())?;
     let account = call.admit()?;
-    let owner = find(call.api.cluster(), account, stream)?;
+    let owner = find_stream(call, account, (stream, name))?;
     if let Some(reason) = owner.offline_consumers(call.batch).remove(name) {
         return Err(ErrorCode::ConsumerOfflineReason.because(reason));
     }
@@ -140,7 +164,7 @@ pub(super) fn pending(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome
     let account = call.admit()?;
     let PendingRequest { mut first_seq, limit } = call.decode_optional()?;
     let limit = if limit == 0 { PENDING_MESSAGES_MAX } else { limit.min(PENDING_MESSAGES_MAX) };
-    let owner = find(call.api.cluster(), account, stream)?;
+    let owner = find_stream(call, account, (stream, name))?;
     if let Some(reason) = owner.offline_consumers(call.batch).remove(name) {
         return Err(ErrorCode::ConsumerOfflineReason.because(reason));
     }
@@ -170,14 +194,49 @@ pub(super) fn pending(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome
 const RELEASE_WAIT_MAX: Duration = Duration::from_millis(700);
 
 /// `CONSUMER.DELETE`.
-pub(super) fn delete(call: &mut Call<'_>, names: Names<'_>) -> Option<Answer> {
+pub(super) fn delete(call: &mut Call<'_>, (stream, name): Names<'_>) -> Option<Answer> {
+    let found = call.admit().and_then(|account| {
+        check_empty(call.body())?;
+        find_stream(call, account, (stream, name))
+    });
+    let owner = match found {
+        Ok(owner) => owner,
+        Err(error) => return Some(Answer::of::<ConsumerDeleted>(Err(error))),
+    };
+    let failed_removals = call.api.context().journal.failed_removals();
+    let created = owner.with_stream(call.batch, |stream, _| jetstream::discard_consumer(stream, name)).flatten();
+    let Some(created) = created else { return finish_deletion(call, owner, name, None) };
+    let (deferred, name) = (call.defer(), name.to_owned());
+    call.after_removals = Some(AfterRemovals(Box::new(move |batch| {
+        deferred
+            .resume(batch, |call| finish_deletion(call, owner, &name, Some(Discarded { created, failed_removals })));
+    })));
+    None
+}
+
+/// A consumer whose deletion has begun. Another request may finish that, and give its name to a new one.
+#[derive(Clone, Copy)]
+struct Discarded {
+    created: Timestamp,
+    /// That request also gets the error. So any removal that has failed since may be this one.
+    failed_removals: usize,
+}
+
+fn finish_deletion(
+    call: &mut Call<'_>,
+    owner: Arc<StreamOwner>,
+    name: &str,
+    discarded: Option<Discarded>,
+) -> Option<Answer> {
     let until = call.batch.now.mono + RELEASE_WAIT_MAX;
     let done = || Answer::of(Ok(Done::from(ConsumerDeleted::DONE)));
-    let (owner, receipt) = match delete_now(call, names) {
+    let receipt = match delete_now(call, &owner, name, discarded) {
         Ok(Some(releasing)) => releasing,
         Ok(None) => return Some(done()),
         Err(error) => return Some(Answer::of::<ConsumerDeleted>(Err(error))),
     };
+    // With the name of the stream alone, it would wait for the purges of that stream.
+    let stream = (call.state().name.clone(), format!("{} consumers", owner.name()));
     let deferred = call.defer();
     let step = move |batch: &mut server_core::Batch| {
         let waits = batch.now.mono < until && owner.read_stream(batch, jetstream::is_releasing) == Some(true);
@@ -189,39 +248,49 @@ pub(super) fn delete(call: &mut Call<'_>, names: Names<'_>) -> Option<Answer> {
         }
         waits
     };
-    // With the name of the stream alone, it would wait for the purges of that stream.
-    let stream = (call.state().name.clone(), format!("{} consumers", names.0));
     call.api.requests().continue_in_steps(LongRequest { stream, step: Box::new(step) });
     None
 }
 
 /// Returns the change instead of recording it, if the stream is still removing the messages.
-fn delete_now(call: &mut Call<'_>, (stream, name): Names<'_>) -> Result<Option<(Arc<StreamOwner>, Receipt)>, ApiError> {
-    let account = call.admit()?;
-    check_empty(call.body())?;
-    let owner = find(call.api.cluster(), account, stream)?;
+fn delete_now(
+    call: &mut Call<'_>,
+    owner: &Arc<StreamOwner>,
+    name: &str,
+    discarded: Option<Discarded>,
+) -> Result<Option<Receipt>, ApiError> {
+    let is_meant =
+        |stream: &Stream| discarded.is_none_or(|it| stream.consumer(name).map(Consumer::created) == Some(it.created));
     let offline = owner.command(call.batch, |runner, shell| runner.delete_offline_consumer(name, shell));
     if let Some(receipt) = offline.transpose()?.flatten() {
-        call.record_change(&owner, receipt, ChangeKind::Consumer);
+        call.record_change(owner, receipt, ChangeKind::Consumer);
         return Ok(None);
     }
     // The stream may finish a long deletion by itself. No new consumer may take the name before this request has noticed that.
     let changing = (owner.config().retention == RetentionPolicy::Interest).then(|| owner.lock_changes());
-    let mut was_found = false;
-    while changing.is_some() && call.run(&owner, |stream, turn| stream.prepare_consumer_deletion(name, turn))? {
+    let mut was_found = discarded.is_some();
+    while changing.is_some()
+        && call.run(owner, |stream, turn| is_meant(stream) && stream.prepare_consumer_deletion(name, turn))?
+    {
         was_found = true;
-        yield_claim(&owner, call.batch);
+        yield_claim(owner, call.batch);
     }
-    let ((deleted, is_releasing), receipt) = call.run_with_receipt(&owner, |stream, turn| {
-        (stream.delete_consumer(name, turn), jetstream::is_releasing(stream))
+    let ((deleted, is_releasing), receipt) = call.run_with_receipt(owner, |stream, turn| {
+        let deleted = if is_meant(stream) { stream.delete_consumer(name, turn) } else { Ok(false) };
+        (deleted, jetstream::is_releasing(stream))
     })?;
     drop(changing);
     if is_releasing && matches!(deleted, Ok(true)) {
-        return Ok(Some((owner, receipt)));
+        return Ok(Some(receipt));
+    }
+    if matches!(deleted, Ok(false))
+        && discarded.is_some_and(|it| it.failed_removals != call.api.context().journal.failed_removals())
+    {
+        return Err(ErrorCode::StreamGeneral.because("the files of the consumer may not have been removed"));
     }
     let deleted = deleted.map(|is_deleted| is_deleted || was_found);
     let kind = if matches!(deleted, Ok(true)) { ChangeKind::ConsumerDeletion } else { ChangeKind::Consumer };
-    call.record_change(&owner, receipt, kind);
+    call.record_change(owner, receipt, kind);
     match deleted {
         Ok(true) => Ok(None),
         Ok(false) => Err(not_found()),
@@ -233,7 +302,7 @@ fn delete_now(call: &mut Call<'_>, (stream, name): Names<'_>) -> Result<Option<(
 pub(super) fn pause(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<ConsumerPaused> {
     let request: ConsumerPauseRequest = call.decode_optional()?;
     let account = call.admit()?;
-    let owner = find(call.api.cluster(), account, stream)?;
+    let owner = find_stream(call, account, (stream, name))?;
     let pause_until = request.pause_until.map(WrittenTime::in_utc);
     let paused = call.change(&owner, |stream, turn| {
         stream.with_consumer(name, turn, |consumer, upstream, turn| {
@@ -263,7 +332,7 @@ pub(super) fn unpin(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<C
         return Err(ErrorCode::ConsumerInvalidGroupName.error());
     }
     let account = call.account()?;
-    let owner = find(call.api.cluster(), account, stream)?;
+    let owner = find_stream(call, account, (stream, name))?;
     let unpinned = call.run(&owner, |stream, turn| {
         stream.with_consumer(name, turn, |consumer, upstream, turn| consumer.unpin(&request.group, upstream, turn))
     })?;
@@ -292,7 +361,7 @@ fn start_again(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<Consum
     let account = call.admit()?;
     let request: ConsumerResetRequest =
         if call.body().is_empty() { ConsumerResetRequest::default() } else { decode_single(call)? };
-    let owner = find(call.api.cluster(), account, stream)?;
+    let owner = find_stream(call, account, (stream, name))?;
     let wants_identity = call.header(headers::STREAM_IDENTITY).is_some();
     count_ahead(&owner, Counted::Reset(name, request.seq), call.batch);
     let reset = call.change(&owner, |stream, turn| {

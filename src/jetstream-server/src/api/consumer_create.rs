@@ -21,7 +21,7 @@ use jetstream_node::{ChangeKind, no_consumer_store};
 
 use super::answer::{Done, Outcome, header_line};
 use super::call::Call;
-use super::consumer::{described_fully, hold, is_limitable, locate};
+use super::consumer::{described_fully, finish_deletions_if, hold, is_limitable, locate};
 use super::stream::find;
 use crate::account::JsAccount;
 use crate::assets::consumer_meta;
@@ -48,13 +48,27 @@ pub(super) fn create(call: &mut Call<'_>, subject: ConsumerCreateSubject<'_>) ->
     let adding = Adding { account, stream: &stream, limits, keeps_switches: !is_edit_of_older_tool(call, &request) };
     let changing = owner.lock_changes();
     let mut rng = Rng::seeded(call.batch.rng.next_u64());
-    let planned = call.read_stream(&owner, |core| adding.plan(&request, core, &mut rng))??;
+    let mut planned = call.read_stream(&owner, |core| adding.plan(&request, core, &mut rng))?;
+    if planned.is_err() {
+        // Consumers that are being deleted still count for limits, and hold their subjects of a work queue.
+        finish_deletions_if(call, &owner, |core| core.consumers().any(jetstream::is_discarded));
+        planned = call.read_stream(&owner, |core| adding.plan(&request, core, &mut rng))?;
+    }
+    let planned = planned?;
     let (Planned::New(config) | Planned::Change(config)) = &planned;
     count_ahead(&owner, Counted::Configured(config), call.batch);
     let added = match planned {
         Planned::New(config) => Added::New(config),
         // It is looked at again: it may vanish for lack of use meanwhile.
-        Planned::Change(_) => call.change(&owner, |core, turn| adding.change_or_plan(&request, core, turn))??,
+        Planned::Change(config) => {
+            let changed = owner.command(call.batch, |runner, shell| {
+                runner
+                    .declare_consumer(name_of(&config), shell, |core, turn| adding.change_or_plan(&request, core, turn))
+            });
+            let (added, receipt) = changed.flatten().ok_or_else(|| call.ended())?;
+            call.record_change(&owner, receipt, ChangeKind::Consumer);
+            added?
+        }
     };
     let described = match added {
         Added::Changed(described) => *described,
@@ -65,6 +79,10 @@ pub(super) fn create(call: &mut Call<'_>, subject: ConsumerCreateSubject<'_>) ->
     locate(call, &owner, [&mut info]);
     let holds = is_held.then(|| (Arc::clone(&owner), info.name.clone()));
     Ok(Done { headers, holds, ..ConsumerCreated { info: Some(info) }.into() })
+}
+
+fn name_of(config: &ConsumerConfig) -> &str {
+    if config.is_durable() { &config.durable_name } else { &config.name }
 }
 
 /// Whether the request is from `consumer edit` of a release that switches dead letters off by omitting their key.
@@ -195,8 +213,7 @@ impl Adding<'_> {
         if Switches::of(&config).is_ok_and(|it| !it.is_empty()) && !self.account.context().allows_switches() {
             return Err(ErrorCode::ClusterUnSupportFeature.error());
         }
-        let name = if config.is_durable() { &config.durable_name } else { &config.name };
-        let existing = core.consumer(name).map(Consumer::config);
+        let existing = core.consumer(name_of(&config)).map(Consumer::config);
         let kept = existing.filter(|_| self.keeps_switches).map(|existing| &existing.metadata);
         switches::resolve(&mut config.metadata, kept.unwrap_or(&BTreeMap::new()));
         if existing.is_some() {
@@ -214,9 +231,9 @@ impl Adding<'_> {
         core: &mut Stream,
         turn: &mut StreamContext<'_>,
     ) -> Result<Added, ApiError> {
-        // A consumer that is deleted in steps keeps no messages and is about to vanish, so it cannot stand for the new one.
-        let name = &request.config.name;
-        if core.consumer(name).is_some_and(Consumer::is_leaving) {
+        // A consumer whose deletion has begun is about to vanish, so it cannot stand for the new one.
+        let name = name_of(&request.config);
+        if core.consumer(name).is_some_and(|old| old.is_leaving() || jetstream::is_discarded(old)) {
             core.delete_consumer(name, turn).map_err(|error| ErrorCode::StreamGeneral.because(error))?;
         }
         match self.plan(request, core, turn.rng)? {
@@ -243,7 +260,7 @@ impl Adding<'_> {
         core: &mut Stream,
         turn: &mut StreamContext<'_>,
     ) -> Result<DescribedConsumer, ApiError> {
-        let name = if config.is_durable() { config.durable_name.clone() } else { config.name.clone() };
+        let name = name_of(&config).to_owned();
         config.name.clone_from(&name);
         let existing = core.consumer(&name).ok_or_else(|| ErrorCode::ConsumerDoesNotExist.error())?;
         let old = existing.config().clone();

@@ -58,6 +58,9 @@ impl Api {
             },
             None => unknown::answer(&message),
         };
+        if let Some(deletion) = call.after_removals {
+            creations.push_deletion(deletion);
+        }
         if let Some(answer) = &mut answer {
             answer.waits_for = call.changed;
         }

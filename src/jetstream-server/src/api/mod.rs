@@ -37,7 +37,7 @@ mod upload;
 use std::sync::Arc;
 
 use clock::Rng;
-use jetstream_api::api_subjects::ApiRequest;
+use jetstream_api::api_subjects::{ApiRequest, ConsumerVerb};
 use parking_lot::RwLock;
 use server_core::Batch;
 
@@ -75,9 +75,10 @@ pub(super) fn start_threads(
         .collect()
 }
 
-/// Whether the response to a request waits for a sync of the journal.
-fn is_creation(request: &ApiRequest<'_>) -> bool {
+/// Whether the response to a request may wait for the syncs of the journal.
+fn shares_syncs(request: &ApiRequest<'_>) -> bool {
     jetstream_node::creation_failure(request).is_some()
+        || matches!(request, ApiRequest::Consumer(ConsumerVerb::Delete, ..))
 }
 
 fn run(api: &Arc<Api>, mut batch: Batch) {
@@ -86,7 +87,7 @@ fn run(api: &Arc<Api>, mut batch: Batch) {
         // Creations that wait in the queue share one sync with those that are done.
         let next = match creations.is_empty() {
             true => api.requests().next(),
-            false => creations.has_room().then(|| api.requests().next_creation(is_creation)).flatten(),
+            false => creations.has_room().then(|| api.requests().next_sharing(shares_syncs)).flatten(),
         };
         if next.is_none() && creations.is_empty() {
             api.surveys().clear();

@@ -317,12 +317,12 @@ impl RequestQueue {
         drop(task);
     }
 
-    /// Returns the next request if it creates a stream or consumer, without waiting. [`RequestQueue::done`] is due after it.
-    pub(super) fn next_creation(&self, is_creation: fn(&ApiRequest<'_>) -> bool) -> Option<Next> {
+    /// Returns the next request if it can share the syncs of the journal, without waiting. [`RequestQueue::done`] is due after it.
+    pub(super) fn next_sharing(&self, shares_syncs: fn(&ApiRequest<'_>) -> bool) -> Option<Next> {
         let mut waiting = self.waiting.lock();
         let account = waiting.next_account()?;
         let subject = plain_subject(waiting.changing.of.get(&account)?.front()?.message.subject.as_bytes())?;
-        ApiRequest::parse(&subject).filter(|request| is_creation(request) && !waiting.has_stopped)?;
+        ApiRequest::parse(&subject).filter(|request| shares_syncs(request) && !waiting.has_stopped)?;
         waiting.take_turn(account)
     }
 

@@ -52,7 +52,7 @@ impl Consumer {
         context: &mut StreamContext<'_>,
     ) -> Delivered {
         self.follow_durable();
-        if self.is_leaving() || self.uncommitted.is_some() {
+        if self.is_leaving() || self.store.is_discarded() || self.uncommitted.is_some() {
             return Delivered::Idle;
         }
         let now = self.read_time(context);

@@ -239,7 +239,7 @@ impl Consumer {
 
     /// What went wrong with a store since the last call; for the log.
     pub fn take_failure(&mut self) -> Option<store::Error> {
-        self.failure.take()
+        self.failure.take().filter(|_| !self.store.is_discarded())
     }
 
     /// Takes note of a message that became durable. Whether there may be something to deliver now.
@@ -486,6 +486,16 @@ impl Consumer {
             }
         }
     }
+}
+
+/// See [`ConsumerStore::discard`].
+pub(crate) fn discard(consumer: &mut Consumer) {
+    consumer.store.discard();
+}
+
+/// Whether its files are being deleted. It delivers nothing, and keeps its messages until it is taken off the stream.
+pub fn is_discarded(consumer: &Consumer) -> bool {
+    consumer.store.is_discarded()
 }
 
 /// Whether pull requests and acknowledgements change only a consumer's state in memory, and read no message.

@@ -18,7 +18,7 @@ pub(super) fn keep_start(store: &mut dyn ConsumerStore, config: &ConsumerConfig,
     if below == 0 && !starts_anew {
         // Without a file this is no state, and after a restart the policy would choose a later start.
         store.reset(0)?;
-        store.stop()?;
+        store.write_start()?;
     }
     Ok(())
 }

@@ -15,7 +15,7 @@ use super::direct_get::send_no_responders;
 use super::found_lasts::FoundLasts;
 use super::pending_counts::PendingCounts;
 use super::releases::{self, RELEASE_STEP, Releases};
-use crate::consumer::{Consumer, ConsumerParts, Delivered, Departure, Lifetime, Upstream};
+use crate::consumer::{Consumer, ConsumerParts, Delivered, Departure, Lifetime, Upstream, discard, is_discarded};
 use crate::environment::StreamContext;
 use crate::header_block::text;
 use crate::input::{Input, InputKind};
@@ -546,10 +546,14 @@ impl Stream {
         }
         over.retain(|name| !self.prepare_consumer_deletion(name, context));
         for name in &over {
-            self.delete_consumer(name, context)?;
+            discard_consumer(self, name);
+        }
+        let mut deleted = Ok(true);
+        for name in &over {
+            deleted = deleted.and(self.delete_consumer(name, context));
         }
         self.handle_released(context);
-        Ok(over)
+        deleted.map(|_| over)
     }
 
     /// Removes what was released and nobody else needs, and tells consumers what left the stream.
@@ -664,14 +668,46 @@ impl Stream {
     /// # Errors
     /// The state of one can't be written; the others were stopped.
     pub(super) fn stop_consumers(&mut self, context: &mut StreamContext<'_>) -> Result<(), store::Error> {
+        let mut result = delete_discarded(self, context);
         // One after the other, each would wait for the device.
         self.consumers.set.write_states();
-        let mut result = Ok(());
         while let Some(mut consumer) = self.consumers.set.pop_first() {
             result = result.and(consumer.stop(context));
         }
         result
     }
+}
+
+/// Begins to delete the files of a consumer. Returns when it was created, if the caller should let
+/// [`finish_removals`](store::CreationJournal::finish_removals) run before [`Stream::delete_consumer`], which must follow.
+///
+/// Until then the consumer keeps its name and its messages, so one that a crash brings back has missed nothing.
+pub fn discard_consumer(stream: &mut Stream, name: &str) -> Option<Timestamp> {
+    let id = stream.consumers.set.id(name)?;
+    if stream.rounds.are_held()
+        || stream.consumer(name)?.is_leaving()
+        || (releases::is_long(stream) && !releases::note(stream))
+    {
+        return None;
+    }
+    let consumer = stream.consumers.set.give_out(id)?;
+    discard(consumer);
+    is_discarded(consumer).then(|| consumer.created())
+}
+
+/// Deletes all consumers that are discarded.
+///
+/// # Errors
+/// The files of one cannot be removed.
+pub fn delete_discarded(stream: &mut Stream, context: &mut StreamContext<'_>) -> Result<(), store::Error> {
+    let names = Vec::from_iter(stream.consumers().filter(|it| is_discarded(it)).map(|it| it.name().to_owned()));
+    let deleted = Vec::from_iter(names.iter().map(|name| stream.delete_consumer(name, context).map(drop)));
+    deleted.into_iter().collect()
+}
+
+/// Returns the ID of the consumer that has this name now.
+pub fn consumer_id(stream: &Stream, name: &str) -> Option<ConsumerId> {
+    stream.consumers.set.id(name)
 }
 
 /// Returns the names of the lasting consumers that were added, updated or removed since the last call. Names may repeat.

@@ -130,7 +130,9 @@ fn continue_pass(stream: &mut Stream) -> bool {
     let Some(from) = releases.from.take() else {
         if releases.repeats {
             releases.begin_pass(stream.last.seq);
-        } else if std::mem::take(&mut releases.is_noted) {
+        } else if !stream.consumers().any(crate::is_discarded)
+            && std::mem::take(&mut stream.consumers.releases().is_noted)
+        {
             // A note that stays only costs another pass after the next start.
             stream.store.set_releasing(false);
         }

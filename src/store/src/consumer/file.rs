@@ -2,10 +2,10 @@
 //!
 //! `obs/NAME/` holds `meta.inf`, `meta.sum`, `meta.key` in an encrypted store, and `o.dat`. Beside it, where other
 //! servers do not look, [`ConsumerLocation::own_dir`] holds `NAME.log` (see [`store_scan::consumer::log`]), `NAME.meta` and `NAME.key`; a name that
-//! leaves no room for the ending is cut, see [`own_name`]. The log is
+//! leaves no room for the ending is cut, see [`store_scan::own_name`]. The log is
 //! self-contained: it also serves as second copy of `o.dat`, which has no checksum.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -18,25 +18,20 @@ use store_format::consumer::ConsumerState;
 use store_scan::consumer::change::{Change, beside_refusal, check, check_follows};
 use store_scan::consumer::log::{FileStamp, Head, LogCodec, Tail};
 use store_scan::consumer::recovery::{STATE, recover, stamp, state_hasher};
-use store_scan::consumer::{ConsumerFiles, ConsumerRecovery, ConsumerStoreConfig, Delivery, Durability};
-use store_scan::key_copy::key_copy_path;
+use store_scan::consumer::{ConsumerRecovery, ConsumerStoreConfig, Delivery, Durability};
 use store_scan::meta_files::MetaProblem;
-use store_scan::own_name::own_name;
-use store_scan::paths::CONSUMER_META;
 
 use super::fold_pace::FoldPace;
+use super::location::ConsumerLocation;
 use super::memory::DELETED;
 use super::state_write::StateWrite;
 use crate::consumer_store::ConsumerStore;
-use crate::creation_journal::CreationJournal;
+use crate::creation_journal::{CreationJournal, Removal};
 use crate::error::{Error, Result};
 use crate::ledger::{Ledger, Position};
-use crate::location::StoreKeys;
 use crate::meta_pair::{Meta, MetaPair, create_dir_durably};
 use crate::sync_request::{SyncOutcome, SyncRequest, staging_path};
 
-/// What the name of a consumer's directory ends with while it is removed.
-pub(crate) const REMOVED_CONSUMER: &str = ".removed";
 /// Maintenance replaces a log that is longer than this and than four times the state.
 const LOG_LEN_LONG: u64 = 64 << 10;
 /// How long a log is left alone after it was to be made shorter.
@@ -47,49 +42,6 @@ const LOG_LEN_MAX: u64 = 64 << 20;
 const BUFFER_LEN_MAX: usize = 1 << 20;
 /// The room of the buffer that stays after a write.
 const BUFFER_KEPT: usize = 16 << 10;
-
-/// Where a consumer's files are and how they are protected.
-#[derive(Clone, Debug)]
-pub struct ConsumerLocation {
-    pub disk: Arc<dyn Disk>,
-    pub stream: String,
-    pub name: String,
-    /// The consumer's directory, `…/obs/NAME`.
-    pub dir: PathBuf,
-    /// The directory of ours for this stream's consumers, outside of `jetstream/`.
-    pub own_dir: PathBuf,
-    /// The keys of an encrypted store.
-    pub keys: Option<StoreKeys>,
-}
-
-impl ConsumerLocation {
-    pub(crate) fn meta_pair(&self) -> MetaPair {
-        MetaPair {
-            disk: Arc::clone(&self.disk),
-            dir: self.dir.clone(),
-            copy: self.own_dir.join(own_name(&self.name, CONSUMER_META)),
-            hash_name: format!("{}/{}", self.stream, self.name),
-            key_name: format!("{}.{}", self.stream, self.name),
-            keys: self.keys.clone(),
-            durability: Durability::Synced,
-        }
-    }
-
-    /// The path of the log of changes since `o.dat` was written.
-    pub fn log_path(&self) -> PathBuf {
-        self.files().log_path()
-    }
-
-    fn files(&self) -> ConsumerFiles<'_> {
-        ConsumerFiles {
-            disk: &*self.disk,
-            stream: &self.stream,
-            name: &self.name,
-            dir: &self.dir,
-            own_dir: &self.own_dir,
-        }
-    }
-}
 
 /// A consumer's state in files.
 #[derive(Debug)]
@@ -118,6 +70,11 @@ pub struct FileConsumerStore {
     /// A log that could not be made shorter is left alone until then.
     log_rests_until: Timestamp,
     is_log_damaged: bool,
+    /// Whether a request is creating it, whose response waits for its first sync.
+    is_new: bool,
+    /// The start position, written aside, until the first sync takes it.
+    start_file: Option<Arc<dyn File>>,
+    removal: Option<Arc<Removal>>,
 }
 
 /// A state that is being written aside.
@@ -125,6 +82,8 @@ pub struct FileConsumerStore {
 struct Writing {
     position: Position,
     checksum: Checksum,
+    /// Whether the first sync makes it durable, instead of a [`StateWrite`].
+    is_start: bool,
 }
 
 /// The log's file and what is to be written to it.
@@ -170,31 +129,18 @@ impl FileConsumerStore {
         let pair = MetaPair { durability: config.durability, ..location.meta_pair() };
         for path in [&location.log_path(), &pair.copy] {
             if location.disk.exists(path)? {
-                location.disk.remove_file(path)?;
+                remove_if_there(&*location.disk, path)?;
                 location.disk.sync_dir(&location.own_dir)?;
             }
         }
         let key = pair.create(meta, &[], journal)?;
-        Ok(Self::with_state(location, config, key, ConsumerState::default()))
+        Ok(Self { is_new: journal.is_some(), ..Self::with_state(location, config, key, ConsumerState::default()) })
     }
 
     /// Removes the files of a consumer that isn't open, whatever they hold. Durable on return.
     pub fn remove(location: &ConsumerLocation) -> Result<()> {
-        let ConsumerLocation { disk, name, dir, own_dir, .. } = location;
-        create_dir_durably(&**disk, own_dir)?;
-        // In one step out of the place where it would be taken for a consumer.
-        let gone = own_dir.join(own_name(name, REMOVED_CONSUMER));
-        if disk.exists(dir)? {
-            disk.remove_tree(&gone)?;
-            disk.move_tree(dir, &gone)?;
-            dir.parent().map_or(Ok(()), |parent| disk.sync_dir(parent))?;
-        }
-        remove_if_there(&**disk, &location.log_path())?;
-        remove_if_there(&**disk, &location.meta_pair().copy)?;
-        key_copy_path(dir).map_or(Ok(()), |copy| remove_if_there(&**disk, &copy))?;
-        disk.sync_dir(own_dir)?;
-        // Last: as long as it is there, a start finishes this.
-        Ok(disk.remove_tree(&gone)?)
+        create_dir_durably(&*location.disk, &location.own_dir)?;
+        Ok(location.removal().run(&*location.disk)?)
     }
 
     /// The JSON of a consumer's `meta.inf`, which decides the configuration to open it with.
@@ -299,6 +245,9 @@ impl FileConsumerStore {
             writing: None,
             log_rests_until: Timestamp::EPOCH,
             is_log_damaged: false,
+            is_new: false,
+            start_file: None,
+            removal: None,
         }
     }
 
@@ -410,9 +359,11 @@ impl FileConsumerStore {
         self.is_name_unsynced |= std::mem::take(&mut self.is_name_inherited);
         self.sync_name()?;
         let state_file = self.location.files().read(&self.location.dir.join(STATE))?.filter(|bytes| !bytes.is_empty());
+        // Reading the metadata would wait for the commit.
+        let staged = self.location.journal.as_ref().and_then(|journal| journal.staged_checksum(&self.location.dir));
         let head = Head {
             state_file: state_file.map(|bytes| stamp(&self.location.files(), &bytes)).transpose()?,
-            meta: self.location.meta_pair().checksum_if_repaired()?,
+            meta: if staged.is_some() { staged } else { self.location.meta_pair().checksum_if_repaired()? },
             config: self.config,
             has_wall_times: true,
             state: self.state.clone(),
@@ -523,13 +474,17 @@ impl FileConsumerStore {
         let bytes = self.state_file()?;
         let checksum = state_hasher(&self.location.files()).checksum(&[&bytes]);
         self.record_state_file(FileStamp { checksum, modified: FileStamp::NOT_THERE })?;
-        self.writing = Some(Writing { position: self.ledger.assigned(), checksum });
+        self.writing = Some(Writing { position: self.ledger.assigned(), checksum, is_start: false });
         Ok(Some(StateWrite::new(Arc::clone(&self.location.disk), self.location.dir.join(STATE), bytes)))
     }
 
     fn record_state_file(&mut self, stamp: FileStamp) -> Result<()> {
         Change::StateFile(stamp).encode(&mut self.log.buffer);
         self.write_buffered()
+    }
+
+    fn commit_creation(&self) -> Result<()> {
+        Ok(self.location.journal.as_ref().map_or(Ok(()), |journal| journal.commit_dir(&self.location.dir))?)
     }
 
     /// Gives a state that was written aside its place, without a sync: the log fits the one before, too.
@@ -540,6 +495,8 @@ impl FileConsumerStore {
         if self.has_switches() {
             self.disk().open(&self.location.log_path(), OpenMode::Write)?.sync_data()?;
         }
+        // After a crash, a state without metadata would look like a damaged consumer.
+        self.commit_creation()?;
         self.disk().rename(&staging_path(&path), &path)?;
         self.has_state_file = true;
         self.is_name_unsynced = true;
@@ -639,17 +596,22 @@ impl ConsumerStore for FileConsumerStore {
 
     fn start_sync(&mut self) -> Result<Option<SyncRequest>> {
         self.flush()?;
+        // The first sync runs beside the commit, and the response waits for both. Later ones confirm acknowledgements by themselves.
+        if !std::mem::take(&mut self.is_new) {
+            self.commit_creation()?;
+        }
         if self.ledger.is_syncing() || self.config.durability == Durability::Written {
             return Ok(None);
         }
         debug_assert!(self.log.buffer.is_empty() && !self.log.has_dropped, "the sync covers every change");
         let assigned = self.ledger.assigned();
-        let files = std::mem::take(&mut self.log.unsynced);
+        let mut files = std::mem::take(&mut self.log.unsynced);
         let is_dir_unsynced = std::mem::take(&mut self.log.is_dir_unsynced);
         let dirs = if is_dir_unsynced { vec![self.location.own_dir.clone()] } else { Vec::new() };
         // Whatever was in the file is synced with what came later.
         let is_closed_unsynced = std::mem::take(&mut self.log.is_closed_unsynced) && files.is_empty();
         let closed = if is_closed_unsynced { vec![self.location.log_path()] } else { Vec::new() };
+        files.extend(self.start_file.take());
         if files.is_empty() && dirs.is_empty() && closed.is_empty() {
             self.ledger.advance(assigned);
             return Ok(None);
@@ -666,6 +628,9 @@ impl ConsumerStore for FileConsumerStore {
             return Err(error.into());
         }
         self.ledger.advance(outcome.position);
+        if let Some(start) = self.writing.take_if(|writing| writing.is_start) {
+            self.put_state_file(start).map_err(|error| self.poison_unless_full(error))?;
+        }
         if self.log.unsynced.is_empty()
             && let Some(file) = self.log.file.take()
         {
@@ -731,6 +696,9 @@ impl ConsumerStore for FileConsumerStore {
     }
 
     fn stop(&mut self) -> Result<()> {
+        if self.is_discarded() {
+            return self.delete();
+        }
         self.fold_if_old()?;
         if self.has_state_file && self.log.tail.is_none() {
             // Another server has written the state, and it has no second copy yet.
@@ -741,9 +709,40 @@ impl ConsumerStore for FileConsumerStore {
         Ok(())
     }
 
+    fn write_start(&mut self) -> Result<()> {
+        if !self.is_new || self.config.durability == Durability::Written {
+            return self.stop();
+        }
+        if let Some(write) = self.begin_state_write()? {
+            self.start_file = Some(write.write_aside()?);
+            self.writing = self.writing.map(|writing| Writing { is_start: true, ..writing });
+        }
+        Ok(())
+    }
+
+    fn discard(&mut self) {
+        let location = &self.location;
+        let Some(journal) = location.journal.as_ref().filter(|_| self.removal.is_none()) else { return };
+        // After an error, the deletion tries again and reports it.
+        self.removal = journal.begin_removal(location.removal()).ok();
+        if self.is_discarded() {
+            self.ledger.poison(DELETED.to_owned());
+            self.writing = None;
+            self.log = Log::default();
+        }
+    }
+
+    fn is_discarded(&self) -> bool {
+        self.removal.is_some()
+    }
+
     fn delete(&mut self) -> Result<()> {
+        self.discard();
         self.ledger.poison(DELETED.to_owned());
         self.drop_caches();
-        Self::remove(&self.location)
+        match self.location.journal.as_ref().zip(self.removal.as_ref()) {
+            Some((journal, removal)) => Ok(journal.await_removal(removal)?),
+            None => Self::remove(&self.location),
+        }
     }
 }

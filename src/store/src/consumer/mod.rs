@@ -55,12 +55,14 @@ macro_rules! changes_by_commit {
 mod crash_tests;
 mod file;
 mod fold_pace;
+mod location;
 mod memory;
 mod state_write;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use file::REMOVED_CONSUMER;
-pub use file::{ConsumerLocation, FileConsumerStore};
+pub use file::FileConsumerStore;
+pub use location::ConsumerLocation;
+pub(crate) use location::REMOVED_CONSUMER;
 pub use memory::MemoryConsumerStore;
 pub use state_write::StateWrite;

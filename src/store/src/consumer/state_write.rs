@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use disk::{Disk, OpenMode, work_in_order};
+use disk::{Disk, File, OpenMode, work_in_order};
 
 use crate::sync_request::staging_path;
 
@@ -41,17 +41,18 @@ impl StateWrite {
         written
     }
 
+    /// Returns the file, which is not synced.
+    pub(super) fn write_aside(&self) -> disk::Result<Arc<dyn File>> {
+        let file = self.disk.open(&staging_path(&self.path), OpenMode::CreateOrEmpty)?;
+        file.write_all_at(&self.bytes, 0)?;
+        Ok(file)
+    }
+
     fn run(&self) -> bool {
-        let path = staging_path(&self.path);
-        let write = || {
-            let file = self.disk.open(&path, OpenMode::CreateOrEmpty)?;
-            file.write_all_at(&self.bytes, 0)?;
-            file.sync_all()
-        };
-        let is_written = write().is_ok();
+        let is_written = self.write_aside().and_then(|file| file.sync_all()).is_ok();
         if !is_written {
             // On a full disk it would take what others need.
-            let _ = self.disk.remove_file(&path);
+            let _ = self.disk.remove_file(&staging_path(&self.path));
         }
         is_written
     }

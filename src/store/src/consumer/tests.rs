@@ -27,6 +27,7 @@ pub(super) fn location(disk: &SimDisk, keys: Option<StoreKeys>) -> ConsumerLocat
         dir: Path::new("/js/A/streams/S/obs/C").to_owned(),
         own_dir: Path::new("/own/A/S/consumers").to_owned(),
         keys,
+        journal: None,
     }
 }
 
@@ -609,6 +610,7 @@ fn consumers_of_other_servers_open_with_the_state_they_reported() {
                     dir: place.dir.join("obs").join(consumer),
                     own_dir: Path::new("/nats-rs/A/streams").join(&stream).join("consumers"),
                     keys: fixture.keys(),
+                    journal: None,
                 };
                 if info["config"]["mem_storage"] == true || info["config"]["storage"] == "memory" {
                     continue;

@@ -17,11 +17,12 @@ fn dir_of_meta(path: &Path) -> Option<&Path> {
 impl CreationJournal {
     /// Metadata has its final name only after the commit.
     fn before_reading(&self, path: &Path) -> Result<()> {
-        if self.has_uncommitted() && dir_of_meta(path).is_some() { self.commit() } else { Ok(()) }
+        dir_of_meta(path).map_or(Ok(()), |dir| self.commit_dir(dir))
     }
 
     /// After a crash, the journal must not bring back what was removed or replaced.
     fn before_replacing(&self, path: &Path) -> Result<()> {
+        self.finish_removals_below(path);
         if self.is_empty() {
             return Ok(());
         }
@@ -76,6 +77,7 @@ impl Disk for CreationJournal {
     }
 
     fn create_dir_all(&self, path: &Path) -> Result<()> {
+        self.finish_removals_below(path);
         self.disk.create_dir_all(path)
     }
 

@@ -11,14 +11,17 @@
 //!
 //! Without the journal, each creation would need five syncs in two steps. The price is that after a power failure,
 //! nats-server and the offline tools miss the empty streams and consumers of the last seconds until nats-rs has started
-//! once. After a kill, nats-rs creates those again that nats-server has deleted meanwhile. Keys, and the position of a
-//! consumer that skips messages, are still synced on their own.
+//! once. After a kill, nats-rs creates those again that nats-server has deleted meanwhile. Keys are still synced on their own,
+//! and the position of a consumer that skips messages beside the commit.
+//!
+//! The deletions of consumers share their syncs here too (`removal`).
 
 mod creation;
 mod file;
 mod guard;
 mod pending;
 mod record;
+mod removal;
 #[cfg(test)]
 mod tests;
 
@@ -29,11 +32,13 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use disk::{Disk, Result};
 use parking_lot::Mutex;
+use store_format::checksum::{Checksum, Hasher};
 
 use creation::sync_together;
 pub(crate) use creation::{Creation, LateFile};
 use file::JournalFile;
 use pending::{Pending, Stage};
+pub(crate) use removal::Removal;
 
 /// The journal, relative to the store directory.
 pub(crate) const FILE: &str = "nats-rs/creations";
@@ -44,7 +49,7 @@ const READ_LEN_MAX: u64 = 1 << 30;
 
 /// The journal of one `store_dir`, and the [`Disk`] through which all its files have to be reached.
 ///
-/// Locks are taken in the order `file`, `staged`, `pending`. Only `file` is held while the disk is used.
+/// Locks are taken in the order `finishing`, `file`, `staged`, `pending`, `removals`. Only the first two are held while the disk is used.
 #[derive(Debug)]
 pub struct CreationJournal {
     disk: Arc<dyn Disk>,
@@ -52,6 +57,10 @@ pub struct CreationJournal {
     file: Mutex<JournalFile>,
     staged: Mutex<Staged>,
     pending: Mutex<Pending>,
+    /// Those that have begun; a consumer has at most one.
+    removals: Mutex<Vec<Arc<Removal>>>,
+    finishing: Mutex<()>,
+    failed_removals: AtomicUsize,
     /// The number of pending creations, and of those that are not committed, for readers that take no lock.
     pending_count: AtomicUsize,
     staged_count: AtomicUsize,
@@ -73,6 +82,9 @@ impl CreationJournal {
             file: Mutex::new(JournalFile::new(root.join(FILE), false)),
             staged: Mutex::default(),
             pending: Mutex::default(),
+            removals: Mutex::default(),
+            finishing: Mutex::default(),
+            failed_removals: AtomicUsize::new(0),
             pending_count: AtomicUsize::new(0),
             staged_count: AtomicUsize::new(0),
         })
@@ -134,6 +146,18 @@ impl CreationJournal {
         self.staged_count.load(Ordering::Acquire) > 0
     }
 
+    /// Returns the checksum of the metadata in a directory, if its creation waits for the commit.
+    pub(crate) fn staged_checksum(&self, dir: &Path) -> Option<Checksum> {
+        let staged = self.has_uncommitted().then(|| self.staged.lock())?;
+        let (_, creation, _) = staged.creations.iter().rfind(|(_, creation, _)| creation.dir == dir)?;
+        Some(Hasher::named(&creation.hash_name).checksum(&[&creation.inf]))
+    }
+
+    /// Commits, if the creation of this directory waits for that.
+    pub(crate) fn commit_dir(&self, dir: &Path) -> Result<()> {
+        if self.staged_checksum(dir).is_some() { self.commit() } else { Ok(()) }
+    }
+
     /// Makes all creations so far durable, with one sync.
     ///
     /// # Errors
@@ -183,6 +207,7 @@ impl CreationJournal {
     /// Flushes the journal and removes its file, at a clean stop.
     pub fn close(&self) -> Result<()> {
         self.commit()?;
+        self.finish_removals();
         self.empty(&mut self.file.lock())
     }
 
@@ -207,15 +232,19 @@ impl CreationJournal {
         let synced = self.sync_committed(numbers)?;
         let mut file = self.file.lock();
         let mut records = Vec::new();
-        for number in synced {
+        for (number, stage_before) in synced {
             // Another thread may have received the error of a sync that succeeded here.
             match self.pending.lock().get(number) {
-                Some((_, Stage::Committed)) => record::encode_ended(&mut records, number),
+                Some((_, stage)) if stage == stage_before => record::encode_ended(&mut records, number),
                 Some((creation, Stage::Failed)) => return Err(failed_before(&creation.dir)),
-                Some((_, Stage::Staged | Stage::Synced)) | None => continue,
+                Some(_) | None => continue,
             }
             self.pending.lock().set_stage(number, Stage::Synced);
             file.append(&*self.disk, &std::mem::take(&mut records), false);
+        }
+        drop(file);
+        if !self.at_stage(numbers, Stage::Moved).is_empty() {
+            return self.sync_files(numbers);
         }
         // A creation that failed in another thread just before the sync was left out of it.
         let pending = self.pending.lock();
@@ -234,9 +263,11 @@ impl CreationJournal {
         if !file.append(&*self.disk, &[], true) {
             return self.empty(&mut file);
         }
+        let all = self.pending.lock().numbers();
+        let ended = self.at_stage(&all, Stage::Synced);
         self.change_pending(|pending| {
-            for number in numbers.iter() {
-                pending.remove(*number);
+            for (number, _) in ended {
+                pending.remove(number);
             }
         });
         Ok(())
@@ -270,20 +301,23 @@ impl CreationJournal {
         Ok(())
     }
 
-    /// Syncs the files and directories of those creations that are committed, side by side. Returns their numbers.
-    fn sync_committed(&self, numbers: &[u64]) -> Result<Vec<u64>> {
-        let creations = self.at_stage(numbers, Stage::Committed);
-        let paths: BTreeSet<_> = creations.iter().flat_map(|(_, creation)| creation.unsynced(Path::to_owned)).collect();
+    /// Syncs the files and directories of those creations that are committed or moved, side by side. Returns them with their stages.
+    fn sync_committed(&self, numbers: &[u64]) -> Result<Vec<(u64, Stage)>> {
+        let at =
+            |stage| self.at_stage(numbers, stage).into_iter().map(move |(number, creation)| (number, creation, stage));
+        let creations: Vec<_> = at(Stage::Committed).chain(at(Stage::Moved)).collect();
+        let paths: BTreeSet<_> =
+            creations.iter().flat_map(|(_, creation, _)| creation.unsynced(Path::to_owned)).collect();
         let synced = sync_together(&*self.disk, &Vec::from_iter(paths));
         if synced.is_err() {
             let mut pending = self.pending.lock();
-            for (number, _) in &creations {
+            for (number, ..) in &creations {
                 if pending.get(*number).is_some_and(|(_, stage)| stage == Stage::Committed) {
                     pending.set_stage(*number, Stage::Failed);
                 }
             }
         }
-        synced.map(|()| creations.into_iter().map(|(number, _)| number).collect())
+        synced.map(|()| creations.into_iter().map(|(number, _, stage)| (number, stage)).collect())
     }
 
     fn at_stage(&self, numbers: &[u64], wanted: Stage) -> Vec<(u64, Arc<Creation>)> {

@@ -19,6 +19,9 @@ pub(super) enum Stage {
     Failed,
     /// Its record is synced, and its files are written.
     Committed,
+    /// Its record is synced, and a removal has moved its directory. A sync makes that durable instead of the files. If it
+    /// fails, there is nothing to write again.
+    Moved,
     /// Its files are synced. The record that says so is not.
     Synced,
 }

@@ -55,6 +55,8 @@ fn content(directory: &StoreDirectory) -> Content {
 struct Model {
     acknowledged: Content,
     uncertain: Content,
+    /// Whether a consumer that survives that step must have kept its position.
+    is_atomic: bool,
 }
 
 impl Model {
@@ -72,6 +74,9 @@ impl Model {
         assert!(directory.sweep().is_empty(), "{case}");
         let found = content(&directory);
         assert!((&found ^ &self.acknowledged).is_subset(&self.uncertain), "{case}: {found:?} instead of {self:?}");
+        for name in self.uncertain.iter().filter_map(|it| it.strip_suffix(" position")).filter(|_| self.is_atomic) {
+            assert_eq!(found.contains(&format!("{name}:1")), found.contains(&format!("{name} position")), "{case}");
+        }
         found
     }
 }
@@ -104,6 +109,32 @@ fn work(disk: &SimDisk, is_sealed: bool, model: &mut Model) -> crate::Result<()>
         used.set_starting(7)?;
         let request = used.start_sync()?.expect("a change waits");
         used.handle_synced(request.run())
+    })?;
+    // Its position is synced before its creation.
+    let mut started = model.step(&["U/d:1", "U/d position"], || {
+        let mut started = create_consumer(&directory, "U", "d")?;
+        started.reset(0)?;
+        started.write_start()?;
+        let request = started.start_sync()?.expect("a change waits");
+        started.handle_synced(request.run())?;
+        journal.commit()?;
+        Ok(started)
+    })?;
+    model.is_atomic = true;
+    model.step(&["U/a:1", "U/a position", "U/d:1", "U/d position"], || {
+        used.discard();
+        started.discard();
+        journal.finish_removals();
+        used.delete().and(started.delete())
+    })?;
+    model.is_atomic = false;
+    // The next consumer of a name comes before the removal of the last one has ended.
+    model.step(&["U/b:2", "U/b:1"], || {
+        changed.discard();
+        create_consumer(&directory, "U", "b")?;
+        journal.commit()?;
+        journal.finish_removals();
+        Ok(())
     })?;
     model.step(&["V:1", "V/a:1"], || directory.delete_stream("A", "V"))?;
     model.step(&["S:1", "S message"], || directory.delete_stream("A", "S"))?;
@@ -145,7 +176,7 @@ fn a_crash_at_any_point_leaves_what_was_acknowledged() {
 #[test]
 fn a_failed_operation_loses_nothing_that_was_acknowledged() {
     for operation in [Operation::Write, Operation::Sync, Operation::SyncDir, Operation::Rename] {
-        for skip in 0..70 {
+        for skip in 0..90 {
             let (disk, mut model) = (new_disk(), Model::default());
             disk.add_fault(Fault { operation, path_part: String::new(), skip, times: 1, kind: FaultKind::Device });
             let _ = work(&disk, false, &mut model);
@@ -242,4 +273,43 @@ fn a_stream_that_is_created_without_syncs_is_durable_with_its_first_state() {
     assert!(store.checkpoint().expect("the disk works"));
     let model = Model { acknowledged: ["S:1", "S message"].map(str::to_owned).into(), ..Model::default() };
     model.check(&disk.after_crash(CrashOutcome::Lost), false, "after a checkpoint");
+}
+
+#[test]
+fn deletions_share_their_syncs_and_leave_no_files() {
+    for (is_flushed, syncs_max) in [(true, 2), (false, 4)] {
+        let disk = new_disk();
+        let (journal, directory) = open(&disk, false);
+        directory.create_stream("A", "S", FIRST).expect("there is space");
+        let create = |number| create_consumer(&directory, "S", &format!("gone{number}")).expect("there is space");
+        let mut consumers = Vec::from_iter((0..50).map(create));
+        if is_flushed { journal.flush() } else { journal.commit() }.expect("the disk works");
+        let before = disk.history().len();
+        consumers.iter_mut().for_each(ConsumerStore::discard);
+        consumers.iter_mut().try_for_each(ConsumerStore::delete).expect("the disk works");
+        let mut syncs = disk.history().split_off(before);
+        // The directories that have moved are not found.
+        syncs.retain(|(operation, path)| {
+            matches!(operation, Operation::Sync | Operation::SyncDir) && disk.exists(path).expect("readable")
+        });
+        assert!(syncs.len() <= syncs_max, "{syncs:?}");
+        assert!(!format!("{:?}", disk.files()).contains("gone"));
+        let model = Model { acknowledged: Content::from(["S:1".to_owned()]), ..Model::default() };
+        model.check(&disk.after_crash(CrashOutcome::Lost), false, "at the end");
+    }
+}
+
+#[test]
+fn only_the_first_sync_of_a_consumer_ends_before_its_creation_is_durable() {
+    let (journal, directory) = open(&new_disk(), false);
+    directory.create_stream("A", "S", FIRST).expect("there is space");
+    create_consumer(&directory, "S", "first").expect("there is space");
+    journal.flush().expect("the disk works");
+    let mut consumer = create_consumer(&directory, "S", "C").expect("there is space");
+    for is_first in [true, false] {
+        consumer.reset(u64::from(is_first)).expect("there is space");
+        let request = consumer.start_sync().expect("the disk works").expect("a change waits");
+        consumer.handle_synced(request.run()).expect("the disk works");
+        assert_eq!(journal.has_uncommitted(), is_first);
+    }
 }

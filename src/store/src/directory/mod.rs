@@ -129,6 +129,7 @@ impl StoreDirectory {
             dir: self.streams_dir(account).join(stream).join(CONSUMERS).join(consumer),
             own_dir: self.own_stream_dir(account, stream).join(OWN_CONSUMERS),
             keys: self.store_keys(account),
+            journal: self.journal.clone(),
         }
     }
 
@@ -266,7 +267,7 @@ impl StoreDirectory {
     ) -> Result<FileConsumerStore> {
         // A deletion that has failed leaves its files. The new consumer would take their position, and after a power failure the
         // journal would keep their metadata, which is valid.
-        if self.disk.exists(&location.dir)? {
+        if self.disk.exists(&location.dir)? || self.disk.exists(&location.removal().aside)? {
             FileConsumerStore::remove(&location)?;
         }
         FileConsumerStore::create_with(location, config, meta, self.journal.as_deref())

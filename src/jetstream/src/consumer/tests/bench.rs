@@ -128,6 +128,7 @@ fn location(disk: &SimDisk) -> ConsumerLocation {
         dir: Path::new("/js/A/streams/S/obs/C").to_owned(),
         own_dir: Path::new("/own/A/S/consumers").to_owned(),
         keys: None,
+        journal: None,
     }
 }
 
