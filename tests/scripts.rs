@@ -217,6 +217,11 @@ mod repeated {
     }
 
     #[test]
+    fn requests_wait_for_the_recorded_syncs() {
+        succeed(&mut script("syncs_in_series.py"));
+    }
+
+    #[test]
     fn an_oidc_login_costs_at_most_half_more_than_a_nats_jwt() {
         succeed(&mut script("oidc/cost.py"));
     }

@@ -1,7 +1,6 @@
 """Loads that must not fill the memory of a server."""
 
 import json
-import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -9,6 +8,7 @@ from rig import MIB, Figure, Rig, fetch, in_threads, settled, store
 
 from support.client import NatsClient
 from support.programs import OURS
+from support.slow_disk import slow_sync_environment
 from support.wait import wait_until
 
 LIMIT_MIB = 256
@@ -88,11 +88,9 @@ def burst_small(rig: Rig) -> Iterator[Figure]:
 
 
 def start_with_slow_syncs(rig: Rig, limit_mib: int | None, jetstream: str = "") -> tuple[NatsClient, Path]:
-    """Returns also the file that switches the delay on. It has no effect on nats-server, which needs no C library."""
-    library = rig.directory / "slow_sync.so"
-    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, Path(__file__).with_name("slow_sync.c")], check=True)
+    """Returns also the file that switches the delay on."""
     switch = rig.directory / "slow"
-    return rig.start(limit_mib, jetstream, LD_PRELOAD=str(library), SLOW_SYNCS=str(switch)), switch
+    return rig.start(limit_mib, jetstream, **slow_sync_environment(rig.directory, 3, switch)), switch
 
 
 def slow_syncs(rig: Rig) -> Iterator[Figure]:
