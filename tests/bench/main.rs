@@ -39,12 +39,14 @@ use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
+use std::time::Duration;
 
 use clap::{Parser, ValueEnum};
 use support::{Implementation, matches_pattern, raise_open_files_limit};
 
+use crate::js::{JsWork, ReplicatedTask, Sync};
 use crate::report::Report;
-use crate::scenario::Scenario;
+use crate::scenario::{Goal, Scenario, Work};
 use crate::summary::{Pair, Rounds, Row, summarize};
 
 /// Compares the CPU time, throughput, latency and memory of nats-rs with those of nats-server.
@@ -63,6 +65,10 @@ struct Arguments {
     /// Which servers take part.
     #[arg(long, value_enum, default_value_t = Sides::Both)]
     sides: Sides,
+    /// Let each sync of nats-rs take so many milliseconds longer. It keeps only the JetStream loads with default settings, in which
+    /// nats-server waits for no sync.
+    #[arg(long, value_name = "MS", value_parser = clap::value_parser!(u64).range(1..=1000))]
+    slow_syncs: Option<u64>,
     /// Also write every figure as JSON (`-` for the standard output, in place of the table).
     #[arg(long, value_name = "FILE")]
     json: Option<PathBuf>,
@@ -70,7 +76,7 @@ struct Arguments {
     #[arg(long, value_name = "FILE")]
     markdown: Option<PathBuf>,
     /// Run the scenarios of docs/performance.md, and write its tables and the chart of the README.
-    #[arg(long, conflicts_with_all = ["only", "sides"])]
+    #[arg(long, conflicts_with_all = ["only", "sides", "slow_syncs"])]
     manual: bool,
     /// With --manual: run nothing, and take the figures from this output of --json.
     #[arg(long, value_name = "FILE", requires = "manual")]
@@ -124,6 +130,12 @@ fn run(arguments: &Arguments) -> Result<ExitCode, Box<dyn std::error::Error>> {
     if chosen.is_empty() {
         return Err("no scenario has such a name; see --list".into());
     }
+    if let Some(millis) = arguments.slow_syncs {
+        chosen.retain_mut(|scenario| slow_down(scenario, Duration::from_millis(millis)));
+        if chosen.is_empty() {
+            return Err("--slow-syncs needs a JetStream load with default settings, such as 'daily.*'".into());
+        }
+    }
     if arguments.list {
         for scenario in &chosen {
             writeln!(io::stdout(), "{:<16} {:?}", scenario.name, scenario.work)?;
@@ -150,6 +162,16 @@ fn run(arguments: &Arguments) -> Result<ExitCode, Box<dyn std::error::Error>> {
 
 fn is_chosen(name: &str, only: &[String]) -> bool {
     only.is_empty() || only.iter().any(|pattern| matches_pattern(pattern, name))
+}
+
+/// Delays the syncs of a scenario, and drops its goals, which are for a fast disk. Returns false if that does not apply to it.
+fn slow_down(scenario: &mut Scenario, delay: Duration) -> bool {
+    let (Work::JetStream(JsWork { sync, .. }) | Work::Replicated(ReplicatedTask::Plain(sync, _))) = &mut scenario.work
+    else {
+        return false;
+    };
+    scenario.goal = Goal::default();
+    matches!(std::mem::replace(sync, Sync::Slow(delay)), Sync::Defaults | Sync::Slow(_))
 }
 
 /// Runs all rounds of a scenario, the servers in turn.
@@ -214,5 +236,13 @@ mod tests {
         let only = ["1to1.*".to_owned(), "rr.1".to_owned()];
         assert!(is_chosen("1to1.128", &only) && is_chosen("rr.1", &only) && is_chosen("anything", &[]));
         assert!(!is_chosen("tls.1to1.128", &only) && !is_chosen("rr.50", &only));
+    }
+
+    #[test]
+    fn slow_syncs_leave_out_the_loads_in_which_only_our_syncs_would_be_slow() {
+        let mut all = scenario::all();
+        all.retain_mut(|scenario| slow_down(scenario, Duration::from_millis(5)));
+        let has = |name| all.iter().any(|scenario| scenario.name == name);
+        assert!(has("daily.pub50") && has("slow.r3.pub1") && !has("js.sync.always") && !has("rr.1"));
     }
 }

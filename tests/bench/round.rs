@@ -10,7 +10,7 @@ use support::{Certificate, Implementation, Launch, Server, unverifying_client};
 
 use crate::connection::Connection;
 use crate::error::BenchError;
-use crate::js::Sync;
+use crate::js::{SlowDisk, Sync};
 use crate::measure::Figures;
 use crate::requests::Inboxes;
 use crate::scenario::{Scenario, Work};
@@ -155,7 +155,8 @@ pub fn run(
         | Work::Subscriptions { .. }
         | Work::JustStarted { has_jetstream: false } => {}
     }
-    let mut server = launch.start()?;
+    let disk = SlowDisk::of(if let Work::JetStream(work) = scenario.work { work.sync } else { Sync::Defaults })?;
+    let mut server = disk.preload()(launch).start()?;
     let figures = perform(&mut server, (tls, number, scale), scenario.work);
     server.kill()?;
     figures

@@ -13,6 +13,7 @@ mod recovery;
 mod redis;
 mod replicated;
 mod setup;
+mod slow_disk;
 mod stalls;
 mod steady;
 mod waiting;
@@ -96,6 +97,7 @@ pub use publish::{Publish, Subjects};
 pub use recovery::{Ending, Recovery};
 pub use redis::scenario as redis_scenario;
 pub use replicated::{ReplicatedTask, scenarios as replicated_scenarios};
+pub use slow_disk::SlowDisk;
 pub use stalls::scenarios as stall_scenarios;
 
 /// Where a stream is kept.
@@ -111,6 +113,8 @@ pub enum Storage {
 pub enum Sync {
     /// Each by its own default: ours before it acknowledges, Go's every two minutes.
     Defaults,
+    /// The same, and each sync takes so much longer.
+    Slow(Duration),
     /// Every two minutes.
     Lazy,
     /// Before they acknowledge.
@@ -127,8 +131,8 @@ impl Sync {
     fn option(self, implementation: Implementation) -> &'static str {
         match (self, implementation) {
             (Self::Always, _) => "sync_interval: always",
-            (Self::Lazy, _) | (Self::Defaults, Implementation::NatsServer) => "sync_interval: \"2m\"",
-            (Self::Defaults, Implementation::NatsRs) => "",
+            (Self::Lazy, _) | (Self::Defaults | Self::Slow(_), Implementation::NatsServer) => "sync_interval: \"2m\"",
+            (Self::Defaults | Self::Slow(_), Implementation::NatsRs) => "",
         }
     }
 }
@@ -150,7 +154,7 @@ impl JsWork {
             Task::Publish(publish) => {
                 let figures = publish.run(round, self.storage)?;
                 if self.sync != Sync::Defaults {
-                    return Ok(figures);
+                    return Ok(slow_disk::with_mean_wait(figures, self.sync, publish.window as f64));
                 }
                 let plain_rate = Some(plain::messages_per_second(round, publish)?);
                 Ok(Figures { plain_rate, ..figures })
@@ -161,7 +165,8 @@ impl JsWork {
                 Ok(Figures { named: vec![(redis::CPU_RATIO, ratio)], ..figures })
             }
             Task::Publishers { count, has_own_stream, messages } => {
-                waiting::publishers(round, self.storage, count, has_own_stream, messages)
+                let figures = waiting::publishers(round, self.storage, count, has_own_stream, messages)?;
+                Ok(slow_disk::with_mean_wait(figures, self.sync, count as f64))
             }
             Task::Workers { count, messages } => waiting::workers(round, self.storage, count, messages),
             Task::Pull { batch, has_acks, messages } => read::pull(round, self.storage, (batch, has_acks), messages),

@@ -10,7 +10,7 @@ use super::incidents::{self, Incident, Scene};
 use super::load::{burst, under_load};
 use super::setup::Client;
 use super::writer::Writer;
-use super::{ApiTask, JsWork, Publish, Storage, Subjects, Sync, Task};
+use super::{ApiTask, JsWork, Publish, SlowDisk, Storage, Subjects, Sync, Task};
 use crate::error::BenchError;
 use crate::measure::{Figures, Memory, Span};
 use crate::round::{Round, scaled};
@@ -103,7 +103,10 @@ impl ReplicatedTask {
     /// Any error of a socket or a server; a stream that lacks acknowledged messages.
     pub fn run(self, implementation: Implementation, number: u64, scale: f64) -> Result<Figures, BenchError> {
         let sync = if let Self::Plain(sync, _) = self { sync } else { Sync::Defaults };
-        let cluster = &mut Cluster::launch(implementation, 3).jetstream(sync.option(implementation)).start()?;
+        let disk = SlowDisk::of(sync)?;
+        let preload = disk.preload();
+        let launch = Cluster::launch(implementation, 3).jetstream(sync.option(implementation));
+        let cluster = &mut launch.adjust(move |_, launch| preload(launch)).start()?;
         let servers = cluster.servers();
         let round = &Round { server: &servers[0], peers: &servers[1..], tls: None, websocket: None, number, scale };
         if let Self::Plain(sync, task) = self {

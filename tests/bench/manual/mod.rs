@@ -65,8 +65,30 @@ const GROUPS: &[Group] = &[
         title: "JetStream with three replicas",
         loads: &[
             charted("daily.r3.pub1", "1 waiting publisher"),
+            load("daily.r3.pub50", "50 waiting publishers, 1 stream"),
             charted("daily.r3.pub50.streams50", "50 waiting publishers, 50 streams"),
             charted("cl.r3.async256", "1 publisher, 256 messages in flight"),
+        ],
+    },
+    Group {
+        title: "If each sync takes 2 ms more",
+        loads: &[
+            load("slow.pub1", "1 waiting publisher"),
+            load("slow.pub50", "50 waiting publishers, 1 stream"),
+            load("slow.pub50.streams50", "50 waiting publishers, 50 streams"),
+            load("slow.async256", "1 publisher, 256 messages in flight"),
+            load("slow.r3.pub1", "three replicas, 1 waiting publisher"),
+            load("slow.r3.pub50", "three replicas, 50 waiting publishers, 1 stream"),
+            load("slow.r3.pub50.streams50", "three replicas, 50 waiting publishers, 50 streams"),
+        ],
+    },
+    Group {
+        title: "If neither server syncs",
+        loads: &[
+            load("js.sync.file", "1 waiting publisher"),
+            load("js.sync50.file", "50 waiting publishers, 1 stream"),
+            load("kv.get1", "key-value, 1 get at a time"),
+            load("cl.r3.sync", "three replicas, 1 waiting publisher"),
         ],
     },
     Group {
@@ -78,8 +100,11 @@ const GROUPS: &[Group] = &[
     },
 ];
 
+/// A scenario that measures no single items shows the peak of its server.
 const MEMORY: &[Load] = &[
-    load("mem.start.js", "a fresh server with JetStream"),
+    load(ONE_PUBLISHER, "a server with 1 stream and 1 waiting publisher"),
+    load("daily.pub50.streams50", "a server with 50 streams and 50 waiting publishers"),
+    load("daily.pull100", "a server whose worker fetches a backlog"),
     load("mem.conn2000", "an idle connection"),
     load("mem.sub1M", "a subscription"),
 ];
@@ -109,6 +134,7 @@ struct Medians {
     rate: f64,
     cpu_micros: f64,
     item_bytes: Option<f64>,
+    rss_peak_bytes: f64,
     plain_rate: Option<f64>,
 }
 
@@ -238,7 +264,8 @@ mod tests {
         assert!(page.contains("| a subscription | 2.00 KB | 4.00 KB | 0.50 |"), "{page}");
         assert_eq!(
             tables::losses(&results).unwrap(),
-            "- JetStream on one server, 1 waiting publisher: lower throughput and more CPU time.\n"
+            "- JetStream on one server, 1 waiting publisher: lower throughput and more CPU time.\n\
+             - More memory for a server with 1 stream and 1 waiting publisher.\n"
         );
         assert!(chart.contains(">3,090<") && readme.contains("(docs/performance.svg)"));
         results.rows[0].go = None;

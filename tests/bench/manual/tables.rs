@@ -65,7 +65,7 @@ pub(super) fn losses(results: &Results) -> Result<String, String> {
 
 fn memory(results: &Results, scenario: &str) -> Result<(f64, f64), String> {
     let Comparison { ours, go } = results.of(scenario)?;
-    ours.item_bytes.zip(go.item_bytes).ok_or_else(|| format!("{scenario} has measured no memory"))
+    Ok(ours.item_bytes.zip(go.item_bytes).unwrap_or((ours.rss_peak_bytes, go.rss_peak_bytes)))
 }
 
 fn cells(ours: f64, go: f64, show: fn(f64) -> String, is_loss: bool) -> String {
