@@ -8,7 +8,6 @@ use cmd_base::account_flag::AccountFlag;
 use cmd_base::error::CommandError;
 use cmd_base::global::GlobalArgs;
 use cmd_base::invocation::Invocation;
-use cmd_base::sort;
 use jetstream_api::key_value::BucketName;
 use jetstream_api::object_store::bucket_of_stream;
 
@@ -81,7 +80,7 @@ impl Named {
             Self::Bucket => buckets(&names, BucketName::of_stream),
             Self::ObjectStore => buckets(&names, bucket_of_stream),
         };
-        sort::ascending(&mut names);
+        names.sort_unstable();
         Ok(names)
     }
 }

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use client::sort;
 use futures_util::{FutureExt, StreamExt};
 use jetstream_api::advisory::ADVISORY_PREFIX;
 use tokio::sync::mpsc;
@@ -74,7 +73,7 @@ pub(crate) async fn watch(logins: Logins, batches: mpsc::Sender<Vec<Advisory>>) 
                 last.more += arrived.count() as u64;
             }
         }
-        sort::by_key(&mut batch, |advisory| advisory.time);
+        batch.sort_by_key(|advisory| advisory.time);
         if !batch.is_empty() && batches.send(batch).await.is_err() {
             return;
         }

@@ -162,7 +162,7 @@ impl SystemSource {
             let row = |it| Row { connection: Connection { server: server.name.clone(), ..it }, rates: None };
             rows.extend(own.list.into_iter().map(row));
         }
-        client::sort::by(&mut rows, crate::columns::comparison(query.sort.server_name()));
+        rows.sort_by(crate::columns::comparison(query.sort.server_name()));
         Ok(Connections { total, list: rows.into_iter().take(query.limit as usize).map(|row| row.connection).collect() })
     }
 

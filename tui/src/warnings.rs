@@ -5,7 +5,6 @@ use std::time::Duration;
 use client::diagnosis::Finding;
 pub use client::diagnosis::Severity;
 use client::health;
-use client::sort;
 use clock::Moment;
 
 use crate::format::{bytes, clean, span};
@@ -91,7 +90,7 @@ pub(crate) fn find_for_servers(board: &Board, link: &Link, interval: Duration, n
 }
 
 fn worst_first(mut found: Vec<Warning>) -> Vec<Warning> {
-    sort::by_key(&mut found, |warning| warning.severity);
+    found.sort_by_key(|warning| warning.severity);
     found
 }
 

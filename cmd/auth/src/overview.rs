@@ -7,7 +7,6 @@ use account::{AccountGraph, TrustedAccount, TrustedAccounts};
 use clock::Clock;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::sort;
 use serde_json::Value;
 
 use crate::claims::{items, now, text};
@@ -28,7 +27,7 @@ pub(crate) fn expirations(store: &Store, within: Option<Duration>, invocation: &
     let until = within.map_or(i64::MAX, |within| now().saturating_add_unsigned(within.as_secs()));
     let mut rows = all_rows(store)?;
     rows.retain(|row| row.status != REVOKED && row.expires_at.is_some_and(|at| at <= until));
-    sort::by_key(&mut rows, |row| row.expires_at);
+    rows.sort_by_key(|row| row.expires_at);
     show_rows(invocation, "Expirations", &rows)?;
     if within.is_some() && !rows.is_empty() {
         return Err(findings(format!("{} of the JWTs expire within this time", rows.len())));

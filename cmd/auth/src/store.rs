@@ -17,7 +17,6 @@ use account::{TrustedAccount, TrustedOperators};
 use clock::Rng;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::local_file::{Access, LocalFile};
-use cmd_base::sort;
 use jwt::claims::{Account, Operator, User};
 use jwt::{Claims, CurveKeyPair, KeyKind, KeyPair, TokenError, is_valid_public_key};
 use serde_json::{Value, json};
@@ -229,7 +228,7 @@ impl Store {
     /// The first of [`Self::signers`] whose seed is here, starting with `preferred`.
     pub(crate) fn signer(&self, entity: &Entity, preferred: &str) -> Result<KeyPair> {
         let mut keys = self.signers(entity);
-        sort::by_key(&mut keys, |key| *key != preferred);
+        keys.sort_by_key(|key| *key != preferred);
         let found = keys.into_iter().find_map(|key| self.key_pair(key).ok());
         found.ok_or_else(|| not_found(&format!("seed that signs for {:?}", entity.name()), &self.keys))
     }
@@ -358,7 +357,7 @@ pub(crate) fn read_all(parent: &Path, kind: KeyKind) -> Result<Vec<Entity>> {
             }
         }
     }
-    sort::by(&mut all, |one, other| one.path.cmp(&other.path));
+    all.sort_by(|one, other| one.path.cmp(&other.path));
     Ok(all)
 }
 

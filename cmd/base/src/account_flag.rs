@@ -9,7 +9,6 @@ use crate::error::{CommandError, CommandErrorKind};
 use crate::invocation::Invocation;
 use crate::lookup::Lookup;
 use crate::shell;
-use crate::sort;
 use crate::system_account::system_error;
 
 /// The flag of commands about one account.
@@ -119,7 +118,7 @@ impl AccountsFlag {
         } else {
             rows(jetstream.streams(subject).await?, Row::from)
         };
-        sort::by(&mut listed.items, |a, b| (&a.account, &a.config.name).cmp(&(&b.account, &b.config.name)));
+        listed.items.sort_by(|a, b| (&a.account, &a.config.name).cmp(&(&b.account, &b.config.name)));
         Ok(listed)
     }
 
@@ -146,7 +145,7 @@ impl AccountsFlag {
                 }
             }
         }
-        sort::by_cached_key(&mut listed.items, Row::title);
+        listed.items.sort_by_cached_key(Row::title);
         Ok(listed)
     }
 }

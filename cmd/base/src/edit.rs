@@ -15,7 +15,6 @@ use crate::local_file;
 use crate::output::{Block, Columns, View};
 use crate::personality::Personality;
 use crate::settings;
-use crate::sort;
 
 /// The exit status of a dry run that found a difference.
 pub const DIFFERENT: u8 = 4;
@@ -186,7 +185,7 @@ pub fn changes(old: &impl Serialize, new: &impl Serialize) -> Result<Vec<Change>
         }
     }
     changes.extend(old.into_iter().map(|(setting, old)| Change { setting, old, new: Value::Null }));
-    sort::by(&mut changes, |a, b| a.setting.cmp(&b.setting));
+    changes.sort_by(|a, b| a.setting.cmp(&b.setting));
     Ok(changes)
 }
 

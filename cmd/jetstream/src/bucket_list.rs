@@ -4,7 +4,6 @@ use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns};
 use cmd_base::quantity;
-use cmd_base::sort;
 use jetstream_api::StreamInfo;
 use serde::Serialize;
 
@@ -32,12 +31,12 @@ impl<T: Serialize> BucketList<T> {
     ) -> Result<(), CommandError> {
         let named = |info: StreamInfo| (self.name_of)(&info.config.name).map(|name| (name, info));
         let mut found: Vec<(String, StreamInfo)> = streams.into_iter().filter_map(named).collect();
-        sort::by(&mut found, |a, b| a.0.cmp(&b.0));
+        found.sort_by(|a, b| a.0.cmp(&b.0));
         if is_names_only {
             let names: Vec<String> = found.into_iter().map(|(name, _)| name).collect();
             return Ok(invocation.output.show_names(&names)?);
         }
-        sort::by_key(&mut found, |(_, info)| info.state.bytes);
+        found.sort_by_key(|(_, info)| info.state.bytes);
         let table = self.blocks(&found);
         let rows: Vec<T> = found.into_iter().map(|(name, info)| (self.status)(&name, info)).collect();
         Ok(invocation.output.show_list(&rows, |_| table)?)

@@ -9,7 +9,6 @@ use std::time::Duration;
 use client::{Connection, ask_about_accounts, order_server};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::sort;
 use jetstream_api::{StreamConfig, StreamInfo};
 use monitor_api::ConnectionRequest;
 use monitor_api::server_subject::{ACCOUNT_PING_CONNZ, kick_request};
@@ -43,7 +42,7 @@ async fn each_alone<'a>(
     work: impl AsyncFn(&'a SavedStream) -> Result<(), CommandError>,
 ) -> Result<(), CommandError> {
     let mut outcomes = for_all(streams, async |saved| Ok((&saved.config.name, work(saved).await))).await?;
-    sort::by_key(&mut outcomes, |(name, _)| *name);
+    outcomes.sort_by_key(|(name, _)| *name);
     joined(outcomes.into_iter().map(|(name, outcome)| outcome.map_err(of_stream(name))))
 }
 

@@ -52,7 +52,6 @@ pub mod secret;
 mod service;
 pub mod shell;
 mod slow_line;
-pub mod sort;
 mod stream;
 pub mod survey;
 pub mod switches;

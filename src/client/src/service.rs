@@ -13,7 +13,6 @@ use serde_json::value::RawValue;
 use crate::connection::Connection;
 use crate::error::Error;
 use crate::gather::{Patience, gather};
-use crate::sort;
 
 /// What services are asked for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -188,7 +187,7 @@ pub async fn ping_services(
 pub async fn service_infos(connection: &Connection, services: ServiceSelection<'_>) -> Result<Vec<ServiceInfo>, Error> {
     let answers: Vec<(ServiceInfo, Duration)> = ask(connection, services, ServiceVerb::Info).await?;
     let mut infos: Vec<ServiceInfo> = answers.into_iter().map(|(info, _)| info).collect();
-    sort::by(&mut infos, |a, b| a.identity.cmp(&b.identity));
+    infos.sort_by(|a, b| a.identity.cmp(&b.identity));
     Ok(infos)
 }
 
@@ -199,7 +198,7 @@ pub async fn service_stats(
 ) -> Result<Vec<ServiceStats>, Error> {
     let answers: Vec<(ServiceStats, Duration)> = ask(connection, services, ServiceVerb::Stats).await?;
     let mut stats: Vec<ServiceStats> = answers.into_iter().map(|(stat, _)| stat).collect();
-    sort::by(&mut stats, |a, b| a.identity.cmp(&b.identity));
+    stats.sort_by(|a, b| a.identity.cmp(&b.identity));
     Ok(stats)
 }
 

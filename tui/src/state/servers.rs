@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use client::sort;
 use client::survey::RaftGroup;
 use clock::Moment;
 
@@ -143,7 +142,7 @@ impl ServerBoard {
         };
         let missed = before.into_values().filter(is_missed);
         self.rows.extend(missed.map(|row| ServerRow { rates: None, is_silent: true, ..row }));
-        sort::by(&mut self.rows, columns::comparison("cluster"));
+        self.rows.sort_by(columns::comparison("cluster"));
         self.trends.add(&self.rows, sample.at);
         if let Some(groups) = sample.groups {
             self.apply_groups(groups, sample.at);

@@ -6,9 +6,9 @@
 use std::cmp::Ordering;
 
 use super::escaped_line;
+use super::permutation::Permutation;
 use super::table::{Block, Heading, Table};
 use crate::quantity;
-use crate::sort::Permutation;
 
 /// The columns of a table of `rows`, from left to right. `Order` is the type of the command's `--sort`.
 ///
@@ -226,9 +226,9 @@ mod tests {
     #[test]
     fn sizes_sort_by_their_value_and_equal_rows_keep_their_order() {
         let sorted = |order| {
-            let mut rows = ROWS;
+            let mut rows = Vec::from(ROWS);
             columns(&rows).order(order).apply(&mut rows);
-            rows.map(|row| row.0).join(" ")
+            Vec::from_iter(rows.into_iter().map(|row| row.0)).join(" ")
         };
         assert_eq!(["name", "size", "length"].map(sorted), ["a b c dd", "dd c b a", "c a b dd"]);
     }

@@ -4,6 +4,7 @@
 
 mod columns;
 mod official;
+mod permutation;
 mod table;
 mod yaml;
 

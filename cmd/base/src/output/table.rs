@@ -1,6 +1,5 @@
 //! Forms for people: tables, aligned fields, sentences.
 
-use crate::sort;
 use comfy_table::{
     Attribute, Cell, CellAlignment, ColumnConstraint, ContentArrangement, ContentLineStyle, LineStyle, TableStyle,
     Width,
@@ -223,7 +222,7 @@ fn arrange(columns: &[Span], room: usize) -> Option<Vec<usize>> {
     // Columns that miss little come before those that miss much.
     let mut missing: Vec<(usize, usize)> =
         columns.iter().zip(&widths).map(|(span, width)| span.line.saturating_sub(*width)).zip(0..).collect();
-    sort::ascending(&mut missing);
+    missing.sort_unstable();
     for (missing, index) in missing {
         let given = missing.min(spare);
         spare -= given;

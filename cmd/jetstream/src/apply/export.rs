@@ -4,7 +4,6 @@ use client::{Error, JetStream, Listed};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, View};
-use cmd_base::sort;
 use jetstream_api::{ConsumerInfo, ErrorCode};
 use serde_json::{Map, Value, json};
 
@@ -59,7 +58,7 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
             streams.push(jetstream.stream(name).await?);
         }
     }
-    sort::by(&mut streams, |a, b| a.config.name.cmp(&b.config.name));
+    streams.sort_by(|a, b| a.config.name.cmp(&b.config.name));
     if args.streams.is_empty() && streams.iter().any(|info| !args.selects(&info.config.name)) {
         invocation
             .remark("Buckets and object stores are left out, and 'apply --prune' would delete them; --all has them");

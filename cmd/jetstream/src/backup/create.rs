@@ -8,7 +8,7 @@ use cmd_base::argument;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns, View};
-use cmd_base::{quantity, sort};
+use cmd_base::quantity;
 use cmd_store::backup::{data_file, is_file_name, warn};
 use serde::Serialize;
 use store_inspect::backup::BackupSummary;
@@ -193,7 +193,7 @@ async fn all(
             }
         }
     }
-    sort::by(&mut rows, |a, b| a.stream.cmp(&b.stream));
+    rows.sort_by(|a, b| a.stream.cmp(&b.stream));
     let left_out = streams.missing.len() + streams.offline.len();
     for name in streams.missing.iter().chain(streams.offline.keys()) {
         invocation.remark(&format!("Skipped the stream {name}, which does not respond"));

@@ -5,7 +5,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cmd_base::sort;
 use jetstream_api::switches::dead_letter;
 use jetstream_api::{RetentionPolicy, StreamConfig, StreamSource};
 use subject::overlap::filters_overlap;
@@ -65,7 +64,7 @@ pub(super) fn for_backup(streams: &[InAccount<'_>]) -> Vec<usize> {
     }
     // Dead letters can also come from another account.
     let mut preferred = Vec::from_iter(0..streams.len());
-    sort::by_cached_key(&mut preferred, |index| (takes_dead_letters(*index, "*"), *index));
+    preferred.sort_by_cached_key(|index| (takes_dead_letters(*index, "*"), *index));
     order.sorted(preferred)
 }
 

@@ -10,7 +10,7 @@ use cmd_base::interrupt::interruptible;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns};
 use cmd_base::personality::Personality;
-use cmd_base::{argument, quantity, sort};
+use cmd_base::{argument, quantity};
 use cmd_store::backup::installation::refuse_without_contexts;
 use cmd_store::backup::{DATA_FILE, Expected, entries_of, has_backup};
 use serde::Serialize;
@@ -198,7 +198,7 @@ async fn all(
         });
         failures.extend(restored.err());
     }
-    sort::by(&mut rows, |a, b| a.backup.cmp(&b.backup));
+    rows.sort_by(|a, b| a.backup.cmp(&b.backup));
     invocation.output.show_list(&rows, |rows| blocks(rows, how.dry_run))?;
     CommandError::of_many(failures, rows.len(), "nothing was restored", "backups could not be restored")
 }

@@ -7,7 +7,6 @@ use cmd_base::argument;
 use cmd_base::condition::{self, ExpressionFlag};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::sort;
 use jetstream_api::ConsumerInfo;
 
 use super::report::blocks;
@@ -101,7 +100,7 @@ impl Criteria {
         condition::retain(&mut consumers, |info| {
             Ok((self.is_met(info, now) && self.condition.is_met(info)?) != self.invert)
         })?;
-        sort::by(&mut consumers, |a, b| a.name.cmp(&b.name));
+        consumers.sort_by(|a, b| a.name.cmp(&b.name));
         Ok(consumers)
     }
 

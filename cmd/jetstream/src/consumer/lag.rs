@@ -12,7 +12,6 @@ use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns};
 use cmd_base::quantity;
-use cmd_base::sort;
 use jetstream_api::{ConsumerInfo, RetentionPolicy, StreamInfo};
 use serde::Serialize;
 
@@ -86,7 +85,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         }
         rows.push(lag);
     }
-    sort::by_key(&mut rows, |row| Reverse(row.unprocessed));
+    rows.sort_by_key(|row| Reverse(row.unprocessed));
     Ok(invocation.output.show_list(&rows, blocks)?)
 }
 

@@ -9,7 +9,6 @@ use cmd_base::condition::ExpressionFlag;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns};
-use cmd_base::sort;
 use jetstream_api::{ConsumerConfig, ConsumerInfo};
 
 use super::dead_letter_stream::has_dead_letters;
@@ -38,7 +37,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let listed = args.accounts.consumers(args.stream.as_deref(), invocation).await?;
     remark_unlisted(&listed, "consumer", invocation);
     let mut consumers = listed.items;
-    sort::by_key(&mut consumers, |info| Reverse(info.num_pending));
+    consumers.sort_by_key(|info| Reverse(info.num_pending));
     args.condition.retain(&mut consumers)?;
     let view = |consumers: &[Row<ConsumerInfo>]| {
         let mut blocks = blocks(consumers, args.raw);

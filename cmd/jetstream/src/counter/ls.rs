@@ -4,7 +4,6 @@ use client::{JetStream, ReadMethod, ReadOptions, ReadStart, Scan};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns};
-use cmd_base::sort;
 
 use super::value::{Counter, stream_of};
 use crate::official;
@@ -38,7 +37,7 @@ pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     if counters.is_empty() && names.contains(&args.subject) {
         counters = counters_of(&jetstream, &args.subject, ">").await?;
     }
-    sort::by(&mut counters, |a, b| a.subject.cmp(&b.subject));
+    counters.sort_by(|a, b| a.subject.cmp(&b.subject));
     let view = |counters: &[Counter]| {
         if counters.is_empty() {
             return vec![Block::sentence("No counters")];

@@ -17,7 +17,6 @@ use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity::counted;
 use cmd_base::shell;
-use cmd_base::sort;
 use cmd_base::stored_message::StoredRecord;
 use jetstream_api::headers::MSG_ID;
 use jetstream_api::request::MsgGetRequest;
@@ -68,7 +67,7 @@ impl DeadLetters {
                 Some((seq.parse().ok()?, subject))
             });
             let mut copies: Vec<(u64, String)> = copies.collect();
-            sort::ascending(&mut copies);
+            copies.sort_unstable();
             found.push(Self { target: info.config, domain: info.domain, copies });
         }
         Ok(found)
@@ -169,7 +168,7 @@ impl DeadLetters {
         let own_count = self.copies.len() - skipped.len();
         // As with advisories, the sequences include the duplicates.
         moved.extend(&duplicates);
-        sort::ascending(&mut moved);
+        moved.sort_unstable();
         let report = ChangeReport::new("redrive", guard.is_dry(), sentence)
             .with("stream", origin.name.clone())
             .with("dead_letter_stream", target.clone())

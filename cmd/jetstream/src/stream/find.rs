@@ -7,7 +7,6 @@ use cmd_base::argument;
 use cmd_base::condition::{self, ExpressionFlag};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::sort;
 use jetstream_api::StreamInfo;
 use regex::Regex;
 
@@ -92,7 +91,7 @@ impl Criteria {
     /// Returns the matching streams, by name.
     pub(super) async fn select(&self, jetstream: &client::JetStream) -> Result<Vec<Row<StreamInfo>>, CommandError> {
         let mut streams = jetstream.streams(&self.subject).await?.items;
-        sort::by(&mut streams, |a, b| a.config.name.cmp(&b.config.name));
+        streams.sort_by(|a, b| a.config.name.cmp(&b.config.name));
         self.matching(streams.into_iter().map(Row::from).collect())
     }
 

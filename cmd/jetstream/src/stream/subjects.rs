@@ -7,7 +7,6 @@ use cmd_base::argument;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns};
-use cmd_base::sort;
 use serde::Serialize;
 
 use crate::official;
@@ -55,7 +54,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let row = |(subject, messages)| Row { subject, messages };
     let mut rows: Vec<Row> = info.state.subjects.into_iter().map(row).collect();
     if matches!(args.sort, Order::Messages) {
-        sort::by_key(&mut rows, |row| Reverse(row.messages));
+        rows.sort_by_key(|row| Reverse(row.messages));
     }
     if args.reverse {
         rows.reverse();

@@ -5,7 +5,6 @@ use std::collections::HashMap;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns, OutputFormat, View, is_screen};
-use cmd_base::sort;
 use serde::Serialize;
 
 use super::Incoming;
@@ -102,7 +101,7 @@ impl Report {
             bytes: count.bytes,
         };
         let mut rows: Vec<Row> = self.counts.iter().map(row).collect();
-        sort::by(&mut rows, |a, b| b.messages.cmp(&a.messages).then_with(|| a.subject.cmp(&b.subject)));
+        rows.sort_by(|a, b| b.messages.cmp(&a.messages).then_with(|| a.subject.cmp(&b.subject)));
         rows.truncate(self.top);
         ReportDocument {
             messages: self.counts.values().map(|count| count.messages).sum(),

@@ -8,7 +8,6 @@ use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::plan::Plan;
-use cmd_base::sort;
 use cmd_base::system_account::{no_answer, system_error};
 use cmd_base::{argument, quantity};
 use monitor_api::server_subject::{ServerRequest, kick_request};
@@ -106,7 +105,7 @@ pub(super) fn plan_shares<'a, 's>(
         for (name, held) in servers {
             let mut chosen = held.clone();
             chosen.retain(|row| may_close(row));
-            sort::by_key(&mut chosen, |row| std::cmp::Reverse(idle(row)));
+            chosen.sort_by_key(|row| std::cmp::Reverse(idle(row)));
             chosen.truncate(held.len().saturating_sub(share));
             if !chosen.is_empty() {
                 plan.step(format!(

@@ -10,7 +10,6 @@ use cmd_base::output::{Block, View};
 use cmd_base::plan::{Plan, listed};
 use cmd_base::quantity::counted;
 use cmd_base::question::Question;
-use cmd_base::sort;
 use cmd_base::system_account::server_id;
 use monitor_api::NoOptions;
 use monitor_api::server_subject::reload_request;
@@ -80,7 +79,7 @@ async fn reload_all(guard: Guard, invocation: &mut Invocation) -> Result<(), Com
     }
     // The new configuration may end this connection, so its server comes last.
     let own = connection.client().server_info().server_id;
-    sort::by_key(&mut servers, |server| server.id == own);
+    servers.sort_by_key(|server| server.id == own);
     let mut plan = Plan::default();
     plan.step(format!("reload the configuration files of {}", listed(servers.iter().map(|server| &server.name))));
     if !missing.is_empty() {

@@ -12,7 +12,6 @@ use cmd_base::invocation::Invocation;
 use cmd_base::official;
 use cmd_base::output::{Block, Columns};
 use cmd_base::quantity;
-use cmd_base::sort;
 use monitor_api::NoOptions;
 use monitor_api::server_subject::ServerRequest;
 
@@ -77,7 +76,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         return Err(no_answer());
     }
     warn_of_missing_servers(&source, invocation);
-    sort::by(&mut rows, |a, b| a.server.name.cmp(&b.server.name));
+    rows.sort_by(|a, b| a.server.name.cmp(&b.server.name));
     columns(&rows).order(args.sort).apply(&mut rows);
     if args.reverse {
         rows.reverse();

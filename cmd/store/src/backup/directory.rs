@@ -6,7 +6,6 @@ use std::path::{Path, PathBuf};
 
 use clock::Timestamp;
 use cmd_base::error::CommandError;
-use cmd_base::sort;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use store_inspect::backup::BackupSummary;
@@ -104,7 +103,7 @@ pub fn entries_of(directory: &Path) -> Result<Vec<PathBuf>, CommandError> {
     let is_replaced =
         |path: &Path| path.extension().is_some_and(|it| it == "replaced") && path.with_extension("").exists();
     paths.retain(|path| path.extension().is_none_or(|it| it != "partial") && !is_replaced(path));
-    sort::ascending(&mut paths);
+    paths.sort_unstable();
     Ok(paths)
 }
 

@@ -14,7 +14,6 @@ use std::path::Path;
 use std::sync::Arc;
 
 use clock::Rng;
-use cmd_base::sort;
 use disk::{Disk, RealDisk};
 use jetstream_meta::{ClusterMetadata, MetaFiles, StoredStream};
 use jetstream_replica::{FoundSnapshot, LogKey, LogKeyError};
@@ -139,7 +138,7 @@ impl ClusterStore {
         let without_log = by_snapshot.into_iter();
         groups
             .extend(without_log.map(|(number, stored)| Group::of_files(format!("group-{number}"), stored, Vec::new())));
-        sort::by_cached_key(&mut groups, |group| (!group.is_meta(), group.stream.clone()));
+        groups.sort_by_cached_key(|group| (!group.is_meta(), group.stream.clone()));
         groups
     }
 

@@ -7,7 +7,6 @@ use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns, View};
 use cmd_base::quantity;
-use cmd_base::sort;
 use disk::{Disk, OpenMode, RealDisk};
 use serde::Serialize;
 
@@ -99,7 +98,7 @@ fn measure(args: &Args, path: &std::path::Path) -> disk::Result<Vec<Row>> {
 }
 
 fn row(pattern: &'static str, size: u64, span: Duration, mut spans: Vec<Duration>) -> Row {
-    sort::ascending(&mut spans);
+    spans.sort_unstable();
     let operations = spans.len() as u64;
     let at = |percent: usize| {
         let index = (spans.len() * percent / 100).min(spans.len().saturating_sub(1));

@@ -5,7 +5,6 @@ use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns, View};
 use cmd_base::quantity;
-use cmd_base::sort;
 use data_encoding::BASE64;
 use serde::Serialize;
 use store_format::record::RecordKind;
@@ -241,7 +240,7 @@ fn show(args: &ShowArgs, invocation: &mut Invocation) -> Result<(), CommandError
         payload_bytes: 0,
         live: false,
     }));
-    sort::by_key(&mut rows, |row| row.offset);
+    rows.sort_by_key(|row| row.offset);
     Ok(invocation.output.show_list(&rows, |rows| {
         let table = Columns::of(rows)
             .number("Offset", |row| row.offset)

@@ -7,7 +7,7 @@ use clock::{Clock, Timestamp};
 use cmd_base::document::read_text;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::{quantity, sort};
+use cmd_base::quantity;
 use disk::RealDisk;
 use store_inspect::InspectError;
 use store_inspect::finding::Finding;
@@ -224,7 +224,7 @@ fn not_a_store(dir: PathBuf, error: InspectError) -> CommandError {
     let entries = std::fs::read_dir(&dir).into_iter().flatten().flatten().map(|entry| entry.path());
     let mut stores: Vec<String> =
         entries.filter(|path| path.join("jetstream").is_dir()).map(|path| path.display().to_string()).collect();
-    sort::ascending(&mut stores);
+    stores.sort_unstable();
     let made = CommandError::new(CommandErrorKind::NotFound, error);
     if stores.is_empty() {
         return made.hint("give the server's store_dir, or the jetstream directory in it");

@@ -26,7 +26,6 @@ use crate::connection::Connection;
 use crate::error::Error;
 use crate::jetstream::JetStream;
 use crate::quantity::{counted, listed};
-use crate::sort;
 use crate::survey::{LedConsumer, LedStream, Survey};
 use crate::system::{ServerAnswer, answer, payload};
 
@@ -122,7 +121,7 @@ impl RollCall {
         if servers.is_empty() {
             connection.denied(&subject)?;
         }
-        sort::by(&mut servers, |a, b| a.info.name.cmp(&b.info.name));
+        servers.sort_by(|a, b| a.info.name.cmp(&b.info.name));
         Ok(Self { servers })
     }
 
@@ -418,7 +417,7 @@ pub async fn observe_account(jetstream: &JetStream) -> Result<Observation, Error
                 Err(error) => failures.push(format!("the consumers of {name}: {error}")),
             }
         }
-        sort::by(&mut consumers, |a, b| a.info.name.cmp(&b.info.name));
+        consumers.sort_by(|a, b| a.info.name.cmp(&b.info.name));
         let leader = info.cluster.as_ref().map(|cluster| cluster.leader.clone());
         streams.push(LedStream {
             is_led: leader.as_ref().is_none_or(|leader| !leader.is_empty()),

@@ -44,7 +44,6 @@ pub use self::leaks::{largest_subscriber, subjects_options, subscribers_options}
 pub use self::observation::{Observation, Scope, ServerReports};
 pub use self::stopping::{Obstacle, ObstacleKind, obstacles_to_stopping};
 pub use self::storage::{AccountStorage, ServerStorage, Storage, StreamStorage, growth_text};
-use crate::sort;
 
 /// What was checked, and what was found.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -75,7 +74,7 @@ impl Diagnosis {
             let summary = "not checked: the other servers of the cluster".to_owned();
             let finding = Finding::new(Severity::Warning, Rule::Unread, summary);
             self.findings.push(finding.advise("Log in as a user of the system account, without --http."));
-            sort::by_key(&mut self.findings, |finding| (finding.severity, finding.rule));
+            self.findings.sort_by_key(|finding| (finding.severity, finding.rule));
         }
     }
 
@@ -104,7 +103,7 @@ pub fn diagnose(now: &Observation, earlier: Option<&Observation>) -> Diagnosis {
             finding.about.account.clone_from(&now.own_account);
         }
     }
-    sort::by_key(&mut findings, |finding| (finding.severity, finding.rule));
+    findings.sort_by_key(|finding| (finding.severity, finding.rule));
     let leaders = now.metas.iter().map(|meta| meta.leader.clone());
     Diagnosis {
         servers: now.servers.iter().map(|server| server.info.name.clone()).collect(),

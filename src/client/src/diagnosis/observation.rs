@@ -12,7 +12,6 @@ use monitor_api::{
 use super::limits::AccountUsage;
 use crate::quantity::counted;
 use crate::shell::Command;
-use crate::sort;
 use crate::survey::{LedStream, MetaGroup, PlacedStream, Survey, account_name, led_streams, place, typed};
 use crate::system::ServerAnswer;
 
@@ -95,7 +94,7 @@ pub struct Observation {
 impl Observation {
     /// Joins the reports of servers.
     pub fn new(scope: Scope, mut servers: Vec<ServerReports>, accounts: Vec<AccountInfo>) -> Self {
-        sort::by(&mut servers, |a, b| a.info.name.cmp(&b.info.name));
+        servers.sort_by(|a, b| a.info.name.cmp(&b.info.name));
         let mut answers = Vec::new();
         let mut unsurveyed = BTreeSet::new();
         let mut apart = BTreeMap::new();
@@ -150,7 +149,7 @@ impl Observation {
 
     /// Takes the streams of one account, and what could not be read of it.
     pub(super) fn of_account(mut streams: Vec<LedStream>, unread: Vec<String>) -> Self {
-        sort::by(&mut streams, |a, b| a.info.config.name.cmp(&b.info.config.name));
+        streams.sort_by(|a, b| a.info.config.name.cmp(&b.info.config.name));
         Self { scope: Scope::OneAccount, streams, unread, ..Self::default() }
     }
 

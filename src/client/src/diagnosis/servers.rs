@@ -12,7 +12,6 @@ use super::{Finding, Observation, Rule, Scope, ServerReports, Severity};
 use crate::health::{LIMIT_PERCENT, has_failed, is_near_limit};
 use crate::quantity::{listed, one_line, span};
 use crate::shell::Command;
-use crate::sort;
 use crate::survey::PlacedStream;
 
 /// A round trip that takes this much longer than the shortest one was delayed by its server.
@@ -185,7 +184,7 @@ fn clocks(now: &Observation, found: &mut Vec<Finding>) {
     if offsets.len().is_multiple_of(2) {
         offsets.push(0..=0);
     }
-    sort::by_key(&mut offsets, |offset| *offset.end());
+    offsets.sort_by_key(|offset| *offset.end());
     let Some(usual) = offsets.get(offsets.len() / 2) else { return };
     for server in &now.servers {
         let Some(own) = &server.clock_offset else { continue };

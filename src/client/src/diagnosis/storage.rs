@@ -10,7 +10,6 @@ use super::{Finding, Observation, Rule, Severity};
 use crate::health::{is_near_limit, percent};
 use crate::quantity::{bytes, count, span};
 use crate::shell::Command;
-use crate::sort;
 use crate::survey::{Survey, account_name, number, place};
 
 const MIB: u64 = 1 << 20;
@@ -137,8 +136,8 @@ impl Storage {
         }
         let mut accounts: Vec<AccountStorage> = accounts.into_values().collect();
         let mut streams: Vec<StreamStorage> = streams.into_values().collect();
-        sort::by_key(&mut accounts, |it| std::cmp::Reverse(it.file_bytes.saturating_add(it.memory_bytes)));
-        sort::by_key(&mut streams, |it| std::cmp::Reverse(it.bytes));
+        accounts.sort_by_key(|it| std::cmp::Reverse(it.file_bytes.saturating_add(it.memory_bytes)));
+        streams.sort_by_key(|it| std::cmp::Reverse(it.bytes));
         Self { servers, accounts, streams }
     }
 }
@@ -210,7 +209,7 @@ impl ServerStorage {
             .filter(|replica| replica.detail.condition.is_empty())
             .filter_map(|replica| Some((replica, replica.rate.filter(|rate| *rate > 0.0)?)));
         let mut growing: Vec<(f64, f64)> = rates.map(|(replica, rate)| (replica.headroom(rate) / rate, rate)).collect();
-        sort::by(&mut growing, |a, b| a.0.total_cmp(&b.0));
+        growing.sort_by(|a, b| a.0.total_cmp(&b.0));
         let Some(mut room) = storage.room().map(float) else { return storage };
         let mut total: f64 = growing.iter().map(|(_, rate)| rate).sum();
         for (end, rate) in growing {
@@ -258,7 +257,7 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
             let rate = |stream: &StreamStorage| stream.bytes_per_second.filter(|rate| *rate >= 1.0);
             // What will be largest soon comes first.
             let size = |it: &StreamStorage| float(it.bytes) + rate(it).unwrap_or(0.0) * SOON.as_secs_f64();
-            sort::by(&mut streams, |a, b| size(b).total_cmp(&size(a)));
+            streams.sort_by(|a, b| size(b).total_cmp(&size(a)));
             let fact = |it: &StreamStorage| {
                 let growth = rate(it).map(|rate| format!(", {}", growth_text(rate))).unwrap_or_default();
                 format!("stream {} > {}: {}{growth}", it.account, it.stream, bytes(it.bytes))
@@ -312,7 +311,7 @@ fn reservations(now: &Observation, storage: &Storage, found: &mut Vec<Finding>) 
             let streams =
                 storage.streams.iter().filter(|it| it.is_in_memory == is_in_memory && it.servers.contains(name));
             let mut streams: Vec<_> = streams.filter_map(|it| Some((it.bytes_max?, it))).collect();
-            sort::by_key(&mut streams, |(max, it)| std::cmp::Reverse(max.saturating_sub(it.bytes)));
+            streams.sort_by_key(|(max, it)| std::cmp::Reverse(max.saturating_sub(it.bytes)));
             let facts = streams.iter().take(EXAMPLES_MAX).map(|(max, it)| {
                 format!("stream {} > {} reserves {}, and uses {}", it.account, it.stream, bytes(*max), bytes(it.bytes))
             });

@@ -15,7 +15,6 @@ use protocol::ClosedReason;
 use super::{Finding, Observation, Rule, ServerReports, Severity};
 use crate::quantity::{counted, listed, one_line, span};
 use crate::shell::Command;
-use crate::sort;
 
 /// The time after the start of a server in which its streams and clients come back.
 const RECOVERY: Duration = Duration::from_secs(10);
@@ -101,7 +100,7 @@ fn judge(now: &Observation, report: &SymptomReport, accounts: &BTreeMap<&str, Jo
             affected.push((*severity, *account, joined, latest));
         }
     }
-    sort::by_key(&mut affected, |(severity, _, joined, _)| (*severity, std::cmp::Reverse(joined.recent.count)));
+    affected.sort_by_key(|(severity, _, joined, _)| (*severity, std::cmp::Reverse(joined.recent.count)));
     let (severity, first_account, ..) = *affected.first()?;
     let only_account = if affected.len() == 1 { now.account_name(first_account) } else { "" };
     let servers = affected.iter().flat_map(|(_, _, joined, _)| joined.servers.iter().copied());

@@ -24,7 +24,6 @@ use crate::error::{Error, ObjectFault};
 use crate::jetstream::JetStream;
 use crate::key_value::bucket_name;
 use crate::reading::{ReadMessage, ReadMethod, ReadOptions, ReadStart, Scan, StreamReader, same_stream};
-use crate::sort;
 
 /// How many links are followed from one to the next.
 const LINKS_MAX: usize = 8;
@@ -260,7 +259,7 @@ impl ObjectStore {
         }
         watch.close().await;
         objects.retain(|info| !info.deleted);
-        sort::by(&mut objects, |a, b| a.name.cmp(&b.name));
+        objects.sort_by(|a, b| a.name.cmp(&b.name));
         Ok(objects)
     }
 }

@@ -26,7 +26,6 @@ pub(crate) use self::placed_stream::number;
 pub use self::placed_stream::{PlacedStream, ReplicaContent, StreamReplica};
 pub use self::raft_group::{RaftGroup, RaftMember};
 use crate::error::Error;
-use crate::sort;
 use crate::system::{ServerAnswer, ServerSelection, ServerSource};
 
 /// The maximum number of accounts in a server's report.
@@ -137,7 +136,7 @@ impl Survey {
         let responses = answers.len();
         let report = |answer: ServerAnswer<Jsz>| Some((answer.server, answer.report.ok().filter(|jsz| !jsz.disabled)?));
         let mut servers: Vec<_> = answers.into_iter().filter_map(report).collect();
-        sort::by(&mut servers, |a, b| a.0.name.cmp(&b.0.name));
+        servers.sort_by(|a, b| a.0.name.cmp(&b.0.name));
         Self { servers, responses }
     }
 

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use crate::sort;
 use monitor_api::{META_GROUP, RaftGroupInfo, Raftz, ServerInfo};
 use serde::Serialize;
 
@@ -106,7 +105,7 @@ impl Survey {
             }
         };
         let mut groups: Vec<RaftGroup> = found.into_iter().map(group).collect();
-        sort::by_cached_key(&mut groups, |it| {
+        groups.sort_by_cached_key(|it| {
             (!it.is_meta(), it.domain.clone(), it.account.clone(), it.stream.clone(), it.consumer.clone())
         });
         groups
@@ -162,7 +161,7 @@ impl RaftGroup {
             }
         };
         let mut members: Vec<RaftMember> = names.into_iter().map(member).collect();
-        sort::by(&mut members, |a, b| a.server.cmp(&b.server));
+        members.sort_by(|a, b| a.server.cmp(&b.server));
         let leader = members.iter().find(|member| member.state == PeerState::Leader);
         Self {
             leader: leader.map(|member| member.server.clone()).unwrap_or_default(),

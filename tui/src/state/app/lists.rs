@@ -1,6 +1,5 @@
 //! The lists of the screens: what passes their filters, in which order, and which row is selected.
 
-use client::sort;
 use client::survey::RaftGroup;
 
 use super::{App, Overlay, Screen};
@@ -93,7 +92,7 @@ impl App {
         let arrangement = self.lists.arrangement(screen);
         let mut rows = columns::filtered(self, rows, &arrangement.filter);
         let compare = columns::comparison::<R>(self.order_of(screen));
-        sort::by(&mut rows, |a, b| compare(a, b));
+        rows.sort_by(|a, b| compare(a, b));
         if arrangement.is_reversed {
             rows.reverse();
         }

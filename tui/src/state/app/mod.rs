@@ -6,7 +6,6 @@ mod targets;
 use std::collections::HashMap;
 use std::time::Duration;
 
-use client::sort;
 use clock::{Moment, Timestamp};
 
 use crate::columns;
@@ -267,8 +266,8 @@ impl App {
         let stream_order = self.order_of(Screen::Streams);
         let consumer_order = self.order_of(Screen::Consumers);
         if let Some(assets) = &mut self.live.assets {
-            sort::by(&mut assets.streams, columns::comparison(stream_order));
-            sort::by(&mut assets.consumers, columns::comparison(consumer_order));
+            assets.streams.sort_by(columns::comparison(stream_order));
+            assets.consumers.sort_by(columns::comparison(consumer_order));
         }
         self.want_hosts();
     }

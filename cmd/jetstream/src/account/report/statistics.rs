@@ -4,7 +4,6 @@ use client::{ServerAnswer, ask_about_accounts};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns};
-use cmd_base::sort;
 use monitor_api::Accstatz;
 use serde::Serialize;
 
@@ -55,7 +54,7 @@ pub(super) async fn run(Args {}: &Args, invocation: &mut Invocation) -> Result<(
             });
         }
     }
-    sort::by(&mut rows, |a, b| (&a.cluster, &a.server).cmp(&(&b.cluster, &b.server)));
+    rows.sort_by(|a, b| (&a.cluster, &a.server).cmp(&(&b.cluster, &b.server)));
     Ok(invocation.output.show_list(&rows, blocks)?)
 }
 

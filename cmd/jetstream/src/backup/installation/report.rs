@@ -5,7 +5,6 @@ use cmd_base::findings::wrapped;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns, View, escaped};
 use cmd_base::quantity::counted;
-use cmd_base::sort;
 use serde::Serialize;
 
 /// The result of a stream whose backup, restore or comparison has ended with an error.
@@ -37,7 +36,7 @@ pub(super) struct Row {
 impl Report {
     /// Prints the report, and fails unless it is complete and has no failure or difference.
     pub(super) fn finish(mut self, invocation: &mut Invocation) -> Result<(), CommandError> {
-        sort::by(&mut self.streams, |a, b| (&a.account, &a.stream).cmp(&(&b.account, &b.stream)));
+        self.streams.sort_by(|a, b| (&a.account, &a.stream).cmp(&(&b.account, &b.stream)));
         invocation.output.show(&self)?;
         let with = |result| self.streams.iter().filter(|row| row.result == result).count();
         let failed = with(FAILED);

@@ -7,7 +7,6 @@ use cmd_base::invocation::Invocation;
 use cmd_base::lookup::Lookup;
 use cmd_base::official;
 use cmd_base::output::{Block, Columns};
-use cmd_base::sort;
 use cmd_base::system_account::system_error;
 use monitor_api::server_subject::{ACCOUNT_PING_STATZ, ServerRequest};
 use monitor_api::{AccstatzOptions, ConnzOptions, NoOptions, OrderedJson};
@@ -126,7 +125,7 @@ async fn by_connections(args: &Args, source: &ServerSource, invocation: &mut Inv
         })?;
         return Ok(invocation.output.show_official(&account)?);
     }
-    sort::by_key(&mut accounts, |account| match args.sort {
+    accounts.sort_by_key(|account| match args.sort {
         Order::Subs => account.subscriptions,
         Order::Conns => account.connections,
         Order::InMsgs => account.in_msgs,

@@ -5,7 +5,6 @@ use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns};
 use cmd_base::quantity;
-use cmd_base::sort;
 use cmd_base::system_account::system_error;
 use monitor_api::server_subject::ServerRequest;
 use monitor_api::{ConnectionInfo, GatewayzOptions};
@@ -37,7 +36,7 @@ pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Inv
     let servers = args.common.selection();
     let answers = source.ask(ServerRequest::Gatewayz, &options, &servers, None).await;
     let mut rows = gateway_rows(answers.map_err(system_error)?);
-    sort::by(&mut rows, |a, b| (&a.at.cluster, &a.at.server, &a.name).cmp(&(&b.at.cluster, &b.at.server, &b.name)));
+    rows.sort_by(|a, b| (&a.at.cluster, &a.at.server, &a.name).cmp(&(&b.at.cluster, &b.at.server, &b.name)));
     columns(&rows).order(&args.sort).apply(&mut rows);
     args.common.arrange(&mut rows, usize::MAX);
     Ok(invocation.output.show_list(&rows, view)?)

@@ -4,7 +4,6 @@ use client::{HealthRow, ServerSource, health_rows};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns};
-use cmd_base::sort;
 use cmd_base::system_account::{no_answer, system_error};
 use monitor_api::HealthzOptions;
 use monitor_api::server_subject::ServerRequest;
@@ -49,7 +48,7 @@ pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Inv
     if rows.is_empty() {
         return Err(no_answer());
     }
-    sort::by(&mut rows, |a, b| (a.is_ok(), &a.at.cluster, &a.at.server).cmp(&(b.is_ok(), &b.at.cluster, &b.at.server)));
+    rows.sort_by(|a, b| (a.is_ok(), &a.at.cluster, &a.at.server).cmp(&(b.is_ok(), &b.at.cluster, &b.at.server)));
     args.common.arrange(&mut rows, usize::MAX);
     invocation.output.show_list(&rows, view)?;
     match rows.iter().filter(|row| !row.is_ok()).count() {

@@ -5,7 +5,6 @@ use client::{JetStreamRow, RowServer, ServerSelection, ServerSource, jetstream_r
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns};
-use cmd_base::sort;
 use cmd_base::system_account::system_error;
 use monitor_api::JszOptions;
 use monitor_api::server_subject::ServerRequest;
@@ -62,9 +61,9 @@ pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Inv
             }),
         }
     }
-    sort::by(&mut rows, |a, b| (&a.at.cluster, &a.at.server).cmp(&(&b.at.cluster, &b.at.server)));
+    rows.sort_by(|a, b| (&a.at.cluster, &a.at.server).cmp(&(&b.at.cluster, &b.at.server)));
     columns(&rows, args.leaders).order(&args.sort).apply(&mut rows);
-    sort::by_key(&mut rows, is_down);
+    rows.sort_by_key(is_down);
     args.common.arrange(&mut rows, usize::MAX);
     Ok(invocation.output.show_list(&rows, |rows| view(rows, &groups, args.leaders))?)
 }

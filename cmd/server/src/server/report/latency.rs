@@ -9,7 +9,6 @@ use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns, View};
 use cmd_base::quantity::{listed, span};
-use cmd_base::sort;
 use cmd_base::system_account::{no_answer, system_error};
 use jetstream_api::Nanos;
 use monitor_api::server_subject::ServerRequest;
@@ -84,7 +83,7 @@ pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Inv
     } else if !silent.is_empty() {
         invocation.remark(&format!("No latencies are reported by {}", listed(silent)));
     }
-    sort::by_key(&mut latencies, |row| row.kind);
+    latencies.sort_by_key(|row| row.kind);
     args.common.arrange(&mut latencies, usize::MAX);
     let reports = || survey.servers().iter().map(|(_, jsz)| jsz);
     let peers = reports().flat_map(|jsz| &jsz.meta_cluster).flat_map(|meta| &meta.replicas);

@@ -4,7 +4,6 @@ use client::{LeafRow, ServerSource, leaf_rows};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns};
-use cmd_base::sort;
 use cmd_base::system_account::system_error;
 use monitor_api::LeafzOptions;
 use monitor_api::server_subject::ServerRequest;
@@ -32,7 +31,7 @@ pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Inv
     let servers = args.common.selection();
     let answers = source.ask(ServerRequest::Leafz, &options, &servers, None).await;
     let mut rows = leaf_rows(answers.map_err(system_error)?);
-    sort::by(&mut rows, |a, b| (&a.at.server, &a.leaf.identity.name).cmp(&(&b.at.server, &b.leaf.identity.name)));
+    rows.sort_by(|a, b| (&a.at.server, &a.leaf.identity.name).cmp(&(&b.at.server, &b.leaf.identity.name)));
     columns(&rows).order(&args.sort).apply(&mut rows);
     args.common.arrange(&mut rows, usize::MAX);
     Ok(invocation.output.show_list(&rows, view)?)

@@ -4,7 +4,6 @@ use client::{RouteRow, ServerSource, route_rows};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns};
-use cmd_base::sort;
 use cmd_base::system_account::system_error;
 use monitor_api::RoutezOptions;
 use monitor_api::server_subject::ServerRequest;
@@ -31,7 +30,7 @@ pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Inv
     let key = |row: &RouteRow| {
         (row.at.cluster.clone(), row.at.server.clone(), row.route.identity.remote_name.clone(), row.route.identity.rid)
     };
-    sort::by_cached_key(&mut rows, key);
+    rows.sort_by_cached_key(key);
     columns(&rows).order(&args.sort).apply(&mut rows);
     args.common.arrange(&mut rows, usize::MAX);
     Ok(invocation.output.show_list(&rows, view)?)

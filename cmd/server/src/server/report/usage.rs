@@ -7,7 +7,6 @@ use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns};
 use cmd_base::quantity;
-use cmd_base::sort;
 use cmd_base::system_account::{no_answer, system_error};
 use monitor_api::NoOptions;
 use monitor_api::server_subject::ServerRequest;
@@ -58,7 +57,7 @@ pub(super) async fn run(
     if rows.is_empty() {
         return Err(no_answer());
     }
-    sort::by(&mut rows, |a, b| resource.value(b).total_cmp(&resource.value(a)));
+    rows.sort_by(|a, b| resource.value(b).total_cmp(&resource.value(a)));
     args.common.arrange(&mut rows, usize::MAX);
     let by_name =
         || -> BTreeMap<&str, Value> { rows.iter().map(|row| (row.server.as_str(), resource.number(row))).collect() };

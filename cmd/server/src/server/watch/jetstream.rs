@@ -7,7 +7,6 @@ use clap::ValueEnum;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns};
-use cmd_base::sort;
 use monitor_api::server_subject::{SERVER_PING, statsz_event};
 use monitor_api::{JetStreamStats, StatszMessage};
 use serde::Serialize;
@@ -97,7 +96,7 @@ impl Watched for JetStreams {
 
     fn view(&self) -> Vec<Block> {
         let mut rows: Vec<&Row> = self.known.present(Instant::now()).collect();
-        sort::by(&mut rows, |a, b| a.server.cmp(&b.server));
+        rows.sort_by(|a, b| a.server.cmp(&b.server));
         columns(&rows).order(self.args.sort).apply(&mut rows);
         let (shown, title) = self.args.common.top(&rows, "servers with JetStream");
         vec![columns(shown).titled(title)]

@@ -8,7 +8,6 @@ use clap::builder::PossibleValue;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns};
-use cmd_base::sort;
 use monitor_api::StatszMessage;
 use monitor_api::server_subject::{SERVER_PING, statsz_event};
 
@@ -99,7 +98,7 @@ impl Watched for Servers {
 
     fn view(&self) -> Vec<Block> {
         let mut rows: Vec<&StatszMessage> = self.known.present(Instant::now()).collect();
-        sort::by(&mut rows, |a, b| a.server.name.cmp(&b.server.name));
+        rows.sort_by(|a, b| a.server.name.cmp(&b.server.name));
         columns(&rows).order(self.args.sort).apply(&mut rows);
         let (shown, title) = self.args.common.top(&rows, "servers");
         vec![columns(shown).titled(title)]
