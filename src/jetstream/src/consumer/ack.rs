@@ -11,7 +11,6 @@ use super::Consumer;
 use super::advisory::{Advisories, Attempt};
 use super::dying::Cause;
 use super::key_order::End;
-use super::settings::CHECK_DELAY;
 use super::stored_state::{deliveries, forget};
 use super::upstream::{Departure, Upstream};
 use crate::environment::StreamContext;
@@ -296,8 +295,7 @@ impl Consumer {
         self.redelivery.remove(stream_seq);
         let at = self.clock.to_wall(now) - self.settings.wait_after(redelivered) + delay;
         self.record_delivery_time(stream_seq, pending.consumer_seq, at);
-        self.history.record_delay(stream_seq, now + delay, self.store.state());
-        self.redelivery.check_by(now + delay + CHECK_DELAY);
+        self.redelivery.delay(stream_seq, now + delay, self.store.state());
     }
 
     /// Gives a client that is at work the whole time again.

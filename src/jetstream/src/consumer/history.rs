@@ -1,7 +1,5 @@
-//! [`History`]: what has happened to a consumer and its messages, for `doctor`. Deliveries depend only on its
-//! delays, and only when the clock is set.
+//! [`History`]: what has happened to a consumer and its messages, for `doctor`. No delivery depends on it.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use clock::{Moment, Timestamp};
@@ -11,6 +9,7 @@ use store::ConsumerStore;
 use store_format::consumer::ConsumerState;
 
 use super::consumer_clock::ConsumerClock;
+use super::redelivery::Redelivery;
 use super::settings::Settings;
 use super::stored_state::deliveries;
 
@@ -24,8 +23,6 @@ const FIRST_PAUSE_SECONDS_MAX: u32 = 120;
 const INHERITED_BACKLOG_TIME: Duration = Duration::from_secs(300);
 /// The unacknowledged messages that a report examines. One that always fails soon becomes the oldest.
 const EXAMINED_MAX: usize = 256;
-/// Delays that have ended are removed when there are this many more than twice the pending messages.
-const DELAYS_KEPT: usize = 64;
 
 /// The recent past of a consumer.
 #[derive(Debug, Default)]
@@ -44,8 +41,6 @@ pub(super) struct History {
 #[derive(Debug, Default)]
 struct Events {
     counted: ConsumerHistory,
-    /// When the delays of NAKs end, by stream sequence.
-    delays: BTreeMap<u64, Moment>,
     /// The next delivery when a message was too large for a whole pull request.
     too_large_after: Option<u64>,
     /// A sequence that is next, with the time of the first message for the consumer from there on.
@@ -98,12 +93,8 @@ impl History {
         known.map(|(_, time)| time)
     }
 
-    /// Notes that the wait for a message is over: either a timeout, or the delay of a NAK.
-    pub(super) fn record_overdue(&mut self, seq: u64, now: Timestamp) {
-        let events = self.events.get_or_insert_default();
-        if events.delays.remove(&seq).is_none() {
-            events.counted.timeouts.add(now);
-        }
+    pub(super) fn record_timeout(&mut self, now: Timestamp) {
+        self.counted().timeouts.add(now);
     }
 
     /// Notes a message that has left the stream before a consumer that was `created` then could deliver it.
@@ -124,20 +115,6 @@ impl History {
 
     pub(super) fn record_dead_letter(&mut self, now: Timestamp) {
         self.counted().dead_letters.add(now);
-    }
-
-    /// Notes a NAK whose delay ends at `due`.
-    pub(super) fn record_delay(&mut self, seq: u64, due: Moment, state: &ConsumerState) {
-        let delays = &mut self.events.get_or_insert_default().delays;
-        delays.insert(seq, due);
-        if delays.len() > 2 * state.pending.len() + DELAYS_KEPT {
-            delays.retain(|seq, _| state.pending.contains_key(seq));
-        }
-    }
-
-    /// Whether a NAK has delayed a message since the consumer was opened.
-    pub(super) fn is_delayed(&self, seq: u64) -> bool {
-        self.events.as_ref().is_some_and(|events| events.delays.contains_key(&seq))
     }
 
     /// Notes whether an acknowledgement is late. Due before it takes effect.
@@ -182,6 +159,7 @@ impl History {
         &self,
         state: &ConsumerState,
         has_backlog: bool,
+        redelivery: &Redelivery,
         settings: &Settings,
         clock: &ConsumerClock,
         now: Moment,
@@ -208,7 +186,7 @@ impl History {
             // A long delay moves the time of the delivery into the future, which a new leader sees too.
             let delivered = clock.to_moment(pending.delivered_at);
             let wait = || settings.wait_after(deliveries(state, *seq) - 1);
-            let noted = events.as_ref().and_then(|events| events.delays.get(seq).copied());
+            let noted = redelivery.delay_end(*seq);
             let Some(due) = noted.or_else(|| (delivered > now).then(|| delivered + wait())) else { continue };
             let left = due.since(now).into();
             history.delayed_for = if history.delayed == 0 { left } else { history.delayed_for.min(left) };

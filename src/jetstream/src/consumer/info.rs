@@ -96,7 +96,7 @@ impl Consumer {
         let now = self.read_time(context);
         let has_backlog = self.num_pending() > 0;
         let state = self.store.state();
-        let mut history = self.history.report(state, has_backlog, &self.settings, &self.clock, now);
+        let mut history = self.history.report(state, has_backlog, &self.redelivery, &self.settings, &self.clock, now);
         if has_backlog && state.pending.is_empty() && !self.push.is_active() {
             let next_seq = state.delivered.stream_seq.max(self.skipped_to()).saturating_add(1);
             // One step bounds the work. The store reports a failed read.

@@ -204,7 +204,7 @@ impl Consumer {
     /// so that they are right after a restart.
     fn read_time(&mut self, context: &StreamContext<'_>) -> Moment {
         if let Some(nanos) = self.clock.follow_wall_clock(context.now) {
-            let is_delayed = |seq| self.history.is_delayed(seq);
+            let is_delayed = |seq| self.redelivery.delay_end(seq).is_some();
             let shifted = stored_state::shift_times(&mut *self.store, nanos, context.now.wall, is_delayed);
             self.note(shifted);
             if nanos > 0 && !self.store.state().pending.is_empty() {

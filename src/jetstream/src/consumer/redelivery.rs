@@ -1,6 +1,6 @@
 //! [`Redelivery`]: which messages were not acknowledged in time, or refused.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use clock::Moment;
@@ -21,10 +21,14 @@ pub(super) struct Redelivery {
     queued: BTreeSet<u64>,
     /// When the next acknowledgement may be overdue.
     check_at: Option<Moment>,
+    /// When the delays of NAKs end, by stream sequence.
+    delays: BTreeMap<u64, Moment>,
 }
 
 /// The order may have room for so many entries that it does not need.
 const ORDER_KEPT: usize = 64;
+/// Delays that have ended are removed when there are this many more than twice the pending messages.
+const DELAYS_KEPT: usize = 64;
 
 impl Redelivery {
     /// Queues a message; whether it was not queued yet.
@@ -98,6 +102,25 @@ impl Redelivery {
 
     pub(super) fn deadline(&self) -> Option<Moment> {
         self.check_at
+    }
+
+    /// Notes a NAK whose delay ends at `due`.
+    pub(super) fn delay(&mut self, seq: u64, due: Moment, state: &ConsumerState) {
+        self.delays.insert(seq, due);
+        if self.delays.len() > 2 * state.pending.len() + DELAYS_KEPT {
+            self.delays.retain(|seq, _| state.pending.contains_key(seq));
+        }
+        self.check_by(due + CHECK_DELAY);
+    }
+
+    /// Returns the end of a message's delay, if its NAK came since the consumer was opened.
+    pub(super) fn delay_end(&self, seq: u64) -> Option<Moment> {
+        self.delays.get(&seq).copied()
+    }
+
+    /// Returns whether an overdue message has waited for the delay of a NAK, and not for its acknowledgement.
+    pub(super) fn take_delay(&mut self, seq: u64) -> bool {
+        self.delays.remove(&seq).is_some()
     }
 
     /// Notes a delivery whose acknowledgement may take `wait`; zero is for ever.

@@ -65,7 +65,9 @@ impl Consumer {
     /// Queues every message whose acknowledgement is overdue, the oldest first.
     pub(super) fn check_overdue(&mut self, now: Moment, upstream: &mut Upstream<'_>, context: &mut StreamContext<'_>) {
         for seq in self.redelivery.take_overdue(self.store.state(), &self.settings, &self.clock, now) {
-            self.history.record_overdue(seq, context.now.wall);
+            if !self.redelivery.take_delay(seq) {
+                self.history.record_timeout(context.now.wall);
+            }
             if !self.give_up_if_exceeded(seq, upstream, context) {
                 self.redelivery.push(seq);
             }
