@@ -217,6 +217,11 @@ mod repeated {
     }
 
     #[test]
+    fn an_hour_in_use_loses_nothing_and_levels_off() {
+        succeed(&mut script("hour_in_use.py"));
+    }
+
+    #[test]
     fn requests_wait_for_the_recorded_syncs() {
         succeed(&mut script("syncs_in_series.py"));
     }

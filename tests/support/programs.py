@@ -9,6 +9,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 OURS, GO = "nats-rs", "nats-server"
+LAST_RELEASE = "c8804cb2"
 DEFAULTS = {"NATS_SERVER": ROOT / "tests/.venv/bin/nats-server", "NODE": "node", "NPM": "npm"}
 
 
@@ -21,9 +22,11 @@ def program(variable: str) -> str:
 
 
 def server_command(side: str) -> list[str]:
-    """Returns the command of `OURS`, of `GO`, or of an older release of nats-server such as `2.12.8`."""
+    """Returns the command of `OURS`, `LAST_RELEASE` or `GO`, or of an older release of nats-server such as `2.12.8`."""
     if side == OURS:
         return [program("NATS_RS_BIN"), "serve"]
+    if side == LAST_RELEASE:
+        return [os.path.join(os.environ["NATS_RS_RELEASES"], side, "nats-rs"), "serve"]
     if side == GO:
         return [program("NATS_SERVER")]
     releases = os.environ.get("NATS_SERVER_RELEASES") or ROOT / "tests/.venv/releases"
