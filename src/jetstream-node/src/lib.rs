@@ -59,7 +59,7 @@ pub use response::{
 };
 pub use route::{ClusterView, Responder, Routing, Stage, visible};
 pub use runner::{Progress, RunnerInput, StreamRunner, not_leading};
-pub use standalone::{MaintenanceJob, MaintenanceStep};
+pub use standalone::{MaintenanceJob, MaintenanceStep, Past};
 pub use storage::{EndKind, Ending, OfflineStream, Storage};
 pub use undeletion::{is_config_of, keep_identity, latest_replicas};
 pub use waiters::{Answer, Waiter};

@@ -54,9 +54,6 @@ const FULL_PAUSE: Duration = Duration::from_secs(1);
 /// After so long without a change, a stream frees its caches. The allocator returns them to the system 10 s later.
 const REST_DELAY_MAX: Duration = Duration::from_secs(35);
 
-/// A stream that starts empty within this time after its creation, and in the process that was chosen for it, is new.
-const FIRST_START_MAX: Duration = Duration::from_secs(5);
-
 pub(crate) struct Standalone {
     pub(crate) stream: Box<Stream>,
     /// Consumers that have files and cannot run, each with the reason.
@@ -67,6 +64,7 @@ pub(crate) struct Standalone {
     is_started: bool,
     /// Which consumers it creates again at its start.
     pub(crate) lost: LostConsumers,
+    pub(crate) past: Past,
     syncs: Syncs,
     /// A version of the configuration that is reported when its position is durable.
     unreported: Option<Box<(Position, StreamId, u64)>>,
@@ -80,6 +78,15 @@ pub(crate) struct Standalone {
     /// When maintenance was first postponed since it last had nothing to do.
     postponed_at: Option<Timestamp>,
     losses: LoggedLosses,
+}
+
+/// Whether a stream may have assigned sequences that its store does not know of.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Past {
+    /// It is new, or continues from its store.
+    Known,
+    /// A cluster starts it with a new store under its old time of creation. If that is empty, it needs another identity.
+    MayHaveRun,
 }
 
 /// The consumers that a stream may have had before, and cannot know of.
@@ -172,6 +179,7 @@ impl Standalone {
             written: None,
             is_started: false,
             lost: LostConsumers::None,
+            past: Past::Known,
             syncs: Syncs::default(),
             unreported: None,
             has_news: false,
@@ -191,7 +199,7 @@ impl Standalone {
         if self.lost != LostConsumers::None {
             self.create_lost_consumers(host);
         }
-        if self.lost == LostConsumers::All && self.may_have_run(host) {
+        if self.past == Past::MayHaveRun {
             self.stream.renew_identity(host.context().now.wall);
         }
         jetstream::resume_releasing(&mut self.stream);
@@ -202,16 +210,6 @@ impl Standalone {
         if let Err(error) = self.stream.start_sourcing(&mut host.context()) {
             log_error(host, error);
         }
-    }
-
-    /// Whether the cluster may have run this new stream before: in another process, or in this one before its account lost
-    /// JetStream for a while.
-    fn may_have_run(&self, host: &mut impl Host) -> bool {
-        let Some(metadata) = host.metadata() else { return false };
-        let (account, name) = host.names();
-        let Some(record) = metadata.find(account, name) else { return false };
-        let is_old = host.context().now.wall.since(record.created) > FIRST_START_MAX;
-        is_old || record.assignment.bootstrap_server.incarnation != host.log_trust().incarnation()
     }
 
     /// One that fails stays offline, so that its definition is kept.

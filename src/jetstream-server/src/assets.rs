@@ -19,13 +19,14 @@ impl JsAccount {
     pub(crate) fn create_stream(
         self: &Arc<Self>,
         identity: (StreamConfig, Timestamp),
+        past: jetstream_node::Past,
         batch: &mut Batch,
     ) -> Result<Arc<StreamOwner>, ApiError> {
         let context = self.context();
         let domain = self.context().settings().domain.clone();
         let stream = context.storage().create_stream(self.name(), identity, domain, context.clock.wall());
         let stream = stream.map_err(|error| ErrorCode::StreamStoreFailed.because(error))?;
-        let owner = StreamOwner::new(stream, Arc::clone(self));
+        let owner = StreamOwner::new(stream, past, Arc::clone(self));
         self.insert(Arc::clone(&owner));
         owner.start(batch);
         Ok(owner)

@@ -10,6 +10,7 @@ use jetstream_api::{
     ApiError, ConsumerConfig, ConsumerContext, ErrorCode, StorageType, StreamConfig, check_restored_consumer, json,
     read_stored_consumer,
 };
+use jetstream_node::Past;
 use serde_json::Value;
 use server_core::Batch;
 use store::{ConsumerStore, KeptStream, MemoryConsumerStore, MemoryStore, StoreDirectory};
@@ -221,7 +222,8 @@ impl JsAccount {
         let parts = StreamParts { config, created, account, domain, store: Box::new(store) };
         let stream = Stream::open(parts, context.clock.wall())?;
         let footprint = stream.footprint();
-        let owner = StreamOwner::new(stream, Arc::clone(self));
+        let past = if self.context().is_clustered() { Past::MayHaveRun } else { Past::Known };
+        let owner = StreamOwner::new(stream, past, Arc::clone(self));
         self.usage().count(owner.usage(), StorageType::Memory, footprint);
         for parts in consumers {
             let name = parts.config.name.clone();

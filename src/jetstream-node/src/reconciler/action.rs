@@ -25,7 +25,7 @@ pub enum Action {
     Open(Arc<StreamRecord>),
     /// Run [`Storage::create_stream`](crate::Storage::create_stream), and start the stream. After the commit of the journal, send
     /// its [`creation_report`].
-    Create(Arc<StreamRecord>),
+    Create(Arc<StreamRecord>, crate::Past),
     /// Move the restored stream into place, and open it. It starts with an `Update` of a later round.
     PlaceRestored(Arc<StreamRecord>),
     /// Pass this to [`StreamRunner::follow`](crate::StreamRunner::follow) of the running stream, until that is done.

@@ -97,6 +97,8 @@ pub struct Reconciler {
     idle: BTreeMap<StreamName, Idle>,
     /// The names that are being reconciled.
     in_progress: BTreeMap<StreamName, Deferred>,
+    /// The streams of the metadata that have run in this process. One in memory is lost if its account loses JetStream.
+    have_run: BTreeSet<StreamId>,
     reservations: Reservations,
     waits_until: Option<Moment>,
     retry_at: Moment,
@@ -301,6 +303,9 @@ impl Reconciler {
         let mut names = work.names;
         // The metadata may be newer than the list of changes, so a stream may be in neither this metadata nor the last one.
         names.extend(work.streams.iter().copied().filter_map(running));
+        for deleted in work.streams.iter().filter(|id| metadata.stream(**id).is_none()) {
+            self.have_run.remove(deleted);
+        }
         self.reservations.follow(metadata, &work.streams, own, now);
         let changed = work.streams.iter().filter_map(|id| metadata.stream(*id).or_else(|| last.stream(*id)));
         for record in changed.chain(work.accounts.iter().flat_map(|account| metadata.streams_of(account))) {
@@ -367,7 +372,9 @@ impl Reconciler {
         let other = self.in_progress.insert(name.clone(), Deferred::default());
         debug_assert!(other.is_none(), "two reconciliations of one name would share a directory");
         let before = self.idle.get(&name).cloned();
-        Reconciliation::new(name, metadata, before, self.is_adopting, restored)
+        let mut reconciliation = Reconciliation::new(name, metadata, before, self.is_adopting, restored);
+        reconciliation.has_run = reconciliation.stream().is_some_and(|stream| self.have_run.contains(&stream));
+        reconciliation
     }
 
     /// Notes why no stream runs under the name, if one should or has files.
@@ -376,7 +383,9 @@ impl Reconciler {
             // A round may have taken the news of a deletion before the stream ran.
             self.revisit(reconciliation.name().clone());
         }
+        let stream = reconciliation.stream();
         let (name, idle) = reconciliation.into_outcome();
+        self.have_run.extend(stream.filter(|_| idle.is_none()));
         match idle {
             Some(idle) => _ = self.idle.insert(name.clone(), idle),
             None => _ = self.idle.remove(&name),

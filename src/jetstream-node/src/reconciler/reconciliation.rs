@@ -17,13 +17,13 @@ use clock::Timestamp;
 use jetstream_api::{ErrorCode, StorageType};
 use jetstream_meta::{ClusterMetadata, FileAction, Offer, Phase, StoredStream, StreamRecord, StreamReport};
 use jetstream_replica::StreamSpec;
-use raft_group::{BootstrapServer, Bug, ServerId};
+use raft_group::{BootstrapServer, Bug, ServerId, StreamId};
 use store::Label;
 
 use super::action::{Action, LocalState, RunningStream, creation_report};
 use super::take_over::{self, MAJORITY_WAIT, Step};
 use super::{Idle, StreamName, may_have_data};
-use crate::EndKind;
+use crate::{EndKind, Past};
 
 /// Why a stream does not run, as a sentence.
 pub(super) type Outcome<T> = Result<T, Box<dyn std::error::Error>>;
@@ -36,6 +36,8 @@ pub struct Reconciliation {
     metadata: Arc<ClusterMetadata>,
     before: Option<Idle>,
     is_adopting: bool,
+    /// Whether the stream of this name has run in this process before.
+    pub(super) has_run: bool,
     /// Whether it has stopped a stream, and left its files.
     has_stopped: bool,
     stage: Stage,
@@ -88,6 +90,7 @@ impl Reconciliation {
             metadata,
             before,
             is_adopting,
+            has_run: false,
             has_stopped: false,
             stage,
             actions,
@@ -143,6 +146,10 @@ impl Reconciliation {
 
     pub(super) fn is_for_restore(&self) -> bool {
         !matches!(self.restore, Restore::No)
+    }
+
+    pub(super) fn stream(&self) -> Option<StreamId> {
+        self.record().map(|record| record.id)
     }
 
     /// Returns the name, and why it is idle now.
@@ -433,7 +440,13 @@ impl Reconciliation {
                     self.name.1
                 );
             }
-            self.actions.push_back(Action::Create(record));
+            let is_first_start = may_fail
+                && record.assignment.version == 0
+                && !self.has_run
+                && !self.is_adopting
+                && !self.before.as_ref().is_some_and(Idle::is_being_adopted);
+            let past = if is_first_start { Past::Known } else { Past::MayHaveRun };
+            self.actions.push_back(Action::Create(record, past));
         }
     }
 }

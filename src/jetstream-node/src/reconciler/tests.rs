@@ -209,6 +209,23 @@ fn an_assigned_stream_starts_from_what_the_server_has() {
 }
 
 #[test]
+fn an_empty_stream_is_new_only_at_its_first_start_in_the_chosen_process() {
+    let is_new = |server: &mut Server, record| {
+        let mut reconciliation = server.reconciler.begin(name(), listing(record));
+        let actions = Vec::from_iter(std::iter::from_fn(|| reconciliation.next_action(server)));
+        server.reconciler.finish(reconciliation);
+        actions.iter().any(|action| matches!(action, Action::Create(_, crate::Past::Known)))
+    };
+    let server = &mut Server { lacks_account: true, ..Server::default() };
+    assert_eq!(server.reconcile(&listing(record(5, &[1]))), "LoadAccount");
+    server.lacks_account = false;
+    assert_eq!([5, 5, 6].map(|id| is_new(server, record(id, &[1]))), [true, false, true]);
+    let mut restarted = record(7, &[1]);
+    Arc::make_mut(&mut restarted.assignment).bootstrap_server.incarnation = Incarnation(0);
+    assert!(!is_new(server, restarted) && !is_new(server, scaled_down(8)));
+}
+
+#[test]
 fn only_evidence_deletes_a_stream() {
     let deleted = |only_on| Arc::new(ClusterMetadata::of(Vec::new(), vec![dropped(5, only_on)]));
     assert_eq!(Server::with_replica(5).reconcile(&deleted(None)), "Delete");

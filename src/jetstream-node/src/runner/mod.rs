@@ -34,7 +34,7 @@ use crate::generation::Generation;
 use crate::host::{Availability, Effect, Host, SyncTarget};
 use crate::replicated::Replicated;
 use crate::response::Receipt;
-use crate::standalone::{LostConsumers, MAINTENANCE_DELAY, MaintenanceJob, MaintenanceStep, Standalone};
+use crate::standalone::{LostConsumers, MAINTENANCE_DELAY, MaintenanceJob, MaintenanceStep, Past, Standalone};
 use crate::waiters::{Answer, Awaited, Waiter, Waiters};
 
 /// Messages to clients are published in the middle of a round when they have so many bytes.
@@ -109,12 +109,13 @@ pub fn not_leading() -> ApiError {
 /// Opening and rounds.
 impl StreamRunner {
     /// Returns the runner of a new standalone stream. Nothing leads to it before [`Self::start`].
-    pub fn new(stream: Stream) -> Self {
+    pub fn new(stream: Stream, past: Past) -> Self {
         let unopened = Self::unopened(stream.config().storage);
         let mut standalone = Standalone::new(Box::new(stream));
         // Maintenance syncs its files.
         standalone.has_news = true;
         standalone.lost = LostConsumers::All;
+        standalone.past = past;
         Self { role: Role::Standalone(standalone), ..unopened }
     }
 

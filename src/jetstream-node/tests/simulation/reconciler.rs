@@ -314,10 +314,10 @@ impl World {
                 let id = self.open_standalone(slot, record, identity)?;
                 self.command(slot, id, |_, _| ());
             }
-            Action::Create(record) => {
+            Action::Create(record, past) => {
                 let now = self.servers[slot].clock(self.now).wall;
                 let stream = storage.create_stream(ACCOUNT, ((*record.config).clone(), record.created), None, now)?;
-                let id = self.add_owner(slot, StreamRunner::new(stream), record.clone());
+                let id = self.add_owner(slot, StreamRunner::new(stream, *past), record.clone());
                 self.command(slot, id, |runner, shell| runner.start(shell));
                 self.enter(slot, id, record);
                 pass.uncommitted.push(record.clone());

@@ -120,10 +120,12 @@ pub(super) fn create(call: &mut Call<'_>, name: &str) -> Outcome<StreamCreated> 
     let Admitted::New(config) = account.admit(name, |admission| admission.create(&request, name))? else {
         return Ok(created(call, &find(call.api.cluster(), account, name)?)?.into());
     };
-    let owner = account.create_stream((config, call.api.clock().wall()), call.batch).map_err(|error| {
-        tracing::warn!("Stream create failed for '{} > {name}': {error}", account.name());
-        no_stream_store()
-    })?;
+    let owner = account
+        .create_stream((config, call.api.clock().wall()), jetstream_node::Past::Known, call.batch)
+        .map_err(|error| {
+            tracing::warn!("Stream create failed for '{} > {name}': {error}", account.name());
+            no_stream_store()
+        })?;
     call.api.announce_stream(call.batch, call.state(), name, Action::Create);
     Ok(created(call, &owner)?.into())
 }

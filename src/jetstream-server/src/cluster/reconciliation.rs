@@ -89,8 +89,9 @@ impl Local<'_> {
                 let opened = recover::open_found(context, &self.account()?, &found, self.batch);
                 self.owner = Some(opened.map_err(|offline| offline.reason)?);
             }
-            Action::Create(record) => {
-                let created = self.account()?.create_stream(((*record.config).clone(), record.created), self.batch);
+            Action::Create(record, past) => {
+                let created =
+                    self.account()?.create_stream(((*record.config).clone(), record.created), past, self.batch);
                 cluster.enter(&created.map_err(|error| error.description)?, &record);
                 self.pass.uncommitted.lock().push(record);
             }

@@ -26,8 +26,8 @@ use clock::Timestamp;
 use jetstream::{InputKind, Stream, StreamContext, TraceResult};
 use jetstream_api::{ApiError, ConsumerConfig, ErrorCode, StorageType, StreamConfig};
 use jetstream_node::{
-    Answer, Availability, ConfigWrite, EndKind, Generation, Host, MaintenanceStep, NewConsumer, Progress, Receipt,
-    RunnerInput, StreamRunner,
+    Answer, Availability, ConfigWrite, EndKind, Generation, Host, MaintenanceStep, NewConsumer, Past, Progress,
+    Receipt, RunnerInput, StreamRunner,
 };
 use jetstream_replica::{Applied, LocalFault, ReplicaStatus, StreamSpec};
 use monitor_api::Symptom;
@@ -133,9 +133,9 @@ pub(crate) struct StreamOwner {
 /// What any thread may call. Nothing here waits for the claim.
 impl StreamOwner {
     /// Returns the owner of a standalone stream to which nothing leads yet, see [`StreamOwner::start`].
-    pub(crate) fn new(stream: Stream, account: Arc<JsAccount>) -> Arc<Self> {
+    pub(crate) fn new(stream: Stream, past: Past, account: Arc<JsAccount>) -> Arc<Self> {
         let identity = (Arc::clone(stream.shared_config()), stream.created());
-        Self::with(StreamRunner::new(stream), identity, account)
+        Self::with(StreamRunner::new(stream, past), identity, account)
     }
 
     /// Returns the owner of a stream that `open` opens. The caller enters it in the account, then calls [`StreamOwner::start`].
