@@ -64,7 +64,6 @@ class Line:
         self.port = workspace.reserve_port()
         self.connections = 0
         self.carried = {"to hub": 0, "to edge": 0}
-        self.delay = 0.0
         listener = workspace.enter_context(socket.create_server((HOST, self.port)))
         listener.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 16 * SEGMENT_BYTES)
         listener.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, SEGMENT_BYTES)
@@ -90,7 +89,7 @@ class Line:
             while data := source.recv(rate // 20):
                 free_at = max(free_at, time.monotonic()) + len(data) / rate
                 self.carried[direction] += len(data)
-                pieces.put((free_at + self.delay, data))
+                pieces.put((free_at + self.scene.delay, data))
                 # Reads ahead a little, so that a late thread does not leave the line idle.
                 time.sleep(max(0, free_at - time.monotonic() - 0.1))
         pieces.put(None)
@@ -121,7 +120,6 @@ def start_servers(workspace: Workspace, scene: Scene, side: str) -> tuple[Server
     )
     edge.start()
     wait_until("the edge is reachable", lambda: "$JS.edge.API" in str(hubs[0].monitor("/leafz?subs=1")))
-    line.delay = scene.delay
     return hubs[0], edge, line
 
 

@@ -9,6 +9,9 @@
 //!
 //! A leafnode that extends its hub carries requests and messages on different connections, so there a response can overtake
 //! messages. Within one JetStream, the limit therefore doubles with each consumer in a row that had messages and delivered none.
+//!
+//! The same happens with a replicated consumer of nats-server, whose leader may be another server than that of its stream. Such a
+//! consumer is rarely gone, so behind a slow line it gets a long limit while it has messages.
 
 use std::time::Duration;
 
@@ -22,6 +25,10 @@ use crate::environment::StreamContext;
 const SILENCE_MAX: Duration = Duration::from_secs(10);
 /// How often that limit doubles at most.
 const DOUBLINGS_MAX: u32 = 6;
+/// The doublings with which a distant replicated consumer begins: nats-server's first window takes that long at 128 kbit/s.
+const REPLICATED_DOUBLINGS: u32 = 4;
+/// A consumer is distant if its creation has taken so long.
+pub(super) const DISTANT: Duration = Duration::from_millis(500);
 /// A stream that has waited for so long shows an error.
 pub(super) const REPORTED_AFTER: Duration = Duration::from_secs(30);
 /// How often a waiting stream looks whether the origin's server is connected.
@@ -36,7 +43,9 @@ const GRACE_MAX: Duration = Duration::from_secs(2);
 pub(super) struct Silence {
     /// When it began. A new consumer does not end it if the one before has delivered nothing either.
     since: Option<Moment>,
-    is_reported: bool,
+    /// Whether the consumer before this one had messages and delivered no new one. Only a new message then ends the silence.
+    is_repeating: bool,
+    pub(super) is_distant_and_replicated: bool,
     /// How many messages the consumer had left when it was last heard.
     pending: u64,
     /// Whether the consumer has yet to deliver a new message.
@@ -60,7 +69,14 @@ struct Checks {
 impl Silence {
     /// How long a consumer may be silent before the first check.
     pub(super) fn limit(&self, is_external: bool) -> Duration {
-        if is_external { SILENCE_MAX } else { SILENCE_MAX * (1 << self.fruitless.min(DOUBLINGS_MAX)) }
+        let doublings = if !is_external {
+            self.fruitless
+        } else if self.is_distant_and_replicated && self.pending > 0 {
+            self.fruitless + REPLICATED_DOUBLINGS
+        } else {
+            0
+        };
+        SILENCE_MAX * (1 << doublings.min(DOUBLINGS_MAX))
     }
 
     /// When [`Self::keep_waiting`] is due again, once it has sent a check.
@@ -78,8 +94,8 @@ impl Silence {
     }
 
     /// After [`REPORTED_AFTER`]: how many messages are known to be missing.
-    pub(super) fn reported_lag(&self) -> Option<u64> {
-        self.is_reported.then_some(self.pending)
+    pub(super) fn reported_lag(&self, now: Moment) -> Option<u64> {
+        (now.since(self.since?) >= REPORTED_AFTER).then_some(self.pending)
     }
 
     /// Sends a check if one is due. Returns false if nothing can be on its way any more.
@@ -90,7 +106,7 @@ impl Silence {
         context: &mut StreamContext<'_>,
     ) -> bool {
         let now = context.now.mono;
-        self.is_reported |= now.since(*self.since.get_or_insert(now)) >= REPORTED_AFTER;
+        self.since.get_or_insert(now);
         // What waits on a connection is lost with it.
         if !context.environment.is_reachable(check.subject.as_bytes()) {
             return false;
@@ -133,6 +149,7 @@ impl Silence {
 
     /// Notes a new consumer with `pending` messages.
     pub(super) fn record_consumer(&mut self, pending: u64, now: Moment) {
+        self.is_repeating |= self.awaits_first && self.pending > 0;
         self.awaits_first = true;
         self.record_pending(pending);
         if self.fruitless == 0 {
@@ -141,18 +158,55 @@ impl Silence {
     }
 
     pub(super) fn record_heard(&mut self, now: Moment) {
-        self.since = Some(now);
-        self.is_reported = false;
+        if !self.is_repeating {
+            self.since = Some(now);
+        }
     }
 
     pub(super) fn record_pending(&mut self, pending: u64) {
         self.pending = pending;
         if pending == 0 {
             self.fruitless = 0;
+            self.end_repetition();
         }
     }
 
     pub(super) fn record_advance(&mut self) {
         self.awaits_first = false;
+        self.end_repetition();
+    }
+
+    fn end_repetition(&mut self) {
+        if std::mem::take(&mut self.is_repeating) {
+            self.since = None;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn consumers_that_only_repeat_an_old_message_are_reported() {
+        let (mut silence, mut now) = (Silence::default(), Moment::default());
+        let reports = [(); 4].map(|()| {
+            now = now + REPORTED_AFTER / 2;
+            silence.record_consumer(4, now);
+            silence.record_heard(now);
+            silence.record_pending(3);
+            silence.reported_lag(now)
+        });
+        assert_eq!(reports, [None, None, Some(3), Some(3)]);
+        silence.record_advance();
+        assert_eq!(silence.reported_lag(now), None);
+    }
+
+    #[test]
+    fn a_distant_replicated_consumer_may_be_silent_for_long_while_it_has_messages() {
+        let mut silence = Silence { is_distant_and_replicated: true, ..Silence::default() };
+        assert_eq!(silence.limit(true), SILENCE_MAX);
+        silence.record_pending(1);
+        assert_eq!(silence.limit(true), Duration::from_secs(160));
     }
 }

@@ -17,7 +17,7 @@ use super::flow::{Flow, FlowRequest};
 use super::origin::{self, Origin};
 use super::positions::{Standing, Unread};
 use super::request::{self, Asker, Check, Offer, Role, Start, Wanted};
-use super::silence::{REACH_CHECK, REPORTED_AFTER, Silence};
+use super::silence::{DISTANT, REACH_CHECK, REPORTED_AFTER, Silence};
 use super::subscription_change::{Listener, SubscriptionChanges};
 use crate::environment::StreamContext;
 use crate::header_block::text;
@@ -580,6 +580,8 @@ impl Upstream {
         let messages = messages.unwrap_or_else(|| subscription_changes.listen(subject));
         self.state = State::Following { messages, consumer: info.name };
         self.flow = Flow::since(self.requested_at.filter(|_| self.check.is_some()));
+        let is_distant = self.requested_at.is_some_and(|at| context.now.mono.since(at) >= DISTANT);
+        self.silence.is_distant_and_replicated = is_distant && info.cluster.is_some_and(|it| !it.replicas.is_empty());
         self.silence.record_consumer(info.num_pending, context.now.mono);
         self.progress.is_start |= stream_seq > self.progress.stream_seq;
         self.progress.stream_seq = stream_seq;
@@ -705,7 +707,7 @@ impl Upstream {
                 "JetStream stream '{account} > {stream}' goes back in '{origin}', which was created again or has lost messages"
             );
         }
-        if let Some(error) = self.shown_error().filter(|error| self.logged.as_ref() != Some(error)) {
+        if let Some(error) = self.shown_error(context.now.mono).filter(|error| self.logged.as_ref() != Some(error)) {
             tracing::warn!(
                 "JetStream stream '{account} > {stream}' cannot copy from '{origin}': {}",
                 error.description
@@ -731,22 +733,22 @@ impl Upstream {
         StreamSourceInfo {
             name: name.clone(),
             external: external.clone(),
-            lag: self.silence.reported_lag().unwrap_or(self.progress.lag),
+            lag: self.silence.reported_lag(now).unwrap_or(self.progress.lag),
             seq: if self.role == Role::Source && !self.progress.is_start { self.progress.stream_seq } else { 0 },
             active: self.heard_at.map_or(Nanos::new(-1), silence),
-            error: self.shown_error(),
+            error: self.shown_error(now),
             filter_subject: if shows_filter { filter_subject.clone() } else { String::new() },
             subject_transforms: subject_transforms.clone(),
         }
     }
 
-    fn shown_error(&self) -> Option<ApiError> {
+    fn shown_error(&self, now: Moment) -> Option<ApiError> {
         let silent = |_| {
             let seconds = REPORTED_AFTER.as_secs();
             self.setup_failed(&format!("nothing has arrived from the origin for over {seconds} s; the line is slow, or the origin is unavailable"))
         };
         let error = self.error.clone().or_else(|| self.origin.is_in_doubt().then(origin::replaced));
-        error.or_else(|| self.silence.reported_lag().map(silent))
+        error.or_else(|| self.silence.reported_lag(now).map(silent))
     }
 
     fn setup_failed(&self, reason: &str) -> ApiError {
