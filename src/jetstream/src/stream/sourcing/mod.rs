@@ -5,7 +5,7 @@
 //! clients publish, but for most checks, which it has passed already. `upstream` is the conversation with one other stream,
 //! `request` what is sent to it, `mirror` and `source` what becomes of its messages, `positions` how far it was taken,
 //! `origin` whether a mirror still reaches the same stream, `identity` how others recognise this one, `flow` the answers
-//! to flow control, `silence` whether a silent consumer is gone.
+//! to flow control, `silence` whether a silent consumer is gone, `record` what the store keeps of all that.
 //!
 //! Source: NATS documentation, "Source and mirror streams".
 
@@ -14,6 +14,7 @@ mod identity;
 mod mirror;
 mod origin;
 mod positions;
+mod record;
 mod request;
 mod silence;
 mod source;

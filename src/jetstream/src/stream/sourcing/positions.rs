@@ -12,18 +12,15 @@ use jetstream_api::api_subjects::AckSubject;
 use jetstream_api::headers::{self, SourceHeader};
 use jetstream_api::{StreamConfig, StreamSource};
 use store::{Filter, SOURCES_SINCE, StreamState, StreamStore, header_value, supersedes};
-use store_format::sources::{SourceEntry, Sources};
+use store_format::sources::SourceEntry;
 
+use super::record::Record;
 use super::request::{Role, Start, start_at};
 use super::upstream::{Progress, Upstream};
 use crate::header_block::text;
 
 /// The positions of removed sources are forgotten when they take more bytes. Their messages may still show them.
 const REMOVED_BYTES_MAX: usize = 1 << 20;
-
-/// The name of the time at which the stream was emptied (see `identity.rs`) among the positions of sources.
-/// Their names contain spaces.
-pub(super) const EMPTIED: &[u8] = b"emptied";
 
 /// An added source is looked for among so many of the newest messages, with about so many bytes. Another server may have removed
 /// it, or a restore may have lost its record. Older messages are not read: most added sources have none.
@@ -117,9 +114,8 @@ impl<'a> Positions<'a> {
     /// # Errors
     /// The store can't be read; nothing has changed.
     pub(super) fn recover(&mut self, sourcing: &mut [Upstream], identity: &str) -> Result<(), store::Error> {
-        let Sources { stamp, entries } = self.store.sources();
-        let had_entries = !entries.is_empty();
-        let emptied = find_emptied(&entries);
+        let Record { stamp, emptied, entries } = Record::read(self.store);
+        let had_entries = !entries.is_empty() || emptied.is_some();
         let mut since = entries.iter().find(|entry| entry.name == SOURCES_SINCE).map(|entry| entry.seq);
         let (of_sources, own): (Vec<_>, Vec<_>) = entries.into_iter().partition(|entry| entry.name.contains(&b' '));
         let mut times: BTreeMap<_, _> = own.into_iter().map(|entry| (entry.name.clone(), entry)).collect();
@@ -127,9 +123,9 @@ impl<'a> Positions<'a> {
             of_sources.into_iter().map(|entry| (text(&entry.name).to_owned(), entry)).collect();
         let mirror = sourcing.iter().find(|upstream| upstream.role == Role::Mirror);
         if mirror.is_some() || (sourcing.is_empty() && known.is_empty()) {
-            let entries = Vec::from_iter(emptied.into_iter().chain(mirror.and_then(|mirror| mirror.origin.entry())));
+            let entries = Vec::from_iter(mirror.and_then(|mirror| mirror.origin.entry()));
             if had_entries || !entries.is_empty() {
-                self.store.set_sources(entries);
+                Record { stamp, emptied, entries }.write(self.store);
             }
             return Ok(());
         }
@@ -165,7 +161,7 @@ impl<'a> Positions<'a> {
             }
         }
 
-        let mut entries = Vec::from_iter(emptied);
+        let mut entries = Vec::new();
         for upstream in sourcing {
             let mut entry = known.remove(&upstream.index_name);
             if let Standing::Unread(unread) = upstream.standing {
@@ -198,7 +194,7 @@ impl<'a> Positions<'a> {
         entries.extend(known.into_values());
         let seq = since.unwrap_or(stamp.max(state.last_seq + 1));
         entries.push(SourceEntry { name: SOURCES_SINCE.to_vec(), seq, identity: identity.as_bytes().to_vec() });
-        self.store.set_sources(entries);
+        Record { stamp, emptied, entries }.write(self.store);
         Ok(())
     }
 
@@ -251,11 +247,11 @@ impl<'a> Positions<'a> {
 
     /// Tells the store the identity of the origin; whether it had another one.
     pub(super) fn keep_origin(&mut self, upstream: &Upstream) -> bool {
-        let kept = self.store.sources().entries;
-        let entries = Vec::from_iter(find_emptied(&kept).into_iter().chain(upstream.origin.entry()));
-        let is_new = kept != entries;
+        let kept = Record::read(self.store);
+        let entries = Vec::from_iter(upstream.origin.entry());
+        let is_new = kept.entries != entries;
         if is_new {
-            self.store.set_sources(entries);
+            Record { entries, ..kept }.write(self.store);
         }
         is_new
     }
@@ -294,11 +290,6 @@ fn guess(source: &StreamSource, state: &StreamState) -> Option<Timestamp> {
     };
     // A stream that begins at a later sequence has no last message.
     (is_later && state.last_seq > 0 && state.last_time != Timestamp::EPOCH).then_some(state.last_time)
-}
-
-/// Returns the entry that every new list of positions must keep.
-pub(super) fn find_emptied(entries: &[SourceEntry]) -> Option<SourceEntry> {
-    entries.iter().find(|entry| entry.name == EMPTIED).cloned()
 }
 
 #[cfg(test)]
