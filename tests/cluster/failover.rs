@@ -1,5 +1,7 @@
 //! What a client sees when the leader of its stream is killed.
 
+use std::time::{Duration, Instant};
+
 use serde_json::{Value, json};
 use support::{Cluster, Implementation, retry};
 
@@ -10,12 +12,14 @@ fn a_stream_continues_after_its_leader_was_killed() {
     let mut client = cluster.client(cluster.other_than(leader)).unwrap();
     assert_eq!(client.request("s", &[], b"one").unwrap().json()["seq"], 1);
     cluster.kill(leader).unwrap();
+    let killed = Instant::now();
     assert_ne!(cluster.stream_leader("S").unwrap(), leader);
     let ack = retry("an acknowledgement", || {
         let ack = client.request("s", &[("Nats-Msg-Id", "2")], b"two")?.json();
         if ack["error"].is_null() { Ok(ack) } else { Err(ack.to_string().into()) }
     });
     assert_eq!(ack.unwrap()["seq"], 2);
+    test_size::assert_in_time("the failover", killed.elapsed(), Duration::from_millis(500));
     cluster.restart(leader).unwrap();
     cluster.wait_current("S").unwrap();
     assert_eq!(cluster.api("STREAM.INFO.S", &Value::Null).unwrap()["state"]["messages"], 2);

@@ -138,7 +138,7 @@ fn damage_at_random(is_encrypted: bool) {
         cluster.restart(server).unwrap();
         cluster.wait_current("S").unwrap();
     }
-    println!("the slowest repair took {slowest:?}");
+    test_size::assert_in_time("the slowest repair", slowest, Duration::from_secs(30));
 }
 
 #[test]

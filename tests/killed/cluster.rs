@@ -53,8 +53,8 @@ fn stored_state(server: &Server) -> BTreeMap<String, Value> {
 }
 
 /// Waits until all servers have the four streams and the consumer in the same state, and returns how long that took.
-pub(crate) fn await_equal_replicas(servers: &[Server]) -> Duration {
-    let start = Instant::now();
+pub(crate) fn await_equal_replicas(servers: &[Server], start: Instant) -> Duration {
+    let deadline = Instant::now() + PATIENCE;
     loop {
         let states: Vec<_> = servers.iter().map(stored_state).collect();
         if states.iter().all(|state| state.len() == 5 && *state == states[0]) {
@@ -62,7 +62,7 @@ pub(crate) fn await_equal_replicas(servers: &[Server]) -> Duration {
             test_size::assert_in_time("equal replicas", took, Duration::from_secs(10));
             return took;
         }
-        assert!(start.elapsed() < PATIENCE, "the replicas differ after {PATIENCE:?}: {states:?}");
+        assert!(Instant::now() < deadline, "the replicas differ after {PATIENCE:?}: {states:?}");
         std::thread::sleep(Duration::from_millis(20));
     }
 }
@@ -92,12 +92,13 @@ fn run(cluster: &mut Cluster, ends: u64, mut cut: impl FnMut(usize)) -> support:
         drop(load);
         victims.clone().for_each(&mut cut);
         victims.clone().try_for_each(|victim| cluster.restart(victim))?;
+        let returned = Instant::now();
 
         let mut load = Load::connect(cluster.server(entrance), &mut said)?;
         load.await_leaders()?;
         load.work(1 + random.below(BURSTS_MAX / 4), &mut random)?;
         load.repeat_unacknowledged()?;
-        slowest = slowest.max(await_equal_replicas(cluster.servers()));
+        slowest = slowest.max(await_equal_replicas(cluster.servers(), returned));
         // The replica on the client's server responds to direct gets.
         let checked = said.log_checked;
         for server in cluster.servers() {

@@ -129,7 +129,7 @@ fn run(number: u64, duration: Duration) -> Result<()> {
     load.await_leaders()?;
     load.repeat_unacknowledged()?;
     load.finish()?;
-    await_equal_replicas(cluster.servers());
+    await_equal_replicas(cluster.servers(), Instant::now());
     for server in cluster.servers() {
         // The replica on the client's server responds to direct gets.
         said.log_checked = 0;

@@ -154,7 +154,11 @@ fn lose_leader(world: &mut World) -> Option<Duration> {
         }
         let before = world.oracle.acknowledged.len();
         let limit = if kind == 1 { 1500 * MS } else { 500 * MS };
-        if kind == 1 {
+        if kind == 1 && world.one_in(2) {
+            for other in (0..world.servers.len()).filter(|other| *other != leader) {
+                (world.links[leader][other].is_cut, world.links[other][leader].is_cut) = (true, true);
+            }
+        } else if kind == 1 {
             world.pause(leader, limit)
         } else {
             world.kill(leader)
@@ -163,6 +167,7 @@ fn lose_leader(world: &mut World) -> Option<Duration> {
         let took =
             world.expect("a write after the leader's end", limit, |world| world.oracle.acknowledged.len() > before);
         failover = (kind != 1).then_some(Duration::from_micros(took));
+        world.heal_network();
         world.resume(leader);
         world.start(leader);
     }
