@@ -100,6 +100,13 @@ const GROUPS: &[Group] = &[
     },
 ];
 
+/// The rows of the README's limits: with a fast disk, with a slow one, and without syncs.
+const WAITING: [(&str, [&str; 3]); 3] = [
+    ("1", [ONE_PUBLISHER, "slow.pub1", "js.sync.file"]),
+    ("50", ["daily.pub50", "slow.pub50", "js.sync50.file"]),
+    ("1, with three replicas", ["daily.r3.pub1", "slow.r3.pub1", "cl.r3.sync"]),
+];
+
 /// A scenario that measures no single items shows the peak of its server.
 const MEMORY: &[Load] = &[
     load(ONE_PUBLISHER, "a server with 1 stream and 1 waiting publisher"),
@@ -203,6 +210,7 @@ fn files(root: &Path, results: &Results) -> Result<[(&'static str, String); 3], 
     let page = replace(&page, "losses", &tables::losses(results)?)?;
     let image = "![Throughput and CPU time of nats-rs and nats-server under several loads](docs/performance.svg)\n";
     let readme = replace(&fs::read_to_string(root.join("README.md"))?, "chart", image)?;
+    let readme = replace(&readme, "waiting", &tables::waiting(results)?)?;
     Ok([("docs/performance.md", page), ("docs/performance.svg", chart::draw(results)?), ("README.md", readme)])
 }
 
@@ -268,6 +276,7 @@ mod tests {
              - More memory for a server with 1 stream and 1 waiting publisher.\n"
         );
         assert!(chart.contains(">3,090<") && readme.contains("(docs/performance.svg)"));
+        assert!(readme.contains("| 1 | 0.50 | 2.00 | 2.00 |"), "{readme}");
         results.rows[0].go = None;
         assert!(files(&root, &results).is_err());
     }

@@ -1,6 +1,6 @@
-//! The generated parts of `docs/performance.md`.
+//! The generated parts of `docs/performance.md` and of the README.
 
-use super::{Comparison, FAILOVER, GROUPS, MEMORY, ONE_PUBLISHER, Results, rounded};
+use super::{Comparison, FAILOVER, GROUPS, MEMORY, ONE_PUBLISHER, Results, WAITING, rounded};
 
 /// Returns the setting and all tables. A ratio at which nats-rs loses is bold.
 pub(super) fn results(results: &Results) -> Result<String, String> {
@@ -59,6 +59,18 @@ pub(super) fn losses(results: &Results) -> Result<String, String> {
     }
     if lines.is_empty() {
         lines.push("In this run, nats-rs lost no row.".into());
+    }
+    Ok(lines.join("\n") + "\n")
+}
+
+/// Returns the throughput of waiting publishers on each kind of disk, as ratios.
+pub(super) fn waiting(results: &Results) -> Result<String, String> {
+    let mut lines =
+        vec!["| Waiting publishers | Fast disk | Syncs of 2 ms | Neither server syncs |\n|---|--:|--:|--:|".to_owned()];
+    for (text, scenarios) in WAITING {
+        let ratio = |scenario| results.of(scenario).map(|Comparison { ours, go }| ours.rate / go.rate);
+        let [fast, slow, unsynced] = scenarios.map(ratio);
+        lines.push(format!("| {text} | {:.2} | {:.2} | {:.2} |", fast?, slow?, unsynced?));
     }
     Ok(lines.join("\n") + "\n")
 }
