@@ -119,6 +119,17 @@ fn messages_from_a_doubt_keep_their_lifetime_whichever_clock_was_right() {
 }
 
 #[test]
+fn a_message_that_is_a_few_seconds_ahead_does_not_age_by_the_wrong_clock_of_a_later_one() {
+    let mut trio = aging(Level::FOURTH);
+    trio.pass(5 * SECOND);
+    (trio.clock_lag, trio.clock_doubt) = (6 * SECOND, Some(HOUR));
+    trio.publish(1);
+    trio.clock_doubt = None;
+    trio.publish(1);
+    assert_eq!([18, 16].map(|seconds| left_after(&mut trio, seconds)), [3, 0]);
+}
+
+#[test]
 fn messages_keep_their_lifetime_under_the_next_leader_if_all_known_clocks_were_behind() {
     let mut trio = aging(Level::FOURTH);
     trio.pass(10 * SECOND);

@@ -162,6 +162,10 @@ impl StreamClock {
         if state.first_time <= time || state.last_time + TOLERANCE < state.first_time {
             return time;
         }
+        // The oldest is from a right clock that is a little ahead, so it must not age by the wrong clock of later ones.
+        if (state.first_time..state.last_time).contains(&(time + 2 * TOLERANCE)) {
+            return time;
+        }
         // All messages are from after that time, so they age by the clock that has stamped them. In a mirror, that is another.
         if state.last_time > self.continued(now.mono) + TOLERANCE {
             self.anchor = Now { wall: state.last_time, ..now };
