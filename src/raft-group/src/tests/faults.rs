@@ -274,6 +274,10 @@ impl World {
             }
             (4, _, Some(state)) => {
                 let index = state.start.index + 1 + self.rng.below(state.last - state.start.index);
+                // Otherwise a later power failure could take the damage away with the entry.
+                if server.files.log.synced_state(state.identity.peer).is_some_and(|synced| synced.last < index) {
+                    server.files.log.reopen();
+                }
                 server.files.log.damage(state.identity.peer, index);
                 self.oracle.untrusted.insert(state.identity.peer);
                 "damaged entry"

@@ -129,7 +129,10 @@ pub(super) fn settle(world: &mut World, limit: u64) {
             } else {
                 server.group().is_none() && server.files.snapshot.is_none() && server.files.log.states().is_empty()
             };
-            is_right && local_peer.next_deadline().is_none() && process.settings.budget.used_bytes() == 0
+            is_right
+                && process.assignment_number == world.assignment_number
+                && local_peer.next_deadline().is_none()
+                && process.settings.budget.used_bytes() == 0
         })
     });
 }

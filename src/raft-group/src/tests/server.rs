@@ -63,7 +63,7 @@ pub(super) struct Process {
     serving: Option<Serving>,
     fetched: Option<Checkpoint>,
     making: Option<Checkpoint>,
-    assignment_number: u64,
+    pub(super) assignment_number: u64,
     heartbeat_due: Moment,
     wake_due: Option<Moment>,
 }
