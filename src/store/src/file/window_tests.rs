@@ -301,6 +301,17 @@ fn a_busy_stream_ends_its_blocks_early_instead_of_exceeding_the_budget() {
 }
 
 #[test]
+fn the_room_that_a_block_takes_over_counts_before_it_is_used() {
+    static BUDGET: CacheBudget = CacheBudget::new(usize::MAX);
+    let mut site = Site::new(StoreConfig { cache_budget: &BUDGET, ..config() }, false);
+    while site.store.catalog().blocks().len() < 2 {
+        site.fill(1, 1000, |_| "s".into());
+    }
+    assert!(site.store.catalog().blocks()[0].content.is_none());
+    assert!(BUDGET.used_len() > BLOCK_LEN / 2, "{}", BUDGET.used_len());
+}
+
+#[test]
 fn a_large_state_is_written_as_it_was_while_later_messages_are_synced() {
     let mut site = Site::new(config(), false);
     site.fill(2000, 10, |seq| format!("s.{seq}"));

@@ -58,6 +58,8 @@ pub(super) struct CacheMemory {
     pub(super) read_len: u64,
     /// In memory: what the blocks took beyond their live messages at the last count.
     overhead_len: u64,
+    /// The room that the last block began with. It is resident, however little of it is used.
+    taken_len: usize,
     share: CacheShare,
     /// Exists while a later sweep could drop something.
     sweep: Option<Box<Sweep>>,
@@ -65,7 +67,8 @@ pub(super) struct CacheMemory {
 
 impl CacheMemory {
     pub(super) fn new(budget: &'static CacheBudget) -> Box<Self> {
-        Box::new(Self { len: 0, read_len: 0, overhead_len: 0, share: CacheShare::new(budget), sweep: None })
+        let share = CacheShare::new(budget);
+        Box::new(Self { len: 0, read_len: 0, overhead_len: 0, taken_len: 0, share, sweep: None })
     }
 }
 
@@ -136,7 +139,9 @@ impl<B: Backing> MessageReader<'_, B> {
     }
 
     fn report_share(&mut self) {
-        self.catalog.memory.share.set(self.catalog.memory.len + self.catalog.appended_len());
+        let room = self.catalog.tail().map_or(0, |(_, content)| content.capacity());
+        let tail_len = self.catalog.appended_len().max(room.min(self.catalog.memory.taken_len));
+        self.catalog.memory.share.set(self.catalog.memory.len + tail_len);
     }
 
     /// Drops what was last used before `time`, and then the oldest until `len_max` bytes are left. Returns the memory of a block.
@@ -222,13 +227,15 @@ impl<B: Backing> MessageReader<'_, B> {
         // A stream that was not read while the block filled up needs no cache.
         let is_read = std::mem::take(&mut cache.is_read);
         let buffer = self.evict(if is_read { self.cache_len_max() } else { 0 }, 0);
-        let len_max = self.config.block_len.min(self.appended_len_max());
+        let share = self.appended_len_max();
         let mut blocks = self.catalog.blocks.iter_mut().rev();
         if let (Some(Block { content: Some(content), .. }), Some(full)) = (blocks.next(), blocks.next()) {
             // It gets as long as the last one, so it need not grow step by step.
-            let len = full.raw_len.unwrap_or(0).min(len_max);
-            content.take_buffer(buffer.filter(|it| it.capacity() / 2 <= len).unwrap_or_default(), len);
+            let len = full.raw_len.unwrap_or(0).min(self.config.block_len).min(share);
+            content.take_buffer(buffer.filter(|it| it.capacity() <= share.min(2 * len)).unwrap_or_default(), len);
+            self.catalog.memory.taken_len = content.capacity();
         }
+        self.report_share();
     }
 
     /// Drops what is above this store's share, and from time to time what was not used.
@@ -243,7 +250,6 @@ impl<B: Backing> MessageReader<'_, B> {
         self.catalog.cache.uses += 1;
         self.evict(self.cache_len_max(), due.map_or(0, |last| last.uses));
         let kept_len = self.appended_len_max().min(if is_quiet { quiet_len } else { usize::MAX });
-        // A buffer that was taken over from a full block is resident, however little of it is used.
         if self.catalog.appended_len() > kept_len {
             self.unload_tail();
         } else if is_quiet && let Some(content) = self.catalog.blocks.back_mut().and_then(Block::appended_mut) {
