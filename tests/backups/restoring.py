@@ -1,11 +1,12 @@
 """What a restore changes: the positions of sources, the end of a stream, and the name of a bucket."""
 
 import json
+import subprocess
 
 from scene import Scene
 
 from support.busy.connection import Request
-from support.programs import GO, OURS
+from support.programs import GO, OURS, ROOT
 from support.wait import wait_until
 
 
@@ -73,6 +74,16 @@ def a_source_continues_although_its_messages_are_gone(server_count: int, storage
         scene.ok("backup restore --all b --resume")
         scene.publish("LOG", "4")
         assert scene.await_text("WORK", "4") == ["own", "3", "4"], scene.texts("WORK")
+
+
+def a_source_continues_from_a_backup_of_0_5_0() -> None:
+    with Scene() as scene:
+        archive = ROOT / "tests/fixtures/rs-backups-0.5.0/backups.tar.gz"
+        subprocess.run(["tar", "-xzf", archive, "-C", scene.work], check=True)
+        scene.ok("backup restore --all b")
+        scene.publish("LOG", "3")
+        assert scene.await_text("WORK", "3") == ["3"], scene.texts("WORK")
+        assert scene.texts("LOG") == ["1", "2", "3"] and scene.take("WORK", "C", 1) == [3]
 
 
 def a_source_starts_over_in_an_origin_that_was_created_again(is_saved: bool) -> None:
@@ -167,6 +178,7 @@ def buckets_and_object_stores_work_under_another_name(side: str) -> None:
 
 AT_ONCE = 2
 CASES = [
+    (a_source_continues_from_a_backup_of_0_5_0,),
     (until_keeps_the_dead_letters_of_earlier_jobs,),
     (a_copy_waits_for_an_origin_whose_restore_has_failed,),
     (sources_neither_repeat_nor_skip, OURS, OURS, "--all"),

@@ -89,3 +89,8 @@ fn the_stopped_cluster_of_c8804cb2_opens_whole_and_its_work_is_finished() {
 fn the_killed_and_encrypted_cluster_of_c8804cb2_opens_whole_and_its_work_is_finished() {
     open_and_continue("rs-cluster-c8804cb2-killed-sealed", 3);
 }
+
+#[test]
+fn the_killed_cluster_of_0_5_0_opens_whole_and_its_work_is_finished() {
+    open_and_continue("rs-cluster-0.5.0-killed", 4);
+}

@@ -69,3 +69,14 @@ fn the_stores_of_c8804cb2_open_whole_with_the_messages_that_only_their_journal_h
         assert!(info["state"]["messages"].as_u64() < bare.all_streams()[name]["state"]["messages"].as_u64(), "{info}");
     }
 }
+
+#[test]
+fn the_store_of_0_5_0_opens_whole_and_removes_the_messages_of_its_deleted_consumer() {
+    let fixture = Fixture::unpack("rs-store-0.5.0-killed");
+    let server = start(Implementation::NatsRs, &fixture.settings(fixture.folder()));
+    Api::connect(server.address()).wait_for("STREAM.INFO.RELEASED", "/state/messages", 0);
+    assert_whole(server.address(), fixture.truth());
+    finish_queues(server.address(), fixture.truth());
+    continue_streams(server.address(), &["log.1", "work.1", "one.1"]);
+    assert_no_errors(&server);
+}

@@ -142,6 +142,7 @@ mod tests {
             (passed(InputKind::Publish), [&[5], &*parts].concat()),
             (passed(InputKind::Ack), [&[6], &*parts].concat()),
             (passed(InputKind::FlowReply), [&[7], &*parts].concat()),
+            (HandOverStep::Taken(9), [&[8][..], &number(9)].concat()),
         ];
         for (step, tail) in steps {
             let bytes = [&[0x90][..], &number(7), &tail].concat();

@@ -527,4 +527,23 @@ mod tests {
             assert_eq!(applied.encode(&Group { number: 21, members: b"m".to_vec() }), bytes);
         }
     }
+
+    #[test]
+    fn the_bytes_of_a_snapshot_of_level_four_stay() {
+        let mut config = Vec::new();
+        put_counted(&mut config, &json::encode(&StreamConfig { name: "S".to_owned(), ..StreamConfig::default() }));
+        let forms: [(&[u8], _); 3] = [
+            (&[1, 0], (true, false, None)),
+            (&[2, 0], (false, true, None)),
+            (&[0, 3, 6, 20, 7], (false, false, Some(7))),
+        ];
+        for (added, meaning) in forms {
+            let bytes = [&[4, 21, 1, b'm', 9, 5, 6][..], &config, &[11, 12, 13, 0, 0], added, &[21, 5, 9]].concat();
+            let applied =
+                Applied::at_snapshot("S", &bytes, Box::new(MemoryStore::new(StoreConfig::new("S")))).expect("known");
+            let delay = applied.reprieve.as_ref().map(|reprieve| reprieve.delay.as_nanos());
+            assert_eq!((applied.store.config().has_memory_sizes, applied.is_releasing, delay), meaning);
+            assert_eq!(applied.encode(&Group { number: 21, members: b"m".to_vec() }), bytes);
+        }
+    }
 }

@@ -128,12 +128,14 @@ fn the_bytes_of_every_change_of_level_three_stay() {
 fn the_bytes_of_every_change_of_level_four_stay() {
     let delay = std::time::Duration::from_nanos(7);
     let reprieve = store::Reprieve { first_due: TIME, last_due: TIME + delay, delay };
-    let changes: [(_, u8, &[u8]); 5] = [
+    let changes: [(_, u8, &[u8]); 7] = [
         (Change::AppendLater(NewMessage { subject: b"s", headers: b"h", payload: b"p" }), 20, b"\x01s\x01hp"),
         (Change::TimeBack(TIME), 21, &[6]),
         (Change::MemorySizes, 22, &[]),
         (Change::Reprieve(None), 23, &[]),
         (Change::Reprieve(Some(reprieve)), 23, &[6, 20, 7]),
+        (Change::Releasing(true), 24, &[]),
+        (Change::Releasing(false), 25, &[]),
     ];
     for (change, kind, fields) in changes {
         let len = u8::try_from(fields.len()).expect("short");
