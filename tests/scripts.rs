@@ -124,7 +124,7 @@ fn clients_log_in_with_oidc_tokens() {
 }
 
 #[test]
-fn async_nats_passes_its_own_tests_on_both_servers() {
+fn async_nats_passes_its_own_tests() {
     succeed(&mut script("official/run.py"));
 }
 

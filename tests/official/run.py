@@ -1,4 +1,4 @@
-"""Runs the tests that the package async-nats carries, on nats-server and on ours, and compares the verdicts.
+"""Runs the tests that the package async-nats carries, on our server. A long run repeats them on nats-server, and compares the verdicts.
 
     NATS_RS_BIN=… tests/official/run.py [--binary NAME]... [TEST]...
 
@@ -232,10 +232,8 @@ def main():
     if asked.build_only:
         applicable(make_copy(), asked)
         return
-    servers = {
-        "nats-server": program("NATS_SERVER"),
-        "nats-rs": our_server(program("NATS_RS_BIN")),
-    }
+    servers = {"nats-server": program("NATS_SERVER")} if is_long() else {}
+    servers["nats-rs"] = our_server(program("NATS_RS_BIN"))
     copy = make_copy()
     chosen, left_out = applicable(copy, asked)
     chosen = {name: (executable, tests) for name, (executable, tests) in chosen.items() if tests}
@@ -244,7 +242,8 @@ def main():
     if is_long():
         add_timed_verdicts(outcome, chosen, copy, servers)
     for name, (executable, tests) in chosen.items():
-        repeat_on_nats_server(name, executable, copy, servers["nats-server"], outcome["nats-server"][name][0])
+        if "nats-server" in servers:
+            repeat_on_nats_server(name, executable, copy, servers["nats-server"], outcome["nats-server"][name][0])
         for side in servers:
             found, text, _ = outcome[side][name]
             if not set(found.values()) <= {"ok", "ignored"}:
@@ -258,7 +257,7 @@ def main():
                 print(f"FAIL  {name}::{test}: " + ", ".join(f"{verdict} on {side}" for side, verdict in got.items()))
         seconds = ", ".join(f"{outcome[side][name][2]:.0f} s on {side}" for side in servers)
         print(f"      {name}: {len(tests)} tests, {seconds}")
-    print(f"{passed} passed on both, {failed} failed; {left_out}")
+    print(f"{passed} passed on {' and '.join(servers)}, {failed} failed; {left_out}")
     sys.exit(failed > 0 or passed == 0)
 
 
