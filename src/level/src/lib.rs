@@ -8,7 +8,7 @@
 //! | 1 | the formats of commit 7e798bbd |
 //! | 2 | the formats of commit bfa9840d: `HandOverMessage` between replicas; `StreamReport::Consumers`, and `Change::Consumer` of the cluster metadata; `RelayMessage`, `Change::Leafnode`, `MetaMessage::Brings` and `Collides` for leafnodes; consumers with order by key or dead letters, in entries and snapshots |
 //! | 3 | the formats of commit c8804cb2: `StreamConfig::first_created` of undeleted streams; `Change::FastBatch` and `FastBatchEnd`; `ConsumerChange::Skipped`; its sequence and the `Lineage` in the snapshots of replicas; the logs of large MQTT sessions |
-//! | 4 | `Change::AppendLater`, `TimeBack`, `Reprieve` and `MemorySizes`, the last two also in snapshots; `HandOverStep::Taken` |
+//! | 4 | `Change::AppendLater`, `TimeBack`, `Reprieve`, `MemorySizes` and `Releasing`, the last three also in snapshots; `HandOverStep::Taken` |
 //!
 //! # Adding a format
 //!
