@@ -167,8 +167,8 @@ impl Round {
         if !self.is_time_used {
             self.advance(now);
         }
-        // The next round is probably as long as this one.
-        let mut next = Vec::with_capacity(self.entry.len().min(ENTRY_LEN_MAX));
+        // The next round is probably as long as this one. No budget counts the room that it leaves unused.
+        let mut next = Vec::with_capacity(self.entry.len().min(ENTRY_LEN_MAX / 8));
         next.extend_from_slice(&head(self.time));
         self.full.push(std::mem::replace(&mut self.entry, next));
         self.is_time_used = false;

@@ -197,8 +197,8 @@ impl LogWriter {
         debug_assert_eq!(queue.changes.len(), queue.owners.len(), "a write is confirmed to its own group");
         let mut count = 0;
         let mut bytes = 0;
-        // The engine copies all of it.
-        let bytes_max = WRITE_BYTES_MAX.min(node.logs.settings.budget.bytes_max() / 2);
+        // The engine copies all of it, and so does each thread that reads one of its entries.
+        let bytes_max = WRITE_BYTES_MAX.min(node.logs.settings.budget.bytes_max() / 4);
         while count < queue.changes.len() && bytes < bytes_max {
             bytes += queue.changes[count].len_bytes();
             count += 1;

@@ -133,9 +133,8 @@ impl<B: Backing> BlockStore<B> {
         let used = block.raw_len.unwrap_or(0);
         let is_full = used > 0 && used.saturating_add(len) > self.config.block_len;
         let is_damaged = block.is_damaged;
-        let block_len = self.config.block_len;
         if !is_full {
-            self.catalog.reserve(len, block_len);
+            self.reader().reserve(len);
         }
         // Nothing is appended after damage. nats-server cuts a block at its first invalid record, and would drop the
         // new messages with it.

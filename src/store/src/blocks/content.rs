@@ -157,13 +157,12 @@ impl Content {
         self.bytes.reserve_exact(len);
     }
 
-    /// Makes room for `len` more bytes of a block that gets as long as `block_len`. One that is on its way there gets all of it
-    /// at once: memory that is not written to costs nothing, and copying it does.
-    pub(crate) fn make_room(&mut self, len: usize, block_len: usize) {
+    /// Makes room for `len` more bytes of a block that gets about as long as `final_len`. One that is on its way there gets all of it
+    /// at once, which saves copies. It gets no more, because room from memory that was used before is resident.
+    pub(crate) fn make_room(&mut self, len: usize, final_len: usize) {
         let used = self.bytes.len();
-        if self.bytes.capacity() - used < len && used >= GROWN_LEN {
-            self.bytes.reserve_exact(len.max(block_len.saturating_sub(used)));
-        }
+        let left = final_len.saturating_sub(used);
+        self.bytes.reserve_exact(len.max(if used >= GROWN_LEN { left } else { left.min(used) }));
     }
 
     /// Gives back what was reserved in vain.

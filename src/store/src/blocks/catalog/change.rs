@@ -24,13 +24,6 @@ pub(crate) struct Pushed {
 }
 
 impl Catalog {
-    /// Reserves memory for `len` more bytes in the last block.
-    pub(crate) fn reserve(&mut self, len: usize, block_len: usize) {
-        if let Some(content) = self.blocks.back_mut().and_then(|block| block.content.as_mut()) {
-            content.make_room(len, block_len);
-        }
-    }
-
     /// Adds an empty last block.
     pub(crate) fn add_block(&mut self, number: u64, config: &StoreConfig, is_volatile: bool) {
         debug_assert!(self.blocks.back().is_some_and(|block| block.number < number), "block numbers ascend");

@@ -109,6 +109,21 @@ impl<B: Backing> MessageReader<'_, B> {
         self.catalog.memory.share.len_max().max(APPENDED_WINDOWS_MIN * self.config.window_len)
     }
 
+    /// Reserves memory for `len` more bytes in the last block.
+    #[inline]
+    pub(crate) fn reserve(&mut self, len: usize) {
+        let Some((_, content)) = self.catalog.tail() else { return };
+        let used = content.bytes().len();
+        if content.capacity() - used >= len {
+            return;
+        }
+        // A block cannot end at every message, so it may outgrow its share.
+        let share = if B::IS_VOLATILE { usize::MAX } else { self.appended_len_max().max(used + used / 4) };
+        if let Some(content) = self.catalog.blocks.back_mut().and_then(Block::appended_mut) {
+            content.make_room(len, self.config.block_len.min(share));
+        }
+    }
+
     /// Whether the last block should end before `len` more bytes, although it is not full.
     ///
     /// A busy stream always has messages in flight, so its last block stays in memory. A hundred such streams would take 800 MiB.
