@@ -216,6 +216,8 @@ impl World {
         let snapshotted = snapshot.map_or(0, |(snapshot, _)| snapshot.point.index);
         if let [state] = files.log.states()[..]
             && snapshot.is_none_or(|(snapshot, _)| snapshot.group == state.identity.group)
+            // The log of a deleted replica that a power failure has brought back is not trusted again.
+            && (snapshot.is_some() || !self.oracle.removed.contains(&state.identity.peer))
             && state.start.index <= snapshotted
         {
             let mut log = files.log.load(state);

@@ -18,7 +18,7 @@ pub(super) struct Oracle {
     /// Peers whose logs have lost something.
     pub(super) untrusted: BTreeSet<PeerId>,
     /// Logs that were to be removed. A power failure can bring one back after its snapshot was deleted.
-    removed: BTreeSet<PeerId>,
+    pub(super) removed: BTreeSet<PeerId>,
     /// The last group that each server has reported as closed.
     pub(super) closed: BTreeMap<ServerId, GroupId>,
     /// All such reports, also those that an old image has made a server forget.
