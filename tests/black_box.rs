@@ -6,7 +6,8 @@ use crate::scripts::succeed;
 
 #[test]
 fn our_server_answers_every_script_as_go_does() {
-    succeed(Command::new(env!("CARGO_BIN_EXE_wire")).args(["--sides", "ours,go"]));
+    let step = test_size::size("5", "1", "1");
+    succeed(Command::new(env!("CARGO_BIN_EXE_wire")).args(["--sides", "ours,go", "--step", step]));
 }
 
 #[test]

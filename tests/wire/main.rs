@@ -19,6 +19,7 @@ mod script;
 mod transcript;
 
 use std::collections::BTreeMap;
+use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -51,6 +52,9 @@ struct Arguments {
     /// Play every case once only, without cutting sends.
     #[arg(long)]
     whole: bool,
+    /// Cut sends only at every Nth byte.
+    #[arg(long, value_name = "N", default_value = "1")]
+    step: NonZeroUsize,
     /// Accept further differences, named as in differences.md: `info.xkey`, `info.*` for all of INFO.
     #[arg(long, value_name = "ID")]
     allow: Vec<String>,
@@ -199,7 +203,7 @@ impl Run<'_> {
     fn play_case(&self, case: &Case, left: &Server, right: &Server, tally: &mut Tally) {
         let mut cuts = vec![None];
         if case.is_split && !self.arguments.whole {
-            cuts.extend(Cut::all(case, &self.credentials).into_iter().map(Some));
+            cuts.extend(Cut::all(case, &self.credentials).into_iter().step_by(self.arguments.step.get()).map(Some));
         }
         let mut difference = None;
         for cut in cuts {
