@@ -134,8 +134,10 @@ fn a_bucket_is_reverted_to_an_earlier_time_on_both_servers() {
 }
 
 #[test]
-fn mqtt_works_on_both_servers() {
-    succeed(&mut script("mqtt/run.py"));
+fn mqtt_works_as_on_nats_server() {
+    // On nats-server, the cases only check themselves.
+    let sides: &[&str] = if test_size::is_long() { &[] } else { &["--side", "nats-rs"] };
+    succeed(script("mqtt/run.py").args(sides));
 }
 
 #[test]
