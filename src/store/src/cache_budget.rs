@@ -63,6 +63,10 @@ impl CacheShare {
         }
     }
 
+    pub(crate) fn is_exceeded(&self) -> bool {
+        self.len > self.len_max()
+    }
+
     /// The most that this store may have now: what the others leave, or its equal share.
     pub(crate) fn len_max(&self) -> usize {
         let len_max = self.budget.len_max.load(Relaxed);

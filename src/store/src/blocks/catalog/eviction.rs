@@ -264,10 +264,11 @@ impl<B: Backing> MessageReader<'_, B> {
         let is_quiet = due.as_ref().is_some_and(|last| tail < (last.tail.0, last.tail.1 + quiet_len));
         self.catalog.cache.uses += 1;
         self.evict(self.cache_len_max(), due.map_or(0, |last| last.uses));
+        let drops_room = is_quiet || self.catalog.memory.share.is_exceeded();
         let kept_len = self.appended_len_max().min(if is_quiet { quiet_len } else { usize::MAX });
         if self.catalog.appended_len() > kept_len {
             self.unload_tail();
-        } else if is_quiet && let Some(content) = self.catalog.blocks.back_mut().and_then(Block::appended_mut) {
+        } else if drops_room && let Some(content) = self.catalog.blocks.back_mut().and_then(Block::appended_mut) {
             content.shrink();
         }
         self.report_share();
