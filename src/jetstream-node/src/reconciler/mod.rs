@@ -256,9 +256,9 @@ impl Reconciler {
         self.has_metadata && !(self.has_started && streams.is_empty() && names.is_empty() && accounts.is_empty())
     }
 
-    /// Returns when idle names are tried again.
+    /// Returns when idle names are tried again, or a reservation is given back.
     pub fn next_retry(&self) -> Moment {
-        self.retry_at
+        self.reservations.deadlines().fold(self.retry_at, Moment::min)
     }
 
     /// Whether the first round must wait, given what the `others` have announced.

@@ -40,6 +40,10 @@ impl Reservations {
         is_reserved_on(record, own) && self.0.insert(record.id, None) != Some(None)
     }
 
+    pub(super) fn deadlines(&self) -> impl Iterator<Item = Moment> {
+        self.0.values().flatten().map(|since| *since + WAIT)
+    }
+
     /// Returns the reports that give back those which have waited too long.
     pub(super) fn expire(&mut self, now: Moment) -> Vec<(StreamId, StreamReport)> {
         let failed = || StreamReport::Failed(ErrorCode::StreamRestore.because("its request has not arrived"));

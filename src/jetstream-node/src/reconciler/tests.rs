@@ -436,9 +436,10 @@ fn a_reservation_is_given_back_unless_a_restore_takes_it() {
     let mut given_back = |seconds| {
         let now = Moment::default() + Duration::from_secs(seconds);
         let round = reconciler.plan(OWN.server, now, Arc::clone(&metadata), |_| None, Vec::new());
-        round.reports.into_iter().map(|(stream, _)| stream.0).collect::<Vec<_>>()
+        let streams: Vec<_> = round.reports.into_iter().map(|(stream, _)| stream.0).collect();
+        (streams, reconciler.next_retry().since(now).as_secs())
     };
-    assert_eq!([0, 2, 5, 10].map(&mut given_back), [vec![], vec![], vec![2], vec![]]);
+    assert_eq!([0, 2, 3, 10].map(&mut given_back), [(vec![], 3), (vec![], 1), (vec![2], 5), (vec![], 5)]);
     assert!(
         ["S1", "S2"].iter().all(|name| reconciler.take_reservation(&metadata, OWN.server, ("A", name), None).is_none())
     );
