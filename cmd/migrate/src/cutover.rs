@@ -22,7 +22,7 @@ use crate::rules::consumer::{self, HELD_UNTIL, Placing};
 use crate::rules::state::{SavedStream, State, opening_waves, waves};
 use crate::rules::stream::{self, Method};
 use crate::side::{Side, unless_gone};
-use crate::task::{failed, for_all, is_passing, of_stream, persist};
+use crate::task::{Outstanding, failed, for_all, is_passing, of_stream, persist};
 
 /// How long the acknowledgements of paused consumers are awaited, before the pause.
 const ACK_WAIT: Duration = Duration::from_secs(2);
@@ -42,6 +42,8 @@ pub(crate) struct Cutover<'a> {
     pub(crate) invocation: &'a Invocation,
     /// What is being done, for the error if it takes too long.
     pub(crate) step: Cell<&'static str>,
+    /// The requests that fence the source or pause its consumers. Those of [`lift`] could overtake them in the server.
+    pub(crate) changes: &'a Outstanding,
 }
 
 impl Cutover<'_> {
@@ -112,7 +114,11 @@ impl Cutover<'_> {
         for wave in &waves {
             each(named(&streams, wave), async |saved| {
                 if let Some(fenced) = stream::fenced(&saved.config) {
-                    persist(async || source.jetstream.update_stream(&fenced).await).await?;
+                    persist(async || {
+                        let (jetstream, fenced) = (source.jetstream.clone(), fenced.clone());
+                        self.changes.run(async move { jetstream.update_stream(&fenced).await }).await
+                    })
+                    .await?;
                 }
                 forwarder.add(&saved.wanted).await;
                 Ok(())
@@ -213,7 +219,11 @@ impl Cutover<'_> {
         let is_due = |config| source.facts.pauses() && consumer::runs_until_fence(saved, config) == is_fenced;
         let names = saved.consumers.iter().filter(|(_, config)| is_due(config)).map(|(name, _)| name);
         let hold = async |name: &String| {
-            persist(async || source.jetstream.pause_consumer(&saved.config.name, name, Some(HELD_UNTIL)).await).await
+            persist(async || {
+                let (jetstream, stream, name) = (source.jetstream.clone(), saved.config.name.clone(), name.clone());
+                self.changes.run(async move { jetstream.pause_consumer(&stream, &name, Some(HELD_UNTIL)).await }).await
+            })
+            .await
         };
         for_all(names, hold).await.map(drop)
     }

@@ -26,7 +26,7 @@ use crate::rules::state::{FORMAT, Phase, SavedStream, State};
 use crate::rules::stream;
 use crate::side::{self, Side};
 use crate::switch::{self, WATCH_INTERVAL};
-use crate::task::{failed, for_all, joined, refused, warn};
+use crate::task::{Outstanding, failed, for_all, joined, refused, warn};
 
 /// A migration that this process has the right to change.
 pub(crate) struct Migration<'a> {
@@ -238,7 +238,9 @@ impl Migration<'_> {
         self.enter(Phase::Fencing)?;
         let invocation = &*self.invocation;
         let state = &self.state;
-        let cutover = Cutover { follower: &follower, state, scratch: self.scratch(), invocation, step: "".into() };
+        let changes = &Outstanding::default();
+        let cutover =
+            Cutover { follower: &follower, state, scratch: self.scratch(), invocation, step: "".into(), changes };
         let attempt = async {
             cutover.prepare().await?;
             // With forwarders in both directions, a message would circle.
@@ -265,6 +267,7 @@ impl Migration<'_> {
         let (streams, began) = match outcome {
             Ok(done) => done,
             Err(error) => {
+                changes.wait().await;
                 let held = forwarder.close().await;
                 let lifted = self.lift(&source).await;
                 forwarder.give_back(held).await;

@@ -1,10 +1,12 @@
 //! Running things at the same time, and again after a failure that passes.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::output;
 use futures_util::{StreamExt, stream};
+use tokio::sync::RwLock;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
@@ -30,6 +32,29 @@ impl<T: 'static> Task<T> {
 impl<T> Drop for Task<T> {
     fn drop(&mut self) {
         self.0.abort();
+    }
+}
+
+/// Requests whose responses are awaited although their caller has given up.
+#[derive(Default)]
+pub(crate) struct Outstanding(Arc<RwLock<()>>);
+
+impl Outstanding {
+    pub(crate) async fn run<T: 'static>(
+        &self,
+        request: impl Future<Output = Result<T, client::Error>> + 'static,
+    ) -> Result<T, CommandError> {
+        let guard = Arc::clone(&self.0).read_owned().await;
+        let task = tokio::task::spawn_local(async move {
+            let _guard = guard;
+            request.await
+        });
+        Ok(task.await.map_err(|error| failed(error.to_string()))??)
+    }
+
+    /// Waits until each has its response or has timed out.
+    pub(crate) async fn wait(&self) {
+        drop(self.0.write().await);
     }
 }
 

@@ -28,6 +28,11 @@ fn a_target_without_room_for_max_bytes_fails_before_the_commit() {
 }
 
 #[test]
+fn a_cutover_that_times_out_also_lifts_a_fence_that_was_late() {
+    run_script("late_fence", "ours ours");
+}
+
+#[test]
 fn what_the_target_refuses_is_named_and_blocks_neither_other_streams_nor_the_rollback() {
     run_script("refusals", "go ours");
     for sides in ["ours go", "go ours full", "ours go full"].into_iter().filter(|_| test_size::is_long()) {
