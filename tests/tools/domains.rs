@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde_json::json;
 use support::{Implementation, Launch, Server, free_port, wait_until};
 
-use crate::tools::run::{Run, run, run_as, run_at};
+use crate::tools::run::{Run, needs_release, run, run_as, run_at};
 
 /// Two servers of one account, each with JetStream in a domain of its own.
 struct Domains {
@@ -86,6 +86,7 @@ fn object_stores_of_the_domain_are_changed_unless_a_local_one_would_be_too() {
         let refused = domains.across(words);
         assert!(refused.status == 8 && refused.stderr.contains("another JetStream domain"), "{refused:?}");
     }
+    needs_release(11, "only a message trace shows the stream of the hub");
     let refused = run_as("a", &domains.leaf, &["object", "put", "O", &file, "--name", "g"]);
     assert!(refused.status == 8 && refused.stderr.contains("another JetStream also stores"), "{refused:?}");
     assert_eq!((objects(&domains.hub), objects(&domains.leaf)), (json!(["f"]), json!([])));
