@@ -294,8 +294,7 @@ fn a_busy_stream_ends_its_blocks_early_instead_of_exceeding_the_budget() {
     let mut site = Site::new(StoreConfig { cache_budget: &BUDGET, ..config() }, false);
     for _ in 0..100 {
         site.fill(20, 1000, |_| "s".into());
-        assert!(site.store.catalog().tail().unwrap().1.bytes().len() <= BLOCK_LEN / 4);
-        assert!(site.store.catalog().tail().unwrap().1.capacity() <= BLOCK_LEN / 3);
+        assert!(site.store.catalog().tail().unwrap().1.capacity() <= BLOCK_LEN / 4);
     }
     site.restart();
     assert_eq!(site.on("s").len(), 2000);
