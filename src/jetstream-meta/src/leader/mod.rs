@@ -27,7 +27,7 @@ use self::watch::Watch;
 use crate::message::MetaMessage;
 use crate::metadata::ClusterMetadata;
 use crate::planner::{Context, Planner, label};
-use crate::record::Phase;
+use crate::record::{Phase, StreamRecord};
 use crate::request::{Done, Offer, Request, RequestId, StreamReport};
 
 /// Requests in progress. More get 10008.
@@ -107,7 +107,7 @@ impl MetaLeader {
     }
 
     pub(crate) fn submit(&mut self, context: Context<'_>, id: RequestId, request: &Request) {
-        if self.replies.open() >= REQUESTS_MAX || self.awaits_offers(context, request) {
+        if self.replies.open() >= REQUESTS_MAX || self.awaits_offers(context, request) || self.awaits_start(request) {
             return self.effects.push_back(Effect::Respond(id, Err(ErrorCode::ClusterNotAvail.error())));
         }
         let (decided, metadata, changes) =
@@ -138,14 +138,28 @@ impl MetaLeader {
             return self.replies.when_removed(server, revision, id, done);
         }
         let waits = matches!(request, Request::Create(_) | Request::Update(_) | Request::CancelMove { .. });
-        let awaited = done.streams.first().cloned().filter(|record| {
-            let is_starting = matches!(record.phase, Phase::Bootstrapping { .. }) || self.replies.is_awaited(record.id);
-            waits && (done.is_changed || is_starting || done.responder.is_none())
-        });
+        let awaited = done
+            .streams
+            .first()
+            .cloned()
+            .filter(|record| waits && (done.is_changed || self.is_starting(record) || done.responder.is_none()));
         match awaited {
             Some(record) => self.replies.when_serving(id, &record, done, revision, now),
             None => self.replies.after_spread(revision, Effect::Respond(id, Ok(done))),
         }
+    }
+
+    /// Whether the stream may not serve with this record yet.
+    fn is_starting(&self, record: &StreamRecord) -> bool {
+        matches!(record.phase, Phase::Bootstrapping { .. }) || self.replies.is_awaited(record.id)
+    }
+
+    /// Whether an update comes too early. A new stream begins at the `first_seq` that its record has when it starts, and an update
+    /// must not move that.
+    fn awaits_start(&self, request: &Request) -> bool {
+        let Request::Update(update) = request else { return false };
+        let record = self.draft.metadata.find(&update.account, &update.name);
+        record.is_some_and(|record| record.config.first_seq != update.body.config.first_seq && self.is_starting(record))
     }
 
     /// Whether a request for a new stream comes too early: it could take the name or a subject of a stream that a server brings along.

@@ -60,6 +60,18 @@ fn a_creation_that_is_repeated_at_any_moment_gets_its_response() {
 }
 
 #[test]
+fn an_update_of_the_first_sequence_is_held_until_the_new_stream_serves() {
+    for replicas in [1, 3] {
+        let mut network = Network::running(3, 1);
+        let beginning_at = |first_seq| StreamConfig { first_seq, ..config("S", replicas) };
+        let creation = network.submit(Request::Create(stream_request(beginning_at(100))));
+        assert_eq!(code(network.update(beginning_at(200))), 10008, "the server repeats the request after this error");
+        assert_eq!(network.response(creation).unwrap().streams[0].config.first_seq, 100);
+        assert_eq!(network.update(beginning_at(200)).unwrap().streams[0].config.first_seq, 200);
+    }
+}
+
+#[test]
 fn a_repeated_request_recognises_the_effect_of_its_first_attempt() {
     let mut network = Network::running(3, 1);
     // The first leader's clock is far ahead of the next one's.
