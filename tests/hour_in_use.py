@@ -56,6 +56,14 @@ def measure(server: Server) -> Usage:
     )
 
 
+def describe_memory(server: Server) -> str:
+    """Tells the memory that follows the data from the rest, in which a leak would be."""
+    budget = server.monitor("/varz")["jetstream"]["memory_budget"]
+    uses = {use: budget[use] for use in ("messages", "indexes", "caches", "replication")}
+    uses["other"] = memory_bytes(server.process, "RssAnon") - sum(uses.values())
+    return ", ".join(f"{use} {size / MIB:.1f}" for use, size in uses.items())
+
+
 def peak(samples: list[Usage]) -> Usage:
     return Usage(*map(max, zip(*map(dataclasses.astuple, samples), strict=True)))
 
@@ -124,6 +132,8 @@ def main() -> None:
             restored = back_up_and_restore(site)
             peaks.append(peak(samples + watch(watched, begin + (number + 1) * period_seconds)))
             print(f"minute {(time.monotonic() - begin) / 60:.0f}: {restored} entries restored, {peaks[-1]}", flush=True)
+            if number >= UPGRADE_PERIOD:
+                print(f"  MiB of memory now: {describe_memory(watched)}", flush=True)
 
         resident_mib = memory_bytes(watched.process, "VmHWM") / MIB
         kill(site, site.members)
