@@ -8,15 +8,15 @@
 //! | 1 | the formats of commit 7e798bbd |
 //! | 2 | the formats of commit bfa9840d: `HandOverMessage` between replicas; `StreamReport::Consumers`, and `Change::Consumer` of the cluster metadata; `RelayMessage`, `Change::Leafnode`, `MetaMessage::Brings` and `Collides` for leafnodes; consumers with order by key or dead letters, in entries and snapshots |
 //! | 3 | the formats of commit c8804cb2: `StreamConfig::first_created` of undeleted streams; `Change::FastBatch` and `FastBatchEnd`; `ConsumerChange::Skipped`; its sequence and the `Lineage` in the snapshots of replicas; the logs of large MQTT sessions |
-//! | 4 | `Change::AppendLater`, `TimeBack`, `Reprieve`, `MemorySizes` and `Releasing`, the last three also in snapshots; `HandOverStep::Taken` |
+//! | 4 | the formats of release 0.5.0: `Change::AppendLater`, `TimeBack`, `Reprieve`, `MemorySizes` and `Releasing`, the last three also in snapshots; `HandOverStep::Taken` |
 //!
 //! # Adding a format
 //!
-//! Levels 1 to 3 are released and closed. Never add a format to them, and never change their bytes: tests named `the_bytes_of_…`
+//! Levels 1 to 4 are released and closed. Never add a format to them, and never change their bytes: tests named `the_bytes_of_…`
 //! and the stores in `tests/fixtures` pin them.
 //!
-//! All new formats share level 4 until the next release. Name the level where the format is defined. Each of
-//! these functions matches all variants, so a new variant does not compile without its level:
+//! The first new format opens level 5, which all others share until the next release. Name the level where the format is defined.
+//! Each of these functions matches all variants, so a new variant does not compile without its level:
 //!
 //! | New | Its level is in | The cluster's level is in | Refused by, if it is too high |
 //! |---|---|---|---|
