@@ -13,6 +13,7 @@ from collections.abc import Sequence
 
 from support.busy.connection import CONSUMER_NOT_FOUND, NO_MESSAGE_FOUND, Connection, Json, Request, sequence_of
 from support.busy.record import Change, Period, Record, entry_of
+from support.client import Message
 from support.wait import wait_until
 
 SECOND = 10**9
@@ -228,13 +229,13 @@ class Events(Application):
         self.work(2)
 
     def work(self, count: int) -> None:
-        acks = []
-        for message in self.connection.fetch(self.stream, "worker", count):
+        def handle(message: Message) -> bytes:
             sequence = sequence_of(message)
             if sequence not in self.leaving and sequence not in self.has_left:
                 self.leaving[sequence] = self.process(message.payload)
-            acks.append(Request(message.reply, self.verdict(message.payload)))
-        self.connection.request_all(acks)
+            return self.verdict(message.payload)
+
+        self.connection.work(self.stream, "worker", count, handle)
 
     def process(self, value: bytes) -> list[Change]:
         """Returns the changes that are certain once the message has left its stream."""
@@ -372,9 +373,15 @@ class Orders(Application):
 
     def step(self) -> None:
         self.publish(1, 1)
-        for message in self.connection.fetch("ORDERS", "billing", 1):
-            change = self.billed.begin(*entry_of(message.payload))
-            self.connection.request_all([Request(message.reply, b"+ACK")])
+        bills: dict[bytes, Change] = {}
+
+        def bill(message: Message) -> bytes:
+            if message.payload not in bills:
+                bills[message.payload] = self.billed.begin(*entry_of(message.payload))
+            return b"+ACK"
+
+        self.connection.work("ORDERS", "billing", 1, bill)
+        for change in bills.values():
             change.confirm()
         # Their number varies and their names come early, so the later pages of a list shift in both directions.
         if len(self.brief) > self.random.randrange(1, 6):

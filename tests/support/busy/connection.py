@@ -5,7 +5,7 @@ import collections
 import dataclasses
 import itertools
 import json
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Collection, Sequence
 from typing import Any
 
 from support.busy.record import Entry, entry_of
@@ -57,16 +57,8 @@ class Connection:
     def request_all(self, requests: Sequence[Request], tolerated: Collection[int] = ()) -> list[Json]:
         """Returns the responses, and fails at an error whose code is not tolerated. A fault can change the order."""
         responses: dict[int, Json] = {}
-
-        def has_all_responses() -> bool:
-            try:
-                self._exchange(requests, responses)
-            except BROKEN:
-                self.close()
-            return len(responses) == len(requests)
-
         if requests:
-            wait_until(f"{requests[0].subject} responds", has_all_responses)
+            wait_until(f"{requests[0].subject} responds", lambda: self._attempt(requests, responses))
         for index, response in responses.items():
             error = response.get("error")
             assert not error or error.get("err_code") in tolerated, f"{requests[index].subject}: {error}"
@@ -101,6 +93,21 @@ class Connection:
         except BROKEN:
             self.close()
         return messages
+
+    def work(self, stream: str, consumer: str, count: int, handle: Callable[[Message], bytes]) -> None:
+        """Fetches messages, and acknowledges each as `handle` says, until the server has confirmed that.
+
+        A new leader ignores the acknowledgement of a delivery that was lost with the old one, until it has repeated
+        that delivery. So each attempt fetches again.
+        """
+        acks: list[Request] = []
+        responses: dict[int, Json] = {}
+
+        def is_confirmed() -> bool:
+            acks.extend(Request(message.reply, handle(message)) for message in self.fetch(stream, consumer, count))
+            return self._attempt(acks, responses)
+
+        wait_until(f"{stream} confirms the acknowledgements of {consumer}", is_confirmed)
 
     def messages(self, stream: str) -> dict[int, Message]:
         """Reads a stream that no application changes. It uses no consumer, so a work queue keeps its jobs."""
@@ -139,6 +146,14 @@ class Connection:
                 return message
             if sid not in ("inbox", "1"):
                 self.received.append(message)
+
+    def _attempt(self, requests: Sequence[Request], responses: dict[int, Json]) -> bool:
+        """Sends the requests that have no response yet. Returns whether all have one now."""
+        try:
+            self._exchange(requests, responses)
+        except BROKEN:
+            self.close()
+        return len(responses) == len(requests)
 
     def _exchange(self, requests: Sequence[Request], responses: dict[int, Json]) -> None:
         client = self._connected()
