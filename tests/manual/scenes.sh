@@ -9,6 +9,7 @@ scene() {
       nats-rs serve -js -sd data --log server.log &
       nats-rs wait server
       ;;
+    disks#messages-that-were-set-aside) set_message_aside ;;
     roles#jwts-and-callouts)
       nats-rs auth operator add acme
       nats-rs auth account add SHOP
@@ -49,6 +50,18 @@ scene() {
       done
       ;;
   esac
+}
+
+# The quarantine of ORDERS gets a message that the stream lacks. tests/durable/journal.rs has the crash that leads there.
+set_message_aside() {
+  nats-rs serve -js -sd STORE_DIR --log server.log &
+  nats-rs wait server
+  nats-rs stream add ORDERS --subjects 'orders.>'
+  nats-rs pub --jetstream orders.new 'set aside'
+  local copy=STORE_DIR/nats-rs/\$G/streams/ORDERS/quarantine/1-journal1
+  install -D -m 600 STORE_DIR/jetstream/\$G/streams/ORDERS/msgs/1.blk "$copy.blk"
+  printf '{"stream":"ORDERS","block":1,"bytes_from_journal":[[0,%d]]}\n' "$(wc -c < "$copy.blk")" > "$copy.json"
+  nats-rs stream purge ORDERS --force
 }
 
 # Each host has its own address, /etc and /var/lib/nats, and the user and the program of the package.
