@@ -51,7 +51,7 @@ pub fn only_key<'a>(input: &Input<'a>) -> Option<&'a [u8]> {
     is_only.then_some(key)
 }
 
-/// What direct gets are answered from. A follower has it without a [`Stream`].
+/// What direct gets are answered from. A follower has it without a [`Stream`](super::Stream).
 #[derive(Debug)]
 pub struct DirectGets<'a> {
     pub config: &'a StreamConfig,
