@@ -85,7 +85,7 @@ pub(crate) const MQTT: &[Field<MqttOptions>] = &[
     Field::new(
         &["max_ack_pending", "max_pending", "max_inflight"],
         FieldKind::Integer,
-        "Maximum number of unacknowledged messages per subscription, up to 65535 (1024).",
+        "Maximum number of unacknowledged messages of a client and of each subscription, up to 65535 (1024).",
         |o, e, r| {
             if let Some(number) = r.integer_within(e, 0, i64::from(u16::MAX)).filter(|number| *number > 0) {
                 o.ack_pending_max = u16::try_from(number).unwrap_or(u16::MAX);
