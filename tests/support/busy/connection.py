@@ -59,9 +59,7 @@ class Connection:
         responses: dict[int, Json] = {}
         if requests:
             wait_until(f"{requests[0].subject} responds", lambda: self._attempt(requests, responses))
-        for index, response in responses.items():
-            error = response.get("error")
-            assert not error or error.get("err_code") in tolerated, f"{requests[index].subject}: {error}"
+        check_responses(requests, responses, tolerated)
         return [responses[index] for index in range(len(requests))]
 
     def api(self, operation: str, body: Json | None = None, tolerated: Collection[int] = ()) -> Json:
@@ -108,6 +106,7 @@ class Connection:
             return self._attempt(acks, responses)
 
         wait_until(f"{stream} confirms the acknowledgements of {consumer}", is_confirmed)
+        check_responses(acks, responses)
 
     def messages(self, stream: str) -> dict[int, Message]:
         """Reads a stream that no application changes. It uses no consumer, so a work queue keeps its jobs."""
@@ -171,6 +170,12 @@ class Connection:
             is_temporary = response.get("error", {}).get("err_code") in TEMPORARY_ERRORS
             if index is not None and not is_temporary and not message.header_block.startswith(b"NATS/1.0 503"):
                 responses[index] = response
+
+
+def check_responses(requests: Sequence[Request], responses: dict[int, Json], tolerated: Collection[int] = ()) -> None:
+    for index, response in responses.items():
+        error = response.get("error")
+        assert not error or error.get("err_code") in tolerated, f"{requests[index].subject}: {error}"
 
 
 def values_in(messages: Sequence[Message]) -> list[Entry]:
