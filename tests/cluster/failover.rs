@@ -1,4 +1,4 @@
-//! What a client sees when the leader of its stream is killed.
+//! What a client sees when the leader of its stream is killed or hangs.
 
 use std::time::{Duration, Instant};
 
@@ -23,6 +23,26 @@ fn a_stream_continues_after_its_leader_was_killed() {
     cluster.restart(leader).unwrap();
     cluster.wait_current("S").unwrap();
     assert_eq!(cluster.api("STREAM.INFO.S", &Value::Null).unwrap()["state"]["messages"], 2);
+}
+
+#[test]
+fn a_stream_continues_while_its_leader_hangs() {
+    let mut cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
+    let leader = cluster.create_stream(&json!({"name": "S", "subjects": ["s"], "num_replicas": 3})).unwrap();
+    let mut client = cluster.client(cluster.other_than(leader)).unwrap();
+    let elections = client.subscribe("$JS.EVENT.ADVISORY.STREAM.LEADER_ELECTED.S").unwrap();
+    assert_eq!(client.request("s", &[], b"one").unwrap().json()["seq"], 1);
+    cluster.pause(leader).unwrap();
+    let paused = Instant::now();
+    while client.next(&elections).unwrap().json()["leader"] == Cluster::name(leader) {}
+    test_size::assert_in_time("the failover", paused.elapsed(), Duration::from_millis(1500));
+    let ack = retry("an acknowledgement", || {
+        let ack = client.request("s", &[("Nats-Msg-Id", "2")], b"two")?.json();
+        if ack["error"].is_null() { Ok(ack) } else { Err(ack.to_string().into()) }
+    });
+    assert_eq!(ack.unwrap()["seq"], 2);
+    cluster.resume(leader).unwrap();
+    assert_eq!(cluster.wait_current("S").unwrap()["state"]["messages"], 2);
 }
 
 #[test]
