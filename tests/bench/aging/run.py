@@ -14,12 +14,12 @@ sys.path.append(str(Path(__file__).resolve().parents[2]))
 import disk_loads
 import memory_loads
 from rig import Rig
-from sizing import sizing
+from sizing import in_use, sizing
 
 from support.programs import GO, OURS
 
 USUAL = {load.__name__: load for load in memory_loads.LOADS + disk_loads.LOADS}
-LOADS = USUAL | {"sizing": sizing}
+LOADS = USUAL | {"in_use": in_use, "sizing": sizing}
 
 
 def main() -> None:

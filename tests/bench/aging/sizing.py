@@ -1,4 +1,4 @@
-"""What each stream, consumer, message and subject costs: the table of docs/sizing.md."""
+"""What a server and each stream, consumer, message and subject cost: the figures of docs/sizing.md."""
 
 import time
 from collections.abc import Iterator
@@ -7,6 +7,18 @@ from rig import MIB, Figure, Rig, fetch, store
 
 # Idle streams free their buffers after 35 s, and the allocator returns them 10 s later.
 REST_SECONDS = 50
+
+
+def in_use(rig: Rig) -> Iterator[Figure]:
+    """The memory of a server with one stream, after a worker has received 10,000 messages one at a time."""
+    client = rig.start()
+    rig.stream(client, "S")
+    rig.consumer(client, "S", "C")
+    for _ in range(rig.scaled(10_000)):
+        store(client, [b"S.x"], 128)
+        fetch(client, "S", "C", 1)
+    yield Figure("resident", rig.memory_mib("VmRSS"), "MiB")
+    yield Figure("anonymous", rig.memory_mib("RssAnon"), "MiB")
 
 
 def sizing(rig: Rig) -> Iterator[Figure]:
