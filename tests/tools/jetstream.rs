@@ -5,7 +5,7 @@ use std::os::unix::process::ExitStatusExt;
 use serde_json::{Value, json};
 
 use crate::tools::run::jetstream::JetStream;
-use crate::tools::run::{program, run_as};
+use crate::tools::run::{program, run_as, start};
 use crate::tools::terminal::Terminal;
 
 #[test]
@@ -83,6 +83,12 @@ fn consumers_are_made_read_paused_reset_and_deleted() {
     let none = js.run(&["consumer", "next", "S", "none", "--wait", "200ms"]);
     assert_eq!(none.status, 3, "{none:?}");
     assert_eq!(js.json(&["consumer", "rm", "S", "C", "--yes"])["consumer"], "C");
+}
+
+#[test]
+fn a_pull_that_reaches_no_jetstream_does_not_report_a_missing_consumer() {
+    let pull = run_as("a", &start(""), &["consumer", "next", "S", "C"]);
+    assert_eq!(pull.status, 5, "{pull:?}");
 }
 
 #[test]

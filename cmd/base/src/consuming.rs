@@ -8,15 +8,26 @@ use crate::error::{CommandError, CommandErrorKind};
 use crate::lookup::Lookup;
 use crate::shell;
 
-/// The request of an unknown consumer has no subscriber.
-pub fn unheard(stream: &str, consumer: &str, error: client::Error) -> CommandError {
-    if matches!(error, client::Error::NoResponders { .. }) {
-        let text = format!("the stream {stream} has no pull consumer {consumer}");
-        return CommandError::message(CommandErrorKind::NotFound, text)
-            .look_up(Lookup::StreamOrConsumer)
-            .hint_command("list the consumers", shell::Command::new(["consumer", "ls"]).name(stream));
+/// Returns the result of a pull. "No responders" means an unknown consumer only if JetStream responds and the stream has a leader.
+pub async fn pulled<T>(
+    jetstream: &client::JetStream,
+    stream: &str,
+    consumer: &str,
+    result: Result<T, client::Error>,
+) -> Result<T, CommandError> {
+    if !matches!(result, Err(client::Error::NoResponders { .. })) {
+        return Ok(result?);
     }
-    error.into()
+    // A worker may have the permission to pull, but not to look at the stream.
+    if let Err(cause) = jetstream.stream(stream).await.map_err(CommandError::from)
+        && !matches!(cause.kind(), CommandErrorKind::NotFound | CommandErrorKind::Denied)
+    {
+        return Err(cause);
+    }
+    let text = format!("the stream {stream} has no pull consumer {consumer}");
+    Err(CommandError::message(CommandErrorKind::NotFound, text)
+        .look_up(Lookup::StreamOrConsumer)
+        .hint_command("list the consumers", shell::Command::new(["consumer", "ls"]).name(stream)))
 }
 
 /// Sends an acknowledgement and waits until it has arrived.

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use async_nats::Message;
 use cmd_base::argument;
-use cmd_base::consuming::{acknowledge_message, unheard};
+use cmd_base::consuming::{acknowledge_message, pulled};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::message::{MessageRecord, body_lines, header_lines};
@@ -112,19 +112,6 @@ fn ended(count: u64, taken: u64, wait: Duration, end: &str) -> CommandError {
     };
     CommandError::message(CommandErrorKind::Timeout, text)
         .hint("'nats-rs consumer info' shows the unprocessed messages; --wait changes the maximum wait")
-}
-
-/// Returns the result of a pull. "No responders" means an unknown consumer only if the stream has a leader.
-pub(super) async fn pulled<T>(
-    jetstream: &client::JetStream,
-    stream: &str,
-    consumer: &str,
-    result: Result<T, client::Error>,
-) -> Result<T, CommandError> {
-    match result {
-        Ok(value) => Ok(value),
-        Err(error) => Err(unheard(stream, consumer, jetstream.explain(stream, error).await)),
-    }
 }
 
 /// Acknowledges with an answer, so that it is known to have arrived.

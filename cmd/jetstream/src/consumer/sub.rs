@@ -2,11 +2,11 @@
 
 use std::pin::pin;
 
-use cmd_base::consuming::acknowledge_message;
+use cmd_base::consuming::{acknowledge_message, pulled};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 
-use super::next::{print_message, pulled};
+use super::next::print_message;
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]

@@ -4,7 +4,7 @@ use async_nats::{HeaderMap, HeaderName, HeaderValue, Message};
 use client::{Deliveries, JetStream, ReadMessage, ReadMethod, ReadOptions, ReadStart, StreamReader};
 use clock::Timestamp;
 use cmd_base::argument;
-use cmd_base::consuming::unheard;
+use cmd_base::consuming::pulled;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use futures_util::stream::{StreamExt, try_unfold};
 use jetstream_api::api_subjects::AckSubject;
@@ -79,6 +79,7 @@ pub(super) struct Stored {
 enum Source {
     Reader(StreamReader),
     Durable {
+        jetstream: Box<JetStream>,
         deliveries: Box<Deliveries>,
         /// The messages that it has not delivered yet.
         pending: u64,
@@ -113,6 +114,7 @@ impl StoredArgs {
         let source = if let Some(name) = &self.durable {
             let consumer = self.consumer(name, &stream, subjects, jetstream).await?;
             Source::Durable {
+                jetstream: Box::new(jetstream.clone()),
                 deliveries: Box::new(jetstream.deliveries(&consumer, None).await?),
                 pending: consumer.num_pending.saturating_add(consumer.num_ack_pending),
                 wanted: count.unwrap_or(u64::MAX),
@@ -212,9 +214,9 @@ impl Stored {
                 Ok(read.map(|read| incoming(read.seq, read.time, as_received(read))))
             }
             Source::Durable { pending: 0, .. } if self.is_ending => Ok(None),
-            Source::Durable { deliveries, pending, wanted } => {
+            Source::Durable { jetstream, deliveries, pending, wanted } => {
                 let message = deliveries.next(*wanted).await;
-                let message = message.map_err(|error| unheard(&self.stream, "of this name", error))?;
+                let message = pulled(jetstream, &self.stream, "of this name", message).await?;
                 let ack = message.reply.as_ref().and_then(|reply| AckSubject::parse(reply));
                 let seq = ack.map_or(0, |ack| ack.stream_seq);
                 let time = Timestamp::from_nanos(ack.map_or(0, |ack| ack.timestamp_ns));
