@@ -26,6 +26,8 @@ pub(crate) struct LoggedLosses {
     is_full: bool,
     lacks_maps: bool,
     keeps_empty_block: bool,
+    has_overdue_removals: bool,
+    has_logged_surplus: bool,
 }
 
 impl LoggedLosses {
@@ -72,6 +74,19 @@ impl LoggedLosses {
             && let Some(reason) = &lost.stamp_failure
         {
             tracing::error!("JetStream stream '{account} > {name}' cannot remove an empty block: {reason}");
+        }
+        if lost.removal_failure.is_some()
+            != std::mem::replace(&mut self.has_overdue_removals, lost.removal_failure.is_some())
+        {
+            match &lost.removal_failure {
+                Some(reason) => tracing::error!(
+                    "JetStream stream '{account} > {name}' cannot remove replaced messages yet: {reason}"
+                ),
+                None => tracing::info!("JetStream stream '{account} > {name}' has removed the replaced messages"),
+            }
+        }
+        if lost.removed_surplus > 0 && !std::mem::replace(&mut self.has_logged_surplus, true) {
+            jetstream::log_surplus(account, name, lost.removed_surplus);
         }
         let lack = stream.store().obstacle();
         if lack.is_some() != std::mem::replace(&mut self.is_full, lack.is_some()) {

@@ -198,6 +198,7 @@ impl ReplicaFiles {
         }
         let mut stream = match self.location() {
             None => {
+                keep_release_note(&mut applied)?;
                 let mut store = applied.into_store();
                 store.end_applying();
                 store.set_memory_sizes(true);
@@ -408,6 +409,7 @@ impl ReplicaFiles {
 
 /// Removes and rewrites the blocks that wait for a snapshot. A single server finishes no erasures, and would recover those blocks.
 fn finish_maintenance(applied: &mut Applied, group: &Group, now: Timestamp) -> Result<(), LocalFault> {
+    keep_release_note(applied)?;
     applied.store_mut().erase_purged();
     for _ in 0..RELEASE_SNAPSHOTS_MAX {
         applied.snapshot_now(group)?;
@@ -415,6 +417,15 @@ fn finish_maintenance(applied: &mut Applied, group: &Group, now: Timestamp) -> R
         if applied.store().blocks_awaiting_snapshot() == 0 {
             break;
         }
+    }
+    Ok(())
+}
+
+/// Moves the note of an unfinished release to the store. Otherwise only the snapshot would have it, which a single server ignores.
+fn keep_release_note(applied: &mut Applied) -> Result<(), LocalFault> {
+    if applied.is_releasing && !applied.store_mut().set_releasing(true) {
+        let reason = "the note that messages of a deleted consumer are left cannot be written".to_owned();
+        return Err(LocalFault::Stopped { reason });
     }
     Ok(())
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use clock::Timestamp;
 use jetstream::{FastBatchProgress, LateResponses, Stream, StreamContext, StreamParts, SubscriptionChange};
 use jetstream_api::{ApiError, ConsumerConfig, StreamConfig};
-use store::Position;
+use store::{Position, StreamStore};
 
 use crate::applied::{Applied, EntryId};
 use crate::change::Change;
@@ -149,6 +149,17 @@ impl StreamLeader {
         self.stream.update(config, context).map_err(|error| LocalFault::Config { name, problem: error.description })?;
         self.store().record(&Change::ConfigVersion(version));
         Ok(())
+    }
+
+    /// Has all replicas remove the messages that are above the limit per subject. Release 0.5.0 could leave some in a stream
+    /// with one replica, which kept them when it got more. Every release applies the limits with a configuration.
+    pub fn remove_surplus(&mut self, account: &str) {
+        let surplus = self.applied().store().surplus();
+        if surplus > 0 {
+            jetstream::log_surplus(account, &self.stream.config().name, surplus);
+            let config = jetstream_api::json::encode(self.stream.config());
+            self.store().record_config(&config);
+        }
     }
 
     /// Records a [`Change::Check`].

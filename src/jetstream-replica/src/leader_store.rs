@@ -377,11 +377,15 @@ impl StreamStore for LeaderStore {
         self.applied.reprieve.as_deref().copied()
     }
 
+    /// The first replica of a stream that had only one also has that stream's note.
     fn is_releasing(&self) -> bool {
-        self.applied.is_releasing
+        self.applied.is_releasing || self.applied.store().is_releasing()
     }
 
     fn set_releasing(&mut self, is_releasing: bool) -> bool {
+        if !is_releasing {
+            self.applied.store_mut().set_releasing(false);
+        }
         let change = Change::Releasing(is_releasing);
         let is_possible = self.recorder.round().allowed >= change.level();
         if is_possible {
@@ -570,8 +574,8 @@ impl StreamStore for LeaderStore {
         self.record(&Change::RevokeIds(from));
     }
 
-    fn message_ids(&mut self) -> KeptMessageIds {
-        KeptMessageIds { ids: self.applied.message_ids().collect(), since: None }
+    fn message_ids(&mut self) -> Result<KeptMessageIds> {
+        Ok(KeptMessageIds { ids: self.applied.message_ids().collect(), since: None })
     }
 
     /// Replicas keep every ID of the window, whether or not its message has left.

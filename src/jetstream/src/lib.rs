@@ -48,7 +48,7 @@ pub use stream::count_ahead::{CountAhead, Counted};
 pub use stream::from_memory::{FromMemory, Need};
 pub use stream::leader::round_time;
 pub use stream::long_gets::{LongGet, LongGets};
-pub use stream::maintenance::{messages_in_flight, take_stepped};
+pub use stream::maintenance::{log_surplus, messages_in_flight, take_stepped};
 pub use stream::purge_steps::PurgeSteps;
 pub use stream::releases::{is_releasing, resume_releasing};
 pub use stream::{

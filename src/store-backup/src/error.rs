@@ -17,6 +17,7 @@ pub fn store_error(file: impl Into<String>) -> impl FnOnce(Error) -> InspectErro
         | Error::Damaged { .. }
         | Error::NotAsWritten { .. }
         | Error::Poisoned { .. }
+        | Error::Overdue { .. }
         | Error::TooLarge { .. }
         | Error::BadSubject
         | Error::OutOfOrder { .. }

@@ -82,10 +82,19 @@ impl StreamFiles<'_> {
 
     /// The last bytes of `index.db`.
     pub fn index_checksum(&self) -> Option<[u8; CHECKSUM_LEN]> {
-        let index = self.disk.open(&self.index_path(), OpenMode::Read).ok()?;
+        self.read_index_checksum().ok()?
+    }
+
+    /// As [`StreamFiles::index_checksum`]; `None` if the file is too short.
+    ///
+    /// # Errors
+    /// It cannot be read.
+    pub fn read_index_checksum(&self) -> disk::Result<Option<[u8; CHECKSUM_LEN]>> {
+        let index = self.disk.open(&self.index_path(), OpenMode::Read)?;
+        let Some(offset) = index.len()?.checked_sub(CHECKSUM_LEN as u64) else { return Ok(None) };
         let mut checksum = [0; CHECKSUM_LEN];
-        index.read_exact_at(&mut checksum, index.len().ok()?.checked_sub(CHECKSUM_LEN as u64)?).ok()?;
-        Some(checksum)
+        index.read_exact_at(&mut checksum, offset)?;
+        Ok(Some(checksum))
     }
 
     /// What the blocks looked like when `index.db` was written; `None` if that was not noted, or if another program wrote it.

@@ -26,6 +26,8 @@ pub struct StoreConfig {
     pub allows_schedules: bool,
     /// Whether messages may belong to atomic batches, of which a crash must leave all or nothing.
     pub allows_batches: bool,
+    /// For how long the IDs of messages count, see [`crate::StreamStore::take_removed_ids`].
+    pub duplicate_window: Duration,
     /// Whether a store in memory counts its messages as nats-server does there, see [`StoreConfig::counted_len`].
     pub has_memory_sizes: bool,
     /// When a change counts as durable.
@@ -144,6 +146,7 @@ impl StoreConfig {
             allows_ttl: false,
             allows_schedules: false,
             allows_batches: false,
+            duplicate_window: Duration::ZERO,
             has_memory_sizes: false,
             durability: Durability::Synced,
             record_len_max: RECORD_LEN_MAX,

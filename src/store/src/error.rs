@@ -39,6 +39,9 @@ pub enum Error {
     /// A write or sync failed earlier. What is in memory may not be on disk, so the store takes no more changes.
     #[error("the store takes no changes because an earlier write failed: {reason}")]
     Poisoned { reason: String },
+    /// Earlier removals have failed, and are repeated. This change must not overtake them, so nothing has changed.
+    #[error("replaced messages cannot be removed yet: {reason}")]
+    Overdue { reason: String },
     /// A file's bytes are wrong.
     #[error("{file}: {source}")]
     Format {
@@ -137,6 +140,7 @@ impl Error {
             Self::Disk(error) => error.is_disk_full(),
             Self::Full { .. } => true,
             Self::Poisoned { .. }
+            | Self::Overdue { .. }
             | Self::Format { .. }
             | Self::Key { .. }
             | Self::TooLarge { .. }

@@ -4,7 +4,7 @@
 //! ([`Ledger::revoke_from`]). The store is *idle* or *syncing*, and in both states can become *poisoned*, which is final: after a
 //! failed sync, the kernel may have dropped the dirty pages, so a later sync could succeed although the bytes are not on disk.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 use crate::error::{Error, Result};
 
@@ -40,6 +40,47 @@ pub(crate) struct InFlight {
     pub(crate) is_rollup: bool,
     /// Whether it was removed before it became durable.
     is_removed: bool,
+    subject_len: u16,
+}
+
+/// Messages with their subjects, ascending. The limits need the subjects after the sync, when the records may have left the cache.
+#[derive(Debug, Default)]
+pub(crate) struct Messages {
+    entries: VecDeque<InFlight>,
+    /// One after the other.
+    subjects: Vec<u8>,
+}
+
+impl Messages {
+    /// Those that are live.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&InFlight, &[u8])> {
+        let mut rest = self.subjects.as_slice();
+        self.entries.iter().filter_map(move |message| {
+            let subject = rest.split_off(..usize::from(message.subject_len)).expect("each entry has its subject");
+            (!message.is_removed).then_some((message, subject))
+        })
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.entries.is_empty()
+    }
+
+    pub(crate) fn has_rollup(&self) -> bool {
+        self.entries.iter().any(|message| message.is_rollup)
+    }
+
+    /// Takes out the first messages, up to one for which `is_taken` no longer holds.
+    pub(crate) fn take_while(&mut self, is_taken: impl Fn(&InFlight) -> bool) -> Self {
+        let count = self.entries.partition_point(is_taken);
+        if count == 0 {
+            return Self::default();
+        }
+        let entries = VecDeque::from(Vec::from_iter(self.entries.drain(..count)));
+        let len = entries.iter().map(|message| usize::from(message.subject_len)).sum();
+        let subjects = self.subjects[..len].to_vec();
+        self.subjects.drain(..len);
+        Self { entries, subjects }
+    }
 }
 
 /// The positions of a store and its messages in flight.
@@ -47,7 +88,7 @@ pub(crate) struct InFlight {
 pub(crate) struct Ledger {
     assigned: Position,
     durable: Position,
-    in_flight: VecDeque<InFlight>,
+    in_flight: Messages,
     in_flight_msgs: u64,
     in_flight_bytes: u64,
     poison: Option<Box<str>>,
@@ -96,15 +137,18 @@ impl Ledger {
     }
 
     /// Counts a change that stores a message.
-    pub(crate) fn assign_message(&mut self, seq: u64, len: u64, previous_seq: u64) -> Position {
+    pub(crate) fn assign_message(&mut self, seq: u64, subject: &[u8], len: u64, previous_seq: u64) -> Position {
         debug_assert!(
-            self.in_flight.back().is_none_or(|last| last.seq < seq),
+            self.in_flight.entries.back().is_none_or(|last| last.seq < seq),
             "messages in flight are searched by sequence"
         );
         let position = self.assign();
         self.in_flight_msgs += 1;
         self.in_flight_bytes += len;
-        self.in_flight.push_back(InFlight { position, seq, len, previous_seq, is_rollup: false, is_removed: false });
+        let subject_len = u16::try_from(subject.len()).expect("a record has the length of its subject in two bytes");
+        let message = InFlight { position, seq, len, previous_seq, is_rollup: false, is_removed: false, subject_len };
+        self.in_flight.entries.push_back(message);
+        self.in_flight.subjects.extend_from_slice(subject);
         position
     }
 
@@ -115,25 +159,40 @@ impl Ledger {
 
     /// The lowest sequence that is not durable.
     pub(crate) fn first_in_flight(&self) -> Option<u64> {
-        self.in_flight.front().map(|message| message.seq)
+        self.in_flight.entries.front().map(|message| message.seq)
     }
 
-    /// Live messages in flight, ascending.
-    pub(crate) fn iter_in_flight(&self) -> impl Iterator<Item = &InFlight> {
-        self.in_flight.iter().filter(|message| !message.is_removed)
+    /// The subject of each live message in flight.
+    pub(crate) fn subjects_in_flight(&self) -> impl Iterator<Item = &[u8]> {
+        self.in_flight.iter().map(|(_, subject)| subject)
+    }
+
+    /// How many messages are in flight on each subject.
+    pub(crate) fn in_flight_by_subject(&self) -> BTreeMap<Vec<u8>, u64> {
+        let mut counts = BTreeMap::new();
+        for subject in self.subjects_in_flight() {
+            *counts.entry(subject.to_vec()).or_default() += 1;
+        }
+        counts
+    }
+
+    /// Frees the room that earlier messages needed.
+    pub(crate) fn shrink(&mut self) {
+        self.in_flight.entries.shrink_to_fit();
+        self.in_flight.subjects.shrink_to_fit();
     }
 
     /// Notes that the last message is a rollup, in case it is in flight.
     pub(crate) fn mark_rollup(&mut self) {
-        if let Some(message) = self.in_flight.back_mut() {
+        if let Some(message) = self.in_flight.entries.back_mut() {
             message.is_rollup = true;
         }
     }
 
     /// Notes that a message was removed, in case it is in flight.
     pub(crate) fn record_removed(&mut self, seq: u64) {
-        let Ok(index) = self.in_flight.binary_search_by_key(&seq, |message| message.seq) else { return };
-        if let Some(message) = self.in_flight.get_mut(index)
+        let Ok(index) = self.in_flight.entries.binary_search_by_key(&seq, |message| message.seq) else { return };
+        if let Some(message) = self.in_flight.entries.get_mut(index)
             && !message.is_removed
         {
             message.is_removed = true;
@@ -142,29 +201,34 @@ impl Ledger {
         }
     }
 
-    /// Moves the durable position on; returns the messages that became durable and are live.
-    pub(crate) fn advance(&mut self, to: Position) -> Vec<InFlight> {
+    /// Moves the durable position on; returns the messages that became durable.
+    #[inline]
+    pub(crate) fn advance(&mut self, to: Position) -> Messages {
         self.durable = self.durable.max(to.min(self.assigned));
-        let count = self.in_flight.partition_point(|message| message.position <= self.durable);
-        let settled: Vec<InFlight> = self.in_flight.drain(..count).filter(|message| !message.is_removed).collect();
-        self.in_flight_msgs -= settled.len() as u64;
-        self.in_flight_bytes -= settled.iter().map(|message| message.len).sum::<u64>();
-        debug_assert!(self.in_flight_msgs <= self.in_flight.len() as u64);
+        if self.in_flight.is_empty() {
+            return Messages::default();
+        }
+        let settled = self.in_flight.take_while(|message| message.position <= self.durable);
+        for message in settled.entries.iter().filter(|message| !message.is_removed) {
+            self.in_flight_msgs -= 1;
+            self.in_flight_bytes -= message.len;
+        }
+        debug_assert!(self.in_flight_msgs <= self.in_flight.entries.len() as u64);
         debug_assert!(self.in_flight_msgs > 0 || self.in_flight_bytes == 0);
         settled
     }
 
-    /// Takes back the messages from `seq` on, which could not be written; returns those that are live.
-    pub(crate) fn revoke_from(&mut self, seq: u64) -> Vec<InFlight> {
-        let kept = self.in_flight.partition_point(|message| message.seq < seq);
-        let revoked: Vec<InFlight> = self.in_flight.drain(kept..).filter(|message| !message.is_removed).collect();
-        self.in_flight_msgs -= revoked.len() as u64;
-        self.in_flight_bytes -= revoked.iter().map(|message| message.len).sum::<u64>();
-        debug_assert!(
-            revoked.iter().all(|message| message.position > self.durable),
-            "a durable message is never revoked"
-        );
-        revoked
+    /// Takes back the messages from `seq` on, which could not be written.
+    pub(crate) fn revoke_from(&mut self, seq: u64) {
+        let Messages { entries, subjects } = &mut self.in_flight;
+        while let Some(message) = entries.pop_back_if(|message| message.seq >= seq) {
+            debug_assert!(message.position > self.durable, "a durable message is never revoked");
+            subjects.truncate(subjects.len() - usize::from(message.subject_len));
+            if !message.is_removed {
+                self.in_flight_msgs -= 1;
+                self.in_flight_bytes -= message.len;
+            }
+        }
     }
 }
 
@@ -175,18 +239,19 @@ mod tests {
     #[test]
     fn messages_settle_in_order_and_removed_ones_silently() {
         let mut ledger = Ledger::default();
-        let first = ledger.assign_message(1, 10, 0);
-        let second = ledger.assign_message(2, 20, 0);
+        let first = ledger.assign_message(1, b"a", 10, 0);
+        let second = ledger.assign_message(2, b"bb", 20, 0);
         ledger.assign();
-        ledger.assign_message(3, 30, 0);
+        ledger.assign_message(3, b"ccc", 30, 0);
         assert_eq!((ledger.in_flight(), ledger.first_in_flight()), ((3, 60), Some(1)));
         ledger.record_removed(2);
         ledger.record_removed(2);
         assert_eq!(ledger.in_flight(), (2, 40));
-        let settled: Vec<u64> = ledger.advance(second).iter().map(|message| message.seq).collect();
-        assert_eq!(settled, [1]);
+        let settled = ledger.advance(second);
+        assert_eq!(Vec::from_iter(settled.iter().map(|(message, subject)| (message.seq, subject))), [(1, &b"a"[..])]);
+        assert_eq!(Vec::from_iter(ledger.subjects_in_flight()), [b"ccc"]);
         assert!(ledger.durable() > first && ledger.first_in_flight() == Some(3));
-        assert_eq!(ledger.revoke_from(3).len(), 1);
+        ledger.revoke_from(3);
         assert_eq!(ledger.in_flight(), (0, 0));
     }
 

@@ -56,6 +56,8 @@ pub(crate) struct SubjectIndex {
     text_len: usize,
     /// How often the last message of a subject has become unknown.
     forgotten: u64,
+    /// The most messages that a subject had in the written state, until the limit has been applied.
+    highest_loaded: u64,
 }
 
 impl SubjectList for SubjectIndex {
@@ -89,9 +91,10 @@ impl SubjectIndex {
     /// The subjects as `index.db` has them.
     pub(crate) fn from_index(index: &Index) -> Self {
         let mut subjects = Self::default();
-        index
-            .subjects
-            .for_each(|it| subjects.set(it.subject, SubjectShare::new(it.total, it.first_block, it.last_block)));
+        index.subjects.for_each(|it| {
+            subjects.highest_loaded = subjects.highest_loaded.max(it.total);
+            subjects.set(it.subject, SubjectShare::new(it.total, it.first_block, it.last_block));
+        });
         subjects
     }
 
@@ -186,6 +189,30 @@ impl SubjectIndex {
         {
             share.last_seq = seq;
         }
+    }
+
+    /// The messages beyond `max` on their subjects. It visits no subject unless the written state had such messages.
+    pub(crate) fn loaded_surplus(&self, max: u64) -> u64 {
+        let mut surplus = 0;
+        if self.highest_loaded > max {
+            self.shares.for_each(|_, share| surplus += share.total.saturating_sub(max));
+        }
+        surplus
+    }
+
+    pub(crate) fn forget_highest_loaded(&mut self) {
+        self.highest_loaded = 0;
+    }
+
+    /// The subjects that have more than `max` messages.
+    pub(crate) fn above(&self, max: u64) -> Vec<Vec<u8>> {
+        let mut subjects = Vec::new();
+        self.shares.for_each(|subject, share| {
+            if share.total > max {
+                subjects.push(subject.to_vec());
+            }
+        });
+        subjects
     }
 
     pub(crate) fn clear(&mut self) {

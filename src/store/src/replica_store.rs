@@ -36,6 +36,9 @@ pub trait ReplicaStore: StreamStore {
     /// See [`crate::BlockStore::admits`].
     fn admits(&mut self, message: NewMessage<'_>, limits: &Limits, ahead: Ahead) -> Result<()>;
 
+    /// How many messages the snapshot has left above the limit per subject. The next change of the configuration removes them.
+    fn surplus(&self) -> u64;
+
     /// Sets [`crate::StoreConfig::has_memory_sizes`] of a store in memory. The limits follow with the next change.
     fn set_memory_sizes(&mut self, has_memory_sizes: bool);
 

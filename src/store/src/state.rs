@@ -44,11 +44,15 @@ pub struct Lost {
     pub mended_blocks: u64,
     /// Files of blocks that had the numbers of others, and got their own back. No message is lost by that.
     pub renamed_blocks: u64,
+    /// Messages above the limit per subject that the start has removed.
+    pub removed_surplus: u64,
     /// The block that could not be read last, and why, until it can. Its messages are not lost, but out of reach.
     pub read_failure: Option<(u64, String)>,
+    /// Why messages stay that limits or rollups have to remove, until they are gone.
+    pub removal_failure: Option<String>,
     /// Why the high-water mark could not be written, until it can.
     pub mark_failure: Option<String>,
-    /// Why an empty block could not be taken out of the stamps, and so stays, until one can.
+    /// Why an empty block stays, until one can be taken out of the stamps and removed.
     pub stamp_failure: Option<String>,
     /// The last block whose map could not be written, until one can.
     pub unmapped_block: Option<u64>,
@@ -65,7 +69,9 @@ impl Lost {
         let failure = self.read_failure.iter().map(|(_, reason)| format!("cannot read its messages: {reason}"));
         let mark = self.mark_failure.iter().map(|reason| format!("cannot write its high-water mark: {reason}"));
         let stamp = self.stamp_failure.iter().map(|reason| format!("cannot remove an empty block: {reason}"));
-        failure.chain(mark).chain(stamp).chain(self.other_damage.iter().cloned()).collect()
+        let removal =
+            self.removal_failure.iter().map(|reason| format!("cannot remove replaced messages yet: {reason}"));
+        failure.chain(removal).chain(mark).chain(stamp).chain(self.other_damage.iter().cloned()).collect()
     }
 
     pub(crate) fn record_place(&mut self, block: u64, offset: usize, len: usize) {

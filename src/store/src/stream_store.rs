@@ -9,12 +9,13 @@ use store_scan::filter::Filter;
 
 use crate::blocks::catalog::lasts::LastSteps;
 use crate::blocks::held_messages::HeldMessages;
-use crate::blocks::{Backing, BlockStore, CacheState, CountSteps, ScrubStep, Searched, StoreMemory};
+use crate::blocks::{Backing, BlockStore, CacheState, CountSteps, Enforcer, ScrubStep, Searched, StoreMemory};
 use crate::config::{Occupancy, StoreConfig};
 use crate::error::Result;
 use crate::ledger::Position;
 use crate::message::{NewMessage, StoredMessage};
 use crate::placement::{Placement, Reprieve};
+use crate::removed_ids::RemovedId;
 use crate::state::{Appended, FilteredState, Lost, Purge, Purged, Removal, StreamState, SubjectState};
 use crate::sync_request::{SyncOutcome, SyncRequest};
 use crate::usage::{RemovedMessage, UsageChange};
@@ -68,6 +69,28 @@ macro_rules! stream_store {
             /// Notes that the last message replaces the earlier ones of its subject. If the limits need their room, the store
             /// removes them as soon as that message is durable.
             fn mark_rollup(&mut self) {}
+
+            /// Purges what a durable message replaces. `None` if that cannot be done now: it is then overdue.
+            ///
+            /// # Errors
+            /// The store is poisoned.
+            fn purge_replaced(&mut self, what: &Purge) -> Result<Option<Purged>> {
+                self.purge(what).map(Some)
+            }
+
+            /// Whether removals by limits or rollups have failed, and wait for another attempt. Other removals fail meanwhile.
+            fn has_overdue_removals(&self) -> bool {
+                false
+            }
+
+            /// Makes that attempt. Each sync does so too.
+            fn repeat_removals(&mut self) {}
+
+            /// Returns the IDs of the messages that it was opened with and that have left since the last call, except by a purge of
+            /// everything. After a call with `is_last`, it collects no more.
+            fn take_removed_ids(&mut self, _is_last: bool) -> Vec<RemovedId> {
+                Vec::new()
+            }
 
             /// Counts all messages, also those in flight and those that they will replace.
             fn occupancy(&self, subject: &[u8]) -> Occupancy;
@@ -148,6 +171,24 @@ macro_rules! stream_store {
 
             fn mark_rollup(&mut self) {
                 crate::blocks::mark_rollup(self);
+            }
+
+            fn purge_replaced(&mut self, what: &Purge) -> Result<Option<Purged>> {
+                Enforcer::of(self).purge_replaced(what)
+            }
+
+            fn has_overdue_removals(&self) -> bool {
+                self.lost().removal_failure.is_some()
+            }
+
+            fn repeat_removals(&mut self) {
+                Enforcer::of(self).repeat();
+            }
+
+            fn take_removed_ids(&mut self, is_last: bool) -> Vec<RemovedId> {
+                let ids = self.removed_ids.as_mut().map(|ids| ids.take()).unwrap_or_default();
+                self.removed_ids.take_if(|_| is_last);
+                ids
             }
 
             fn occupancy(&self, subject: &[u8]) -> Occupancy {
@@ -236,7 +277,7 @@ stream_store! {
     fn set_source(&mut self, name: &[u8], seq: u64, identity: &[u8]);
     fn append_message_ids(&mut self, ids: &[MessageId], now: Timestamp, is_synced: bool) -> Result<()>;
     fn age_message_ids(&mut self) -> Result<()>;
-    fn message_ids(&mut self) -> KeptMessageIds;
+    fn message_ids(&mut self) -> Result<KeptMessageIds>;
     read fn load_seq(&mut self, seq: u64) -> Result<Option<StoredMessage>>;
     read fn load_next(&mut self, filters: &[Filter], from: u64) -> Result<Option<StoredMessage>>;
     read fn load_previous(&mut self, filters: &[Filter], from: u64) -> Result<Option<StoredMessage>>;

@@ -582,7 +582,15 @@ fn read_config(name: &str, json: &[u8]) -> Result<StreamConfig, LocalFault> {
 
 /// What the stream's configuration decides for all replicas, with the rest as this server has it.
 pub(crate) fn configured(local: &StoreConfig, config: &StreamConfig) -> StoreConfig {
-    let StoreConfig { limits, is_compressed, allows_ttl, allows_schedules, allows_batches, .. } =
+    let StoreConfig { limits, is_compressed, allows_ttl, allows_schedules, allows_batches, duplicate_window, .. } =
         store_config(config, false, local.durability);
-    StoreConfig { limits, is_compressed, allows_ttl, allows_schedules, allows_batches, ..local.clone() }
+    StoreConfig {
+        limits,
+        is_compressed,
+        allows_ttl,
+        allows_schedules,
+        allows_batches,
+        duplicate_window,
+        ..local.clone()
+    }
 }

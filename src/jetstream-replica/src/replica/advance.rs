@@ -284,9 +284,10 @@ impl StreamReplica {
         }
         leader.applied_mut().store_mut().set_allows_gaps(true);
         leader.stream().start_sourcing(context)?;
-        jetstream::resume_releasing(leader.stream());
         leader.applied_mut().store_mut().set_allows_gaps(false);
         leader.follow_spec(&self.spec, context)?;
+        jetstream::resume_releasing(leader.stream());
+        leader.remove_surplus(&self.spec.account);
         if is_blank && leader.stream().consumer_counts().all == 0 {
             for (config, created) in first_consumers {
                 if let Err(error) = leader.add_consumer(config, created, context) {

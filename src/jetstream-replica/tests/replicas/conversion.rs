@@ -226,3 +226,81 @@ fn no_part_of_what_a_replica_adds_to_a_snapshot_is_accepted() {
 fn picture_of(applied: &mut Applied) -> Picture {
     Picture { time: START, ..Picture::of(applied) }
 }
+
+#[test]
+fn the_messages_of_a_deleted_consumer_go_after_a_change_of_replicas() {
+    let leader_of = |applied, context: &mut StreamContext<'_>| {
+        let parts =
+            LeaderParts { applied, created: START, account: "A".to_owned(), domain: None, start: Position::default() };
+        let mut leader = StreamLeader::new(parts, context).unwrap();
+        leader.stream().store_as_mut::<jetstream_replica::LeaderStore>().unwrap().set_level(level::Level::FOURTH);
+        leader
+    };
+    for (storage, is_scaled_up) in [("file", false), ("file", true), ("memory", false), ("memory", true)] {
+        let config = config(&format!(r#""storage":"{storage}","retention":"interest""#));
+        let files = replica_files(&SimDisk::new(1), &config, false);
+        let files = ReplicaFiles { local: StoreConfig { block_len: 100_000, ..files.local.clone() }, ..files };
+        with_context(|context| {
+            let mut leader = leader_of(files.create(config.clone()).unwrap(), context);
+            leader.add_consumer(consumer("goes", r#""ack_policy":"explicit""#), START, context).unwrap();
+            leader
+                .add_consumer(consumer("stays", r#""ack_policy":"explicit","filter_subject":"s.b""#), START, context)
+                .unwrap();
+            (0..3000).for_each(|number| {
+                publish(leader.stream(), if number % 1000 == 0 { "s.b" } else { "s.a" }, "A: b", context)
+            });
+            commit(&mut leader, context);
+            if !is_scaled_up {
+                leader.stream().delete_consumer("goes", context).unwrap();
+                commit(&mut leader, context);
+            }
+            let mut stream = files.release(leader.resign(context).0, &Group::default(), None, context).unwrap();
+            let run_timer = |stream: &mut Stream, context: &mut StreamContext<'_>| {
+                context.now.mono = context.now.mono + Duration::from_secs(1);
+                stream.handle_timer(context).unwrap();
+                while let Some(sync) = stream.start_sync(context) {
+                    stream.handle_synced(sync.run(), context);
+                }
+            };
+            if is_scaled_up {
+                stream.delete_consumer("goes", context).unwrap();
+                let mut leader = leader_of(files.adopt(stream, context).unwrap().0, context);
+                jetstream::resume_releasing(leader.stream());
+                for _ in 0..5 {
+                    run_timer(leader.stream(), context);
+                    commit(&mut leader, context);
+                }
+                stream = files.release(leader.resign(context).0, &Group::default(), None, context).unwrap();
+            } else {
+                jetstream::resume_releasing(&mut stream);
+                (0..5).for_each(|_| run_timer(&mut stream, context));
+            }
+            assert_eq!(
+                (stream.store().state().msgs, stream.store().is_releasing()),
+                (3, false),
+                "{storage} {is_scaled_up}"
+            );
+        });
+    }
+}
+
+#[test]
+fn a_leader_has_all_replicas_remove_what_is_above_the_limit_per_subject() {
+    let mut trio = Trio::new(config(r#""max_msgs_per_subject":2"#));
+    trio.publish(1);
+    trio.wait_until_equal();
+    // As if the stream had got its replicas from a release that left these messages.
+    for at in 0..3 {
+        let store = trio.applied(at).store_mut();
+        store.update_config(StoreConfig { limits: store::Limits::default(), ..store.config().clone() }).unwrap();
+    }
+    trio.publish(40);
+    trio.wait_until_equal();
+    let before = trio.applied(0).store().state();
+    assert!(before.msgs > 2 * before.subjects);
+    (0..3).for_each(|at| trio.stop(at));
+    (0..3).for_each(|at| trio.start(at));
+    trio.leader();
+    trio.wait_until_equal();
+    assert_eq!([0, 1, 2].map(|at| trio.applied(at).store().state().msgs), [2 * before.subjects; 3]);
+}

@@ -81,6 +81,7 @@ pub use delivery::Delivered;
 #[cfg(test)]
 pub(crate) use key_order::SEARCHES;
 pub use pause::Pause;
+pub(crate) use pending::is_last_all;
 pub use settings::consumer_store_config;
 pub use switches::switches_info;
 #[cfg(test)]

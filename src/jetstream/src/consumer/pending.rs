@@ -400,9 +400,9 @@ impl Cursor {
     }
 }
 
-/// Whether every message is the last of its subject.
-fn is_last_all(store: &dyn StreamStore) -> bool {
-    store.config().limits.msgs_per_subject_max == Some(1)
+/// Whether every message is the last of its subject. The limit alone does not say so while removals are overdue.
+pub(crate) fn is_last_all(store: &dyn StreamStore) -> bool {
+    store.config().limits.msgs_per_subject_max == Some(1) && !store.has_overdue_removals()
 }
 
 /// The last messages up to `to` of every subject, as far as they are not below `from`; `None` if there are none.

@@ -3,7 +3,7 @@
 //! [`Stream::store_as`] asks for every message, whatever its origin is. The answer counts the bytes at once, so streams that run
 //! on different threads cannot take the same room.
 
-use jetstream_api::{ApiError, StorageType};
+use jetstream_api::{ApiError, DiscardPolicy, StorageType};
 
 use super::Stream;
 use super::dedupe::Dedupe;
@@ -51,7 +51,7 @@ impl Stream {
     #[inline]
     pub(super) fn admit(
         &self,
-        more: Footprint,
+        mut more: Footprint,
         single: Option<&Message<'_>>,
         context: &StreamContext<'_>,
     ) -> Result<(), ApiError> {
@@ -61,7 +61,17 @@ impl Stream {
         if self.config.storage == StorageType::Memory && more.message_bytes > 0 {
             context.environment.admit_to_memory(&|| single.is_some_and(|message| replaces_others(self, message)))?;
         }
-        context.environment.admit(self.config.storage, self.footprint(), more)
+        let held = self.footprint();
+        if let Some(bytes_max) = self.config.bytes_max().filter(|_| self.config.discard == DiscardPolicy::Old) {
+            // A full stream gives up as much as it takes, within the bytes that it has reserved. Its size varies by up to one
+            // message, and the figures of its replicas are a heartbeat old, so the account could seem to have no room for either.
+            let largest = u64::from(self.largest_admitted.get()).max(more.message_bytes);
+            self.largest_admitted.set(u32::try_from(largest).unwrap_or(u32::MAX));
+            if held.message_bytes + largest > bytes_max {
+                more.message_bytes = 0;
+            }
+        }
+        context.environment.admit(self.config.storage, held, more)
     }
 }
 

@@ -88,6 +88,10 @@ impl Consumers {
         config.retention == RetentionPolicy::Interest && !self.has_absent
     }
 
+    pub(super) fn has_absent(&self) -> bool {
+        self.has_absent
+    }
+
     /// Whether some consumer needs a message.
     pub(super) fn need(&self, seq: u64, subject: &[u8]) -> bool {
         self.set.any_of(subject, |consumer| consumer.needs(seq, subject))
@@ -161,19 +165,18 @@ impl Stream {
         let schedules = &self.publishing.schedules;
         let reads_message = self.consumers.set.reads_subjects() || schedules.scan.is_some();
         // Without the subject, the filters cannot say who needs the message. One that cannot be read therefore stays.
-        match if reads_message { self.store.load_seq_into(seq, &mut self.loaded) } else { Ok(true) } {
-            Ok(true) => {}
-            Ok(false) => return,
-            Err(_) => {
-                self.consumers.releases().unread.insert(seq);
-                return;
+        let mut release = || -> store::Result<()> {
+            if (!reads_message || self.store.load_seq_into(seq, &mut self.loaded)?)
+                && !self.consumers.need(seq, &self.loaded.subject)
+                && !schedules.retains(seq, &self.loaded.headers, &self.config)
+            {
+                self.store.remove(seq, Removal::Tombstone)?;
             }
-        }
-        if !self.consumers.need(seq, &self.loaded.subject)
-            && !schedules.retains(seq, &self.loaded.headers, &self.config)
-        {
-            // A store that fails says so to the next who writes; the message stays until then.
-            let _ = self.store.remove(seq, Removal::Tombstone);
+            Ok(())
+        };
+        if release().is_err() {
+            self.consumers.releases().unread.insert(seq);
+            releases::note_failures(self);
         }
     }
 
@@ -193,15 +196,23 @@ impl Stream {
             if budget == 0 {
                 return (from, true);
             }
-            from = loaded.seq + 1;
             budget = budget.saturating_sub(1 + loaded.payload.len() as u64 / 1024);
             if !consumers.need(loaded.seq, &loaded.subject)
                 && !publishing.schedules.retains(loaded.seq, &loaded.headers, config)
+                && store.remove(loaded.seq, Removal::Tombstone).is_err()
             {
-                let _ = store.remove(loaded.seq, Removal::Tombstone);
+                consumers.releases().continue_at(from);
+                break;
             }
+            from = loaded.seq + 1;
         }
         (from, false)
+    }
+
+    /// As [`Stream::release_unneeded`], in one step. A failure leaves the rest to a pass.
+    fn release_all_unneeded(&mut self, from: u64) {
+        self.release_unneeded(from, u64::MAX);
+        releases::note_failures(self);
     }
 
     /// Adds a consumer, new or recovered; one of the same name is replaced.
@@ -229,7 +240,7 @@ impl Stream {
         if is_released_later {
             releases::begin(self, context);
         } else {
-            self.release_unneeded(consumer.activity().kept_from(), u64::MAX);
+            self.release_all_unneeded(consumer.activity().kept_from());
         }
         self.handle_removed(context);
         deleted.map(|()| true)
@@ -335,7 +346,7 @@ impl Stream {
         });
         if has_other_filters {
             self.consumers.set.change_filters(&name, &old_filters);
-            self.release_unneeded(1, u64::MAX);
+            self.release_all_unneeded(1);
             self.handle_removed(context);
         }
         updated
@@ -354,7 +365,7 @@ impl Stream {
     ) -> Option<Result<u64, ApiError>> {
         let reset = self.with_consumer(name, context, |consumer, upstream, _| consumer.reset(seq, upstream));
         if matches!(reset, Some(Ok(_))) {
-            self.release_unneeded(1, u64::MAX);
+            self.release_all_unneeded(1);
             self.handle_removed(context);
         }
         reset
@@ -634,7 +645,7 @@ impl Stream {
     pub fn record_no_absent_consumer(&mut self, context: &mut StreamContext<'_>) {
         self.consumers.has_absent = false;
         self.remove_settled(context);
-        self.release_unneeded(1, u64::MAX);
+        self.release_all_unneeded(1);
         self.handle_removed(context);
     }
 
@@ -642,25 +653,39 @@ impl Stream {
     /// after a start: an acknowledgement and the removal it causes are written to two places, and a crash may have come between
     /// them.
     pub fn remove_settled(&mut self, context: &mut StreamContext<'_>) {
+        self.release_settled(1, u64::MAX);
+        releases::note_failures(self);
+        self.handle_removed(context);
+    }
+
+    /// Does that for `budget` messages from a sequence on, and leaves the rest to [`Releases`]. Returns false if one cannot be read.
+    pub(super) fn release_settled(&mut self, from: u64, budget: u64) -> bool {
         if self.config.retention == RetentionPolicy::Limits || self.consumers.has_absent {
-            return;
+            return true;
         }
         let end = self.consumers().map(Consumer::last_delivered).max().unwrap_or_default();
         let reads_subjects = self.consumers.set.reads_subjects();
         let deleted = self.store.deleted();
         let state = self.store.state();
-        for seq in state.first_seq..=end.min(state.last_seq) {
-            if deleted.contains(seq)
-                || (reads_subjects && !self.store.load_seq_into(seq, &mut self.loaded).unwrap_or(false))
-            {
-                continue;
+        let mut seq = deleted.next_absent(from.max(state.first_seq));
+        let mut is_read = true;
+        for _ in 0..budget {
+            if seq > end.min(state.last_seq) {
+                return true;
             }
+            let Ok(exists) = (if reads_subjects { self.store.load_seq_into(seq, &mut self.loaded) } else { Ok(true) })
+            else {
+                is_read = false;
+                break;
+            };
             let subject = &self.loaded.subject;
-            if self.consumers.set.any_of(subject, |consumer| consumer.is_done_with(seq, subject)) {
+            if exists && self.consumers.set.any_of(subject, |consumer| consumer.is_done_with(seq, subject)) {
                 self.release(seq);
             }
+            seq = deleted.next_absent(seq + 1);
         }
-        self.handle_removed(context);
+        self.consumers.releases().settled_from = Some(seq);
+        is_read
     }
 
     /// Stops all consumers.

@@ -7,6 +7,7 @@ use store::CountSteps;
 use super::Stream;
 use super::found_lasts::FoundLasts;
 use super::pending_counts::steps_for;
+use crate::consumer::is_last_all;
 
 /// The consumer that a response is about to describe.
 #[derive(Debug, Clone, Copy)]
@@ -35,7 +36,7 @@ impl<'a> CountAhead<'a> {
     pub fn step(&mut self, stream: &mut Stream) -> bool {
         if let Counted::Configured(config) = self.counted
             && config.deliver_policy == DeliverPolicy::LastPerSubject
-            && stream.store.config().limits.msgs_per_subject_max != Some(1)
+            && !is_last_all(stream.store.as_ref())
             && stream.consumer(&config.name).is_none()
         {
             return self.find_lasts(config, stream);

@@ -27,8 +27,7 @@ struct Entry {
 #[derive(Debug, Default)]
 pub(super) struct Dedupe {
     window: Duration,
-    /// Whether the store may hold ids that were not read yet.
-    is_unread: bool,
+    unread: Option<Box<Unread>>,
     hasher: DefaultHashBuilder,
     /// Numbers of entries, counted from the first that ever was.
     by_id: HashTable<u64>,
@@ -44,6 +43,14 @@ pub(super) struct Dedupe {
     left_before: u64,
 }
 
+/// Messages in the store whose ids were not read yet. No other id is remembered meanwhile.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Unread {
+    pub(super) last_seq: u64,
+    /// None of them is newer.
+    pub(super) time: Timestamp,
+}
+
 /// What an id takes beside its bytes: its entry, and its number in the table.
 const ENTRY_BYTES: u64 = (size_of::<Entry>() + size_of::<u64>()) as u64;
 
@@ -55,6 +62,9 @@ impl Dedupe {
     pub(super) fn set_time_back(&mut self, now: Timestamp) {
         for entry in &mut self.entries {
             entry.time = entry.time.min(now);
+        }
+        if let Some(unread) = &mut self.unread {
+            unread.time = unread.time.min(now);
         }
     }
 
@@ -75,18 +85,13 @@ impl Dedupe {
     }
 
     /// Notes that the ids in the store are still to be read.
-    pub(super) fn set_unread(&mut self) {
-        self.is_unread = true;
+    pub(super) fn set_unread(&mut self, unread: Unread) {
+        assert!(self.entries.is_empty(), "ids are remembered in the order of their sequences");
+        self.unread = Some(Box::new(unread)).filter(|_| !self.window.is_zero());
     }
 
-    /// Whether the ids in the store are still to be read.
-    pub(super) fn is_unread(&self) -> bool {
-        self.is_unread
-    }
-
-    /// Whether the ids in the store are to be read now; they are only once.
-    pub(super) fn take_unread(&mut self) -> bool {
-        std::mem::take(&mut self.is_unread)
+    pub(super) fn unread(&self) -> Option<Unread> {
+        self.unread.as_deref().copied()
     }
 
     pub(super) fn len(&self) -> usize {
@@ -114,6 +119,11 @@ impl Dedupe {
     /// Remembers an id. Times that go back count as the last one, so that the oldest stays first.
     pub(super) fn insert(&mut self, id: &[u8], seq: u64, time: Timestamp) {
         if self.window.is_zero() {
+            return;
+        }
+        if let Some(unread) = &mut self.unread {
+            // Only a mirror stores ids that it has not checked.
+            **unread = Unread { last_seq: seq, time };
             return;
         }
         self.remove_id(id);
@@ -180,13 +190,6 @@ impl Dedupe {
         (0..self.entries.len()).filter_map(|place| self.message_id(place)).collect()
     }
 
-    /// The ids of messages that have left the stream.
-    pub(super) fn left(&self) -> Vec<MessageId> {
-        let places =
-            (0..self.entries.len()).filter(|place| self.entries.get(*place).is_some_and(|entry| entry.has_left));
-        places.filter_map(|place| self.message_id(place)).collect()
-    }
-
     /// Forgets the ids of messages from a sequence on, which were not stored after all.
     pub(super) fn revoke_from(&mut self, seq: u64) {
         while let Some(last) = self.entries.back().copied().filter(|last| last.seq >= seq) {
@@ -199,11 +202,13 @@ impl Dedupe {
 
     /// When the oldest id is forgotten.
     pub(super) fn next_deadline(&self) -> Option<Timestamp> {
-        self.entries.front().map(|entry| entry.time + self.window)
+        let oldest = self.entries.front().map(|entry| entry.time).or(self.unread().map(|unread| unread.time));
+        oldest.map(|time| time + self.window)
     }
 
     /// Forgets what is older than the window.
     pub(super) fn expire(&mut self, now: Timestamp) {
+        self.unread.take_if(|unread| unread.time + self.window <= now);
         while let Some(first) = self.entries.front().copied().filter(|first| first.time + self.window <= now) {
             self.forget(self.forgotten, first);
             self.entries.pop_front();
@@ -338,7 +343,6 @@ mod tests {
                 prop_assert_eq!(told, expected);
                 let left: Vec<u64> = model.iter().filter(|(_, (_, has_left))| *has_left).map(|(seq, _)| *seq).collect();
                 prop_assert_eq!(dedupe.left_len(), left.len());
-                prop_assert_eq!(dedupe.left().iter().map(|id| id.seq).collect::<Vec<_>>(), left);
             }
         }
     }

@@ -14,9 +14,12 @@ use store::{Filter, Position, Purge, SyncOutcome, SyncRequest};
 
 use super::Stream;
 use super::batch::StreamNames;
-use super::in_flight::{Entry, Extra, HeldAck, InFlight, Outcome};
+use super::in_flight::{Entry, Extra, HeldAck, InFlight, OVERDUE, Outcome};
 use super::message::store_error;
 use crate::environment::StreamContext;
+
+/// The pause after the store has failed to read or write. It reports why.
+pub(super) const RETRY_PAUSE: std::time::Duration = std::time::Duration::from_secs(1);
 
 /// Scheduled messages that are published in one turn.
 const SCHEDULED_PER_TURN: usize = 256;
@@ -74,13 +77,16 @@ impl Stream {
         let expiry = if self.publishing.markers.are_awaited(self.durable_seq, &self.in_flight) {
             None
         } else {
-            self.rounds.clock.next_expiry(self.store.as_ref(), now)
+            let expiry = self.rounds.clock.next_expiry(self.store.as_ref(), now);
+            let earliest = if self.rounds.has_expiry_failed { now.wall + RETRY_PAUSE } else { Timestamp::EPOCH };
+            expiry.map(|(due_at, reason)| (due_at.max(earliest), reason))
         };
+        let overdue = self.store.has_overdue_removals().then(|| (now.wall + RETRY_PAUSE, "overdue removals"));
         let upstream = self.sourcing.next_deadline().map(|due_at| (wall(due_at), "upstream"));
         let consumer = self.consumers.next_deadline().map(|due_at| (wall(due_at), "consumer"));
         let get =
             self.postponed.as_ref().and_then(|it| it.long_gets.deadline()).map(|due_at| (wall(due_at), "direct get"));
-        [expiry, batch, schedule, ids, upstream, consumer, get].into_iter().flatten().min()
+        [expiry, overdue, batch, schedule, ids, upstream, consumer, get].into_iter().flatten().min()
     }
 
     /// Does what is due: expiry, schedules, batches that nothing came for, other streams, consumers. Returns the names of consumers that were
@@ -92,15 +98,30 @@ impl Stream {
         self.dedupe.expire(context.now.wall);
         self.left_ids.age(self.store.as_mut(), &self.dedupe, self.created, context.now.wall);
         super::gets::advance_long_gets(self, context);
-        self.expire_messages(context)?;
+        self.repeat_removals(context);
+        // A block that cannot be read must not stop redeliveries, schedules and sources.
+        let expired = self.expire_messages(context);
         self.run_schedules(SCHEDULED_PER_TURN, context);
         self.run_upstream_timers(context);
-        self.run_consumer_timers(context)
+        expired.and(self.run_consumer_timers(context))
+    }
+
+    /// Makes another attempt at the removals that are overdue, so that no request sees what they replace once it can be read.
+    #[inline]
+    pub(super) fn repeat_removals(&mut self, context: &mut StreamContext<'_>) {
+        if self.store.has_overdue_removals() {
+            self.store.repeat_removals();
+            self.handle_durable(context);
+        }
     }
 
     /// Tells what became durable.
     pub(super) fn handle_durable(&mut self, context: &mut StreamContext<'_>) {
         let durable = self.store.durable();
+        if (self.removed == OVERDUE || self.held_acks.are_overdue()) && !self.store.has_overdue_removals() {
+            self.removed = self.store.assigned();
+            self.held_acks.await_position(self.removed);
+        }
         while let Some(held) = self.held_acks.pop_durable(durable) {
             self.acknowledge(held.seq, &held.reply, Some(&held.extra), context);
         }
@@ -204,9 +225,10 @@ impl Stream {
         let has_totals = self.config.msgs_max().or(self.config.bytes_max()).is_some();
         let may_have_removed = has_totals && self.config.discard == DiscardPolicy::Old && !self.rounds.are_held();
         for purge in [rollup, schedule].into_iter().flatten() {
-            let purged = self.store.purge(&purge)?;
-            if purged.msgs > 0 || may_have_removed {
-                self.removed = purged.position;
+            match self.store.purge_replaced(&purge)? {
+                Some(purged) if purged.msgs > 0 || may_have_removed => self.removed = purged.position,
+                Some(_) => {}
+                None => self.removed = OVERDUE,
             }
         }
         if extra.rollup == Some(Rollup::All) {
@@ -220,8 +242,8 @@ impl Stream {
         self.handle_durable(context);
         let from = if let store::Error::Full { revoked_from, .. } = error {
             *revoked_from
-        } else if error.is_disk_full() {
-            // A removal that waits for space takes nothing from those who publish.
+        } else if error.is_disk_full() || self.store.failure().is_none() {
+            // The messages are written, or will be. A removal or the maintenance has failed, and is repeated.
             return;
         } else {
             0

@@ -18,6 +18,16 @@ impl Stream {
         if self.publishing.markers.are_awaited(self.durable_seq, &self.in_flight) {
             return Ok(());
         }
+        let expired = self.remove_expired(context);
+        self.handle_removed(context);
+        self.rounds.has_expiry_failed = expired.is_err();
+        let Err(error) = expired else { return Ok(()) };
+        // The store reports these once, for as long as they last.
+        let is_reported = self.store.lost().read_failure.is_some() || self.store.has_overdue_removals();
+        if is_reported && !self.rounds.are_held() { Ok(()) } else { Err(error) }
+    }
+
+    fn remove_expired(&mut self, context: &mut StreamContext<'_>) -> Result<(), store::Error> {
         if let Some(put_at) = self.publishing.markers.take_put_at() {
             // Whatever had expired by then has its marker, or needs none.
             self.store.expire(put_at)?;
@@ -27,14 +37,13 @@ impl Stream {
         {
             self.store.expire(now)?;
         }
-        self.handle_removed(context);
         Ok(())
     }
 
     /// Puts markers on subjects that are about to lose their last message; whether there were any. A full disk takes none:
     /// messages go without them then.
     fn put_markers(&mut self, now: Timestamp, context: &mut StreamContext<'_>) -> Result<bool, store::Error> {
-        if self.store.obstacle().is_some() {
+        if self.store.obstacle().is_some() || self.store.has_overdue_removals() {
             return Ok(false);
         }
         let before = self.last.seq;

@@ -30,7 +30,8 @@ pub struct FromMemory<'a>(&'a mut Stream);
 impl<'a> FromMemory<'a> {
     /// `None` if the stream has unfinished work, on which the responses may depend.
     pub fn of(stream: &'a mut Stream) -> Option<Self> {
-        (!stream.has_unfinished() && stream.consumers.are_settled()).then_some(Self(stream))
+        (!stream.has_unfinished() && stream.consumers.are_settled() && !stream.store.has_overdue_removals())
+            .then_some(Self(stream))
     }
 
     /// The result also holds after other inputs that need only memory.

@@ -41,10 +41,7 @@ impl Stream {
         self.publishing.schedules.keep(&self.config, self.store.as_mut(), &self.rounds);
         // A replica takes its message IDs from this list and reads no messages for them. Any that were missing would
         // let a duplicate in.
-        if self.dedupe.take_unread() {
-            let from = self.dedupe.first_of_window(self.store.as_mut(), self.last.seq, context.now.wall)?;
-            self.read_from(from, u64::MAX, context.now.wall)?;
-        }
+        self.read_ids(context.now.wall)?;
         // The log begins at the time of the last ID, and messages expire by it.
         self.dedupe.set_time_back(context.now.wall + std::time::Duration::from_secs(1));
         let mut consumers = Vec::new();

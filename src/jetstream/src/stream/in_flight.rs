@@ -209,6 +209,9 @@ impl InFlight {
     }
 }
 
+/// Stands for the position of a removal that is [overdue](store::StreamStore::has_overdue_removals). It never becomes durable.
+pub(super) const OVERDUE: Position = Position::after(u64::MAX);
+
 /// The acknowledgement of a durable message, while what was replaced is not gone for good.
 #[derive(Debug)]
 pub(super) struct HeldAck {
@@ -227,6 +230,16 @@ impl HeldAcks {
     /// Adds one whose position is not before those of the others.
     pub(super) fn push(&mut self, held: HeldAck) {
         self.0.push_back(held);
+    }
+
+    /// Whether the next one waits for a removal that has no position yet.
+    pub(super) fn are_overdue(&self) -> bool {
+        self.0.front().is_some_and(|first| first.position == OVERDUE)
+    }
+
+    /// Lets all of them wait for this position, which is that of the newest change.
+    pub(super) fn await_position(&mut self, position: Position) {
+        self.0.iter_mut().for_each(|held| held.position = position);
     }
 
     /// Takes the first one if it waits no longer.

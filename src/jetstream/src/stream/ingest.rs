@@ -14,7 +14,7 @@ use super::checks::check_sizes;
 use super::counter::{Decimal, Running, RunningCounters};
 use super::dead_letters::remove_transport_headers;
 use super::fast_batch::FastReply;
-use super::in_flight::{Extra, Outcome};
+use super::in_flight::{Extra, OVERDUE, Outcome};
 use super::message::{Message, Place, Refused, parse_rollup, store_error, stored_headers};
 use super::republish::Republished;
 use super::rules::may_roll_up;
@@ -97,6 +97,9 @@ impl Stream {
         // flight, a crash would lose a message that was acknowledged.
         if seq <= self.durable_seq && self.is_durable(self.removed) {
             self.ack_text.send(reply, seq, tail, context.outputs);
+        } else if let Some(reason) = self.store.lost().removal_failure.clone().filter(|_| self.removed == OVERDUE) {
+            // Nothing bounds that wait, and so the number of repetitions that would join it.
+            self.refuse(reply, store_error(&store::Error::Overdue { reason }), context);
         } else {
             let extra = Box::new(Extra { ack_tail: tail.to_vec(), ..Extra::default() });
             let position = self.store.assigned();
@@ -165,7 +168,7 @@ impl Stream {
             return Ok(());
         }
         // If the IDs of the window cannot be read, the message is refused. Storing it unchecked could store it twice.
-        self.read_ids(context.now.wall)?;
+        self.read_ids(context.now.wall).map_err(|error| store_error(&error))?;
         self.dedupe.find(fields.msg_id, context.now.wall).map_or(Ok(()), |seq| Err(Refused::Duplicate(seq)))
     }
 

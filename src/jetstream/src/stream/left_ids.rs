@@ -7,10 +7,11 @@
 //! purges and deletions sync that write, so a power failure may lose the latest ids of the other removals.
 
 use clock::Timestamp;
-use store::StreamStore;
+use store::{RemovedId, StreamStore};
 use store_format::message_ids::{KeptMessageIds, MessageId};
 
 use super::dedupe::Dedupe;
+use crate::header_block::Fields;
 
 /// What the store keeps, and what it is still to be given.
 #[derive(Debug, Default)]
@@ -18,19 +19,28 @@ pub(super) struct LeftIds {
     new: Vec<MessageId>,
     /// When the ids that the store keeps were aged last, or when it was given the first ones since.
     aged: Option<Timestamp>,
-    /// The store has refused some: it is given all of them again, which waits for the next timer.
+    /// The store has refused `new`. The next attempt waits for a timer or the maintenance.
     has_failed: bool,
 }
 
 impl LeftIds {
-    /// The ids that the store keeps, in the order of their sequences.
-    pub(super) fn kept(&mut self, store: &mut dyn StreamStore, last_seq: u64, created: Timestamp) -> Vec<MessageId> {
-        let KeptMessageIds { mut ids, since } = store.message_ids();
+    /// Returns the ids of all messages that have left, in the order of their sequences.
+    pub(super) fn read(
+        &mut self,
+        store: &mut dyn StreamStore,
+        last_seq: u64,
+        created: Timestamp,
+    ) -> store::Result<Vec<MessageId>> {
+        let KeptMessageIds { mut ids, since } = store.message_ids()?;
         self.aged = since;
         // Another server may have deleted the stream and created one of the same name.
         ids.retain(|id| id.seq <= last_seq && id.time >= created);
+        self.add_removed(store);
+        ids.extend_from_slice(&self.new);
         ids.sort_unstable_by_key(|id| id.seq);
-        ids
+        // After a kill, the limits remove some messages a second time.
+        ids.dedup_by_key(|id| id.seq);
+        Ok(ids)
     }
 
     /// Takes the ids of messages that have left the stream. [`Self::keep`] is due before the removals are written.
@@ -38,12 +48,22 @@ impl LeftIds {
         self.new.extend(ids);
     }
 
+    /// Takes the ids of messages that have left before the stream has read them.
+    #[inline]
+    fn add_removed(&mut self, store: &mut dyn StreamStore) {
+        for RemovedId { seq, time, headers } in store.take_removed_ids(false) {
+            let id = Some(Fields::read(&headers).msg_id).filter(|id| !id.is_empty());
+            self.add(id.map(|id| MessageId { id: id.to_vec(), seq, time }));
+        }
+    }
+
     /// Gives the store the new ids, before it writes the removals: the other way round, a kill in between would let duplicates
     /// in. Durable on return if `is_synced`. A failure fails nothing else.
     #[inline]
     pub(super) fn keep(&mut self, store: &mut dyn StreamStore, created: Timestamp, now: Timestamp, is_synced: bool) {
+        self.add_removed(store);
         let Self { new, aged, has_failed } = self;
-        if new.is_empty() {
+        if new.is_empty() || *has_failed {
             return;
         }
         aged.get_or_insert(now);
@@ -51,24 +71,35 @@ impl LeftIds {
         for id in new.iter_mut() {
             id.time = id.time.max(created);
         }
-        *has_failed = *has_failed || store.append_message_ids(new, now, is_synced).is_err();
-        new.clear();
+        *has_failed = store.append_message_ids(new, now, is_synced).is_err();
+        if !*has_failed {
+            new.clear();
+        }
     }
 
     /// Lets the store forget ids that no longer count, and gives it again what it has refused.
     pub(super) fn age(&mut self, store: &mut dyn StreamStore, dedupe: &Dedupe, created: Timestamp, now: Timestamp) {
         let Self { new, aged, has_failed } = self;
         if std::mem::take(has_failed) {
-            *new = dedupe.left();
+            new.retain(|id| id.time + dedupe.window() > now);
         }
-        let has_none = dedupe.left_len() == 0;
-        let is_due = aged.is_some_and(|aged| has_none || aged + dedupe.window() <= now);
-        if is_due && !dedupe.is_unread() && store.age_message_ids().is_ok() {
-            *aged = Some(now).filter(|_| !has_none);
-            if has_none {
-                let _ = store.age_message_ids();
+        if dedupe.unread().is_none() {
+            // The window may have passed without a read.
+            store.take_removed_ids(true);
+            let has_none = dedupe.left_len() == 0;
+            let is_due = aged.is_some_and(|aged| has_none || aged + dedupe.window() <= now);
+            if is_due && store.age_message_ids().is_ok() {
+                *aged = Some(now).filter(|_| !has_none);
+                if has_none {
+                    let _ = store.age_message_ids();
+                }
             }
         }
         self.keep(store, created, now, false);
+    }
+
+    /// Notes that the store may keep ids, which [`Self::age`] removes if their window passes before they are read.
+    pub(super) fn set_unread(&mut self, now: Timestamp) {
+        self.aged = Some(now);
     }
 }

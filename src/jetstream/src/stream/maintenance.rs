@@ -11,7 +11,7 @@ impl Stream {
     /// Does one piece of maintenance of the message store, as [`store::StreamStore::maintain`]; whether there may be more.
     pub fn maintain(&mut self, now: Timestamp) -> Result<bool, store::Error> {
         self.publishing.schedules.keep(&self.config, self.store.as_mut(), &self.rounds);
-        self.left_ids.keep(self.store.as_mut(), self.created, now, false);
+        self.left_ids.age(self.store.as_mut(), &self.dedupe, self.created, now);
         self.sourcing.save_identities(self.store.as_mut())?;
         self.store.maintain(now)
     }
@@ -98,6 +98,11 @@ impl Stream {
 /// Returns whether a long count, purge or deletion of a consumer has taken a step since the last call.
 pub fn take_stepped(stream: &mut Stream) -> bool {
     std::mem::take(&mut stream.rounds.has_stepped)
+}
+
+/// Logs the removal of messages that a stream had above its limit per subject when it was opened.
+pub fn log_surplus(account: &str, stream: &str, msgs: u64) {
+    tracing::info!("JetStream stream '{account} > {stream}' removes messages above its max_msgs_per_subject: {msgs}");
 }
 
 /// Returns how many messages wait to become durable.

@@ -124,6 +124,7 @@ pub(super) fn store_error(error: &store::Error) -> ApiError {
         store::Error::Disk(_)
         | store::Error::Full { .. }
         | store::Error::Poisoned { .. }
+        | store::Error::Overdue { .. }
         | store::Error::Format { .. }
         | store::Error::Key { .. }
         | store::Error::BadSubject

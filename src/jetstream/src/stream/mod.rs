@@ -54,6 +54,7 @@ mod tests;
 mod traced;
 mod update;
 
+use std::cell::Cell;
 use std::sync::Arc;
 
 use clock::Timestamp;
@@ -127,6 +128,8 @@ pub struct Stream {
     removed: Position,
     /// Whether all of it was purged since it was opened: then even a stream that never had a message has a first sequence.
     is_purged: bool,
+    /// The most bytes that it has asked its account for at once, if it discards old messages at `max_bytes`.
+    largest_admitted: Cell<u32>,
     in_flight: InFlight,
     held_acks: HeldAcks,
     postponed: Option<Box<PostponedRequests>>,
@@ -164,6 +167,7 @@ impl Stream {
             durable_seq: state.last_seq,
             removed: Position::default(),
             is_purged: false,
+            largest_admitted: Cell::new(0),
             in_flight: InFlight::default(),
             held_acks: HeldAcks::default(),
             postponed: None,
@@ -221,9 +225,7 @@ impl Stream {
 
     /// Takes one message of the inbox; [`Stream::deliver`] is due once the inbox is empty.
     pub fn handle(&mut self, input: &Input<'_>, context: &mut StreamContext<'_>) {
-        if input.kind != InputKind::DirectGet {
-            self.read_ids_if_used(context.now.wall);
-        }
+        self.repeat_removals(context);
         match input.kind {
             InputKind::Publish => self.publish(input, context),
             InputKind::DirectGet => self.handle_direct_get(input, context),

@@ -1,31 +1,15 @@
 //! What a stream reads of its messages when it is opened.
 
 use clock::Timestamp;
-use jetstream_api::ApiError;
-use store::StreamStore;
 
 use super::Stream;
-use super::dedupe::Dedupe;
+use super::dedupe::{Dedupe, Unread};
 use super::ingest::record_follow_ups;
-use super::message::store_error;
 use crate::header_block::Fields;
 
 /// Messages that are read for their ids when a stream is opened. Where there are more, they are read when the first message with
-/// an id comes, since most streams get none.
+/// an id comes, since most streams get none. Until then, the store reports the ids of those that leave.
 const READ_MAX: u64 = 10_000;
-
-impl Dedupe {
-    /// The first sequence that may have an id within the window; one after the last if ids aren't remembered.
-    pub(super) fn first_of_window(
-        &self,
-        store: &mut dyn StreamStore,
-        last_seq: u64,
-        now: Timestamp,
-    ) -> Result<u64, store::Error> {
-        let window = self.window();
-        if window.is_zero() { Ok(last_seq + 1) } else { store.seq_from_time(now - window) }
-    }
-}
 
 impl Stream {
     /// Reads message ids of the window, and schedules that the store doesn't know.
@@ -47,12 +31,12 @@ impl Stream {
         if self.rounds.are_held() {
             self.recover_from_replica(schedules_from, now)?;
         } else {
-            let window = self.dedupe.first_of_window(self.store.as_mut(), self.last.seq, now)?;
-            let from = schedules_from.min(window);
-            if from < window || self.last.seq.saturating_sub(window) < READ_MAX {
-                self.read_from(from, schedules_from, now)?;
-            } else {
-                self.dedupe.set_unread();
+            self.dedupe.set_unread(Unread { last_seq: self.last.seq, time: now.max(self.store.state().last_time) });
+            self.read_schedules(schedules_from, now)?;
+            // What cannot be read now is read when the first message with an id comes, which is rejected if that fails again.
+            let _ = self.read_few_ids(READ_MAX, now);
+            if self.dedupe.unread().is_some() {
+                self.left_ids.set_unread(now);
             }
         }
         self.dedupe.expire(now);
@@ -67,7 +51,7 @@ impl Stream {
 
     /// Takes the message ids of the window from a replica, which knows all of them without reading messages.
     fn recover_from_replica(&mut self, schedules_from: u64, now: Timestamp) -> Result<(), store::Error> {
-        for id in self.store.message_ids().ids {
+        for id in self.store.message_ids()?.ids {
             self.dedupe.insert(&id.id, id.seq, id.time);
         }
         let mut next = schedules_from.max(1);
@@ -81,69 +65,69 @@ impl Stream {
         Ok(())
     }
 
-    /// Reads the message ids of the window before messages may leave the stream, if that was put off and publishers use ids.
-    pub(super) fn read_ids_if_used(&mut self, now: Timestamp) {
-        if self.dedupe.is_unread() && !self.last.msg_id.is_empty() {
-            // What can't be read now is tried again when the next message with an id comes.
-            let _ = self.read_ids(now);
-        }
+    /// Reads the message ids of the window, if that was put off.
+    #[inline]
+    pub(super) fn read_ids(&mut self, now: Timestamp) -> Result<(), store::Error> {
+        if self.dedupe.unread().is_some() { self.read_few_ids(u64::MAX, now) } else { Ok(()) }
     }
 
-    /// Reads the message ids of the window, if that was put off.
-    pub(super) fn read_ids(&mut self, now: Timestamp) -> Result<(), ApiError> {
-        if !self.dedupe.take_unread() {
+    /// The same, unless the window has `msgs_max` messages or more. After a failure, nothing counts as read.
+    fn read_few_ids(&mut self, msgs_max: u64, now: Timestamp) -> Result<(), store::Error> {
+        let Some(Unread { last_seq, .. }) = self.dedupe.unread() else {
+            self.store.take_removed_ids(true);
+            return Ok(());
+        };
+        let window = self.dedupe.window();
+        let mut next = self.store.seq_from_time(now - window)?;
+        if last_seq.saturating_sub(next) >= msgs_max {
             return Ok(());
         }
-        let read = self
-            .dedupe
-            .first_of_window(self.store.as_mut(), self.last.seq, now)
-            .and_then(|from| self.read_from(from, u64::MAX, now));
-        read.map_err(|error| {
-            self.dedupe.set_unread();
-            store_error(&error)
-        })
-    }
-
-    /// Reads what messages tell, from a sequence on; schedules from another one on.
-    pub(super) fn read_from(&mut self, from: u64, schedules_from: u64, now: Timestamp) -> Result<(), store::Error> {
         let created = self.config.first_created().unwrap_or(self.created);
-        let mut left = self.left_ids.kept(self.store.as_mut(), self.last.seq, created).into_iter().peekable();
-        let mut loaded = std::mem::take(&mut self.loaded);
-        let mut next = from.max(1);
-        while self.store.load_next_into(&[], next, &mut loaded)? {
+        let mut left = self.left_ids.read(self.store.as_mut(), self.last.seq, created)?.into_iter().peekable();
+        let mut dedupe = Dedupe::new(window);
+        let loaded = &mut self.loaded;
+        while next <= last_seq && self.store.load_next_into(&[], next, loaded)? {
             next = loaded.seq + 1;
-            // A message without headers may cancel a schedule.
-            if loaded.headers.is_empty() && loaded.seq < schedules_from {
-                continue;
-            }
-            let fields = Fields::read(&loaded.headers);
-            if !fields.msg_id.is_empty() {
-                while let Some(id) = left.next_if(|id| id.seq < loaded.seq) {
-                    self.dedupe.insert_left(&id);
-                }
-                self.dedupe.insert(fields.msg_id, loaded.seq, loaded.timestamp);
-            }
-            if self.config.allow_msg_schedules && loaded.seq >= schedules_from {
-                self.publishing.schedules.record(loaded.seq, loaded.timestamp, &loaded.subject, &fields.schedule, now);
-                // A crash may have come between a message and the removal of the schedule that it ends or replaces.
-                let mut extra = None;
-                if !fields.schedule.pattern.is_empty() || !fields.schedule.scheduler.is_empty() {
-                    record_follow_ups(&self.config, &fields, &mut extra);
-                }
-                if let Some(extra) = extra {
-                    self.follow_removals();
-                    self.replace(loaded.seq, &loaded.subject, &extra)?;
-                    while let Some(removed) = self.store.next_removed() {
-                        self.record_left(removed.seq);
+            let msg_id = if loaded.headers.is_empty() { &[] } else { Fields::read(&loaded.headers).msg_id };
+            if !msg_id.is_empty() {
+                while let Some(id) = left.next_if(|id| id.seq <= loaded.seq) {
+                    // A crash may have come between the id and the removal.
+                    if id.seq < loaded.seq {
+                        dedupe.insert_left(&id);
                     }
                 }
+                dedupe.insert(msg_id, loaded.seq, loaded.timestamp);
             }
         }
-        for id in left {
-            self.dedupe.insert_left(&id);
+        left.for_each(|id| dedupe.insert_left(&id));
+        self.dedupe = dedupe;
+        self.store.take_removed_ids(true);
+        self.follow_removals();
+        Ok(())
+    }
+
+    /// Reads the schedules from a sequence on.
+    fn read_schedules(&mut self, from: u64, now: Timestamp) -> Result<(), store::Error> {
+        let mut loaded = std::mem::take(&mut self.loaded);
+        let mut next = from.max(1);
+        while next <= self.last.seq && self.store.load_next_into(&[], next, &mut loaded)? {
+            next = loaded.seq + 1;
+            let fields = Fields::read(&loaded.headers);
+            self.publishing.schedules.record(loaded.seq, loaded.timestamp, &loaded.subject, &fields.schedule, now);
+            // A crash may have come between a message and the removal of the schedule that it ends or replaces.
+            let mut extra = None;
+            if !fields.schedule.pattern.is_empty() || !fields.schedule.scheduler.is_empty() {
+                record_follow_ups(&self.config, &fields, &mut extra);
+            }
+            if let Some(extra) = extra {
+                self.follow_removals();
+                self.replace(loaded.seq, &loaded.subject, &extra)?;
+                while let Some(removed) = self.store.next_removed() {
+                    self.record_left(removed.seq);
+                }
+            }
         }
         self.loaded = loaded;
-        self.follow_removals();
         Ok(())
     }
 }

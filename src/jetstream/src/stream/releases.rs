@@ -3,15 +3,18 @@
 //! After the deletion of a consumer, a *pass* checks every message. The store notes that before the consumer goes, and until the
 //! last removal is durable, so a start or a new leader repeats an unfinished pass. A consumer that is created meanwhile gets the
 //! messages that the pass has not reached, as with nats-server.
+//!
+//! A release that fails is repeated. The same note covers it, because a new leader knows nothing else of it.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 use clock::Moment;
+use jetstream_api::RetentionPolicy;
 use jetstream_api::request::PurgeRequest;
 use store::Position;
 
 use super::Stream;
+use super::durable::RETRY_PAUSE;
 use super::remove::purge_part;
 use crate::environment::StreamContext;
 use crate::step_pace::STEP_PAUSE;
@@ -19,13 +22,12 @@ use crate::step_pace::STEP_PAUSE;
 /// How many messages are checked in one step. Each KiB counts as another message.
 pub(super) const RELEASE_STEP: u64 = 2048;
 
-/// The pause after the store has failed to read or write. It reports why.
-const RETRY_PAUSE: Duration = Duration::from_secs(1);
-
 #[derive(Debug, Default)]
 pub(super) struct Releases {
-    /// Acknowledged messages that could not be read.
+    /// Messages that could not be read or removed.
     pub(super) unread: BTreeSet<u64>,
+    /// Where the search for messages that consumers are done with continues, see [`Stream::remove_settled`].
+    pub(super) settled_from: Option<u64>,
     /// The removals of the last step.
     pub(super) last_step: Position,
     /// Where the pass continues.
@@ -40,7 +42,11 @@ pub(super) struct Releases {
 
 impl Releases {
     pub(super) fn deadline(&self) -> Option<Moment> {
-        (self.is_noted || self.from.is_some() || !self.unread.is_empty()).then_some(self.next_at)
+        (self.is_noted || self.from.is_some() || self.has_failed()).then_some(self.next_at)
+    }
+
+    fn has_failed(&self) -> bool {
+        !self.unread.is_empty() || self.settled_from.is_some()
     }
 
     fn begin_pass(&mut self, to: u64) {
@@ -63,12 +69,29 @@ pub fn is_releasing(stream: &Stream) -> bool {
     stream.consumers.long_work.as_ref().is_some_and(|work| work.releases.is_noted)
 }
 
-/// Repeats a pass that a stop or a change of the leader has interrupted. The stream must have all its consumers.
+/// Repeats a pass that a stop, or a change of the leader or of the replicas, has interrupted. The stream must have all its consumers.
 pub fn resume_releasing(stream: &mut Stream) {
-    if stream.consumers.decide_by_interest(&stream.config) && stream.store.is_releasing() {
-        let releases = stream.consumers.releases();
-        releases.is_noted = true;
+    let retention = stream.config.retention;
+    if retention == RetentionPolicy::Limits || stream.consumers.has_absent() || !stream.store.is_releasing() {
+        return;
+    }
+    // The note may be that of a stream with one replica, which the other replicas do not have yet.
+    stream.store.set_releasing(true);
+    let releases = stream.consumers.releases();
+    releases.is_noted = true;
+    if retention == RetentionPolicy::Interest {
         releases.begin_pass(stream.last.seq);
+    } else {
+        releases.settled_from = Some(1);
+    }
+}
+
+/// Has the store note releases that have failed. Due before the acknowledgements that caused them can become durable.
+pub(super) fn note_failures(stream: &mut Stream) {
+    let Some(work) = &mut stream.consumers.long_work else { return };
+    let releases = &mut work.releases;
+    if !releases.is_noted && (releases.has_failed() || releases.from.is_some()) {
+        releases.is_noted = stream.store.set_releasing(true);
     }
 }
 
@@ -103,16 +126,22 @@ pub(super) fn begin(stream: &mut Stream, context: &mut StreamContext<'_>) {
 
 /// [`Stream::handle_removed`] is due afterwards.
 pub(super) fn take_step(stream: &mut Stream, now: Moment) {
-    let last_step = stream.consumers.releases().last_step;
     let mut has_failed = !release_unread(stream) || stream.store.obstacle().or(stream.store.failure()).is_some();
+    let last_step = stream.consumers.releases().last_step;
     // Otherwise the steps would fill the log or the buffer, and messages would wait for all of them.
     if stream.is_durable(last_step) {
-        has_failed |= !continue_pass(stream);
+        if let Some(from) = stream.consumers.releases().settled_from.take() {
+            has_failed |= !stream.release_settled(from, RELEASE_STEP);
+            stream.consumers.releases().last_step = stream.store.assigned();
+            stream.removed = stream.removed.max(stream.store.assigned());
+        } else {
+            has_failed |= !continue_pass(stream);
+        }
     }
     stream.consumers.releases().next_at = now + if has_failed { RETRY_PAUSE } else { STEP_PAUSE };
 }
 
-/// Returns false if a message still cannot be read.
+/// Returns false if a message still cannot be read or removed.
 fn release_unread(stream: &mut Stream) -> bool {
     for _ in 0..RELEASE_STEP {
         let Some(seq) = stream.consumers.releases().unread.pop_first() else { break };
@@ -120,6 +149,9 @@ fn release_unread(stream: &mut Stream) -> bool {
         if stream.consumers.releases().unread.contains(&seq) {
             return false;
         }
+        // The note stays until this is durable.
+        stream.consumers.releases().last_step = stream.store.assigned();
+        stream.removed = stream.removed.max(stream.store.assigned());
     }
     true
 }
@@ -130,7 +162,8 @@ fn continue_pass(stream: &mut Stream) -> bool {
     let Some(from) = releases.from.take() else {
         if releases.repeats {
             releases.begin_pass(stream.last.seq);
-        } else if !stream.consumers().any(crate::is_discarded)
+        } else if !releases.has_failed()
+            && !stream.consumers().any(crate::is_discarded)
             && std::mem::take(&mut stream.consumers.releases().is_noted)
         {
             // A note that stays only costs another pass after the next start.
@@ -143,8 +176,8 @@ fn continue_pass(stream: &mut Stream) -> bool {
     stream.rounds.has_stepped |= has_more;
     let releases = stream.consumers.releases();
     if stream.store.assigned() != before {
-        stream.removed = stream.store.assigned();
-        releases.last_step = stream.removed;
+        releases.last_step = stream.store.assigned();
+        stream.removed = stream.removed.max(releases.last_step);
     }
     let has_read = releases.from.is_none();
     if has_more && releases.to.is_none_or(|to| next_seq <= to) {

@@ -54,12 +54,18 @@ pub(super) fn purge_part(
         (seq, _) if filter.is_all() => Purge::Below(seq),
         (seq, _) => Purge::Matching { filter: filter.clone(), below: Some(seq) },
     };
-    stream.read_ids_if_used(context.now.wall);
     let all_below =
         (filter.is_all() && request.keep == 0).then_some(if request.seq == 0 { u64::MAX } else { request.seq });
     if let Some(seq) = all_below {
         // Whole blocks go at once, and the message IDs in them. So the IDs are synced first. The other way round, a
         // power failure in between would lose them, and a repeated message would be stored again.
+        // A purge is also the way to drop a block that cannot be read, so a failure does not stop it.
+        if !stream.store.config().duplicate_window.is_zero()
+            && let Err(error) = stream.read_ids(context.now.wall)
+        {
+            let (account, name) = (stream.consumers.account(), &stream.config.name);
+            tracing::warn!("JetStream stream '{account} > {name}' may accept duplicates of purged messages: {error}");
+        }
         stream.record_left_below(seq);
         stream.left_ids.keep(stream.store.as_mut(), stream.created, context.now.wall, true);
     }
@@ -145,7 +151,6 @@ impl Stream {
         if request.seq > self.store.state().last_seq && self.config.storage == StorageType::File {
             return Err(missing(&self.config, self.store.as_ref(), request.seq));
         }
-        self.read_ids_if_used(context.now.wall);
         let how = if request.no_erase { Removal::Tombstone } else { Removal::Erase };
         let removed = self.store.remove(request.seq, how);
         if matches!(removed, Ok(Some(_))) {

@@ -42,6 +42,8 @@ pub(super) struct Rounds {
     pub(super) replaced_others: Position,
     pub(super) forecast: Option<Box<Forecast>>,
     pub(super) clock: StreamClock,
+    /// Whether the last expiry has failed, so that the next one waits.
+    pub(super) has_expiry_failed: bool,
 }
 
 #[derive(Debug, Default)]
@@ -68,6 +70,7 @@ impl Rounds {
             replaced_others: Position::default(),
             forecast: None,
             clock: StreamClock::of(store),
+            has_expiry_failed: false,
         }
     }
 

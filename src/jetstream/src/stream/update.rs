@@ -1,6 +1,7 @@
 //! Changes of a stream's configuration.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use jetstream_api::{ApiError, ErrorCode, PersistMode, RetentionPolicy, StorageType, StoreCompression, StreamConfig};
 use store::{Durability, Position, StoreConfig};
@@ -24,6 +25,8 @@ pub fn store_config(config: &StreamConfig, is_encrypted: bool, durability: Durab
         allows_ttl: config.allow_msg_ttl || !config.subject_delete_marker_ttl.is_zero(),
         allows_schedules: config.allow_msg_schedules,
         allows_batches: config.allow_atomic,
+        // A mirror checks no IDs.
+        duplicate_window: if config.mirror.is_some() { Duration::ZERO } else { config.duplicate_window.to_duration() },
         durability: if config.persist_mode == PersistMode::Async { Durability::Written } else { durability },
         ..defaults
     }

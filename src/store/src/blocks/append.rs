@@ -9,7 +9,7 @@ use store_format::record::{
 use store_scan::block_scan::Edge;
 use store_scan::consumer::Durability;
 
-use super::{Backing, BlockStore};
+use super::{Backing, BlockStore, Enforcer};
 use crate::config::{Limits, Occupancy};
 use crate::error::{Error, Result};
 use crate::ledger::Position;
@@ -45,6 +45,7 @@ impl<B: Backing> BlockStore<B> {
         let seq = placement.seq.unwrap_or(self.catalog.last().seq + 1);
         let timestamp = placement.time;
         self.check_takes_in()?;
+        Enforcer::of(self).check_room()?;
         if seq != self.catalog.last().seq + 1 || seq > SEQUENCE_MAX {
             return Err(Error::OutOfOrder { got: seq, last: self.catalog.last().seq });
         }
@@ -67,7 +68,7 @@ impl<B: Backing> BlockStore<B> {
         self.usage.stored(len as u64);
         let position = match B::IS_VOLATILE || is_applying {
             true => self.settle_at_once(subject, pushed.previous_seq)?,
-            false => self.ledger.assign_message(seq, len as u64, pushed.previous_seq),
+            false => self.ledger.assign_message(seq, subject, len as u64, pushed.previous_seq),
         };
         Ok(Appended { seq, timestamp, position })
     }
@@ -177,6 +178,7 @@ impl<B: Backing> BlockStore<B> {
     /// [`Error::OutOfOrder`] if sequences run out, a full disk, or a poisoned store. Nothing has changed then.
     pub fn skip(&mut self, count: u64, now: Timestamp) -> Result<Position> {
         self.check_takes_in()?;
+        Enforcer::of(self).check_room()?;
         let to = self.catalog.last().seq.saturating_add(count);
         if to > SEQUENCE_MAX {
             return Err(Error::OutOfOrder { got: to, last: self.catalog.last().seq });

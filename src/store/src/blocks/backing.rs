@@ -97,11 +97,11 @@ pub trait Backing: std::fmt::Debug + Send + 'static {
     }
 
     /// Notes durably that a block has no messages any more, if the written state lists it. Its tombstones go soon after it, and a
-    /// start with that state could not tell it from a lost block.
+    /// start with that state could not tell it from a lost block. `blocks` are those of the store, ascending.
     ///
     /// # Errors
     /// The disk fails or is full.
-    fn record_emptied(&mut self, _number: u64) -> Result<()> {
+    fn record_emptied(&mut self, _number: u64, _blocks: &mut dyn Iterator<Item = u64>) -> Result<()> {
         Ok(())
     }
 
@@ -183,8 +183,8 @@ pub trait Backing: std::fmt::Debug + Send + 'static {
     }
 
     /// The ids that are kept.
-    fn message_ids(&mut self) -> KeptMessageIds {
-        KeptMessageIds::default()
+    fn message_ids(&mut self) -> Result<KeptMessageIds> {
+        Ok(KeptMessageIds::default())
     }
 
     /// Removes what [`Backing::write_state`] writes beside the state, durably.

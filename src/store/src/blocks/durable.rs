@@ -4,9 +4,9 @@ use clock::Timestamp;
 use store_scan::block_scan::Edge;
 use store_scan::consumer::Durability;
 
-use super::{Backing, BlockStore};
+use super::{Backing, BlockStore, Enforcer};
 use crate::error::{Error, Result};
-use crate::ledger::{InFlight, Position};
+use crate::ledger::Position;
 use crate::sync_request::{SyncOutcome, SyncRequest};
 
 impl<B: Backing> BlockStore<B> {
@@ -14,7 +14,8 @@ impl<B: Backing> BlockStore<B> {
     ///
     /// # Errors
     /// [`Error::Full`] with messages in the buffer, which are given up, and their sequences with them; with removals only, a
-    /// full disk is reported as [`Error::Disk`] and they are written later. Any other failure poisons the store.
+    /// full disk is reported as [`Error::Disk`] and they are written later. So are removals for which no file can be opened.
+    /// Any other failure poisons the store.
     pub fn flush(&mut self) -> Result<()> {
         if let Some((revoked_from, source)) = self.pending.revoked.take() {
             return Err(Error::Full { revoked_from, source });
@@ -40,7 +41,15 @@ impl<B: Backing> BlockStore<B> {
         let before = self.backing.written_len();
         let written = match self.write_pending_tombstones() {
             Ok(()) => self.write_with_positions(),
-            Err(error) => Err(error),
+            Err(error) if error.is_disk_full() || self.is_applying() => Err(error),
+            // The last block cannot be read, or the next one cannot be made. That may pass, unless writing fails too.
+            Err(error) => match self.write_with_positions() {
+                Ok(()) => {
+                    self.pending.obstacle = Some(error.to_string());
+                    return Err(error);
+                }
+                failed => failed,
+            },
         };
         let is_lazy = self.config.durability == Durability::Written;
         let written = written.and_then(|()| self.backing.yield_files(is_lazy));
@@ -209,38 +218,13 @@ impl<B: Backing> BlockStore<B> {
         Ok(self.ledger.durable())
     }
 
-    /// Advances the durable position, then enforces the limits and removes empty blocks.
-    ///
-    /// Limits count only durable messages. If a message in flight pushed out an acknowledged one, a crash could lose
-    /// both.
+    /// Advances the durable position, then enforces the limits and removes empty blocks. Only a replica or a poisoned store fails.
     pub(super) fn settle(&mut self, to: Position) -> Result<()> {
-        settle_in_turn(self, to)?;
-        let settled = self.ledger.advance(to);
-        self.enforce_per_subject(&settled)?;
-        self.enforce_totals()?;
-        self.remove_retired()?;
+        let round = self.ledger.advance(to);
+        Enforcer::of(self).settle(round)?;
+        self.remove_retired();
         if !B::IS_VOLATILE && self.high_water.is_due(self.visible_last(), self.config.high_water_interval) {
             self.record_high_water(false);
-        }
-        Ok(())
-    }
-
-    fn enforce_per_subject(&mut self, settled: &[InFlight]) -> Result<()> {
-        let Some(max) = self.config.limits.kept_per_subject() else { return Ok(()) };
-        if settled.is_empty() {
-            return Ok(());
-        }
-        for message in settled {
-            remove_replaced(self, message.previous_seq, max)?;
-        }
-        let hidden = self.catalog.hidden_by_subject(&self.ledger);
-        let mut subject = Vec::new();
-        for message in settled {
-            let Some(found) = self.catalog.subject_in_flight(message.seq) else { continue };
-            subject.clear();
-            subject.extend_from_slice(found);
-            let hidden = hidden.get(&subject).copied().unwrap_or(0);
-            self.trim_subject(&subject, max.saturating_add(hidden))?;
         }
         Ok(())
     }
@@ -248,63 +232,17 @@ impl<B: Backing> BlockStore<B> {
     /// What [`BlockStore::settle`] does for a message that is durable at once: in memory, or because a log has it.
     pub(super) fn settle_at_once(&mut self, subject: &[u8], previous_seq: u64) -> Result<Position> {
         let position = self.ledger.assign();
-        if let Some(max) = self.config.limits.kept_per_subject() {
-            remove_replaced(self, previous_seq, max)?;
-            self.trim_subject(subject, max)?;
-        }
-        self.enforce_totals()?;
-        self.remove_retired()?;
+        Enforcer::of(self).settle_at_once(subject, previous_seq)?;
+        self.remove_retired();
         Ok(position)
     }
 
-    /// Removes the oldest messages of a subject down to `max`.
-    ///
-    /// Unlike those that the stream's totals push out, they can be anywhere in the stream. So each gets a tombstone, or
-    /// a start from the blocks could bring it back.
-    pub(super) fn trim_subject(&mut self, subject: &[u8], max: u64) -> Result<()> {
-        while let Some(share) = self.catalog.subjects().get(subject).filter(|share| share.total > max) {
-            let before = self.catalog.msgs();
-            let Some((index, seq)) = self.reader().first_of(subject, share)? else { return Ok(()) };
-            if self.catalog.msgs() != before {
-                // The search has found damage, which may have taken the message that had to go.
-                continue;
-            }
-            self.remove_with_tombstone(index, seq)?;
-            self.ledger.assign();
-            if share.total == max + 1 {
-                return Ok(());
-            }
-        }
-        Ok(())
-    }
-
-    /// Removes the oldest messages until the stream is within its limits.
-    pub(super) fn enforce_totals(&mut self) -> Result<()> {
-        let limits = self.config.limits;
-        if limits.refuses_new {
-            return Ok(());
-        }
-        loop {
-            let (hidden_msgs, hidden_bytes) = self.ledger.in_flight();
-            if !limits.are_exceeded_by(self.catalog.msgs() - hidden_msgs, self.held_bytes() - hidden_bytes) {
-                return Ok(());
-            }
-            let first = self.catalog.first().seq;
-            if first > self.visible_last() {
-                return Ok(());
-            }
-            let Some(index) = self.reader().live_block(first)? else { continue };
-            self.remove_by_limit(index, first)?;
-            self.ledger.assign();
-        }
-    }
-
-    /// Removes the files of blocks whose end is durable.
-    fn remove_retired(&mut self) -> Result<()> {
+    /// Removes the files of blocks whose end is durable. One that cannot be removed is reported, and waits for the next sync.
+    fn remove_retired(&mut self) {
         if !B::IS_VOLATILE && self.is_applying() {
             // They wait for a snapshot.
             self.ledger.advance(self.ledger.assigned());
-            return Ok(());
+            return;
         }
         let durable = self.ledger.durable();
         for gone in self.pending.retired.iter().filter(|retired| retired.is_removed && retired.position <= durable) {
@@ -318,7 +256,11 @@ impl<B: Backing> BlockStore<B> {
                 continue;
             }
             assert!(self.catalog.index_of(retired.number).is_none(), "the file is not in use");
-            self.backing.remove_block(retired.number)?;
+            let failure = self.backing.remove_block(retired.number).err().map(|error| error.to_string());
+            if self.lost.record_block_removal(failure) {
+                // A later block may have tombstones that keep the messages of this one deleted.
+                return;
+            }
             let position = self.ledger.assign();
             if let Some(retired) = self.pending.retired.get_mut(index) {
                 retired.is_removed = true;
@@ -329,49 +271,5 @@ impl<B: Backing> BlockStore<B> {
             self.pending.retired.clear();
             self.ledger.advance(self.ledger.assigned());
         }
-        Ok(())
     }
-}
-
-/// Settles one message after another, if the stream is above its totals and messages replace others.
-///
-/// The order of both decides what stays. If the totals acted on the whole round first, they would push out the messages of other
-/// subjects, for the sake of messages that are about to be replaced.
-fn settle_in_turn<B: Backing>(store: &mut BlockStore<B>, to: Position) -> Result<()> {
-    let limits = store.config.limits;
-    let is_above = limits.are_exceeded_by(store.catalog.msgs(), store.held_bytes());
-    let due = || store.ledger.iter_in_flight().take_while(|message| message.position <= to);
-    let replaces = |message: &InFlight| message.is_rollup || limits.msgs_per_subject_max.is_some();
-    if !is_above || limits.refuses_new || !due().any(replaces) {
-        return Ok(());
-    }
-    let due: Vec<_> = due().copied().collect();
-    let mut hidden = store.catalog.hidden_by_subject(&store.ledger);
-    for InFlight { position, seq, previous_seq, is_rollup, .. } in due {
-        store.ledger.advance(position);
-        let Some(subject) = store.catalog.subject_in_flight(seq).map(<[u8]>::to_vec) else { continue };
-        let Some(later) = hidden.get_mut(&subject) else { continue };
-        *later -= 1;
-        if let Some(max) = limits.msgs_per_subject_max {
-            remove_replaced(store, previous_seq, max)?;
-            store.trim_subject(&subject, max.saturating_add(*later))?;
-        }
-        store.enforce_totals()?;
-        if is_rollup {
-            store.trim_subject(&subject, 1 + *later)?;
-        }
-    }
-    Ok(())
-}
-
-/// Removes the predecessor of a durable message on its subject, if subjects keep one message, as in most buckets.
-/// [`BlockStore::trim_subject`] would search for it, which needs an index of each block and takes most of the time of a put.
-fn remove_replaced<B: Backing>(store: &mut BlockStore<B>, previous_seq: u64, msgs_per_subject_max: u64) -> Result<()> {
-    if msgs_per_subject_max == 1
-        && let Some(index) = store.catalog.live_index(previous_seq)
-    {
-        store.remove_with_tombstone(index, previous_seq)?;
-        store.ledger.assign();
-    }
-    Ok(())
 }

@@ -18,6 +18,14 @@ impl Losses {
             lost.read_failure.take_if(|(number, _)| is_over(*number));
         }
     }
+
+    /// Records whether a step of the removal of an empty block has failed, and returns that.
+    pub(super) fn record_block_removal(&mut self, failure: Option<String>) -> bool {
+        if self.stamp_failure != failure {
+            self.stamp_failure = failure;
+        }
+        self.stamp_failure.is_some()
+    }
 }
 
 impl Deref for Losses {

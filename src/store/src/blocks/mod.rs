@@ -18,6 +18,7 @@ mod compaction;
 mod content;
 mod damage;
 mod durable;
+mod enforcement;
 pub(crate) mod held_messages;
 mod high_water;
 mod hold;
@@ -55,6 +56,7 @@ use crate::error::Result;
 use crate::expiry::ExpiryQueue;
 use crate::ledger::{Ledger, Position};
 use crate::per_subject::SubjectIndex;
+use crate::removed_ids::RemovedIds;
 use crate::state::{Lost, Purge, StreamState};
 use crate::usage::{RemovedMessage, Usage, UsageChange};
 
@@ -65,6 +67,7 @@ pub(crate) use catalog::Catalog;
 pub use catalog::{CacheState, CountSteps, MessageReader, STEP_LEN, Searched, StoreMemory};
 pub(crate) use content::{Content, Parsed, side_counts};
 pub use damage::ScrubStep;
+pub(crate) use enforcement::Enforcer;
 pub use hold::Hold;
 pub(crate) use hold::verify_block;
 pub(crate) use side_state::SideState;
@@ -83,6 +86,8 @@ pub struct BlockStore<B> {
     pending: PendingWork,
     high_water: high_water::HighWaterWriter,
     usage: Usage,
+    /// Present from a start until the stream has read its message IDs.
+    pub(crate) removed_ids: Option<Box<RemovedIds>>,
     maintenance: Maintenance,
     message_holds: message_hold::MessageHolds,
     /// Present while the entries of a log are applied to the store.
@@ -131,6 +136,7 @@ struct PendingWork {
     removed_by_limits: SequenceSet,
     /// The same of messages that were too old, which stay away until the limits change.
     expired: SequenceSet,
+    overdue: Option<Box<enforcement::Overdue>>,
 }
 
 /// A block that has left the catalog, and whose file is still to be removed.
@@ -181,6 +187,7 @@ impl<B: Backing> BlockStore<B> {
             pending: PendingWork::default(),
             high_water: high_water::HighWaterWriter::default(),
             usage: Usage::default(),
+            removed_ids: None,
             maintenance: Maintenance::default(),
             message_holds: message_hold::MessageHolds::default(),
             snapshots: None,
@@ -339,6 +346,7 @@ impl<B: Backing> BlockStore<B> {
     /// Drops all contents and closes the file, for a stream that is idle. What is not durable stays.
     pub fn drop_caches(&mut self) {
         self.usage.shrink();
+        self.ledger.shrink();
         self.pending.retired.shrink_to_fit();
         self.pending.tombstones.shrink_to_fit();
         if B::IS_VOLATILE {
@@ -355,7 +363,7 @@ impl<B: Backing> BlockStore<B> {
 
     /// Live messages by subject, for the subjects that a filter stands for, in order.
     pub fn subject_totals(&self, filter: &Filter) -> Vec<(Vec<u8>, u64)> {
-        let hidden = self.catalog.hidden_by_subject(&self.ledger);
+        let hidden = self.ledger.in_flight_by_subject();
         let mut totals = Vec::new();
         self.catalog.subjects().for_matching(std::slice::from_ref(filter), |subject, share| {
             let hidden = if hidden.is_empty() { 0 } else { hidden.get(subject).copied().unwrap_or(0) };

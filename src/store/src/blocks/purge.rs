@@ -7,7 +7,7 @@ use store_scan::block_scan::Edge;
 use store_scan::consumer::Durability;
 use store_scan::filter::Filter;
 
-use super::{Backing, Block, BlockStore, Content, PendingWork};
+use super::{Backing, Block, BlockStore, Content, Enforcer, PendingWork};
 use crate::config::StoreConfig;
 use crate::error::Result;
 use crate::expiry::lives_for_ever;
@@ -23,19 +23,23 @@ impl<B: Backing> BlockStore<B> {
     /// of the messages may be gone then.
     pub fn purge(&mut self, what: &Purge) -> Result<Purged> {
         self.ledger.check_healthy()?;
-        let before = self.catalog.msgs();
         let last_seq = what.last_seq_after(self.catalog.last().seq)?;
-        match what {
-            Purge::All => self.purge_all(self.catalog.last())?,
-            Purge::Below(seq) if *seq > self.catalog.last().seq => {
-                self.purge_all(Edge { seq: last_seq, ..self.catalog.last() })?
-            }
-            Purge::Below(seq) => self.purge_below(*seq)?,
+        let is_all = matches!(what, Purge::All) || matches!(what, Purge::Below(seq) if *seq > self.catalog.last().seq);
+        // A purge of everything reads no block, so it also ends removals that would stay overdue.
+        if !is_all {
+            Enforcer::of(self).check_current()?;
+        }
+        let before = self.catalog.msgs();
+        let purged = match what {
+            Purge::Below(seq) if !is_all => self.purge_below(*seq),
+            Purge::All | Purge::Below(_) => self.purge_all(Edge { seq: last_seq, ..self.catalog.last() }),
             Purge::Matching { filter, .. } | Purge::Keeping { filter, .. } => {
                 let (to, count_max) = self.extent(what);
-                self.purge_matching(filter, to, count_max)?;
+                self.purge_matching(filter, to, count_max)
             }
-        }
+        };
+        // A part may be gone, which the next sync and the next state must include.
+        purged.inspect_err(|_| _ = self.ledger.assign())?;
         if matches!(what, Purge::All | Purge::Below(_)) {
             let to = self.extent(what).0.min(self.catalog.last().seq);
             if let Some(snapshots) = &mut self.snapshots {
@@ -134,6 +138,9 @@ impl<B: Backing> BlockStore<B> {
         self.catalog.clear(last);
         self.side.clear();
         self.lost.forget_read_failure(|_| true);
+        if self.pending.overdue.take().is_some() {
+            self.lost.removal_failure = None;
+        }
         self.ledger.revoke_from(0);
         self.maintenance.rewriting = None;
     }
@@ -194,6 +201,10 @@ impl<B: Backing> BlockStore<B> {
             let live = self.catalog.blocks().get(index).map(live_seqs).unwrap_or_default();
             for seq in live {
                 self.take_out(index, seq)?;
+            }
+            if !B::IS_VOLATILE && !self.is_applying() {
+                // If a later block cannot be read, these messages are gone all the same, and maintenance removes their file.
+                self.high_water.set_purging_below(self.catalog.blocks()[index].last.seq + 1);
             }
             for (seq, time) in self.needed_tombstones(index) {
                 self.write_tombstone(seq, time)?;
@@ -286,9 +297,16 @@ impl<B: Backing> BlockStore<B> {
     /// The disk fails, or the store is poisoned.
     pub fn expire_up_to(&mut self, now: Timestamp, msgs_max: u64, last_seq: u64) -> Result<u64> {
         self.ledger.check_healthy()?;
-        let last_seq = last_seq.min(self.visible_last());
+        Enforcer::of(self).check_current()?;
         let before = self.catalog.msgs();
-        let mut left = msgs_max;
+        let expired = self.remove_expired(now, msgs_max, last_seq.min(self.visible_last()));
+        if self.catalog.msgs() != before {
+            self.change()?;
+        }
+        expired.map(|()| before - self.catalog.msgs())
+    }
+
+    fn remove_expired(&mut self, now: Timestamp, mut left: u64, last_seq: u64) -> Result<()> {
         if let Some(age_max) = self.config.limits.age_max {
             match self.config.allows_ttl {
                 true => self.expire_mortals(now, now - age_max, last_seq, &mut left)?,
@@ -309,10 +327,7 @@ impl<B: Backing> BlockStore<B> {
             left -= 1;
             debug_assert!(self.side.expiries.next() != Some((due_at, seq)));
         }
-        if self.catalog.msgs() != before {
-            self.change()?;
-        }
-        Ok(before - self.catalog.msgs())
+        Ok(())
     }
 
     /// The messages that [`BlockStore::expire`] would remove, ascending.
@@ -415,6 +430,11 @@ impl<B: Backing> BlockStore<B> {
     /// The disk fails, or the store is poisoned.
     pub fn update_config(&mut self, config: StoreConfig) -> Result<Position> {
         self.ledger.check_healthy()?;
+        Enforcer::of(self).check_current()?;
+        // It may fail, and the old configuration stays in force then.
+        if config.allows_ttl != self.config.allows_ttl {
+            self.switch_expiries(config.allows_ttl)?;
+        }
         let block_len = self.config.block_len;
         if config.is_compressed != self.config.is_compressed {
             self.start_resealing();
@@ -424,34 +444,12 @@ impl<B: Backing> BlockStore<B> {
             // back.
             self.write_expiry_tombstones()?;
         }
-        let was_ttl_allowed = self.config.allows_ttl;
         let durability = if self.is_applying() { Durability::Written } else { config.durability };
         self.config = StoreConfig { block_len, durability, has_memory_sizes: self.config.has_memory_sizes, ..config };
-        if self.config.allows_ttl != was_ttl_allowed {
-            self.switch_expiries(self.config.allows_ttl)?;
-        }
-        self.enforce_limits()?;
+        Enforcer::of(self).enforce_limits()?;
         // The store is known again by the file of its configuration, too, which is another one now.
         self.record_high_water(false);
         self.change()
-    }
-
-    /// Applies the limits to everything, as after opening or after a change of them.
-    pub(crate) fn enforce_limits(&mut self) -> Result<()> {
-        self.enforce_totals()?;
-        let Some(max) = self.config.limits.kept_per_subject() else { return Ok(()) };
-        let mut over = Vec::new();
-        self.catalog.subjects().for_matching(&[], |subject, share| {
-            if share.total > max {
-                over.push(subject.to_vec());
-            }
-        });
-        let hidden = self.catalog.hidden_by_subject(&self.ledger);
-        for subject in over {
-            let hidden = hidden.get(&subject).copied().unwrap_or(0);
-            self.trim_subject(&subject, max.saturating_add(hidden))?;
-        }
-        Ok(())
     }
 }
 

@@ -8,9 +8,10 @@ use store_format::record::{RECORD_LEN_MIN, Record, RecordKind};
 use store_scan::block_scan::Edge;
 
 use super::compaction::{earlier_records, last_placeholder};
-use super::{Backing, Block, BlockStore, RetiredBlock};
+use super::{Backing, Block, BlockStore, Enforcer, RetiredBlock};
 use crate::error::{Error, Result};
 use crate::ledger::Position;
+use crate::removed_ids::RemovedIds;
 use crate::state::Removal;
 
 impl<B: Backing> BlockStore<B> {
@@ -20,10 +21,13 @@ impl<B: Backing> BlockStore<B> {
     /// a message that could be erased is durable.
     ///
     /// # Errors
-    /// The disk fails while the block is read, or the store is poisoned: the message stays. To erase, it is deleted
+    /// The disk fails while the block is read, [`Error::Overdue`], or the store is poisoned: the message stays. To erase, it is deleted
     /// first; if overwriting fails then, or is refused by [`Error::Damaged`], it is deleted but its bytes are there.
     pub fn remove(&mut self, seq: u64, how: Removal) -> Result<Option<Position>> {
         self.ledger.check_healthy()?;
+        if seq <= self.visible_last() {
+            Enforcer::of(self).check_current()?;
+        }
         let Some(index) = self.catalog.live_index(seq) else {
             if let Some(snapshots) = &mut self.snapshots {
                 snapshots.repair.remove_missing(seq, seq);
@@ -175,27 +179,34 @@ impl<B: Backing> BlockStore<B> {
 
     /// Removes a live message from the catalog; returns its time, or `None` if it turns out that there is none.
     pub(super) fn take_out(&mut self, index: usize, seq: u64) -> Result<Option<Timestamp>> {
+        let may_count =
+            |ids: &RemovedIds| self.catalog.blocks().get(index).is_some_and(|it| ids.may_count(seq, it.last));
+        let needs_id = self.removed_ids.as_deref().is_some_and(may_count);
+        let id = if needs_id { self.reader().read_record(seq, RemovedIds::id_of)?.flatten() } else { None };
         let Some((time, len)) = self.reader().take_out(index, seq)? else { return Ok(None) };
+        if let Some(ids) = &mut self.removed_ids {
+            ids.add(id);
+        }
         self.usage.removed(seq, self.catalog.removed_subject(), len);
         self.side.remove(seq);
         self.ledger.record_removed(seq);
         Ok(Some(time))
     }
 
-    /// Writes a tombstone, or leaves it pending if the disk is full.
+    /// Writes a tombstone, or leaves it pending if the last block cannot take it. Its message has left the catalog already.
     pub(super) fn write_tombstone(&mut self, seq: u64, time: Timestamp) -> Result<()> {
         if B::IS_VOLATILE {
             return Ok(());
         }
         match self.prepare_tail(RECORD_LEN_MIN) {
             Ok(()) => self.catalog.push_placeholder(&self.config.name, &Record::tombstone(seq, time)),
-            Err(error) if error.is_disk_full() => self.pending.tombstones.push((seq, time)),
+            Err(error) if error.is_disk_full() || !self.is_applying() => self.pending.tombstones.push((seq, time)),
             Err(error) => return Err(error),
         }
         Ok(())
     }
 
-    /// Writes the tombstones that a full disk has kept back.
+    /// Writes the tombstones that are pending.
     pub(super) fn write_pending_tombstones(&mut self) -> Result<()> {
         while let Some((seq, time)) = self.pending.tombstones.last().copied() {
             self.prepare_tail(RECORD_LEN_MIN)?;
@@ -212,9 +223,10 @@ impl<B: Backing> BlockStore<B> {
 
     /// Removes a block from the catalog if nothing in it is live or needed and it is not the last.
     pub(super) fn drop_if_empty(&mut self, seq: u64) -> Result<()> {
-        match self.catalog.block_index(seq) {
-            Some(index) => self.drop_block(index).map(|_| ()),
-            None => Ok(()),
+        match self.catalog.block_index(seq).map(|index| self.drop_block(index)) {
+            Some(Err(error)) if self.is_applying() => Err(error),
+            // The removal that has emptied it has succeeded. The failed read is reported, and maintenance tries again.
+            Some(Ok(_) | Err(_)) | None => Ok(()),
         }
     }
 
@@ -247,12 +259,9 @@ impl<B: Backing> BlockStore<B> {
         let is_inner = |block: &&Block| self.catalog.first().seq < block.last.seq && !self.is_applying();
         if let Some(number) = self.catalog.blocks().get(index).filter(is_inner).map(|block| block.number) {
             // On a full disk, the room matters more than a false report.
-            let failure = self.backing.record_emptied(number).err().filter(|error| !error.is_disk_full());
-            let failure = failure.map(|error| error.to_string());
-            if self.lost.stamp_failure != failure {
-                self.lost.stamp_failure = failure;
-            }
-            if self.lost.stamp_failure.is_some() {
+            let blocks = &mut self.catalog.blocks().iter().map(|block| block.number);
+            let failure = self.backing.record_emptied(number, blocks).err().filter(|error| !error.is_disk_full());
+            if self.lost.record_block_removal(failure.map(|error| error.to_string())) {
                 // Maintenance tries again.
                 return Ok(false);
             }

@@ -8,7 +8,7 @@ use store_scan::consumer::Durability;
 
 use super::compaction::is_mostly_dead;
 use super::snapshot::Snapshotted;
-use super::{Backing, BlockStore};
+use super::{Backing, BlockStore, Enforcer};
 use crate::blocks::Hold;
 use crate::config::Limits;
 use crate::error::Result;
@@ -24,11 +24,13 @@ impl<B: Backing> ReplicaStore for BlockStore<B> {
         }
         if !B::IS_VOLATILE && self.backing.is_begun() {
             self.sync_now()?;
+            Enforcer::of(self).check_current()?;
             // Both would describe blocks that change without them.
             self.high_water.pause(&mut self.backing)?;
             self.backing.remove_state()?;
         }
         self.config.durability = Durability::Written;
+        self.removed_ids = None;
         let has_damaged_blocks = self.catalog.blocks().iter().any(|block| block.is_damaged);
         self.snapshots.insert(Box::default()).repair.set_has_damaged_blocks(has_damaged_blocks);
         Ok(())
@@ -36,6 +38,10 @@ impl<B: Backing> ReplicaStore for BlockStore<B> {
 
     fn admits(&mut self, message: NewMessage<'_>, limits: &Limits, ahead: Ahead) -> Result<()> {
         Self::admits(self, message, limits, ahead)
+    }
+
+    fn surplus(&self) -> u64 {
+        self.config.limits.kept_per_subject().map_or(0, |max| self.catalog.subjects().loaded_surplus(max))
     }
 
     fn set_memory_sizes(&mut self, has_memory_sizes: bool) {
@@ -183,7 +189,7 @@ impl<B: Backing> ReplicaStore for BlockStore<B> {
             snapshots.repair.set_has_damaged_blocks(has_damaged_blocks);
         }
         // The limits have not counted them meanwhile.
-        self.enforce_limits()?;
+        Enforcer::of(self).enforce_limits()?;
         self.change().map(|_| ())
     }
 }

@@ -327,7 +327,10 @@ impl<B: Backing> BlockStore<B> {
     }
 
     /// The ids that are kept.
-    pub fn message_ids(&mut self) -> KeptMessageIds {
+    ///
+    /// # Errors
+    /// Their files cannot be read now.
+    pub fn message_ids(&mut self) -> Result<KeptMessageIds> {
         self.backing.message_ids()
     }
 
@@ -340,11 +343,12 @@ impl<B: Backing> BlockStore<B> {
 
     /// Makes expiries fit whether messages may have a time to live, after that was changed.
     pub(super) fn switch_expiries(&mut self, allows_ttl: bool) -> Result<()> {
-        self.side.expiries.clear();
-        self.side.are_expiries_unverified = false;
+        let before = std::mem::take(&mut self.side.expiries);
         if allows_ttl {
-            self.restore_expiries(0)?;
+            // With only a part of them, the other messages would never expire.
+            self.restore_expiries(0).inspect_err(|_| self.side.expiries = before)?;
         }
+        self.side.are_expiries_unverified = false;
         Ok(())
     }
 

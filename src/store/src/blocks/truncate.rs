@@ -6,7 +6,7 @@ use store_format::record::{Record, RecordKind};
 use store_format::stream_state::EncodedState;
 use store_scan::block_scan::Edge;
 
-use super::{Backing, BlockStore, Content};
+use super::{Backing, BlockStore, Content, Enforcer};
 use crate::error::{Error, Result};
 use crate::ledger::Position;
 use crate::state::Purged;
@@ -26,6 +26,7 @@ impl<B: Backing> BlockStore<B> {
             // Between two snapshots, blocks only grow.
             return Err(Error::OutOfOrder { got: seq + 1, last: self.catalog.last().seq });
         }
+        Enforcer::of(self).check_current()?;
         // Numbers of blocks are given out again, too. A rewrite that is under way would replace a new block with an old one.
         self.maintenance.rewriting = None;
         self.message_holds.end();
@@ -147,6 +148,7 @@ impl<B: Backing> BlockStore<B> {
     /// The disk fails or is full, or the store is poisoned. Part of the messages may be gone.
     pub fn sync_deleted(&mut self, deleted: &SequenceSet) -> Result<Purged> {
         self.ledger.check_healthy()?;
+        Enforcer::of(self).check_current()?;
         let before = self.catalog.msgs();
         for (first, last) in deleted.ranges() {
             let mut next = first;

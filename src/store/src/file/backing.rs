@@ -88,7 +88,7 @@ pub struct FileBacking {
     pub(super) is_creation_unsynced: bool,
     pub(super) evidence: Evidence,
     /// Where the next frame of `message-ids` belongs.
-    pub(super) message_ids_end: u64,
+    pub(super) message_ids_end: Option<u64>,
     /// A block that the written state records as empty, by zeros in place of the last checksum. It must not be filled
     /// with zeros in advance: a start would then trust that state and miss the messages in the block.
     pub(super) empty_in_state: Option<u64>,
@@ -118,7 +118,7 @@ impl FileBacking {
             has_unsynced_rewrite: false,
             is_creation_unsynced: false,
             evidence,
-            message_ids_end: 0,
+            message_ids_end: None,
             empty_in_state: None,
             staged: None,
             buffers: Buffers::new(BUFFERS_MAX, BUFFER_LEN_MAX),
@@ -251,13 +251,19 @@ impl FileBacking {
         self.disk().read_ahead(&self.block_path(number));
     }
 
-    /// The state that was written at the last clean stop, if it can be read and is whole. The blocks have all of it, too.
-    pub(super) fn read_index(&self) -> Option<Index> {
-        let file = self.disk().read_past_damage(&self.msgs_dir().join(INDEX), FILE_LEN_MAX).ok()?;
+    /// The state that was written last, unless it is missing or damaged.
+    ///
+    /// # Errors
+    /// It cannot be read now. Only it records what limits have removed, so the blocks alone could bring messages back.
+    pub(super) fn read_index(&self) -> Result<Option<Index>> {
+        let file = match self.disk().read_past_damage(&self.msgs_dir().join(INDEX), FILE_LEN_MAX) {
+            Err(error) if error.is_not_found() || error.is_device_fault() || error.is_too_large() => return Ok(None),
+            read => read?,
+        };
         let hasher = Hasher::named(&self.stream);
         let index = Index::decode(&file, &hasher, self.stream_key.as_deref());
         // A store that is being encrypted may still have a plain one.
-        index.or_else(|_| Index::decode(&file, &hasher, None)).ok()
+        Ok(index.or_else(|_| Index::decode(&file, &hasher, None)).ok())
     }
 
     /// How far the store had come, if that is known and the store is still the same.
@@ -551,8 +557,8 @@ impl Backing for FileBacking {
         self.block_len(number).map(|len| len as u64)
     }
 
-    fn record_emptied(&mut self, number: u64) -> Result<()> {
-        super::state_files::remove_stamp(self, number)
+    fn record_emptied(&mut self, number: u64, blocks: &mut dyn Iterator<Item = u64>) -> Result<()> {
+        super::state_files::remove_stamp(self, number, blocks)
     }
 
     fn remove_block(&mut self, number: u64) -> Result<()> {
@@ -719,7 +725,7 @@ impl Backing for FileBacking {
         self.replace_old_message_ids()
     }
 
-    fn message_ids(&mut self) -> KeptMessageIds {
+    fn message_ids(&mut self) -> Result<KeptMessageIds> {
         self.read_message_ids()
     }
 

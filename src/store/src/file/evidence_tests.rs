@@ -433,3 +433,34 @@ fn notes_of_a_newer_version_keep_the_store_closed_and_damaged_ones_do_not() {
         assert_eq!(live(&mut open(&disk)).len(), 24);
     }
 }
+
+#[test]
+fn blocks_that_were_emptied_are_no_loss_if_another_program_has_written_the_state() {
+    let disk = SimDisk::new(1);
+    let mut store = open(&disk);
+    append(&mut store, 1..=24);
+    store.stop().expect("the disk works");
+    disk.remove_file(&Path::new(MARK).with_file_name("block-stamps")).expect("they were written");
+    let mut store = open(&disk);
+    append(&mut store, 25..=25);
+    // The tombstones go with later blocks.
+    for seqs in [8..=18, 25..=60] {
+        for seq in seqs {
+            let next = store.state().last_seq + 1;
+            append(&mut store, next..=next);
+            store.remove(seq, Removal::Tombstone).expect("the disk works");
+        }
+    }
+    for seq in 7..=store.state().last_seq {
+        store.remove(seq, Removal::Tombstone).expect("the disk works");
+    }
+    for _ in 0..3 {
+        let next = store.state().last_seq + 1;
+        append(&mut store, next..=next + 6);
+        while store.maintain(Timestamp::EPOCH).expect("the disk works") {}
+        store.sync_now().expect("the disk works");
+    }
+    assert_eq!(disk.contents(&block(3)), None);
+    let mut after_kill = open(&disk.after_crash(CrashOutcome::Kept));
+    assert_eq!((live(&mut after_kill), after_kill.lost().seqs.len()), (live(&mut store), 0));
+}

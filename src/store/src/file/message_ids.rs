@@ -6,7 +6,6 @@ use clock::Timestamp;
 use disk::OpenMode;
 use store_format::FormatError;
 use store_format::message_ids::{self, KeptMessageIds, MessageId, MessageIds};
-use store_scan::files::FILE_LEN_MAX;
 use store_scan::paths::own_place;
 
 use super::backing::FileBacking;
@@ -31,6 +30,10 @@ impl FileBacking {
             body = key.seal(&body).map_err(format_error)?;
         }
         let frame = message_ids::frame(&body, &message_ids::hasher(self.stream())).map_err(format_error)?;
+        let end = match self.message_ids_end {
+            Some(end) => end,
+            None => self.read_message_ids_of(MESSAGE_IDS)?.1,
+        };
         let disk = self.disk();
         let place = path.parent().unwrap_or(&path);
         let file = match disk.open(&path, OpenMode::Write) {
@@ -40,12 +43,12 @@ impl FileBacking {
             }
             opened => opened?,
         };
-        file.write_end_at(&frame, self.message_ids_end)?;
+        file.write_end_at(&frame, end)?;
         if is_synced {
             file.sync_data()?;
             disk.sync_dir(place)?;
         }
-        self.message_ids_end += frame.len() as u64;
+        self.message_ids_end = Some(end + frame.len() as u64);
         Ok(())
     }
 
@@ -58,27 +61,30 @@ impl FileBacking {
             Err(error) if error.is_not_found() => _ = self.remove_if_there(&old)?,
             renamed => renamed?,
         }
-        self.message_ids_end = 0;
+        self.message_ids_end = Some(0);
         Ok(())
     }
 
-    /// Ids that can't be read are forgotten: in the worst case, the stream stores a message twice.
-    pub(super) fn read_message_ids(&mut self) -> KeptMessageIds {
-        let old = self.read_message_ids_of(OLD_MESSAGE_IDS);
-        let current = self.read_message_ids_of(MESSAGE_IDS);
+    /// Ids that are damaged are forgotten: in the worst case, the stream stores a message twice.
+    pub(super) fn read_message_ids(&mut self) -> Result<KeptMessageIds> {
+        let (old, _) = self.read_message_ids_of(OLD_MESSAGE_IDS)?;
+        let (current, end) = self.read_message_ids_of(MESSAGE_IDS)?;
+        self.message_ids_end = Some(end);
         let since = current.first().or(old.last()).map(|written| written.written);
-        KeptMessageIds { ids: old.into_iter().chain(current).flat_map(|written| written.ids).collect(), since }
+        Ok(KeptMessageIds { ids: old.into_iter().chain(current).flat_map(|written| written.ids).collect(), since })
     }
 
-    fn read_message_ids_of(&mut self, name: &str) -> Vec<MessageIds> {
-        let path = self.message_ids_path(name);
-        let file = path.and_then(|path| self.disk().read_past_damage(&path, FILE_LEN_MAX).ok()).unwrap_or_default();
+    /// Returns the intact frames of a file, and where they end. The stream has had all of these IDs in memory, so any length is read.
+    fn read_message_ids_of(&self, name: &str) -> Result<(Vec<MessageIds>, u64)> {
+        let file = match self.message_ids_path(name).map(|path| self.disk().read_past_damage(&path, u64::MAX)) {
+            Some(Err(error)) if error.is_not_found() || error.is_device_fault() => Vec::new(),
+            read => read.transpose()?.unwrap_or_default(),
+        };
         let (bodies, end) = message_ids::frames(&file, &message_ids::hasher(self.stream()));
-        self.message_ids_end = end;
         let decode = |body: &[u8]| match &self.stream_key {
             Some(key) => key.unseal(body).and_then(|body| message_ids::decode(&body)),
             None => message_ids::decode(body),
         };
-        bodies.into_iter().filter_map(|body| decode(body).ok()).collect()
+        Ok((bodies.into_iter().filter_map(|body| decode(body).ok()).collect(), end))
     }
 }

@@ -32,10 +32,11 @@ use super::backing::FileBacking;
 use super::block_notes::BlockNotes;
 use super::recovery::Recovery;
 use super::{Evidence, FileStore};
-use crate::blocks::{Backing, Block, BlockStore, RecoveredState, remove_torn_batches};
+use crate::blocks::{Backing, Block, BlockStore, Enforcer, RecoveredState, remove_torn_batches};
 use crate::config::{Limits, StoreConfig};
 use crate::error::Result;
 use crate::location::{StoreLocation, stream_key};
+use crate::removed_ids::RemovedIds;
 
 /// Opens a store, and applies its limits as of `now`.
 pub(super) fn open(location: StoreLocation, config: StoreConfig, now: Timestamp) -> Result<FileStore> {
@@ -66,7 +67,11 @@ pub(super) fn open(location: StoreLocation, config: StoreConfig, now: Timestamp)
     store.backing().leave_previous_key()?;
     // Before limits count by subject.
     store.reader().settle_subjects();
-    store.enforce_limits()?;
+    let window = store.config().duplicate_window;
+    if !window.is_zero() && store.catalog().msgs() > 0 {
+        store.removed_ids = Some(Box::new(RemovedIds::new(now - window, store.catalog().last().seq)));
+    }
+    Enforcer::of(&mut store).enforce_at_start()?;
     store.expire(now)?;
     let limits = AppliedLimits {
         first_seq: store.catalog().first().seq,
@@ -95,7 +100,7 @@ struct Found {
 fn recover(mut backing: FileBacking, config: StoreConfig, numbers: Vec<u64>) -> Result<(FileStore, Found)> {
     let high_water = backing.read_high_water();
     let marked_seq = high_water.as_ref().map_or(0, |mark| mark.seq);
-    let index = backing.read_index().map(Arc::new);
+    let index = backing.read_index()?.map(Arc::new);
     let mut status = IndexStatus::Missing;
     if let Some(index) = &index {
         backing.record_state_end(index);

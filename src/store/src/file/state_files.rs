@@ -6,10 +6,11 @@ use store_format::block_stamps::{self, BlockStamp};
 use store_format::checksum::Hasher;
 use store_format::index::Index;
 use store_format::sources::Sources;
-use store_scan::files::FILE_LEN_MAX;
+use store_scan::files::{FILE_LEN_MAX, StreamFiles};
 use store_scan::paths::{BLOCK_STAMPS, INDEX, own_place};
 
 use super::backing::{EXPIRIES, FileBacking, SCHEDULES, SOURCES};
+use super::evidence::create_place;
 use super::sources_copy::keep;
 use crate::blocks::SideFiles;
 use crate::error::{Error, Result};
@@ -129,15 +130,41 @@ impl FileBacking {
 }
 
 /// Takes a block out of the stamps of the written state, and of one that is being written.
-pub(super) fn remove_stamp(backing: &mut FileBacking, number: u64) -> Result<()> {
+///
+/// A state has no stamps if nats-server or an offline command has written it, or a power failure has torn them. It gets them now,
+/// for the other `blocks`.
+pub(super) fn remove_stamp(backing: &mut FileBacking, number: u64, blocks: impl Iterator<Item = u64>) -> Result<()> {
     if let Some(stamps) = backing.staged.as_mut().and_then(|state| state.stamps.as_mut()) {
         stamps.retain(|stamp| stamp.number != number);
     }
     let files = backing.files();
-    let mut stamps = files.stamps_of_index().unwrap_or_default();
-    let Ok(at) = stamps.binary_search_by_key(&number, |stamp| stamp.number) else { return Ok(()) };
-    let Some((place, checksum)) = own_place(files.dir).zip(files.index_checksum()) else { return Ok(()) };
-    stamps.remove(at);
+    let Some(place) = own_place(files.dir) else { return Ok(()) };
+    let checksum = match files.read_index_checksum() {
+        Err(error) if error.is_not_found() || error.is_device_fault() => None,
+        read => read?,
+    };
+    // No start can use such a state.
+    let Some(checksum) = checksum else { return Ok(()) };
+    let mut stamps = match files.stamps_of_index() {
+        Some(stamps) if stamps.binary_search_by_key(&number, |stamp| stamp.number).is_err() => return Ok(()),
+        Some(stamps) => stamps,
+        None => {
+            create_place(files.disk, &place)?;
+            late_stamps(files, blocks)?
+        }
+    };
+    stamps.retain(|stamp| stamp.number != number);
     let file = block_stamps::encode(checksum, &stamps, &Hasher::named(files.name));
     Ok(files.disk.replace(&place.join(BLOCK_STAMPS), &file)?)
+}
+
+/// Returns the stamps for a state that was written earlier. A block that has changed since gets one that no file has, so that a start
+/// reads it.
+fn late_stamps(files: StreamFiles<'_>, blocks: impl Iterator<Item = u64>) -> Result<Vec<BlockStamp>> {
+    let written_at = files.disk.metadata(&files.index_path())?.modified.nanos();
+    let stamp = |number| {
+        let untouched = files.block_stamp(number).ok().filter(|stamp| stamp.modified < written_at);
+        untouched.unwrap_or(BlockStamp { number, inode: 0, len: u64::MAX, modified: 0 })
+    };
+    Ok(blocks.map(stamp).collect())
 }

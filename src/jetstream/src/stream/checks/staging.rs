@@ -55,7 +55,7 @@ impl Stream {
             increment = self.checks().staged_before_id(message)?;
             if !fields.msg_id.is_empty() {
                 stage.add_id(fields.msg_id)?;
-                self.read_ids(context.now.wall)?;
+                self.read_ids(context.now.wall).map_err(|error| store_error(&error))?;
                 if let Some(seq) = self.dedupe.find(fields.msg_id, context.now.wall) {
                     return Err(Refused::Duplicate(seq));
                 }

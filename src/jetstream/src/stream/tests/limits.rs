@@ -125,3 +125,20 @@ fn waiting_pull_requests_have_a_limit_in_bytes() {
     let mut responses = (0..17).flat_map(|_| bench.handle(InputKind::Pull, "$JS.API.CONSUMER.MSG.NEXT.S.C", &request));
     assert!(responses.any(|(_, headers, _)| headers.contains("409 Exceeded MaxWaiting")));
 }
+
+#[test]
+fn a_full_stream_that_discards_old_messages_needs_no_more_than_its_reservation() {
+    on_both(|| {
+        let mut bench = limited(5000, |config| config.max_bytes = 5000);
+        for number in 0..100 {
+            assert!(!is_rejected(&bench.publish("s.a", "", &"x".repeat(number * 379 % 1000))), "message {number}");
+        }
+        let part = |place: &str| format!("Nats-Batch-Id: b\r\nNats-Batch-Sequence: {place}");
+        bench.publish("s.a", &part("1"), &"x".repeat(1000));
+        bench.publish("s.a", &part("2\r\nNats-Batch-Commit: 1"), &"x".repeat(1000));
+        assert_eq!(bench.stream.last_seq(), 102);
+        // Other streams have taken a part of what this one has reserved.
+        let mut bench = limited(2500, |config| config.max_bytes = 5000);
+        assert_eq!((0..5).filter(|_| !is_rejected(&bench.publish("s.a", "", &"x".repeat(1000)))).count(), 2);
+    });
+}

@@ -30,6 +30,7 @@ mod keys;
 mod large;
 mod limits;
 mod occurrences;
+mod old_blocks;
 mod queues;
 mod rounds;
 mod schedules;
@@ -53,7 +54,8 @@ impl Environment for Everybody {
 
     fn admit(&self, _storage: StorageType, held: Footprint, more: Footprint) -> Result<(), ApiError> {
         let Footprint { message_bytes, id_bytes, .. } = held.plus(more);
-        if message_bytes + id_bytes > self.0 { Err(ErrorCode::AccountResourcesExceeded.error()) } else { Ok(()) }
+        let is_exceeded = more.message_bytes + more.id_bytes > 0 && message_bytes + id_bytes > self.0;
+        if is_exceeded { Err(ErrorCode::AccountResourcesExceeded.error()) } else { Ok(()) }
     }
 }
 

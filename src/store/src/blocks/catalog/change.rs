@@ -258,6 +258,11 @@ impl Catalog {
         self.cache.forget_sequences();
     }
 
+    /// Records that no subject is above its limit.
+    pub(crate) fn record_trimmed(&mut self) {
+        self.subjects.forget_highest_loaded();
+    }
+
     pub(crate) fn set_spent(&mut self, index: usize, spent: SpentTombstones) {
         if let Some(block) = self.blocks.get_mut(index) {
             block.spent = spent;

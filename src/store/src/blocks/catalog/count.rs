@@ -94,14 +94,13 @@ impl Catalog {
             None if filters.iter().any(Filter::is_all) => self.msgs,
             None => self.subjects.total(filters),
         };
-        total.saturating_sub(self.hidden_matches(filters, ledger))
+        total.saturating_sub(hidden_matches(filters, ledger))
     }
+}
 
-    /// Matching messages that are not durable yet.
-    fn hidden_matches(&self, filters: &[Filter], ledger: &Ledger) -> u64 {
-        let subjects = ledger.iter_in_flight().filter_map(|message| self.subject_in_flight(message.seq));
-        subjects.filter(|subject| any_matches(filters, subject)).count() as u64
-    }
+/// Matching messages that are not durable yet.
+fn hidden_matches(filters: &[Filter], ledger: &Ledger) -> u64 {
+    ledger.subjects_in_flight().filter(|subject| any_matches(filters, subject)).count() as u64
 }
 
 impl<B: Backing> MessageReader<'_, B> {
@@ -205,14 +204,14 @@ impl<B: Backing> MessageReader<'_, B> {
         let (plan, span) = match self.survey(filters, border) {
             // What is in flight is after the border.
             Some(Survey { sure, unsure }) if unsure.is_empty() => {
-                return Plan::Known(sure.saturating_sub(self.catalog.hidden_matches(filters, self.ledger)));
+                return Plan::Known(sure.saturating_sub(hidden_matches(filters, self.ledger)));
             }
             Some(Survey { sure, unsure }) => {
                 let low = unsure.iter().map(|(_, share)| share.first_block()).min().unwrap_or(number);
                 let high = unsure.iter().map(|(_, share)| share.last_block()).max().unwrap_or(number);
                 let unsure: Vec<Filter> = unsure.into_iter().map(|(subject, _)| subject).collect();
-                let others = (sure + self.catalog.hidden_matches(&unsure, self.ledger))
-                    .saturating_sub(self.catalog.hidden_matches(filters, self.ledger));
+                let others =
+                    (sure + hidden_matches(&unsure, self.ledger)).saturating_sub(hidden_matches(filters, self.ledger));
                 (BlockPlan { border, filters: unsure, others, blocks: later, is_earlier: false }, (low, high))
             }
             None => {

@@ -1,7 +1,7 @@
 //! What stays in memory: windows, parts of maps and whole blocks, within one limit and only while they are used.
 //!
 //! Time is counted in uses. Three things always stay: what was used last, because its reader is about to look at it; what is
-//! appended to, which may not be written yet; and blocks with messages in flight, whose subjects the limits need after the sync.
+//! appended to, which may not be written yet; and blocks with messages in flight, whose times the state needs.
 
 use std::time::Duration;
 

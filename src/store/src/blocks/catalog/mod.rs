@@ -14,7 +14,7 @@ mod query;
 mod reader;
 mod steps;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use clock::Timestamp;
 use store_format::checksum::{CHECKSUM_LEN, Checksum, Hasher};
@@ -258,11 +258,6 @@ impl Catalog {
         })
     }
 
-    /// The subject of a message in flight; its block's content is in memory.
-    pub(crate) fn subject_in_flight(&self, seq: u64) -> Option<&[u8]> {
-        Some(self.blocks.get(self.block_index(seq)?)?.record(seq)?.subject)
-    }
-
     /// Messages and tombstones behind byte `written` of the last block. A skipped sequence becomes a tombstone.
     pub(crate) fn unwritten(&self, written: usize) -> (Vec<u64>, Vec<(u64, Timestamp)>) {
         let mut messages = Vec::new();
@@ -278,20 +273,9 @@ impl Catalog {
         (messages, tombstones)
     }
 
-    /// How many messages are in flight on each subject.
-    pub(crate) fn hidden_by_subject(&self, ledger: &Ledger) -> BTreeMap<Vec<u8>, u64> {
-        let mut hidden = BTreeMap::new();
-        for message in ledger.iter_in_flight() {
-            if let Some(subject) = self.subject_in_flight(message.seq) {
-                *hidden.entry(subject.to_vec()).or_default() += 1;
-            }
-        }
-        hidden
-    }
-
     /// The number of subjects that have a durable message.
     pub(crate) fn visible_subjects(&self, ledger: &Ledger) -> u64 {
-        let hidden = self.hidden_by_subject(ledger);
+        let hidden = ledger.in_flight_by_subject();
         let is_only_hidden =
             |(subject, count): (&Vec<u8>, &u64)| self.subjects.get(subject).is_some_and(|share| share.total <= *count);
         let only_hidden = hidden.iter().filter(|entry| is_only_hidden(*entry)).count();

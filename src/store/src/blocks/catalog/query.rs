@@ -32,7 +32,7 @@ impl<B: Backing> MessageReader<'_, B> {
     }
 
     /// Hands the record of a durable message to `take`.
-    fn read_record<T>(&mut self, seq: u64, mut take: impl FnMut(&Record<'_>) -> T) -> Result<Option<T>> {
+    pub(crate) fn read_record<T>(&mut self, seq: u64, mut take: impl FnMut(&Record<'_>) -> T) -> Result<Option<T>> {
         self.catalog.cache.is_read = true;
         if seq > self.catalog.visible_last(self.ledger) {
             return Ok(None);
