@@ -38,6 +38,8 @@ pub enum FindingKind {
     MessagesMissing,
     /// A message is on another subject than it was stored on.
     SubjectDamaged,
+    /// A subject has more messages than the stream's limit allows.
+    SubjectSurplus,
     /// A block is there that the index does not know.
     BlockUnlisted,
     /// A block's file has the number of another one, so that not one of its records is valid.

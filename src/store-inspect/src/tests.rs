@@ -292,3 +292,27 @@ fn a_scrub_finds_messages_on_subjects_that_the_stream_does_not_have() {
     assert_eq!(store.lost().misplaced.iter().collect::<Vec<u64>>(), [12]);
     assert_eq!((store.state().msgs, store.lost().seqs.len()), (30, 0), "it stays");
 }
+
+#[test]
+fn a_surplus_on_a_subject_is_a_note_until_a_start_removes_it() {
+    let (disk, location, _) = stream_of(|seq| format!("orders.{}", seq % 4), b"{}");
+    let meta = br#"{"name":"S","max_msgs_per_subject":7}"#;
+    disk.insert(&location.dir.join("meta.inf"), meta);
+    disk.insert(&location.dir.join("meta.sum"), sum_text(&Hasher::named("S"), meta).as_bytes());
+    let found = |depth| {
+        let (root, scope) = StoreRoot::find(Arc::new(disk.clone()), Path::new("/js")).expect("a store");
+        let entry = root.stream(&scope).expect("there is one");
+        let seen = verify_stream(&root, &entry, &KeyRing::default(), depth, &mut |_| {}).expect("reads");
+        seen.findings.into_iter().map(|finding| (finding.severity, finding.message)).collect::<Vec<_>>()
+    };
+    for depth in [Depth::Fast, Depth::Full] {
+        let note = "2 messages too many on 2 subjects; max_msgs_per_subject is 7";
+        assert_eq!(found(depth), [(Severity::Note, note.to_owned())]);
+    }
+    let limits = store::Limits { msgs_per_subject_max: Some(7), ..store::Limits::default() };
+    let config = StoreConfig { limits, ..StoreConfig::new("S") };
+    let mut store = FileStore::open(location, config, Timestamp::EPOCH).expect("opens");
+    assert_eq!(store.lost().removed_surplus, 2);
+    store.stop().expect("there is space");
+    assert_eq!(found(Depth::Full), []);
+}

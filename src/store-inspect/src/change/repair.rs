@@ -223,6 +223,7 @@ fn plan_stream(
             }
             FindingKind::TailUnused
             | FindingKind::SubjectDamaged
+            | FindingKind::SubjectSurplus
             | FindingKind::BlockGap
             | FindingKind::BlockUnlisted
             | FindingKind::BlockUnreadable

@@ -11,7 +11,7 @@ use store_scan::block::{BlockFault, ScannedBlock};
 use store_scan::contents::{StreamContents, Totals};
 use store_scan::index_status::IndexStatus;
 
-use super::{Check, Depth, SubjectCheck};
+use super::{Check, Depth, SubjectCheck, Surplus};
 use crate::finding::{Finding, FindingKind, Severity};
 use crate::{InspectError, Result};
 
@@ -64,6 +64,8 @@ impl Check<'_> {
             }
             let losses = contents.conclude();
             self.report_losses_unread(&contents, losses);
+            self.surplus = Surplus::new(self.reader.meta().json());
+            self.surplus.note_index(&contents);
             return Ok(contents.index_fits().then_some(contents.totals));
         }
         let as_named: Vec<(u64, u64)> = contents.numbers().iter().map(|number| (*number, *number)).collect();
@@ -122,6 +124,7 @@ impl Check<'_> {
         on_bytes: &mut dyn FnMut(u64),
     ) -> Result<Vec<BlockSeen>> {
         self.subject_check = SubjectCheck::new(contents);
+        self.surplus = Surplus::new(self.reader.meta().json());
         self.wrong_expiries = SequenceSet::new();
         let hasher = self.subject_check.hasher.clone();
         let detail = |record: &Record<'_>| MessageDetail {
@@ -166,6 +169,7 @@ impl Check<'_> {
             seen.live_msgs += 1;
             seen.live_bytes += u64::from(message.len);
             self.subject_check.note(message.seq, &message.detail);
+            self.surplus.note(message.detail.subject_hash);
             if self
                 .listed_expiries
                 .get(&message.seq)

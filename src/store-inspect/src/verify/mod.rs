@@ -9,6 +9,7 @@ mod consumer;
 mod losses;
 mod metadata;
 mod subjects;
+mod surplus;
 
 pub(super) use losses::runs_of;
 use std::collections::BTreeMap;
@@ -16,6 +17,7 @@ use std::collections::BTreeMap;
 use clock::Timestamp;
 use store_format::SequenceSet;
 use subjects::SubjectCheck;
+use surplus::Surplus;
 
 use super::Result;
 use super::contents::{StreamContents, Totals};
@@ -57,6 +59,7 @@ struct Check<'a> {
     listed_expiries: BTreeMap<u64, Timestamp>,
     wrong_expiries: SequenceSet,
     subject_check: SubjectCheck,
+    surplus: Surplus,
 }
 
 impl Check<'_> {
@@ -95,6 +98,7 @@ pub fn verify_stream(
         listed_expiries: BTreeMap::new(),
         wrong_expiries: SequenceSet::new(),
         subject_check: SubjectCheck::default(),
+        surplus: Surplus::default(),
     };
     let is_locked = check.metadata()?;
     check.leftovers()?;
@@ -104,6 +108,7 @@ pub fn verify_stream(
         check.snapshot(root)?;
         check.read_listed_expiries()?;
         let totals = check.blocks(contents, on_bytes)?;
+        check.surplus();
         check.small_files(totals.as_ref())?;
         check.kept_blocks()?;
         check.seen.totals = totals;
