@@ -88,7 +88,8 @@ impl Messages {
 pub(crate) struct Ledger {
     assigned: Position,
     durable: Position,
-    in_flight: Messages,
+    /// Idle streams and consumers have none.
+    in_flight: Option<Box<Messages>>,
     in_flight_msgs: u64,
     in_flight_bytes: u64,
     poison: Option<Box<str>>,
@@ -139,7 +140,7 @@ impl Ledger {
     /// Counts a change that stores a message.
     pub(crate) fn assign_message(&mut self, seq: u64, subject: &[u8], len: u64, previous_seq: u64) -> Position {
         debug_assert!(
-            self.in_flight.entries.back().is_none_or(|last| last.seq < seq),
+            self.messages().entries.back().is_none_or(|last| last.seq < seq),
             "messages in flight are searched by sequence"
         );
         let position = self.assign();
@@ -147,8 +148,9 @@ impl Ledger {
         self.in_flight_bytes += len;
         let subject_len = u16::try_from(subject.len()).expect("a record has the length of its subject in two bytes");
         let message = InFlight { position, seq, len, previous_seq, is_rollup: false, is_removed: false, subject_len };
-        self.in_flight.entries.push_back(message);
-        self.in_flight.subjects.extend_from_slice(subject);
+        let in_flight = self.in_flight.get_or_insert_default();
+        in_flight.entries.push_back(message);
+        in_flight.subjects.extend_from_slice(subject);
         position
     }
 
@@ -159,12 +161,12 @@ impl Ledger {
 
     /// The lowest sequence that is not durable.
     pub(crate) fn first_in_flight(&self) -> Option<u64> {
-        self.in_flight.entries.front().map(|message| message.seq)
+        self.in_flight.as_ref()?.entries.front().map(|message| message.seq)
     }
 
     /// The subject of each live message in flight.
     pub(crate) fn subjects_in_flight(&self) -> impl Iterator<Item = &[u8]> {
-        self.in_flight.iter().map(|(_, subject)| subject)
+        self.messages().iter().map(|(_, subject)| subject)
     }
 
     /// How many messages are in flight on each subject.
@@ -178,21 +180,26 @@ impl Ledger {
 
     /// Frees the room that earlier messages needed.
     pub(crate) fn shrink(&mut self) {
-        self.in_flight.entries.shrink_to_fit();
-        self.in_flight.subjects.shrink_to_fit();
+        self.in_flight.take_if(|in_flight| in_flight.is_empty());
+    }
+
+    fn messages(&self) -> &Messages {
+        static NONE: Messages = Messages { entries: VecDeque::new(), subjects: Vec::new() };
+        self.in_flight.as_deref().unwrap_or(&NONE)
     }
 
     /// Notes that the last message is a rollup, in case it is in flight.
     pub(crate) fn mark_rollup(&mut self) {
-        if let Some(message) = self.in_flight.entries.back_mut() {
+        if let Some(message) = self.in_flight.as_mut().and_then(|in_flight| in_flight.entries.back_mut()) {
             message.is_rollup = true;
         }
     }
 
     /// Notes that a message was removed, in case it is in flight.
     pub(crate) fn record_removed(&mut self, seq: u64) {
-        let Ok(index) = self.in_flight.entries.binary_search_by_key(&seq, |message| message.seq) else { return };
-        if let Some(message) = self.in_flight.entries.get_mut(index)
+        let Some(in_flight) = &mut self.in_flight else { return };
+        let Ok(index) = in_flight.entries.binary_search_by_key(&seq, |message| message.seq) else { return };
+        if let Some(message) = in_flight.entries.get_mut(index)
             && !message.is_removed
         {
             message.is_removed = true;
@@ -205,22 +212,20 @@ impl Ledger {
     #[inline]
     pub(crate) fn advance(&mut self, to: Position) -> Messages {
         self.durable = self.durable.max(to.min(self.assigned));
-        if self.in_flight.is_empty() {
-            return Messages::default();
-        }
-        let settled = self.in_flight.take_while(|message| message.position <= self.durable);
+        let Some(in_flight) = &mut self.in_flight else { return Messages::default() };
+        let settled = in_flight.take_while(|message| message.position <= self.durable);
         for message in settled.entries.iter().filter(|message| !message.is_removed) {
             self.in_flight_msgs -= 1;
             self.in_flight_bytes -= message.len;
         }
-        debug_assert!(self.in_flight_msgs <= self.in_flight.entries.len() as u64);
+        debug_assert!(self.in_flight_msgs <= in_flight.entries.len() as u64);
         debug_assert!(self.in_flight_msgs > 0 || self.in_flight_bytes == 0);
         settled
     }
 
     /// Takes back the messages from `seq` on, which could not be written.
     pub(crate) fn revoke_from(&mut self, seq: u64) {
-        let Messages { entries, subjects } = &mut self.in_flight;
+        let Some(Messages { entries, subjects }) = self.in_flight.as_deref_mut() else { return };
         while let Some(message) = entries.pop_back_if(|message| message.seq >= seq) {
             debug_assert!(message.position > self.durable, "a durable message is never revoked");
             subjects.truncate(subjects.len() - usize::from(message.subject_len));

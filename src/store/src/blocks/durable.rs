@@ -17,7 +17,7 @@ impl<B: Backing> BlockStore<B> {
     /// full disk is reported as [`Error::Disk`] and they are written later. So are removals for which no file can be opened.
     /// Any other failure poisons the store.
     pub fn flush(&mut self) -> Result<()> {
-        if let Some((revoked_from, source)) = self.pending.revoked.take() {
+        if let Some((revoked_from, source)) = self.pending.revoked.take().map(|revoked| *revoked) {
             return Err(Error::Full { revoked_from, source });
         }
         let written = self.write_out();
@@ -32,7 +32,7 @@ impl<B: Backing> BlockStore<B> {
     /// sequence becomes durable.
     pub(super) fn check_takes_in(&self) -> Result<()> {
         self.ledger.check_healthy()?;
-        self.pending.revoked.as_ref().map_or(Ok(()), |(_, source)| Err(Error::Disk(source.again())))
+        self.pending.revoked.as_deref().map_or(Ok(()), |(_, source)| Err(Error::Disk(source.again())))
     }
 
     /// As [`BlockStore::flush`], for use within a change. If it revokes messages, the next flush reports that too.
@@ -100,7 +100,7 @@ impl<B: Backing> BlockStore<B> {
                     // for later messages with the same sequences.
                     self.pending.tombstones.push((last.seq, last.time));
                 }
-                self.pending.revoked = Some((revoked_from, error.again()));
+                self.pending.revoked = Some(Box::new((revoked_from, error.again())));
                 Error::Full { revoked_from, source: error }
             }
             None => Error::Disk(error),

@@ -129,7 +129,7 @@ struct PendingWork {
     /// Full blocks that may have to be compressed.
     unsealed: VecDeque<u64>,
     /// The first sequence that was revoked for lack of space, until [`BlockStore::flush`] has reported it.
-    revoked: Option<(u64, disk::Error)>,
+    revoked: Option<Box<(u64, disk::Error)>>,
     /// Why nothing could be written the last time, if that may pass: the disk is full, or a file can't be made.
     obstacle: Option<String>,
     /// Messages that a limit took and whose records are still there, without tombstones.
