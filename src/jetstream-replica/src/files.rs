@@ -476,6 +476,7 @@ fn read_unsupported(
 
 /// Whether [`ReplicaFiles::adopt`] can take an offline consumer of a stream with one replica along. It reads the consumer's files.
 pub fn can_replicate(directory: &StoreDirectory, (account, stream): (&str, &str), consumer: &str) -> bool {
-    let found = directory.consumers(account, stream).unwrap_or_default().into_iter().find(|it| it.name == consumer);
+    let Ok(all) = directory.consumers(account, stream) else { return false };
+    let found = all.into_iter().find(|it| it.name == consumer);
     found.is_none_or(|found| matches!(read_unsupported(directory, account, stream, found), Ok(Some(_))))
 }

@@ -23,25 +23,12 @@ pub(super) fn keep_start(store: &mut dyn ConsumerStore, config: &ConsumerConfig,
     Ok(())
 }
 
-/// Messages that are out and have left the stream; `see` is shown the others.
+/// Messages that are out and have left the stream. It reads no message.
 ///
 /// A message that a replica has to fetch from its peers has not left. Forgetting it would count it as acknowledged, and
 /// it would not be delivered after the repair.
-pub(super) fn vanished(
-    state: &ConsumerState,
-    stream: &mut dyn StreamStore,
-    message: &mut StoredMessage,
-    mut see: impl FnMut(&StoredMessage),
-) -> store::Result<Vec<u64>> {
-    let mut gone = Vec::new();
-    for seq in state.pending.keys() {
-        if stream.load_seq_into(*seq, message)? {
-            see(message);
-        } else if !stream.is_being_fetched(*seq) {
-            gone.push(*seq);
-        }
-    }
-    Ok(gone)
+pub(super) fn vanished(state: &ConsumerState, stream: &dyn StreamStore) -> Vec<u64> {
+    state.pending.keys().copied().filter(|seq| !stream.is_stored(*seq) && !stream.is_being_fetched(*seq)).collect()
 }
 
 /// Waits no longer for messages, ascending, and for them alone, whatever an acknowledgement of them would stand for. Heads are
@@ -110,8 +97,12 @@ pub(super) fn reconcile(
     }
     let mut message = StoredMessage::default();
     let mut has_strays = false;
-    let note = |message: &StoredMessage| has_strays |= !settings.matches(&message.subject);
-    let gone = vanished(store.state(), stream, &mut message, note)?;
+    for seq in store.state().pending.keys() {
+        // The store reports a message that cannot be read, which may be on any subject.
+        let loaded = stream.load_seq_into(*seq, &mut message);
+        has_strays |= loaded.map_or(true, |exists| exists && !settings.matches(&message.subject));
+    }
+    let gone = vanished(store.state(), stream);
     forget(store, &gone)?;
     store.remove_redelivered_below(stream_state.first_seq)?;
     Ok(has_strays)

@@ -172,7 +172,7 @@ impl Consumer {
 
     fn forget_purged(&mut self, filter: &Filter, upstream: &mut Upstream<'_>) -> store::Result<()> {
         let first_seq = upstream.store.state().first_seq;
-        let gone = vanished(self.store.state(), upstream.store, &mut self.loaded, |_| ())?;
+        let gone = vanished(self.store.state(), upstream.store);
         for seq in gone.iter() {
             self.redelivery.remove(*seq);
         }

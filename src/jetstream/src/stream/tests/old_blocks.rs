@@ -280,6 +280,23 @@ fn an_acknowledged_job_goes_when_it_can_be_read() {
 }
 
 #[test]
+fn a_consumer_follows_a_purge_although_a_pending_message_cannot_be_read() {
+    let mut site = Site::new(400, |_| {});
+    site.put(0..30);
+    site.add_consumer(ConsumerConfig::default());
+    site.fetch(21);
+    site.break_file("/1.blk");
+    for key in [20, 25] {
+        let request = PurgeRequest { filter: format!("s.{key}"), ..PurgeRequest::default() };
+        site.act(|stream, context| _ = stream.purge(&request, context).expect("its block can be read"));
+    }
+    site.act(|stream, context| {
+        let info = stream.with_consumer("c", context, |consumer, upstream, context| consumer.info(upstream, context));
+        assert_eq!(info.map(|info| (info.num_ack_pending, info.num_pending)), Some((20, 8)));
+    });
+}
+
+#[test]
 fn an_expiry_that_fails_is_repeated_after_a_pause() {
     let mut site = Site::new(400, |config| config.max_age = Nanos::from_secs(1));
     site.put(0..30);

@@ -166,7 +166,7 @@ impl Catalog {
         ledger.first_in_flight().map_or(self.last.seq, |seq| seq - 1)
     }
 
-    /// The time of the last durable message; that of the last message if its block is not in memory.
+    /// The time of the last durable message; that of the last message if it has no record.
     pub(crate) fn visible_last_time(&self, ledger: &Ledger) -> Timestamp {
         self.loaded_time(self.visible_last(ledger)).unwrap_or(self.last.time)
     }
@@ -250,11 +250,13 @@ impl Catalog {
         }
     }
 
-    /// The time of a message whose block is in memory.
+    /// The time of a message whose block is in memory, or ends with it.
     pub(crate) fn loaded_time(&self, seq: u64) -> Option<Timestamp> {
         self.blocks.iter().rev().find_map(|block| {
-            let before_end = || block.end.as_ref().map(|end| end.after).filter(|after| after.seq == seq);
-            block.record(seq).map(|record| record.timestamp).or_else(|| Some(before_end()?.time))
+            let edges = || block.end.iter().map(|end| end.after).chain([block.last]);
+            // An erased record has no time.
+            let edge = || edges().find(|edge| edge.seq == seq && edge.time != Timestamp::EPOCH);
+            block.record(seq).map(|record| record.timestamp).or_else(|| Some(edge()?.time))
         })
     }
 
