@@ -49,11 +49,15 @@ impl Client {
         self.0.get_mut().write_all(text.as_bytes()).expect("sent");
     }
 
-    /// The next line; empty at the end.
+    /// The next line; empty at the end. The server's own PING comes after 2 s, and needs no response for minutes.
     fn line(&mut self) -> String {
-        let mut line = String::new();
-        self.0.read_line(&mut line).expect("read");
-        line
+        loop {
+            let mut line = String::new();
+            self.0.read_line(&mut line).expect("read");
+            if line != "PING\r\n" {
+                return line;
+            }
+        }
     }
 
     fn ping(&mut self) {
