@@ -162,9 +162,17 @@ impl Stream {
         {
             return self.refuse(reply, store_error(&error), context);
         }
+        // An overdue removal may take long, so it holds only the acknowledgements that can stand for it.
+        let may_replace = |extra: &Extra| {
+            let ends_batch = extra.batch_first.is_some() || extra.fast_batch.is_some();
+            extra.rollup.is_some()
+                || !extra.ended_schedule.is_empty()
+                || ends_batch
+                || entry.outcome == Outcome::Duplicate
+        };
         match entry.extra {
             // Messages without extras replace nothing, and end no batch that does.
-            Some(extra) if !self.is_durable(self.removed) => {
+            Some(extra) if !self.is_durable(self.removed) && (self.removed != OVERDUE || may_replace(&extra)) => {
                 self.held_acks.push(HeldAck { position: self.removed, seq, reply: reply.to_vec(), extra });
             }
             extra => self.acknowledge(seq, reply, extra.as_deref(), context),

@@ -28,6 +28,10 @@ impl Stream {
     }
 
     fn remove_expired(&mut self, context: &mut StreamContext<'_>) -> Result<(), store::Error> {
+        // The store would refuse the removals, and their markers would come too early.
+        if let Some(reason) = self.store.lost().removal_failure.clone() {
+            return Err(store::Error::Overdue { reason });
+        }
         if let Some(put_at) = self.publishing.markers.take_put_at() {
             // Whatever had expired by then has its marker, or needs none.
             self.store.expire(put_at)?;
@@ -43,7 +47,7 @@ impl Stream {
     /// Puts markers on subjects that are about to lose their last message; whether there were any. A full disk takes none:
     /// messages go without them then.
     fn put_markers(&mut self, now: Timestamp, context: &mut StreamContext<'_>) -> Result<bool, store::Error> {
-        if self.store.obstacle().is_some() || self.store.has_overdue_removals() {
+        if self.store.obstacle().is_some() {
             return Ok(false);
         }
         let before = self.last.seq;

@@ -232,6 +232,11 @@ impl HeldAcks {
         self.0.push_back(held);
     }
 
+    /// Whether all of them are for later messages than `seq`.
+    pub(super) fn begin_after(&self, seq: u64) -> bool {
+        self.0.front().is_none_or(|first| first.seq > seq)
+    }
+
     /// Whether the next one waits for a removal that has no position yet.
     pub(super) fn are_overdue(&self) -> bool {
         self.0.front().is_some_and(|first| first.position == OVERDUE)

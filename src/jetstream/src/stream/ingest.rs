@@ -95,7 +95,8 @@ impl Stream {
         }
         // The publisher stops repeating when it has this acknowledgement. If it came while the first copy was still in
         // flight, a crash would lose a message that was acknowledged.
-        if seq <= self.durable_seq && self.is_durable(self.removed) {
+        let is_replaced = self.is_durable(self.removed) || (self.removed == OVERDUE && self.held_acks.begin_after(seq));
+        if seq <= self.durable_seq && is_replaced {
             self.ack_text.send(reply, seq, tail, context.outputs);
         } else if let Some(reason) = self.store.lost().removal_failure.clone().filter(|_| self.removed == OVERDUE) {
             // Nothing bounds that wait, and so the number of repetitions that would join it.

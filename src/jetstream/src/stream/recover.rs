@@ -1,6 +1,7 @@
 //! What a stream reads of its messages when it is opened.
 
 use clock::Timestamp;
+use jetstream_api::StorageType;
 
 use super::Stream;
 use super::dedupe::{Dedupe, Unread};
@@ -33,8 +34,10 @@ impl Stream {
         } else {
             self.dedupe.set_unread(Unread { last_seq: self.last.seq, time: now.max(self.store.state().last_time) });
             self.read_schedules(schedules_from, now)?;
+            // Only a store in files reports the ids of messages that leave.
+            let msgs_max = if self.config.storage == StorageType::File { READ_MAX } else { u64::MAX };
             // What cannot be read now is read when the first message with an id comes, which is rejected if that fails again.
-            let _ = self.read_few_ids(READ_MAX, now);
+            let _ = self.read_few_ids(msgs_max, now);
             if self.dedupe.unread().is_some() {
                 self.left_ids.set_unread(now);
             }

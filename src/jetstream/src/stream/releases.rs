@@ -4,7 +4,7 @@
 //! last removal is durable, so a start or a new leader repeats an unfinished pass. A consumer that is created meanwhile gets the
 //! messages that the pass has not reached, as with nats-server.
 //!
-//! A release that fails is repeated. The same note covers it, because a new leader knows nothing else of it.
+//! A release that fails is repeated. In a replicated stream, the same note covers it, because a new leader knows nothing else of it.
 
 use std::collections::BTreeSet;
 
@@ -87,7 +87,18 @@ pub fn resume_releasing(stream: &mut Stream) {
 }
 
 /// Has the store note releases that have failed. Due before the acknowledgements that caused them can become durable.
+///
+/// A stream with one replica notes only a pass. Each start removes what consumers are done with, and a needless pass would also
+/// take the messages of a consumer whose files are missing.
 pub(super) fn note_failures(stream: &mut Stream) {
+    let has_pass = stream.consumers.long_work.as_ref().is_some_and(|work| work.releases.from.is_some());
+    if has_pass || stream.rounds.are_held() {
+        note_unfinished(stream);
+    }
+}
+
+/// Has the store note whatever is left, for a leader that continues it.
+pub(super) fn note_unfinished(stream: &mut Stream) {
     let Some(work) = &mut stream.consumers.long_work else { return };
     let releases = &mut work.releases;
     if !releases.is_noted && (releases.has_failed() || releases.from.is_some()) {

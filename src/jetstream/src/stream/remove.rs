@@ -8,6 +8,7 @@ use jetstream_api::{
 use store::{Filter, Position, Purge, Removal, StreamStore};
 
 use super::Stream;
+use super::in_flight::OVERDUE;
 use super::rounds::{PendingPurge, PurgeKind};
 use crate::consumer::Departure;
 use crate::environment::StreamContext;
@@ -249,6 +250,12 @@ impl Stream {
         self.publishing.schedules.keep(&self.config, self.store.as_mut(), &self.rounds);
         self.store.stop()?;
         self.handle_durable(context);
+        if self.removed == OVERDUE {
+            let (account, name) = (self.consumers.account(), &self.config.name);
+            tracing::error!(
+                "JetStream stream '{account} > {name}' keeps the messages of rollups that it has not acknowledged"
+            );
+        }
         consumers
     }
 }

@@ -62,6 +62,10 @@ impl Stream {
         self.rules = Rules::new(&config);
         self.dedupe.set_window(config.duplicate_window.to_duration());
         let old = std::mem::replace(&mut self.config, Arc::new(config));
+        if old.mirror.is_some() && self.config.mirror.is_none() {
+            // The store of a mirror does not report the IDs of messages that leave. A failure is left to the next message with an ID.
+            let _ = self.read_ids(context.now.wall);
+        }
         self.update_sourcing(&old, context);
         if self.config.allow_msg_schedules && !old.allow_msg_schedules {
             self.publishing.schedules.scan = ScheduleScan::up_to(self.last.seq);

@@ -32,9 +32,9 @@ pub(crate) fn set<B: Backing>(store: &mut BlockStore<B>, is_set: bool) -> bool {
 }
 
 pub(crate) fn is_set<B: Backing>(store: &BlockStore<B>) -> bool {
-    // After an error, a pass may be needless. Without one, the messages could stay for good.
+    // An error must delete nothing. The note stays for the next start.
     store.maintenance.is_releasing
-        || place(store).is_some_and(|(disk, dir)| disk.exists(&dir.join(RELEASING)).unwrap_or(true))
+        || place(store).is_some_and(|(disk, dir)| disk.exists(&dir.join(RELEASING)).unwrap_or(false))
 }
 
 fn place<B: Backing>(store: &BlockStore<B>) -> Option<(&dyn Disk, PathBuf)> {

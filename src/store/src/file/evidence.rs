@@ -32,13 +32,17 @@ impl Evidence {
         Self { dir: dir.to_owned(), place: own_place(dir), stream: stream.to_owned(), count: 0 }
     }
 
-    /// Checks that no newer version has written the files.
+    /// Checks that no newer version has written the files, and that no passing error keeps them from being read. A start would take
+    /// them for missing: it would not finish a purge, and report blocks as lost that were emptied.
     pub(super) fn check_versions(&self, disk: &dyn Disk) -> Result<(), Error> {
         let Some(place) = &self.place else { return Ok(()) };
-        let read = |name: &str| disk.read(&place.join(name), BLOCK_STAMPS_LEN_MAX).unwrap_or_default();
+        let read = |name: &str| match disk.read(&place.join(name), BLOCK_STAMPS_LEN_MAX) {
+            Err(error) if !is_lasting(&error) => Err(error),
+            read => Ok(read.unwrap_or_default()),
+        };
         let newer = |name: &'static str| move |source| Error::Format { file: name.to_owned(), source };
-        HighWater::check_version(&read(HIGH_WATER), &Hasher::named(&self.stream)).map_err(newer(HIGH_WATER))?;
-        block_stamps::check_version(&read(BLOCK_STAMPS), &Hasher::named(&self.stream)).map_err(newer(BLOCK_STAMPS))
+        HighWater::check_version(&read(HIGH_WATER)?, &Hasher::named(&self.stream)).map_err(newer(HIGH_WATER))?;
+        block_stamps::check_version(&read(BLOCK_STAMPS)?, &Hasher::named(&self.stream)).map_err(newer(BLOCK_STAMPS))
     }
 
     /// The last sequence that the store had reached, if that is recorded and the store is still the same.
@@ -137,6 +141,13 @@ impl Evidence {
         let file = disk.open(&place.join(BLOCK_STAMPS), OpenMode::CreateOrEmpty)?;
         file.write_all_at(&block_stamps::encode(state_checksum, stamps, &Hasher::named(&self.stream)), 0)
     }
+}
+
+/// Whether another attempt would not read the file either. The stream then runs without it.
+fn is_lasting(error: &disk::Error) -> bool {
+    use std::io::ErrorKind::{FileTooLarge, IsADirectory, NotADirectory, NotFound, PermissionDenied};
+    error.is_device_fault()
+        || matches!(error.source.kind(), NotFound | FileTooLarge | IsADirectory | NotADirectory | PermissionDenied)
 }
 
 /// Makes our directory of a stream that another server has created.

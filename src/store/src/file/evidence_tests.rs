@@ -464,3 +464,18 @@ fn blocks_that_were_emptied_are_no_loss_if_another_program_has_written_the_state
     let mut after_kill = open(&disk.after_crash(CrashOutcome::Kept));
     assert_eq!((live(&mut after_kill), after_kill.lost().seqs.len()), (live(&mut store), 0));
 }
+
+#[test]
+fn a_start_fails_while_it_cannot_open_what_it_has_recorded() {
+    for file in ["index.db", "high-water", "block-stamps"] {
+        let disk = SimDisk::new(1);
+        let mut store = open(&disk);
+        append(&mut store, 1..=24);
+        store.stop().expect("the disk works");
+        let (operation, kind) = (Operation::Open, disk::FaultKind::TooManyFiles);
+        disk.add_fault(disk::Fault { operation, path_part: file.to_owned(), skip: 0, times: u64::MAX, kind });
+        assert!(FileStore::open(location(&disk), config(), Timestamp::EPOCH).is_err(), "{file}");
+        disk.heal();
+        assert!(disk.contents(Path::new(MARK)).is_some() && open(&disk).state().msgs == 24, "{file}");
+    }
+}

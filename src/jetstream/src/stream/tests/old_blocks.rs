@@ -269,7 +269,9 @@ fn an_acknowledged_job_goes_when_it_can_be_read() {
     site.break_file("/1.blk");
     site.acknowledge(&jobs[..20]);
     assert_eq!(site.seqs()[0], 1);
-    // A new leader knows only what the store has noted.
+    assert!(!site.bench.stream.store.is_releasing());
+    // After a change of replicas, the leader knows only what the store has noted.
+    crate::stream::releases::note_unfinished(&mut site.bench.stream);
     site.bench.stream.consumers.long_work = None;
     crate::resume_releasing(&mut site.bench.stream);
     site.disk.heal();
@@ -376,4 +378,20 @@ fn ids_that_cannot_be_read_reject_a_message_until_they_can() {
         site.disk.heal();
         assert_all_are_duplicates(&mut site, file);
     }
+}
+
+#[test]
+fn ids_count_in_memory_that_a_restore_has_filled() {
+    let mut site = backlog("", |_| {});
+    let config = StreamConfig { storage: jetstream_api::StorageType::Memory, ..site.bench.stream.config().clone() };
+    let mut store = Box::new(store::MemoryStore::new(store_config(&config, false, Durability::Synced)));
+    for seq in 1..=JOBS + 1 {
+        let message = site.bench.stream.store.load_seq(seq).expect("the disk works").expect("it is stored");
+        store.append(message.contents(), message.timestamp).expect("memory doesn't fail");
+    }
+    let parts = StreamParts { config, created: site.bench.now.wall, account: "A".to_owned(), domain: None, store };
+    site.bench.stream = Stream::open(parts, site.bench.now.wall).expect("memory doesn't fail");
+    let request = MsgDeleteRequest { seq: 1, no_erase: true };
+    site.act(|stream, context| _ = stream.delete_message(request, context).expect("it is stored"));
+    assert_all_are_duplicates(&mut site, "memory");
 }
