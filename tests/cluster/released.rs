@@ -94,3 +94,8 @@ fn the_killed_and_encrypted_cluster_of_c8804cb2_opens_whole_and_its_work_is_fini
 fn the_killed_cluster_of_0_5_0_opens_whole_and_its_work_is_finished() {
     open_and_continue("rs-cluster-0.5.0-killed", 4);
 }
+
+#[test]
+fn the_killed_and_encrypted_cluster_of_ab25beb0_opens_whole_and_its_work_is_finished() {
+    open_and_continue("rs-cluster-ab25beb0-killed-sealed", 4);
+}

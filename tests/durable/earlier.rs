@@ -50,10 +50,10 @@ fn the_stores_of_bfa9840d_open_whole_and_their_work_is_finished() {
 }
 
 #[test]
-fn the_stores_of_c8804cb2_open_whole_with_the_messages_that_only_their_journal_has() {
-    for ending in ["journal", "journal-sealed"] {
-        println!("{ending}");
-        let fixture = Fixture::unpack(&format!("rs-store-c8804cb2-{ending}"));
+fn the_stores_of_c8804cb2_and_ab25beb0_open_whole_with_the_messages_that_only_their_journal_has() {
+    for name in ["rs-store-c8804cb2-journal", "rs-store-c8804cb2-journal-sealed", "rs-store-ab25beb0-killed-sealed"] {
+        println!("{name}");
+        let fixture = Fixture::unpack(name);
         let server = open(&fixture);
         finish_queues(server.address(), fixture.truth());
         continue_streams(server.address(), &["log.1", "work.1", "one.1"]);
@@ -61,7 +61,7 @@ fn the_stores_of_c8804cb2_open_whole_with_the_messages_that_only_their_journal_h
         assert_no_errors(&server);
 
         // Without its journal, the fixture lacks messages.
-        let bare = Fixture::unpack(&format!("rs-store-c8804cb2-{ending}"));
+        let bare = Fixture::unpack(name);
         std::fs::remove_dir_all(bare.folder().join("nats-rs/.journal")).unwrap();
         let server = start(Implementation::NatsRs, &bare.settings(bare.folder()));
         let name = bare.truth()["only_in_journal"][0].as_str().unwrap();
