@@ -6,9 +6,7 @@ NATS_RS_BIN=… tests/restarts.py [PART_OF_A_NAME]
 import contextlib
 import json
 import os
-import shutil
 import sys
-import tempfile
 import time
 from collections.abc import Iterator
 from pathlib import Path
@@ -80,20 +78,6 @@ def nats_server_continues_after_the_first_confirmed_batch() -> None:
             assert scene.api("CONSUMER.INFO.S.worker")["ack_floor"]["stream_seq"] == confirmed
 
 
-def a_volume_with_only_the_streams_gets_a_warning() -> None:
-    with tempfile.TemporaryDirectory(dir="/dev/shm") as volume, Scene() as scene:
-        [server] = scene.members
-        store = server.directory / "store"
-        server.stop()
-        shutil.rmtree(store)
-        store.mkdir()
-        (store / "jetstream").symlink_to(volume)
-        scene.start_servers()
-        scene.stream("S")
-        scene.publish("S", "stored")
-        assert "another file system" in json.dumps(server.monitor("/healthz"))
-
-
 @contextlib.contextmanager
 def slow_scene() -> Iterator[Scene]:
     """Its syncs hang while the file `slow` exists."""
@@ -158,7 +142,6 @@ def main(part: str = "") -> None:
         a_message_is_not_older_than_its_sending,
         a_stop_does_not_make_a_stream_unknown,
         nats_server_continues_after_the_first_confirmed_batch,
-        a_volume_with_only_the_streams_gets_a_warning,
         a_stop_finishes_the_deletion_of_a_consumer,
         a_consumer_that_is_being_deleted_is_in_the_way_of_no_request,
         nats_server_finds_the_start_of_a_new_consumer_after_a_kill,

@@ -94,6 +94,11 @@ fn stops_and_long_requests_misreport_nothing() {
 }
 
 #[test]
+fn a_volume_at_the_jetstream_directory_has_all_state() {
+    succeed(&mut script("volumes.py"));
+}
+
+#[test]
 fn mirrors_advance_on_narrow_lines() {
     succeed(&mut script("narrow_lines.py"));
 }

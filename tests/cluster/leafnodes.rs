@@ -417,6 +417,123 @@ fn an_account_whose_remote_has_not_connected_does_not_reach_its_namesake_on_the_
     wait_for_info(&leafnode, "S", |info| info["state"]["messages"] == 1);
 }
 
+/// A hub whose account `APP` has the stream `S` with a consumer. Its user `shop` belongs to another tenant, which has an `S` too.
+fn start_hub_with_two_tenants() -> (Cluster, ReservedPort) {
+    support::needs_configured_accounts("an account has one key on all servers");
+    let port = ReservedPort::new().unwrap();
+    let shop = "accounts {\n  SHOP { jetstream: enabled, users: [{user: shop, password: shop}] }";
+    let launch = Cluster::launch(Implementation::NatsRs, 1).accounts(ACCOUNTS.replace("accounts {", shop));
+    let hub = launch.jetstream("domain: all").config_of(0, accept(&port)).start().unwrap();
+    hub.create_stream(&json!({"name": "S", "description": "app"})).unwrap();
+    hub.api("CONSUMER.CREATE.S.C", &json!({"stream_name": "S", "config": {"durable_name": "C"}})).unwrap();
+    let created =
+        hub.client_as(0, "shop").unwrap().api("STREAM.CREATE.S", &json!({"name": "S", "description": "shop"}));
+    assert_eq!(created.unwrap()["error"], Value::Null);
+    (hub, port)
+}
+
+/// Sends requests that would read and delete in the hub's `APP`. The result checks their responses.
+fn trespass(leafnode: &Server) -> impl FnOnce() + use<> {
+    let mut client = Client::connect(leafnode.address(), "").unwrap();
+    client.subscribe("response").unwrap();
+    for request in ["STREAM.INFO.S", "STREAM.LIST", "CONSUMER.DELETE.S.C"] {
+        client.publish(&format!("$JS.API.{request}"), "response", &[], b"").unwrap();
+    }
+    client.flush().unwrap();
+    move || {
+        for _ in 0..3 {
+            let response = client.next_message().unwrap().json();
+            assert!(
+                !response.to_string().contains(r#""description":"app""#) && response["success"] != true,
+                "{response}"
+            );
+        }
+    }
+}
+
+fn wait_for_tenant(leafnode: &Server, tenant: &str) {
+    wait_for_info(leafnode, "S", |info| info["config"]["description"] == tenant);
+}
+
+#[test]
+fn requests_reach_no_other_tenant_in_any_order_of_start_join_and_login() {
+    let (hub, port) = start_hub_with_two_tenants();
+    std::thread::scope(|scope| {
+        for (name, order) in [("L1", [0, 1]), ("L2", [1, 0])] {
+            let port = &port;
+            scope.spawn(move || {
+                let ports = [(); 2].map(|()| ReservedPort::new().unwrap());
+                let lines = ports.each_ref().map(|own| Proxy::start(own.address(), port.address()).unwrap());
+                let [account, system] = ports.each_ref().map(ReservedPort::address);
+                let remotes = format!(
+                    "leafnodes {{ reconnect: 1, remotes: [{{ url: \"nats://shop:shop@{account}\", account: APP }}, \
+                     {{ url: \"nats://edge:edge@{system}\", account: SYS }}] }}"
+                );
+                lines.iter().for_each(Proxy::block);
+                let mut leafnode = start(Implementation::NatsRs, name, EXTENDS, &remotes);
+                // First as a new server, then as a member.
+                for is_new in [true, false] {
+                    let mut checks = Vec::new();
+                    for (step, line) in order.into_iter().enumerate() {
+                        lines[line].await_attempts(1);
+                        checks.push(trespass(&leafnode));
+                        lines[line].heal();
+                        match line {
+                            0 if step == 0 => wait_for_log(&leafnode, "connection created for account: APP"),
+                            1 => wait_for_health(&leafnode, "\"ok\""),
+                            _ => {}
+                        }
+                    }
+                    wait_for_tenant(&leafnode, "shop");
+                    checks.into_iter().for_each(|check| check());
+                    if is_new {
+                        lines.iter().for_each(Proxy::block);
+                        leafnode.kill().and_then(|()| leafnode.restart()).unwrap();
+                    }
+                }
+            });
+        }
+    });
+    hub.api("CONSUMER.INFO.S.C", &Value::Null).unwrap();
+}
+
+#[test]
+fn requests_reach_no_other_tenant_after_a_reload_of_either_side() {
+    let (hub, port) = start_hub_with_two_tenants();
+    let leafnode = start_leafnode("L", &port, &["APP", "SYS"]);
+    let reloaded = |server: &Server, old: &str, new: &str| {
+        let count = || server.log().matches("Reloaded server configuration").count();
+        let before = count();
+        reload(server, old, new);
+        retry("the reload", || if count() > before { Ok(()) } else { Err(server.log().into()) }).unwrap();
+    };
+    let mut checks = Vec::new();
+    // The login changes to one that has not succeeded yet.
+    wait_for_tenant(&leafnode, "app");
+    reloaded(&leafnode, "app:app", "shop:wrong");
+    trespass(&leafnode)();
+    // A stream that the other tenant places here opens no way to its others.
+    reloaded(&leafnode, "shop:wrong", "shop:shop");
+    wait_for_tenant(&leafnode, "shop");
+    hub.api("STREAM.CREATE.NEAR", &json!({"name": "NEAR", "placement": {"cluster": "L"}})).unwrap();
+    wait_for_info(&leafnode, "NEAR", |info| info["cluster"]["leader"] == "L");
+    checks.push(trespass(&leafnode));
+    assert_eq!(api(&leafnode, "STREAM.DELETE.NEAR", &Value::Null)["success"], true);
+    // The remote is disabled, and then belongs to no account of the requests any more.
+    reloaded(&leafnode, "account: APP", "account: APP, disabled: true");
+    checks.push(trespass(&leafnode));
+    reloaded(&leafnode, "account: APP, disabled: true", "account: \"$G\", disabled: true");
+    checks.push(trespass(&leafnode));
+    checks.into_iter().for_each(|check| check());
+    // The hub withdraws the login.
+    reloaded(&leafnode, "account: \"$G\", disabled: true", "account: APP");
+    reloaded(&leafnode, "shop:shop", "app:app");
+    wait_for_tenant(&leafnode, "app");
+    reloaded(hub.server(0), "password: app", "password: withdrawn");
+    wait_for_info(&leafnode, "S", |info| info["error"]["err_code"] == 10008);
+    hub.api("CONSUMER.INFO.S.C", &Value::Null).unwrap();
+}
+
 #[test]
 fn a_leafnode_extends_through_a_server_without_jetstream_also_after_the_next_one_has_restarted() {
     let port = ReservedPort::new().unwrap();

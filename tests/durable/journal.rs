@@ -36,7 +36,8 @@ fn with_journal(key: Option<&str>, payloads: &[&str]) -> TempDir {
     Client::connect(&server).api("STREAM.CREATE.S", &json!({ "name": "S" }));
     server.stop().expect("it stops");
 
-    let (journal, _) = MessageJournal::open(Arc::new(RealDisk), folder.path()).expect("there is none");
+    let (journal, _) =
+        MessageJournal::open(Arc::new(RealDisk), &store::StorePaths::beside(folder.path())).expect("there is none");
     let keys = key.map(|key| DirectoryKeys { cipher: Cipher::Aes, current: ServerKey::new(key), previous: None });
     let location = StoreDirectory::new(journal.clone(), folder.path(), keys).stream_location("$G", "S");
     let block = location.dir.join("msgs/1.blk");
@@ -187,7 +188,7 @@ fn messages_that_were_set_aside_are_exported_once_and_despite_gaps_and_damage() 
         let file = |name: &str| store.path().join("nats-rs/$G/streams/S/quarantine").join(name);
         assert_eq!(export("secret"), (0, "abc".into()), "before the replay");
         assert!(!file("1-journal1.blk").exists());
-        MessageJournal::open(Arc::new(RealDisk), store.path()).expect("it is replayed");
+        MessageJournal::open(Arc::new(RealDisk), &store::StorePaths::beside(store.path())).expect("it is replayed");
         assert_eq!(export("wrong").0 == 0, key.is_none());
 
         for ending in ["blk", "json"].into_iter().chain(key.map(|_| "key")) {

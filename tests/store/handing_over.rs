@@ -30,7 +30,7 @@ fn open(folder: &Path, kind: &Kind) -> FileStore {
         account: "$G".to_owned(),
     });
     let dir = folder.join("js/jetstream/$G/streams").join(STREAM);
-    let location = StoreLocation { disk: Arc::new(RealDisk), dir, keys };
+    let location = StoreLocation { disk: Arc::new(RealDisk), dir, layout: store::Layout::Beside, keys };
     // Small blocks, so that a few messages fill some.
     let config = StoreConfig {
         is_compressed: kind.is_compressed,

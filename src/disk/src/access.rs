@@ -163,6 +163,14 @@ pub trait Disk: fmt::Debug + Send + Sync {
         None
     }
 
+    /// Whether two paths are on one mount of one file system, so that a name can move between them. Links are followed.
+    ///
+    /// # Errors
+    /// One of them is missing.
+    fn is_same_mount(&self, _one: &Path, _other: &Path) -> Result<bool> {
+        Ok(true)
+    }
+
     /// Reads a whole file of at most `len_max` bytes.
     ///
     /// # Errors
@@ -255,11 +263,11 @@ pub trait Disk: fmt::Debug + Send + Sync {
         crate::removal::remove_tree(self, path)
     }
 
-    /// Moves a directory with everything in it to a place where nothing is, also to another file system. There it arrives in
-    /// one step, too, made beside that place under a hidden name. Only the names around it are left to be synced.
+    /// Moves a file, or a directory with everything in it, to a place where nothing is, also to another file system. There it
+    /// arrives in one step, too, made beside that place under a hidden name. Only the names around it are left to be synced.
     ///
     /// # Errors
-    /// The new name is taken, no space, or the device fails; then the directory is where it was.
+    /// The new name is taken, no space, or the device fails; then it is where it was.
     fn move_tree(&self, from: &Path, to: &Path) -> Result<()> {
         match self.rename(from, to) {
             Err(error) if error.source.kind() == io::ErrorKind::CrossesDevices => {}
@@ -268,32 +276,47 @@ pub trait Disk: fmt::Debug + Send + Sync {
         let mut name = std::ffi::OsString::from(".");
         name.push(to.file_name().unwrap_or_default());
         let staging = to.with_file_name(name);
-        self.remove_tree(&staging)?;
+        self.remove_any(&staging)?;
         self.copy_tree(from, &staging).and_then(|()| self.rename(&staging, to)).inspect_err(|_| {
             // On a full disk it would take what others need.
-            let _ = self.remove_tree(&staging);
+            let _ = self.remove_any(&staging);
         })?;
-        self.remove_tree(from)
+        // Two file systems keep no order between them, so a power failure could keep the removal and lose the arrival.
+        self.sync_dir(to.parent().unwrap_or(to))?;
+        self.remove_any(from)
     }
 
-    /// Copies a directory with everything in it, and syncs the copy.
+    /// Removes a file, or a directory as [`Disk::remove_tree`] does. One that is missing is no error.
+    fn remove_any(&self, path: &Path) -> Result<()> {
+        match self.metadata(path) {
+            Ok(found) if !found.is_dir => self.remove_file(path),
+            _ => self.remove_tree(path),
+        }
+    }
+
+    /// Copies a file, or a directory with everything in it, and syncs the copy. Links are followed.
     ///
     /// # Errors
     /// No space, or a device fails; then part of the copy is there.
     fn copy_tree(&self, from: &Path, to: &Path) -> Result<()> {
-        self.create_dir_all(to)?;
-        for DirEntry { name, is_dir } in self.list(from)? {
-            let from = from.join(&name);
-            let to = to.join(&name);
-            if is_dir {
-                self.copy_tree(&from, &to)?;
-            } else {
-                let file = self.open(&to, OpenMode::CreateNew)?;
-                file.write_all_at(&self.read(&from, u64::MAX)?, 0)?;
-                file.sync_all()?;
+        const PIECE_LEN: u64 = 1 << 20;
+        let found = self.metadata(from)?;
+        if found.is_dir {
+            self.create_dir_all(to)?;
+            for DirEntry { name, .. } in self.list(from)? {
+                self.copy_tree(&from.join(&name), &to.join(&name))?;
             }
+            return self.sync_dir(to);
         }
-        self.sync_dir(to)
+        let original = self.open(from, OpenMode::Read)?;
+        let copy = self.open(to, OpenMode::CreateNew)?;
+        let mut piece = Vec::new();
+        for offset in (0..found.len).step_by(PIECE_LEN as usize) {
+            piece.resize(PIECE_LEN.min(found.len - offset) as usize, 0);
+            original.read_exact_at(&mut piece, offset)?;
+            copy.write_all_at(&piece, offset)?;
+        }
+        copy.sync_all()
     }
 }
 

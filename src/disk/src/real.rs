@@ -121,6 +121,14 @@ impl Disk for RealDisk {
         Some(found.f_bavail.saturating_mul(found.f_frsize))
     }
 
+    fn is_same_mount(&self, one: &Path, other: &Path) -> Result<bool> {
+        let mount = |path: &Path| {
+            let path = if path.as_os_str().is_empty() { Path::new(".") } else { path };
+            wait_for(|| platform::mount_of(path)).map_err(|source| Error::new(Operation::Metadata, path, source))
+        };
+        Ok(mount(one)? == mount(other)?)
+    }
+
     fn metadata(&self, path: &Path) -> Result<Metadata> {
         let found = wait_for(|| fs::metadata(path)).map_err(|source| Error::new(Operation::Metadata, path, source))?;
         let nanos = found.mtime().saturating_mul(1_000_000_000).saturating_add(found.mtime_nsec());

@@ -97,6 +97,7 @@ impl Error {
             JetStreamError::NoDirectory { .. }
             | JetStreamError::MisplacedAccount { .. }
             | JetStreamError::Hold { .. }
+            | JetStreamError::Layout(_)
             | JetStreamError::Level(_)
             | JetStreamError::Journal(_)
             | JetStreamError::ClusterStore { .. }

@@ -46,7 +46,7 @@ pub use error::Error;
 pub use leafnodes::{DroppedClaims, Filtered};
 pub use meta::Meta;
 pub use metadata::{ClusterMetadata, Load};
-pub use output::{HubStanding, MemberState, MetaOutput, MetaStatus};
+pub use output::{Adoption, HubStanding, MemberState, MetaOutput, MetaStatus};
 pub use record::{ClusterId, Dropped, Origin, Phase, ServerInfo, ServerRecord, StreamRecord, Unsupported};
 pub use request::{Attempt, Done, Offer, Request, RequestId, StreamReport, StreamRequest};
 pub use settings::{MetaContext, MetaSettings, Observations, Routes, ServerUsage, Tuning};

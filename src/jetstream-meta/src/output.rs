@@ -61,6 +61,17 @@ pub struct MetaStatus {
     pub has_unkept_consumers: bool,
 }
 
+/// How far the servers are with entering the streams that they bring along, as one of them sees it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Adoption {
+    /// Whether this server is not done.
+    pub is_running_here: bool,
+    /// Whether this one or a connected one is not done. The metadata may then lack streams that exist.
+    pub is_running: bool,
+    /// How many connected members are done.
+    pub settled_servers: usize,
+}
+
 /// How a server stands with the JetStream of a hub.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HubStanding {

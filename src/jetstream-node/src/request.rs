@@ -331,7 +331,10 @@ pub fn unavailable(
     match request {
         _ if !is_offline => {
             let mut error = ErrorCode::ClusterNotAvail.error();
-            error.description.extend(missing_leader(cluster, metadata, record).map(|cause| format!(": {cause}")));
+            let too_early = || Some(cluster.why_too_early(metadata, account, request?)?.to_owned());
+            error
+                .description
+                .extend(missing_leader(cluster, metadata, record).or_else(too_early).map(|cause| format!(": {cause}")));
             error
         }
         Some(ApiRequest::Consumer(ConsumerVerb::Info, ..)) => ErrorCode::ConsumerOffline.error(),
@@ -361,7 +364,7 @@ fn missing_leader(
 }
 
 /// The stream in the requester's account that a request names.
-fn stream_of(request: ApiRequest<'_>) -> Option<&str> {
+pub(crate) fn stream_of(request: ApiRequest<'_>) -> Option<&str> {
     use ApiRequest as Request;
     match request {
         Request::Stream(_, stream) | Request::Consumer(_, stream, _) => Some(stream),

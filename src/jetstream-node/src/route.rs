@@ -16,12 +16,14 @@ use std::sync::Arc;
 
 use jetstream_api::api_subjects::{ApiRequest, StreamVerb, SystemVerb};
 use jetstream_api::recovery::StreamHashRequest;
-use jetstream_api::{ApiError, ErrorCode};
-use jetstream_meta::{ClusterMetadata, Phase, StreamRecord};
+use jetstream_api::{ApiError, ErrorCode, StorageType};
+use jetstream_meta::take_over::AwaitedStreams;
+use jetstream_meta::{Adoption, ClusterMetadata, Phase, StreamRecord};
 use raft_group::{ServerId, StreamId};
 use serde::{Deserialize, Serialize};
 
 use crate::Availability;
+use crate::request::stream_of;
 
 /// How far a request has come. Servers and streams are named by their IDs. Servers exchange it as JSON.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -89,6 +91,46 @@ pub trait ClusterView {
 
     /// Returns [`Reconciler::fault_of`](crate::Reconciler::fault_of).
     fn fault_of(&self, record: &StreamRecord) -> Option<String>;
+
+    /// Returns [`Meta::adoption`](jetstream_meta::Meta::adoption).
+    fn adoption(&self) -> Adoption;
+
+    /// Returns the streams of a cluster of nats-servers, until all its servers have been taken over.
+    fn awaited_streams(&self) -> Option<Arc<AwaitedStreams>>;
+
+    /// Returns why a request must wait although there may be a leader: the response could deny a stream or consumer that a server
+    /// has not entered yet.
+    fn why_too_early(
+        &self,
+        metadata: &ClusterMetadata,
+        account: &str,
+        request: ApiRequest<'_>,
+    ) -> Option<&'static str> {
+        use ApiRequest as Request;
+        const ENTERING: &str = "not ready, because a server is still entering its streams into the cluster";
+        const MISSING: &str = "not ready, because the take-over from nats-server waits for a server of this stream";
+        let adoption = self.adoption();
+        let Some(stream) = stream_of(request) else {
+            let is_list = matches!(request, Request::StreamNames | Request::StreamList);
+            return (is_list && adoption.is_running).then_some(ENTERING);
+        };
+        let awaited = self.awaited_streams();
+        if !adoption.is_running && awaited.is_none() {
+            return None;
+        }
+        if let Some(record) = metadata.find(account, stream) {
+            // The consumers of a memory stream are created only when it serves.
+            let is_for_consumers =
+                !matches!(request, Request::Stream(..) | Request::DirectGet(_) | Request::DirectGetLast(..));
+            let is_in_memory = record.config.storage == StorageType::Memory;
+            return (adoption.is_running_here && is_in_memory && is_for_consumers).then_some(ENTERING);
+        }
+        if adoption.is_running {
+            return Some(ENTERING);
+        }
+        let present = metadata.servers().filter(|it| self.is_live(it.id)).map(|it| it.info.name.as_str());
+        awaited?.lacks_servers(account, stream, present).then_some(MISSING)
+    }
 
     /// Returns the error for a request whose stream does not run on this server. Without a fault, it runs soon or elsewhere.
     fn why_absent(&self, record: &StreamRecord) -> ApiError {
@@ -178,6 +220,9 @@ impl<V: ClusterView> Routing<'_, V> {
             // These get an error that needs no other server, or no response.
             Request::System(_) | Request::AccountPurge(_) => Responder::Anyone,
             _ if !self.has_jetstream => Responder::Anyone,
+            _ if stage == Stage::New && self.cluster.why_too_early(self.metadata, account, request).is_some() => {
+                Responder::Nobody
+            }
             Request::AccountInfo | Request::StreamNames | Request::StreamList | Request::DeletedStreams => meta_leader,
             Request::AccountStreamMove(..) | Request::AccountStreamCancelMove(..) => meta_leader,
             Request::Stream(_, stream) if is_done || stage == Stage::ChecksConsumers => self.leader(account, stream),
@@ -208,6 +253,16 @@ impl<V: ClusterView> Routing<'_, V> {
         };
         // Without a meta leader, this server may be the one that is cut off.
         self.cluster.meta_leader().is_some() && visible(self.metadata, self.account, stream).is_some_and(is_offline)
+    }
+
+    /// Whether a request names a stream that has a replica in the cluster of this server, or has deleted one. A leafnode keeps the
+    /// streams that it has under the name of an account which the hub calls differently, so that they can be moved and deleted.
+    pub fn concerns_near_stream(&self, request: ApiRequest<'_>, stage: Stage) -> bool {
+        if matches!(stage, Stage::Deleted { .. }) {
+            return true;
+        }
+        let record = stream_of(request).and_then(|stream| self.metadata.find(self.account, stream));
+        record.is_some_and(|record| record.assignment.servers_with_data.iter().any(|server| self.is_near(*server)))
     }
 
     /// The leader of a stream. Only the meta leader knows for certain that a stream does not exist.

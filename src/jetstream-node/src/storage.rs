@@ -283,6 +283,12 @@ impl Storage {
         if brings_streams && let Err(error) = self.directory.set_adopting(true) {
             tracing::warn!("JetStream cannot record that the cluster adopts its streams: {error}");
         }
+        if is_new
+            && has_inventory
+            && let Err(error) = self.directory.set_taking_over(true)
+        {
+            tracing::warn!("JetStream cannot record that it takes over a cluster of nats-servers: {error}");
+        }
         // To offer them in doubt could bring deleted streams back. As orphans, they keep their files.
         let unknown = |error| {
             tracing::error!("JetStream keeps streams that the cluster has not adopted yet as orphans: {error}");

@@ -18,7 +18,7 @@ const TITLE: [&str; 7] = [
 ];
 
 /// Tells the settings.
-pub(super) fn report(settings: &Settings) {
+pub(super) fn report(settings: &Settings, paths: &store::StorePaths) {
     if settings.is_temporary {
         tracing::warn!("Temporary storage directory used, data could be lost on system reboot");
     }
@@ -29,7 +29,10 @@ pub(super) fn report(settings: &Settings) {
     tracing::info!("  Strict:          {}", settings.strictness == Strictness::Strict);
     tracing::info!("  Max Memory:      {}", friendly_bytes(settings.room.memory_bytes));
     tracing::info!("  Max Storage:     {}", friendly_bytes(settings.room.store_bytes));
-    tracing::info!("  Store Directory: \"{}\"", settings.store_dir.join("jetstream").display());
+    tracing::info!("  Store Directory: \"{}\"", paths.jetstream.display());
+    if matches!(paths.layout, store::Layout::Inside(_)) {
+        tracing::info!("  State Directory: \"{}\"", paths.own_dir().display());
+    }
     if let Some(domain) = &settings.domain {
         tracing::info!("  Domain:          {domain}");
     }

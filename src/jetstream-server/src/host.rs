@@ -12,7 +12,7 @@ use options::{AccountJetStreamOptions, Options};
 use parking_lot::{Mutex, RwLock};
 use raft_node::{Node, NodeError};
 use server_core::{AccountState, Batch, Published, ServerView};
-use store::{CreationJournal, StoreDirectory};
+use store::{CreationJournal, Layout, LayoutError, StoreDirectory, StorePaths};
 use threads::fault;
 use threads::tasks::Threads;
 
@@ -57,6 +57,9 @@ pub enum JetStreamError {
         /// Who it is.
         holder: String,
     },
+    /// The place of our state is not known.
+    #[error("{0}")]
+    Layout(LayoutError),
     /// A newer build has written the stores.
     #[error("{0}")]
     Level(#[from] store::LevelError),
@@ -186,23 +189,29 @@ impl JetStream {
         load_account: AccountLoader,
     ) -> Result<Self, JetStreamError> {
         tracing::info!("Starting JetStream");
-        let settings = Settings::new(options).with_room_of_store();
-        crate::banner::report(&settings);
+        let settings = Settings::new(options);
+        let paths = StorePaths::find(&RealDisk, &settings.store_dir).map_err(|error| match error {
+            LayoutError::Disk(source) => JetStreamError::Hold { dir: settings.store_dir.display().to_string(), source },
+            LayoutError::Both { .. } | LayoutError::Moving(_) => JetStreamError::Layout(error),
+        })?;
+        let own_dir = paths.own_dir();
+        let settings = settings.with_room_of_store(&paths);
+        crate::banner::report(&settings, &paths);
         check_accounts(options, &settings)?;
-        Node::make_room_for_start(&settings.store_dir);
-        let hold = take_hold(&settings, Node::is_wanted(options))?;
-        let flusher = JournalFlusher::open(&settings.store_dir)?;
-        let journal = CreationJournal::new(flusher.journal.clone(), &settings.store_dir);
-        let directory = if flusher.is_apart {
-            StoreDirectory::new(journal.clone(), &settings.store_dir, settings.keys.clone())
+        Node::make_room_for_start(&own_dir);
+        let hold = take_hold(&paths, Node::is_wanted(options))?;
+        let flusher = JournalFlusher::open(&paths)?;
+        let journal = CreationJournal::new(flusher.journal.clone(), &paths);
+        let directory = if paths.layout == Layout::Apart {
+            StoreDirectory::of(journal.clone(), paths, settings.keys.clone())
         } else {
-            StoreDirectory::with_journal(&journal, &settings.store_dir, settings.keys.clone())
+            StoreDirectory::with_journal(&journal, paths, settings.keys.clone())
         };
         if let Some(place) = directory.finish_fresh_start().map_err(JetStreamError::SetAside)? {
             let place = place.display();
             tracing::warn!("JetStream starts as a new server; the files from before its removal were moved to {place}");
         }
-        let store = (&*settings.store_dir, settings.keys.as_ref());
+        let store = (&*own_dir, settings.keys.as_ref());
         let level = crate::settings::supported_level();
         let memory = MemoryBudget::new(settings.memory);
         let node = Node::is_wanted(options)
@@ -248,7 +257,7 @@ impl JetStream {
     pub(crate) fn recover(&self, options: &Options) -> Result<(), JetStreamError> {
         let clock = &self.context.clock;
         let began = clock.mono();
-        if let Err(error) = store::sync_names(&RealDisk, self.context.directory.root()) {
+        if let Err(error) = store::sync_names(&RealDisk, self.context.directory.paths()) {
             tracing::error!("Cannot sync the store directory, so a power failure may lose files of it: {error}");
         }
         if let Err(error) = self.context.journal.recover() {
@@ -487,17 +496,17 @@ impl JetStream {
 }
 
 /// Takes the stores for this process, unless they are those of a cluster of nats-servers.
-fn take_hold(settings: &Settings, is_clustered: bool) -> Result<DirLock, JetStreamError> {
-    let dir = || settings.store_dir.display().to_string();
+fn take_hold(paths: &StorePaths, is_clustered: bool) -> Result<DirLock, JetStreamError> {
+    let dir = || paths.store_dir.display().to_string();
     let hold = |source| JetStreamError::Hold { dir: dir(), source };
-    if settings.store_dir.exists() && !settings.store_dir.is_dir() {
+    if paths.store_dir.exists() && !paths.store_dir.is_dir() {
         return Err(JetStreamError::NoDirectory { dir: dir() });
     }
-    let jetstream = settings.store_dir.join("jetstream");
+    let jetstream = &paths.jetstream;
     let accounts =
-        if RealDisk.exists(&jetstream).map_err(hold)? { RealDisk.list(&jetstream).map_err(hold)? } else { Vec::new() };
+        if RealDisk.exists(jetstream).map_err(hold)? { RealDisk.list(jetstream).map_err(hold)? } else { Vec::new() };
     // nats-server moves such accounts, although a server with the right `store_dir` may be using them.
-    if let Some(account) = accounts.is_empty().then(|| find_account_in(&settings.store_dir)).flatten() {
+    if let Some(account) = accounts.is_empty().then(|| find_account_in(&paths.store_dir)).flatten() {
         return Err(JetStreamError::MisplacedAccount { dir: dir(), account });
     }
     for account in accounts {
@@ -511,12 +520,12 @@ fn take_hold(settings: &Settings, is_clustered: bool) -> Result<DirLock, JetStre
             });
         }
     }
-    let own = settings.store_dir.join("nats-rs");
-    if let Some(holder) = store_lock::other_server(&own, &jetstream) {
+    let own = paths.own_dir();
+    if let Some(holder) = store_lock::other_server(&own, jetstream) {
         return Err(JetStreamError::InUse { dir: dir(), holder: holder.to_string() });
     }
     let held = store_lock::hold(&own, "nats-rs serve").map_err(hold)?;
-    store::check_level(&(Arc::new(RealDisk) as _), &settings.store_dir, crate::settings::supported_level())?;
+    store::check_level(&(Arc::new(RealDisk) as _), paths, crate::settings::supported_level())?;
     Ok(held)
 }
 

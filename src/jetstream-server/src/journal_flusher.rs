@@ -1,12 +1,11 @@
 //! [`JournalFlusher`]: the thread that frees the message journal, and what the server reports about that.
 
-use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
 use disk::RealDisk;
-use store::{JournalError, MessageJournal, SetAside, SyncRequest};
+use store::{JournalError, Layout, MessageJournal, SetAside, StorePaths, SyncRequest};
 use threads::fault;
 use threads::tasks::Threads;
 
@@ -21,7 +20,7 @@ pub(crate) struct JournalFlusher {
     pub(crate) signal: StopSignal,
     /// Whether the streams are on another file system than the journal. A container keeps only its volume, so the journal
     /// must then hold nothing that was acknowledged.
-    pub(crate) is_apart: bool,
+    is_apart: bool,
     /// A warning for each file that the replay has set aside.
     set_aside: Vec<String>,
 }
@@ -38,17 +37,16 @@ fn set_aside_warning(set_aside: &SetAside, store_dir: &Path) -> String {
 
 impl JournalFlusher {
     /// Opens the journal of a store directory, which replays it.
-    pub(crate) fn open(store_dir: &Path) -> Result<Arc<Self>, JournalError> {
-        let (journal, replay) = MessageJournal::open(Arc::new(RealDisk), store_dir)?;
+    pub(crate) fn open(paths: &StorePaths) -> Result<Arc<Self>, JournalError> {
+        let (journal, replay) = MessageJournal::open(Arc::new(RealDisk), paths)?;
         if replay.writes > 0 {
             tracing::info!("Replayed {} writes from the journal", replay.writes);
         }
         if replay.dropped > 0 {
             tracing::warn!("Dropped {} writes from the journal, because their streams no longer exist", replay.dropped);
         }
-        let device = |part: &str| store_dir.join(part).ancestors().find_map(|path| Some(path.metadata().ok()?.dev()));
-        let is_apart = device("jetstream") != device(store::JOURNAL_DIRECTORY);
-        let set_aside = replay.set_aside.iter().map(|it| set_aside_warning(it, store_dir)).collect();
+        let is_apart = paths.layout == Layout::Apart;
+        let set_aside = replay.set_aside.iter().map(|it| set_aside_warning(it, &paths.store_dir)).collect();
         Ok(Arc::new(Self { journal, is_apart, signal: StopSignal::default(), set_aside }))
     }
 
@@ -91,7 +89,8 @@ impl JournalFlusher {
         warnings.extend(self.journal.failed_blocks().iter().map(|error| format!("JetStream {error}")));
         if self.is_apart {
             let text = "JetStream has its streams on another file system than the directory nats-rs beside them, which has the \
-                        latest states of consumers and the Raft log; it uses no journal. Mount the volume at store_dir itself";
+                        latest states of consumers and the Raft log; a new container would lose them, and no journal is used. \
+                        Stop the server, and run 'nats-rs store move-state' with its store_dir";
             warnings.push(text.to_owned());
         }
         if let Some(reason) = self.journal.failure() {

@@ -205,7 +205,7 @@ impl Walk {
 }
 
 fn place_file(context: &JetStreamContext) -> PathBuf {
-    context.settings().store_dir.join(PLACE_FILE)
+    context.directory.paths().resolve(PLACE_FILE)
 }
 
 /// Verifies a block of a stream; `None` if it can't be read, or has ended.

@@ -1,5 +1,6 @@
 //! What JetStream takes from the configuration.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -7,8 +8,8 @@ use jetstream::PublishLimits;
 use jetstream_api::json::Strictness;
 use jetstream_api::{ServerLimits, StorageType};
 use level::Level;
-use options::{JetStreamOptions, Options, StoreCipher};
-use store::{DirectoryKeys, Durability};
+use options::{JetStreamOptions, Options, RemoteLeafOptions, StoreCipher};
+use store::{DirectoryKeys, Durability, StorePaths};
 use store_format::cipher::{Cipher, ServerKey};
 
 use crate::memory::MemoryLimit;
@@ -32,8 +33,8 @@ pub(crate) struct Settings {
     /// Whether `max_file_store` is configured.
     pub(crate) has_store_limit: bool,
     pub(crate) domain: Option<String>,
-    /// The accounts that connect to a hub.
-    pub(crate) accounts_with_remotes: std::collections::BTreeSet<String>,
+    /// The leafnode remotes of each account, including disabled ones.
+    pub(crate) remotes: BTreeMap<String, Vec<RemoteLeafOptions>>,
     /// Whether accounts are loaded when they are needed, as in operator mode.
     pub(crate) has_resolver: bool,
     /// Whether the subjects of acknowledgements and flow control name the domain and the account.
@@ -122,7 +123,11 @@ impl Settings {
         let is_temporary = jetstream.has_temporary_store();
         let store_dir = jetstream.store_dir_or_default();
         let sync = &jetstream.sync;
-        let remotes = options.leafnodes.remotes.iter().filter(|remote| !remote.is_disabled);
+        let mut remotes = BTreeMap::<_, Vec<_>>::new();
+        for remote in &options.leafnodes.remotes {
+            let account = remote.account.as_ref().map_or(account::AccountName::GLOBAL, |name| name.as_str());
+            remotes.entry(account.to_owned()).or_default().push(remote.clone());
+        }
         let is_lazy = !sync.precedes_acknowledgements();
         let memory = MemoryLimit::find(jetstream.memory_budget_bytes);
         Self {
@@ -130,15 +135,13 @@ impl Settings {
             has_memory_store_limit: jetstream.memory_bytes_max.is_some(),
             room: Room {
                 memory_bytes: jetstream.memory_bytes_max.unwrap_or(memory.store_bytes()),
-                store_bytes: jetstream.store_bytes_max.unwrap_or_else(|| free_disk(&store_dir)),
+                store_bytes: jetstream.store_bytes_max.unwrap_or_else(|| free_disk(&store_dir.join("jetstream"))),
             },
             store_dir,
             is_temporary,
             has_store_limit: jetstream.store_bytes_max.is_some(),
             domain: jetstream.domain.clone(),
-            accounts_with_remotes: remotes
-                .map(|it| it.account.as_ref().map_or(account::AccountName::GLOBAL, |name| name.as_str()).to_owned())
-                .collect(),
+            remotes,
             has_resolver: options.operator.is_enabled(),
             has_long_ack_subjects: options.server.has_long_ack_subjects(),
             strictness: if jetstream.is_strict { Strictness::Strict } else { Strictness::Lenient },
@@ -162,9 +165,9 @@ impl Settings {
 impl Settings {
     /// Counts what the store holds as free, for the default limit. Otherwise each restart would lower that, until it is below
     /// what is stored. It reads a directory of each stream.
-    pub(crate) fn with_room_of_store(mut self) -> Self {
+    pub(crate) fn with_room_of_store(mut self, paths: &StorePaths) -> Self {
         if !self.has_store_limit {
-            self.room.store_bytes = self.room.store_bytes.saturating_add(stored_bytes(&self.store_dir) / 4 * 3);
+            self.room.store_bytes = self.room.store_bytes.saturating_add(stored_bytes(paths) / 4 * 3);
         }
         self
     }
@@ -238,10 +241,10 @@ fn free_disk(dir: &Path) -> u64 {
 }
 
 /// The bytes of all blocks and of the Raft log. The recovery reports what cannot be read.
-fn stored_bytes(store_dir: &Path) -> u64 {
+fn stored_bytes(paths: &StorePaths) -> u64 {
     let entries = |dir: PathBuf| dir.read_dir().into_iter().flatten().flatten();
-    let streams = entries(store_dir.join("jetstream")).flat_map(|account| entries(account.path().join("streams")));
-    let dirs = streams.map(|stream| stream.path().join("msgs")).chain([store_dir.join("nats-rs/raft/log")]);
+    let streams = entries(paths.jetstream.clone()).flat_map(|account| entries(account.path().join("streams")));
+    let dirs = streams.map(|stream| stream.path().join("msgs")).chain([paths.resolve("nats-rs/raft/log")]);
     dirs.flat_map(entries).filter_map(|file| file.metadata().ok()).fold(0, |sum, file| sum.saturating_add(file.len()))
 }
 
@@ -261,7 +264,7 @@ mod tests {
             options.jetstream.store_bytes_max = limit;
             let settings = Settings::new(&options);
             let free = settings.room.store_bytes;
-            assert_eq!(settings.with_room_of_store().room.store_bytes, free + added);
+            assert_eq!(settings.with_room_of_store(&StorePaths::beside(store.path())).room.store_bytes, free + added);
         }
     }
 }

@@ -102,8 +102,12 @@ fn config(seed: u64) -> StreamConfig {
 
 fn open(disk: &SimDisk, seed: u64, now: Now) -> Option<Stream> {
     let config = config(seed);
-    let location =
-        StoreLocation { disk: Arc::new(disk.clone()), dir: Path::new("/A/streams/D").to_owned(), keys: None };
+    let location = StoreLocation {
+        disk: Arc::new(disk.clone()),
+        dir: Path::new("/A/streams/D").to_owned(),
+        layout: store::Layout::Beside,
+        keys: None,
+    };
     let store = FileStore::open(location, store_config(&config, false, durability(seed)), now.wall).ok()?;
     let (created, account) = (Timestamp::EPOCH, "A".to_owned());
     let parts = StreamParts { config, created, account, domain: None, store: Box::new(store) };

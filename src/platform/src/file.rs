@@ -5,6 +5,8 @@
 
 use std::fs::File;
 use std::io;
+use std::os::unix::fs::MetadataExt;
+use std::path::Path;
 
 /// Allocates the first `len` bytes of a file, unless they are, so that no other file can take that space.
 ///
@@ -20,6 +22,23 @@ pub fn reserve_space(file: &File, len: u64) -> io::Result<()> {
         let _ = (file, len);
         Err(io::ErrorKind::Unsupported.into())
     }
+}
+
+/// Returns the device of a path, and the ID of its mount. Only that ID shows a bind mount of the same device; it is `None` before
+/// Linux 5.8 and on other systems.
+///
+/// # Errors
+/// The path is missing.
+pub fn mount_of(path: &Path) -> io::Result<(u64, Option<u64>)> {
+    let device = path.metadata()?.dev();
+    #[cfg(target_os = "linux")]
+    {
+        use rustix::fs::{AtFlags, CWD, StatxFlags, statx};
+        let found = statx(CWD, path, AtFlags::empty(), StatxFlags::MNT_ID).ok();
+        Ok((device, found.filter(|it| it.stx_mask & StatxFlags::MNT_ID.bits() != 0).map(|it| it.stx_mnt_id)))
+    }
+    #[cfg(not(target_os = "linux"))]
+    Ok((device, None))
 }
 
 /// How a file is going to be used.

@@ -142,13 +142,13 @@ impl Node {
         options.has_clustered_jetstream()
     }
 
-    /// Opens the log, and records which replicas are untrusted. The caller holds the store directory.
+    /// Opens the log, and records which replicas are untrusted. The caller holds `own_dir`, the directory of our state.
     ///
     /// # Errors
     /// No routes are configured, or the files cannot be used. Damaged files are no error.
     pub fn open(
         options: &Options,
-        (store_dir, keys): (&Path, Option<&DirectoryKeys>),
+        (own_dir, keys): (&Path, Option<&DirectoryKeys>),
         level: level::Level,
         budget: raft_group::WindowBudget,
         published: &Arc<Published>,
@@ -158,8 +158,8 @@ impl Node {
             return Err(NodeError::NoRoutes);
         }
         let disk: Arc<dyn Disk> = Arc::new(RealDisk);
-        let directory = raft_directory(store_dir);
-        let space = disk_space(store_dir);
+        let directory = raft_directory(own_dir);
+        let space = disk_space(own_dir);
         LogTrust::check_format(&*disk, &directory)?;
         let store_bytes_max = options.jetstream.store_bytes_max;
         let sizes = space.engine_settings(store_bytes_max);
@@ -480,8 +480,8 @@ pub(crate) fn report_data_loss(cause: DataLossCause) {
     );
 }
 
-pub(crate) fn raft_directory(store_dir: &Path) -> PathBuf {
-    store_dir.join("nats-rs").join("raft")
+pub(crate) fn raft_directory(own_dir: &Path) -> PathBuf {
+    own_dir.join("raft")
 }
 
 /// Measures the file system of a path. One that does not report its size counts as large.

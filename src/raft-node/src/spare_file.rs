@@ -14,8 +14,8 @@ const BYTES: u64 = 4 << 20;
 
 impl Node {
     /// Frees the space that an earlier run has kept, if the disk is full. The caller does this before it writes any file.
-    pub fn make_room_for_start(store_dir: &Path) {
-        if disk_space(store_dir).free_bytes < BYTES && fs::remove_file(path(&raft_directory(store_dir))).is_ok() {
+    pub fn make_room_for_start(own_dir: &Path) {
+        if disk_space(own_dir).free_bytes < BYTES && fs::remove_file(path(&raft_directory(own_dir))).is_ok() {
             tracing::warn!("The disk of the store directory is full; JetStream starts with the space that it has kept");
         }
     }

@@ -79,12 +79,7 @@ pub struct AccountState {
     pub hub_payload_max: AtomicU64,
     /// Whether its remote logs in to an account of another name on that hub. The hub then takes its JetStream requests.
     pub is_renamed_by_hub: AtomicBool,
-    /// Whether that is known, because its remote has connected since the start.
-    pub is_named_by_hub: AtomicBool,
-    /// The URLs of its remotes that have led to another JetStream than that hub's; the lock is a leaf.
-    pub other_remotes: parking_lot::Mutex<std::collections::BTreeSet<String>>,
-    /// Whether those are all its remotes.
-    pub has_only_other_remotes: AtomicBool,
+    pub hub_logins: crate::HubLogins,
     /// Where answers to requests from other accounts go.
     pub reply_routes: ReplyRoutes,
     /// Set by JetStream in a cluster.
@@ -112,9 +107,7 @@ impl AccountState {
         Arc::new(Self {
             hub_payload_max: AtomicU64::new(0),
             is_renamed_by_hub: AtomicBool::new(false),
-            is_named_by_hub: AtomicBool::new(false),
-            other_remotes: Default::default(),
-            has_only_other_remotes: AtomicBool::new(false),
+            hub_logins: crate::HubLogins::default(),
             word: Word::required(name.as_str()).map(Word::to_owned),
             name,
             interest: Interest::default(),

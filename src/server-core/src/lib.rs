@@ -21,6 +21,7 @@ mod content_encoding;
 mod deliver;
 mod event_source;
 mod frames;
+mod hub_logins;
 mod imports;
 mod interest;
 mod interest_watch;
@@ -57,6 +58,7 @@ pub use event_source::EventSource;
 pub use frames::{
     FrameReceiver, HubState, HubStateCell, LeafnodeCarrier, Neighbours, ReplicationHost, ReplicationSender,
 };
+pub use hub_logins::{HubLogin, HubLogins, HubName};
 pub use imports::{
     CROSSINGS_MAX, ImportChain, ImportingSubscription, OwedReply, ReplyRoutes, ServiceRoute, sweep_replies,
 };

@@ -58,6 +58,7 @@ pub(crate) fn of_inspect(error: InspectError) -> Error {
         | InspectError::Format { .. }
         | InspectError::Json { .. }
         | InspectError::Changed { .. }
+        | InspectError::Layout(_)
         | InspectError::Refused { .. }) => Error::Backup(io::Error::new(io::ErrorKind::InvalidData, other)),
     }
 }

@@ -12,7 +12,7 @@ use crate::store_error;
 
 /// The streams whose directories are missing.
 pub fn missing_streams(root: &StoreRoot) -> Result<Vec<Finding>> {
-    let directory = StoreDirectory::new(Arc::clone(&root.disk), &root.store_dir, None);
+    let directory = StoreDirectory::of(Arc::clone(&root.disk), root.paths(), None);
     let mut findings = Vec::new();
     for account in list_or_none(root.disk.as_ref(), &root.own_dir())?.into_iter().filter(|entry| entry.is_dir) {
         let missing = directory.missing_streams(&account.name);
@@ -34,7 +34,7 @@ pub fn missing_streams(root: &StoreRoot) -> Result<Vec<Finding>> {
 
 /// The consumers whose directories are missing, of streams that are there.
 pub fn missing_consumers(root: &StoreRoot) -> Result<Vec<Finding>> {
-    let directory = StoreDirectory::new(Arc::clone(&root.disk), &root.store_dir, None);
+    let directory = StoreDirectory::of(Arc::clone(&root.disk), root.paths(), None);
     let mut findings = Vec::new();
     for StreamEntry { account, name: stream, .. } in root.streams(&Scope::default())? {
         let own = root.own_stream_dir(&account, &stream).join(OWN_CONSUMERS);

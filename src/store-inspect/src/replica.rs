@@ -34,7 +34,7 @@ pub fn is_replicated(root: &StoreRoot, entry: &StreamEntry, keys: &KeyRing) -> R
 
 /// Whether a stream follows the metadata of a cluster of nats-rs: it is neither an orphan, nor waits to be adopted.
 fn is_in_cluster(root: &StoreRoot, entry: &StreamEntry) -> Result<bool> {
-    let has = |label: Label| root.disk.exists(&label.path(&root.store_dir, &entry.account, &entry.name));
+    let has = |label: Label| root.disk.exists(&label.path(&root.paths(), &entry.account, &entry.name));
     Ok(directory(root).is_clustered()? && !has(Label::Orphan)? && !has(Label::Adopt)?)
 }
 
@@ -71,7 +71,7 @@ pub(crate) fn refuse_if_replica(root: &StoreRoot, entry: &StreamEntry, keys: &Ke
 
 /// Returns the store as a server sees it, without keys.
 pub(crate) fn directory(root: &StoreRoot) -> StoreDirectory {
-    StoreDirectory::new(Arc::clone(&root.disk), &root.store_dir, None)
+    StoreDirectory::of(Arc::clone(&root.disk), root.paths(), None)
 }
 
 /// Refuses to prepare a store for nats-server that belongs to a cluster of nats-rs, or was converted for one.
@@ -81,7 +81,7 @@ pub(crate) fn directory(root: &StoreRoot) -> StoreDirectory {
 pub fn refuse_cluster_for_go(root: &StoreRoot) -> Result<()> {
     let mut is_clustered = directory(root).is_clustered()? || !guards(root)?.is_empty();
     for entry in root.accounts()?.iter().flat_map(|account| &account.streams) {
-        let is_offered = root.disk.exists(&Label::Adopt.path(&root.store_dir, &entry.account, &entry.name))?;
+        let is_offered = root.disk.exists(&Label::Adopt.path(&root.paths(), &entry.account, &entry.name))?;
         is_clustered |= is_offered || is_replica(root, entry)?;
     }
     if !is_clustered {

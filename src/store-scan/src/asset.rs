@@ -3,7 +3,6 @@
 use std::io::ErrorKind;
 use std::path::Path;
 
-use disk::Disk;
 use serde_json::Value;
 use store_format::checksum::Hasher;
 use store_format::meta;
@@ -11,7 +10,7 @@ use store_format::meta;
 use crate::error::{InspectError, Result};
 use crate::key_copy::{is_damaged, key_copy_path};
 use crate::key_ring::{KeyRing, Opened};
-use crate::layout::{read_key_file, read_or_none};
+use crate::layout::{StoreRoot, read_key_file, read_or_none};
 
 /// The longest metadata that is read.
 const META_LEN_MAX: u64 = 64 << 20;
@@ -102,8 +101,8 @@ impl AssetMeta {
     ///
     /// # Errors
     /// The disk fails; anything wrong with the files is part of the result.
-    pub fn read(disk: &dyn Disk, dir: &Path, names: &AssetNames, keys: &KeyRing) -> Result<Self> {
-        match Self::read_files(disk, dir, names, keys) {
+    pub fn read(root: &StoreRoot, dir: &Path, names: &AssetNames, keys: &KeyRing) -> Result<Self> {
+        match Self::read_files(root, dir, names, keys) {
             // One such file says nothing about the rest of the store.
             Err(InspectError::Disk(error)) if is_about_one_file(&error) => Ok(Self {
                 lock: Lock::Plain,
@@ -116,14 +115,15 @@ impl AssetMeta {
         }
     }
 
-    fn read_files(disk: &dyn Disk, dir: &Path, names: &AssetNames, keys: &KeyRing) -> Result<Self> {
+    fn read_files(root: &StoreRoot, dir: &Path, names: &AssetNames, keys: &KeyRing) -> Result<Self> {
+        let disk = &*root.disk;
         let raw = read_or_none(disk, &dir.join("meta.inf"), META_LEN_MAX)?;
         let sum = read_key_file(disk, &dir.join("meta.sum"))?;
         let key_file = read_key_file(disk, &dir.join("meta.key"))?;
         let open = |file: &[u8]| keys.open(&names.key_account, &names.key_context, file);
         let (lock, is_key_restored) = match key_file.as_deref().and_then(open) {
             Some(opened) => (Lock::Open(opened), false),
-            None => match read_key_copy(disk, dir, keys)?.and_then(|copy| Some((open(&copy)?, copy))) {
+            None => match read_key_copy(root, dir, keys)?.and_then(|copy| Some((open(&copy)?, copy))) {
                 Some((opened, copy)) if is_needed(&opened, &copy, key_file.as_deref(), raw.as_deref()) => {
                     (Lock::Open(opened), true)
                 }
@@ -162,9 +162,9 @@ fn is_about_one_file(error: &disk::Error) -> bool {
     matches!(error.source.kind(), ErrorKind::IsADirectory | ErrorKind::NotADirectory | ErrorKind::PermissionDenied)
 }
 
-fn read_key_copy(disk: &dyn Disk, dir: &Path, keys: &KeyRing) -> Result<Option<Vec<u8>>> {
-    let path = key_copy_path(dir).filter(|_| !keys.is_empty());
-    Ok(path.map(|path| read_key_file(disk, &path)).transpose()?.flatten())
+fn read_key_copy(root: &StoreRoot, dir: &Path, keys: &KeyRing) -> Result<Option<Vec<u8>>> {
+    let path = key_copy_path(&root.layout, dir).filter(|_| !keys.is_empty());
+    Ok(path.map(|path| read_key_file(&*root.disk, &path)).transpose()?.flatten())
 }
 
 /// Whether a key from a second copy takes the place of a damaged file, or of one that is gone and still needed.

@@ -22,6 +22,8 @@ pub enum FileError {
 pub enum InspectError {
     #[error(transparent)]
     Disk(#[from] disk::Error),
+    #[error(transparent)]
+    Layout(#[from] crate::store_paths::LayoutError),
     /// There is no store at this place.
     #[error("{} is not a JetStream store", dir.display())]
     NotAStore {

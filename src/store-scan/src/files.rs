@@ -12,7 +12,8 @@ use store_format::cipher::AssetKey;
 use store_format::high_water::{self, HighWater};
 use store_format::lengths::Lengths;
 
-use crate::paths::{BLOCK_STAMPS, HIGH_WATER, INDEX, LENGTHS, META, MSGS, QUARANTINE, own_place};
+use crate::paths::{BLOCK_STAMPS, HIGH_WATER, INDEX, LENGTHS, META, MSGS, QUARANTINE};
+use crate::store_paths::Layout;
 
 /// The longest file that is read whole.
 pub const FILE_LEN_MAX: u64 = 1 << 30;
@@ -28,11 +29,17 @@ pub const LAST_LENGTHS: u64 = 0;
 pub struct StreamFiles<'a> {
     pub disk: &'a dyn Disk,
     pub dir: &'a Path,
+    pub layout: &'a Layout,
     /// The stream's name, which keys its checksums.
     pub name: &'a str,
 }
 
 impl StreamFiles<'_> {
+    /// The directory of our own files for the stream; `None` if it is not in a store.
+    pub fn own_place(&self) -> Option<PathBuf> {
+        self.layout.own_place(self.dir)
+    }
+
     pub fn block_path(&self, number: u64) -> PathBuf {
         self.dir.join(MSGS).join(format!("{number}.blk"))
     }
@@ -52,7 +59,7 @@ impl StreamFiles<'_> {
 
     /// The high-water mark, even if it is that of an earlier stream with the same name.
     pub fn any_high_water(&self) -> Option<HighWater> {
-        let file = self.disk.read_past_damage(&own_place(self.dir)?.join(HIGH_WATER), high_water::FILE_LEN).ok()?;
+        let file = self.disk.read_past_damage(&self.own_place()?.join(HIGH_WATER), high_water::FILE_LEN).ok()?;
         HighWater::decode(&file, &Hasher::named(self.name))
     }
 
@@ -100,7 +107,7 @@ impl StreamFiles<'_> {
     /// What the blocks looked like when `index.db` was written; `None` if that was not noted, or if another program wrote it.
     pub fn stamps_of_index(&self) -> Option<Vec<BlockStamp>> {
         let checksum = self.index_checksum()?;
-        let file = self.disk.read_past_damage(&own_place(self.dir)?.join(BLOCK_STAMPS), BLOCK_STAMPS_LEN_MAX).ok()?;
+        let file = self.disk.read_past_damage(&self.own_place()?.join(BLOCK_STAMPS), BLOCK_STAMPS_LEN_MAX).ok()?;
         block_stamps::decode(&file, checksum, &Hasher::named(self.name))
     }
 
@@ -127,7 +134,7 @@ impl StreamFiles<'_> {
     /// Whether the device cannot return a block's key file, or could not when a server replaced it and kept it in the quarantine.
     pub fn has_unreadable_key(&self, number: u64) -> bool {
         const KEY_FILE_LEN_MAX: u64 = 1024;
-        let kept = own_place(self.dir).map(|place| place.join(QUARANTINE).join(format!("{number}-1.key")));
+        let kept = self.own_place().map(|place| place.join(QUARANTINE).join(format!("{number}-1.key")));
         let paths = kept.into_iter().chain([self.key_path(number)]);
         let mut files = paths.filter_map(|path| self.disk.read_past_damage(&path, KEY_FILE_LEN_MAX).ok());
         files.any(|file| !file.is_empty() && file.iter().all(|byte| *byte == disk::FILLER))
@@ -135,7 +142,7 @@ impl StreamFiles<'_> {
 
     /// Where the second copy of a block's lengths is; `None` if the stream is not in a store directory.
     pub fn lengths_path(&self, number: u64) -> Option<PathBuf> {
-        Some(own_place(self.dir)?.join(LENGTHS).join(number.to_string()))
+        Some(self.own_place()?.join(LENGTHS).join(number.to_string()))
     }
 
     /// The second copy of the lengths that the checksums of a block's records do not cover. `key` is that of the stream.

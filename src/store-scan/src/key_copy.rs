@@ -9,31 +9,34 @@ use std::path::{Path, PathBuf};
 use store_format::cipher::Cipher;
 
 use crate::own_name::own_name;
-use crate::paths::{OWN_META, own_place};
+use crate::paths::OWN_META;
+use crate::store_paths::Layout;
 
 /// The copy of a stream's key, in the directory of ours for that stream.
 pub const STREAM_KEY: &str = "stream.key";
+/// What the name of the copy of a consumer's key ends with.
+pub const CONSUMER_KEY: &str = ".key";
 /// What of a key file may be the nonce, which stays when a key is sealed again.
 const NONCE_LEN_MAX: usize = 24;
 /// Two seals of one key have this many equal bytes in 40 by chance once in 10^11 times; damage leaves more, or nothing.
 const EQUAL_BYTES_MIN: usize = 8;
 
 /// Where the copy is for the directory of a stream, or of a consumer (`…/STREAM/obs/NAME`).
-pub fn key_copy_path(dir: &Path) -> Option<PathBuf> {
-    copy_path(dir, STREAM_KEY, ".key")
+pub fn key_copy_path(layout: &Layout, dir: &Path) -> Option<PathBuf> {
+    copy_path(layout, dir, STREAM_KEY, CONSUMER_KEY)
 }
 
 /// Where the second copy of `meta.inf` is for such a directory.
-pub fn meta_copy_path(dir: &Path) -> Option<PathBuf> {
-    copy_path(dir, OWN_META, ".meta")
+pub fn meta_copy_path(layout: &Layout, dir: &Path) -> Option<PathBuf> {
+    copy_path(layout, dir, OWN_META, ".meta")
 }
 
-fn copy_path(dir: &Path, of_stream: &str, ending: &str) -> Option<PathBuf> {
+fn copy_path(layout: &Layout, dir: &Path, of_stream: &str, ending: &str) -> Option<PathBuf> {
     let Some(consumers) = dir.parent().filter(|above| above.ends_with("obs")) else {
-        return Some(own_place(dir)?.join(of_stream));
+        return Some(layout.own_place(dir)?.join(of_stream));
     };
     let name = own_name(&dir.file_name()?.to_string_lossy(), ending);
-    Some(own_place(consumers.parent()?)?.join("consumers").join(name))
+    Some(layout.own_place(consumers.parent()?)?.join("consumers").join(name))
 }
 
 /// Whether a `meta.key` that a key does not open, although it opens the copy, is damaged instead of sealed with another
@@ -69,7 +72,7 @@ mod tests {
 
     #[test]
     fn copies_lie_beside_those_of_the_metadata() {
-        let path = |dir: &str| key_copy_path(Path::new(dir)).map(|path| path.display().to_string());
+        let path = |dir: &str| key_copy_path(&Layout::Beside, Path::new(dir)).map(|path| path.display().to_string());
         assert_eq!(path("/d/jetstream/A/streams/S").as_deref(), Some("/d/nats-rs/A/streams/S/stream.key"));
         assert_eq!(path("/d/jetstream/A/streams/S/obs/C").as_deref(), Some("/d/nats-rs/A/streams/S/consumers/C.key"));
         assert_eq!(path("/d/elsewhere/S"), None);

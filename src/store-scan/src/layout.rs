@@ -9,11 +9,9 @@ use store_format::cipher::{LOG_KEY_CONTEXT, LOG_KEY_FILES};
 use crate::asset::Lock;
 use crate::error::{InspectError, Result};
 use crate::key_ring::KeyRing;
+use crate::store_paths::{HOST_ACCOUNT, Layout, StorePaths};
+pub use crate::store_paths::{JETSTREAM_DIR, OWN_DIR};
 
-/// The directory that servers make below the configured one.
-pub const JETSTREAM_DIR: &str = "jetstream";
-/// What is ours alone lies here, beside [`JETSTREAM_DIR`].
-pub const OWN_DIR: &str = "nats-rs";
 const STREAMS_DIR: &str = "streams";
 const RAFT_DIR: &str = "_js_";
 
@@ -25,6 +23,7 @@ pub struct StoreRoot {
     pub store_dir: PathBuf,
     /// The directory of the accounts in it.
     pub jetstream: PathBuf,
+    pub layout: Layout,
 }
 
 /// The part of a store that a path names.
@@ -58,29 +57,44 @@ pub struct StreamEntry {
 }
 
 impl StoreRoot {
+    pub fn new(disk: Arc<dyn Disk>, paths: StorePaths) -> Self {
+        let StorePaths { store_dir, jetstream, layout } = paths;
+        Self { disk, store_dir, jetstream, layout }
+    }
+
+    pub fn paths(&self) -> StorePaths {
+        StorePaths { store_dir: self.store_dir.clone(), jetstream: self.jetstream.clone(), layout: self.layout.clone() }
+    }
+
     /// Finds the store that `dir` is, or that it is a part of.
     ///
     /// `dir` may be the configured directory, the `jetstream` directory, an account's or a stream's.
     ///
     /// # Errors
-    /// [`InspectError::NotAStore`], or the disk fails.
+    /// [`InspectError::NotAStore`], [`InspectError::Layout`], or the disk fails.
     pub fn find(disk: Arc<dyn Disk>, dir: &Path) -> Result<(Self, Scope)> {
+        let at = |store_dir: &Path, jetstream: &Path| -> Result<Self> {
+            Ok(Self::new(Arc::clone(&disk), StorePaths::find_at(&*disk, store_dir, jetstream)?))
+        };
         let inner = dir.join(JETSTREAM_DIR);
         if is_dir(disk.as_ref(), &inner)? {
-            return Ok((Self { disk, store_dir: dir.to_owned(), jetstream: inner }, Scope::default()));
+            return Ok((at(dir, &inner)?, Scope::default()));
         }
         if !is_dir(disk.as_ref(), dir)? {
             return Err(InspectError::NotAStore { dir: dir.to_owned() });
         }
         if let Some((jetstream, below)) = split_at_jetstream(dir) {
-            let store_dir = jetstream.parent().unwrap_or(Path::new("")).to_owned();
+            let store_dir = jetstream.parent().unwrap_or(Path::new(""));
             let scope = Scope { account: below.first().cloned(), stream: below.get(2).cloned() };
-            return Ok((Self { disk, store_dir, jetstream }, scope));
+            return Ok((at(store_dir, &jetstream)?, scope));
         }
         for entry in disk.list(dir)?.into_iter().filter(|entry| entry.is_dir) {
             let account = dir.join(&entry.name);
-            if is_dir(disk.as_ref(), &account.join(STREAMS_DIR))? || is_dir(disk.as_ref(), &account.join(RAFT_DIR))? {
-                return Ok((Self { disk, store_dir: dir.to_owned(), jetstream: dir.to_owned() }, Scope::default()));
+            let own = (entry.name == HOST_ACCOUNT).then_some(OWN_DIR);
+            for part in [STREAMS_DIR, RAFT_DIR].into_iter().chain(own) {
+                if is_dir(disk.as_ref(), &account.join(part))? {
+                    return Ok((at(dir, dir)?, Scope::default()));
+                }
             }
         }
         Err(InspectError::NotAStore { dir: dir.to_owned() })
@@ -178,12 +192,23 @@ impl StoreRoot {
 
     /// Where what is ours alone lies.
     pub fn own_dir(&self) -> PathBuf {
-        self.store_dir.join(OWN_DIR)
+        self.paths().own_dir()
     }
 
     /// Where what is ours alone about a stream lies.
     pub fn own_stream_dir(&self, account: &str, stream: &str) -> PathBuf {
-        crate::paths::own_stream_dir(&self.store_dir, account, stream)
+        self.paths().own_stream_dir(account, stream)
+    }
+
+    /// Refuses a change that would move streams to the directory of our state, if that is on another file system.
+    pub fn refuse_if_apart(&self) -> Result<()> {
+        if self.layout != Layout::Apart {
+            return Ok(());
+        }
+        Err(InspectError::refused(format!(
+            "this would set data aside in {}, which is on another file system than the streams; run 'nats-rs store move-state' first",
+            self.own_dir().display()
+        )))
     }
 
     /// A path as findings and plans name it: relative to the store, with `/`.
@@ -191,28 +216,39 @@ impl StoreRoot {
         path.strip_prefix(&self.store_dir).unwrap_or(path).to_string_lossy().into_owned()
     }
 
-    /// The place of a relative path.
+    /// A path as the records of changes name it, which must mean the same in every layout; see [`StorePaths`].
+    pub fn name_of(&self, path: &Path) -> String {
+        self.paths().name_of(path).map_or_else(|| self.relative(path), |name| name.to_string_lossy().into_owned())
+    }
+
+    /// The place of one of our own names, such as `nats-rs/raft`.
+    pub fn resolve(&self, name: impl AsRef<Path>) -> PathBuf {
+        self.paths().resolve(name)
+    }
+
+    /// The place of a relative path or a name.
     ///
     /// # Errors
     /// The path is absolute or leads out of the store.
     pub fn absolute(&self, relative: &str) -> Result<PathBuf> {
         let path = Path::new(relative);
         if path.components().all(|part| matches!(part, Component::Normal(_))) && !relative.is_empty() {
-            return Ok(self.store_dir.join(path));
+            return Ok(self.resolve(path));
         }
         Err(InspectError::refused(format!("{relative:?} is not in the store")))
     }
 
     /// Every file below a directory with its length, sorted; a missing directory has none. Accounts and streams that are links
-    /// to other places belong to it.
+    /// to other places belong to it, and our directories in a volume do not.
     pub fn files_below(&self, dir: &Path) -> Result<Vec<(PathBuf, u64)>> {
         let mut found = Vec::new();
         let mut open = vec![dir.to_owned()];
+        let paths = self.paths();
         while let Some(dir) = open.pop() {
             for entry in list_or_none(self.disk.as_ref(), &dir)? {
                 let path = dir.join(&entry.name);
                 if entry.is_dir {
-                    open.push(path);
+                    open.extend(Some(path).filter(|path| !paths.is_own_in_volume(path)));
                     continue;
                 }
                 match self.disk.metadata(&path) {
@@ -228,7 +264,7 @@ impl StoreRoot {
         Ok(found)
     }
 
-    /// What lies beside `jetstream` and belongs to streams, such as the logs of consumers, with lengths and sorted. Damaged
+    /// What belongs to streams in our state, such as the logs of consumers, with lengths and sorted. Damaged
     /// blocks in quarantine are left out.
     pub fn files_of_streams_beside(&self) -> Result<Vec<(PathBuf, u64)>> {
         let own = self.own_dir();

@@ -12,6 +12,7 @@
 //! | [`stream_scan`] | which messages are live, and which are deleted |
 //! | [`loss`], [`witness`] | which are lost, and the last sequence |
 //! | [`block_names`] | the right number of a misnamed block |
+//! | [`store_paths`] | where a store has our state |
 //! | [`paths`], [`files`], [`meta_files`], [`key_copy`] | where the files are, and reading our notes and second copies |
 //! | [`consumer`] | the state of a consumer, from `o.dat` and its log |
 //! | [`layout`], [`asset`], [`key_ring`] | for the tools: the accounts and streams of a store, their metadata and keys |
@@ -37,6 +38,7 @@ pub mod own_name;
 pub mod paths;
 pub mod quarantine;
 pub mod runs;
+pub mod store_paths;
 pub mod stream;
 pub mod stream_scan;
 pub mod witness;

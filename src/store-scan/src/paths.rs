@@ -1,7 +1,5 @@
 //! The names of the files and directories of a stream: those of nats-server, then ours.
 
-use std::path::{Path, PathBuf};
-
 /// Where the blocks are.
 pub const MSGS: &str = "msgs";
 pub const INDEX: &str = "index.db";
@@ -25,22 +23,3 @@ pub const LENGTHS: &str = "lengths";
 pub const MAPS: &str = "maps";
 /// The directory of damaged blocks, in that of ours for the stream.
 pub const QUARANTINE: &str = "quarantine";
-
-/// How far above a stream's directory that of all accounts is at least.
-const ACCOUNTS_DEPTH: usize = 3;
-
-/// Where what is ours alone about a stream is kept: beside `jetstream`, where no other server looks.
-pub fn own_stream_dir(store_dir: &Path, account: &str, stream: &str) -> PathBuf {
-    store_dir.join("nats-rs").join(account).join("streams").join(stream)
-}
-
-/// As [`own_stream_dir`], from the directory of the stream.
-pub fn own_place(dir: &Path) -> Option<PathBuf> {
-    let jetstream = jetstream_above(dir)?;
-    Some(jetstream.parent()?.join("nats-rs").join(dir.strip_prefix(jetstream).ok()?))
-}
-
-/// The directory of all accounts, above that of a stream. Accounts and streams may be called the same.
-pub fn jetstream_above(dir: &Path) -> Option<&Path> {
-    dir.ancestors().skip(ACCOUNTS_DEPTH).find(|above| above.file_name().is_some_and(|name| name == "jetstream"))
-}

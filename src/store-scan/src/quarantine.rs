@@ -12,7 +12,7 @@ use crate::block::BlockBytes;
 use crate::block_scan::Step;
 use crate::error::Result;
 use crate::layout::{list_or_none, read_key_file, read_or_none};
-use crate::paths::{QUARANTINE, own_place};
+use crate::paths::QUARANTINE;
 use crate::stream::StreamReader;
 
 /// Longer notes are none.
@@ -37,7 +37,7 @@ struct Note {
 impl StreamReader {
     /// Where damaged blocks are kept; `None` if there is no such place.
     pub fn quarantine(&self) -> Option<PathBuf> {
-        Some(own_place(self.dir())?.join(QUARANTINE))
+        Some(self.files().own_place()?.join(QUARANTINE))
     }
 
     /// The blocks that were set aside and hold messages that the stream has lost. Blocks before all others are left out:

@@ -19,6 +19,7 @@ use crate::files::StreamFiles;
 use crate::index_status::IndexStatus;
 use crate::key_ring::{KeyRing, Opened};
 use crate::layout::{StoreRoot, StreamEntry, list_or_none, read_key_file, read_or_none};
+use crate::store_paths::Layout;
 use crate::witness::{Witness, witnesses};
 
 /// The longest block file that is read.
@@ -35,6 +36,9 @@ const SMALL_FILE_LEN_MAX: u64 = 1 << 30;
 pub struct StreamReader {
     disk: Arc<dyn Disk>,
     dir: PathBuf,
+    layout: Layout,
+    /// The directory of our own files, relative to the store.
+    own_rel: String,
     rel: String,
     names: AssetNames,
     keys: KeyRing,
@@ -65,9 +69,19 @@ impl StreamReader {
     }
 
     fn open_dir(root: &StoreRoot, dir: PathBuf, names: AssetNames, keys: &KeyRing) -> Result<Self> {
-        let meta = AssetMeta::read(root.disk.as_ref(), &dir, &names, keys)?;
+        let meta = AssetMeta::read(root, &dir, &names, keys)?;
         let rel = root.relative(&dir);
-        Ok(Self { disk: Arc::clone(&root.disk), dir, rel, names, keys: keys.clone(), meta })
+        let own_rel = root.layout.own_place(&dir).map(|own| root.relative(&own)).unwrap_or_default();
+        Ok(Self {
+            disk: Arc::clone(&root.disk),
+            dir,
+            layout: root.layout.clone(),
+            own_rel,
+            rel,
+            names,
+            keys: keys.clone(),
+            meta,
+        })
     }
 
     /// The stream's name, under which its files are hashed.
@@ -94,8 +108,13 @@ impl StreamReader {
         self.disk.as_ref()
     }
 
+    /// One of our own files of the stream, as findings name it.
+    pub fn own_name(&self, name: &str) -> String {
+        format!("{}/{name}", self.own_rel)
+    }
+
     pub fn files(&self) -> StreamFiles<'_> {
-        StreamFiles { disk: self.disk(), dir: &self.dir, name: self.name() }
+        StreamFiles { disk: self.disk(), dir: &self.dir, layout: &self.layout, name: self.name() }
     }
 
     /// The keys that it is read with.
@@ -299,7 +318,7 @@ impl StreamReader {
     /// Returns the last sequences that the files beside the blocks record.
     pub(crate) fn witnesses(&self) -> Vec<Witness> {
         let open = |context: &str, file: &[u8]| Some(self.keys.open(&self.names.key_account, context, file)?.key);
-        witnesses(self.disk(), &self.dir, self.name(), &open)
+        witnesses(self.files(), &open)
     }
 
     /// Reads `index.db`.

@@ -3,16 +3,14 @@
 //! A consumer was delivered nothing that had no sequence, and expiries and schedules are stamped with the last one. None of these
 //! files has a checksum, so what they say counts only as far as it is plausible: a flipped bit must not make a stream jump.
 
-use std::path::Path;
-
 use clock::Timestamp;
-use disk::Disk;
 use store_format::cipher::AssetKey;
 use store_format::schedule::Schedules;
 use store_format::ttl::Expiries;
 
 use crate::consumer::{ConsumerFiles, read_consumer_state};
-use crate::paths::{CONSUMERS, OWN_CONSUMERS, own_place};
+use crate::files::StreamFiles;
+use crate::paths::{CONSUMERS, OWN_CONSUMERS};
 
 /// A sequence this far ahead is believed whatever else the file says.
 const JUMP_MAX: u64 = 1000;
@@ -40,15 +38,11 @@ pub fn proven_last(witnesses: &[Witness], known: u64) -> Option<(u64, Timestamp)
     witnesses.iter().filter(is_plausible).map(|witness| (witness.seq, witness.time)).max()
 }
 
-/// Asks the files of a stream in `dir`; `open` opens a key file by what it was sealed with. What can't be read says nothing.
-pub fn witnesses(
-    disk: &dyn Disk,
-    dir: &Path,
-    stream: &str,
-    open: &dyn Fn(&str, &[u8]) -> Option<AssetKey>,
-) -> Vec<Witness> {
+/// Asks the files of a stream; `open` opens a key file by what it was sealed with. What can't be read says nothing.
+pub fn witnesses(files: StreamFiles<'_>, open: &dyn Fn(&str, &[u8]) -> Option<AssetKey>) -> Vec<Witness> {
+    let StreamFiles { disk, dir, .. } = files;
     let names = disk.list_dirs(&dir.join(CONSUMERS)).unwrap_or_default();
-    let consumers = names.iter().filter_map(|name| ask_consumer(disk, dir, stream, name, open));
+    let consumers = names.iter().filter_map(|name| ask_consumer(files, name, open));
     let read = |name: &str| {
         let path = dir.join("msgs").join(name);
         Some((disk.read(&path, SMALL_FILE_LEN_MAX).ok()?, disk.metadata(&path).ok()?.modified))
@@ -64,21 +58,16 @@ pub fn witnesses(
     consumers.chain(expiries).chain(schedules).collect()
 }
 
-fn ask_consumer(
-    disk: &dyn Disk,
-    stream_dir: &Path,
-    stream: &str,
-    name: &str,
-    open: &dyn Fn(&str, &[u8]) -> Option<AssetKey>,
-) -> Option<Witness> {
-    let dir = stream_dir.join(CONSUMERS).join(name);
+fn ask_consumer(files: StreamFiles<'_>, name: &str, open: &dyn Fn(&str, &[u8]) -> Option<AssetKey>) -> Option<Witness> {
+    let StreamFiles { disk, name: stream, .. } = files;
+    let dir = files.dir.join(CONSUMERS).join(name);
     let key = match disk.read(&dir.join("meta.key"), KEY_FILE_LEN_MAX) {
         Ok(file) => Some(open(&format!("{stream}.{name}"), &file)?),
         Err(error) if error.is_not_found() => None,
         Err(_) => return None,
     };
     let time = disk.metadata(&dir.join("o.dat")).ok()?.modified;
-    let own_dir = own_place(stream_dir)?.join(OWN_CONSUMERS);
+    let own_dir = files.own_place()?.join(OWN_CONSUMERS);
     let location = ConsumerFiles { disk, stream, name, dir: &dir, own_dir: &own_dir };
     let state = read_consumer_state(&location, key.as_ref()).ok()?.state;
     let delivered = state.delivered;

@@ -71,7 +71,8 @@ fn by_tools(disk: &SimDisk, dir: &Path, keys: Option<&StoreKeys>) -> Option<(Ver
 /// The verdict of a start that then reads every message; `None` if it refuses the keys. The tools apply no limits, so it has none.
 fn by_start(disk: &SimDisk, dir: &Path, keys: Option<&StoreKeys>) -> Option<Verdict> {
     let copy = Arc::new(disk.after_crash(CrashOutcome::Kept));
-    let location = StoreLocation { disk: copy, dir: dir.to_owned(), keys: keys.cloned() };
+    let location =
+        StoreLocation { disk: copy, dir: dir.to_owned(), layout: crate::Layout::Beside, keys: keys.cloned() };
     let name = dir.file_name().and_then(|name| name.to_str()).expect("the name of a stream");
     let mut store = FileStore::open(location, StoreConfig::new(name), Timestamp::EPOCH).ok()?;
     let mut live = Vec::new();

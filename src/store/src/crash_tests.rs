@@ -272,7 +272,12 @@ fn run(location: &StoreLocation, config: &StoreConfig, seed: u64) -> Witness {
 pub(crate) fn location(disk: &SimDisk, cipher: Option<Cipher>) -> StoreLocation {
     let current = ServerKey::new("a key");
     let keys = cipher.map(|cipher| StoreKeys { cipher, current, previous: None, account: "A".to_owned() });
-    StoreLocation { disk: Arc::new(disk.clone()), dir: Path::new("/data/jetstream/A/streams/CRASH").to_owned(), keys }
+    StoreLocation {
+        disk: Arc::new(disk.clone()),
+        dir: Path::new("/data/jetstream/A/streams/CRASH").to_owned(),
+        layout: crate::Layout::Beside,
+        keys,
+    }
 }
 
 pub(crate) fn plain() -> StoreConfig {
@@ -305,7 +310,7 @@ fn crash_everywhere(config: &StoreConfig, cipher: Option<Cipher>, seed: u64, cou
         let mixed = (0..3).map(|n| CrashOutcome::Mixed(seed * 1_000_003 + crash_at * 7 + n));
         for outcome in [CrashOutcome::Killed, CrashOutcome::Lost].into_iter().chain(mixed) {
             let after = disk.after_crash(outcome);
-            crate::sync_names(&after, Path::new("/data")).expect("the disk works");
+            crate::sync_names(&after, &crate::StorePaths::beside(Path::new("/data"))).expect("the disk works");
             let trace = witness.trace.join("\n");
             let what = format!("{trace}\nseed {seed}, stop at {crash_at} of {changes}, {outcome:?}");
             let mut witness = witness_copy(&witness);

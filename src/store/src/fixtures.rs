@@ -67,7 +67,7 @@ impl Fixture {
     /// Where a stream is; `server` is `s1/` and so on in a cluster, else empty.
     pub(crate) fn location(&self, server: &str, stream: &str) -> StoreLocation {
         let dir = format!("/{server}jetstream/{}/streams/{stream}", self.account());
-        StoreLocation { disk: Arc::new(self.disk.clone()), dir: dir.into(), keys: self.keys() }
+        StoreLocation { keys: self.keys(), ..StoreLocation::plain(Arc::new(self.disk.clone()), Path::new(&dir)) }
     }
 }
 

@@ -61,6 +61,7 @@ mod snapshot_write;
 mod staged;
 mod staging;
 mod state;
+mod state_move;
 #[cfg(test)]
 mod step_tests;
 mod store_level;
@@ -98,6 +99,7 @@ pub use scrub_pace::ScrubPace;
 pub use snapshot_write::{SnapshotOutcome, SnapshotWrite};
 pub use staging::{Base, Fetch, Staging, StagingAccess};
 pub use state::{Appended, FilteredState, Lost, Purge, Purged, Removal, StreamState, SubjectState};
+pub use state_move::move_state;
 pub use store_level::{LevelError, check_level, raise_level, read_level};
 pub use store_scan::consumer::{
     AckPolicy, ConsumerRecovery, ConsumerRefusal, ConsumerStoreConfig, Delivery, Durability, SwitchChange,
@@ -105,6 +107,7 @@ pub use store_scan::consumer::{
 pub use store_scan::filter::Filter;
 pub use store_scan::key_ring::DirectoryKeys;
 pub use store_scan::meta_files::MetaProblem;
+pub use store_scan::store_paths::{Layout, LayoutError, StorePaths};
 pub use stream_store::StreamStore;
 pub use sync_request::{SyncOutcome, SyncRequest};
 pub use usage::{RemovedMessage, UsageChange};

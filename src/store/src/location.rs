@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use disk::Disk;
 use store_format::cipher::{AssetKey, Cipher, ServerKey};
+use store_scan::store_paths::Layout;
 
 use crate::error::{Error, Result};
 
@@ -13,6 +14,7 @@ use crate::error::{Error, Result};
 pub struct StoreLocation {
     pub disk: Arc<dyn Disk>,
     pub dir: PathBuf,
+    pub layout: Layout,
     /// The keys of an encrypted store.
     pub keys: Option<StoreKeys>,
 }
@@ -20,7 +22,12 @@ pub struct StoreLocation {
 impl StoreLocation {
     /// A store that is not encrypted.
     pub fn plain(disk: Arc<dyn Disk>, dir: &Path) -> Self {
-        Self { disk, dir: dir.to_owned(), keys: None }
+        Self { disk, dir: dir.to_owned(), layout: Layout::Beside, keys: None }
+    }
+
+    /// The directory of our own files for the stream; `None` if it is not in a store.
+    pub fn own_place(&self) -> Option<PathBuf> {
+        self.layout.own_place(&self.dir)
     }
 }
 

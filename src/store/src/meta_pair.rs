@@ -20,7 +20,7 @@ use store_format::checksum::{Checksum, Hasher};
 use store_format::cipher::{AssetKey, Cipher};
 use store_format::meta::sum_text;
 use store_scan::consumer::Durability;
-use store_scan::key_copy::{is_damaged, key_copy_path};
+use store_scan::key_copy::is_damaged;
 use store_scan::meta_files::{META_LEN_MAX, MetaBytes, MetaFiles, MetaProblem, is_json};
 use store_scan::paths::{META, SUM};
 
@@ -40,6 +40,8 @@ pub(crate) struct MetaPair {
     pub(crate) dir: PathBuf,
     /// The second copy.
     pub(crate) copy: PathBuf,
+    /// The second copy of `meta.key`.
+    pub(crate) key_copy: PathBuf,
     /// The name that keys the checksum: `STREAM` or `STREAM/CONSUMER`.
     pub(crate) hash_name: String,
     /// The name that keys the encryption: `STREAM` or `STREAM.CONSUMER`.
@@ -178,7 +180,8 @@ impl MetaPair {
     }
 
     fn keep_key_copy(&self) -> Result<()> {
-        let (Some(keys), Some(copy)) = (&self.keys, key_copy_path(&self.dir)) else { return Ok(()) };
+        let Some(keys) = &self.keys else { return Ok(()) };
+        let copy = self.key_copy.clone();
         let Some(file) = self.read_file(&self.path(KEY), KEY_LEN_MAX)? else { return Ok(()) };
         let is_kept = self.read_file(&copy, KEY_LEN_MAX)?.is_some_and(|copy| copy == file);
         if is_kept || keys.open(&self.key_name, &file).is_none() {
@@ -217,7 +220,7 @@ impl MetaPair {
         if let Some(key) = file.as_ref().and_then(|file| keys.open(&self.key_name, file)) {
             return Ok(Ok(Some(FoundKey { key, restores: None })));
         }
-        let copy = key_copy_path(&self.dir).map(|path| self.read_file(&path, KEY_LEN_MAX)).transpose()?.flatten();
+        let copy = self.read_file(&self.key_copy, KEY_LEN_MAX)?;
         let opened = copy.and_then(|copy| Some((keys.open(&self.key_name, &copy)?, copy)));
         Ok(match (file, opened) {
             (Some(file), Some((key, copy))) if is_damaged(&file, &copy) => {
@@ -407,6 +410,7 @@ mod tests {
             disk: Arc::new(disk.clone()),
             dir: DIR.into(),
             copy: "/d/nats-rs/A/streams/S/stream.meta".into(),
+            key_copy: "/d/nats-rs/A/streams/S/stream.key".into(),
             hash_name: "S".to_owned(),
             key_name: "S".to_owned(),
             keys,

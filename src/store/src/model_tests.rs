@@ -390,7 +390,12 @@ fn location(disk: &SimDisk, cipher: Option<Cipher>) -> StoreLocation {
         previous: None,
         account: "A".to_owned(),
     });
-    StoreLocation { disk: Arc::new(disk.clone()), dir: Path::new("/js/jetstream/A/streams/MODEL").to_owned(), keys }
+    StoreLocation {
+        disk: Arc::new(disk.clone()),
+        dir: Path::new("/js/jetstream/A/streams/MODEL").to_owned(),
+        layout: crate::Layout::Beside,
+        keys,
+    }
 }
 
 #[test]

@@ -8,7 +8,7 @@ use store_format::FormatError;
 use store_format::checksum::Hasher;
 use store_format::cipher::AssetKey;
 use store_format::snapshot::StoreSnapshot;
-use store_scan::paths::{META, SUM, own_place};
+use store_scan::paths::{META, SUM};
 
 use crate::error::{Error, Result};
 use crate::location::StoreLocation;
@@ -90,7 +90,7 @@ pub(crate) fn sync_new_replica(disk: &dyn Disk, stream_dir: &Path, own_dir: &Pat
 
 /// The directory of a stream's snapshot.
 pub(crate) fn snapshot_dir(location: &StoreLocation) -> Result<PathBuf> {
-    own_place(&location.dir).ok_or_else(|| unfit("the stream is not in a store directory, so there is no place for it"))
+    location.own_place().ok_or_else(|| unfit("the stream is not in a store directory, so there is no place for it"))
 }
 
 /// The error for a snapshot that cannot be used.

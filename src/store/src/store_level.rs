@@ -7,11 +7,12 @@
 //! Damage to the file must not keep a server from starting and repairing itself. So the level is also the name of an empty directory
 //! in `nats-rs/.levels`, and the highest of those counts. The file counts in a copy of the store that has lost empty directories.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use disk::Disk;
 use level::Level;
+use store_scan::store_paths::StorePaths;
 
 use crate::creation_journal::CreationJournal;
 
@@ -47,10 +48,10 @@ pub enum LevelError {
 ///
 /// # Errors
 /// A newer build has written it, or its level cannot be read.
-pub fn check_level(disk: &Arc<dyn Disk>, store_dir: &Path, supported: Level) -> Result<(), LevelError> {
-    read_level(&**disk, store_dir, supported)?;
-    if CreationJournal::new(Arc::clone(disk), store_dir).is_newer() {
-        return Err(LevelError::NewerJournal { path: store_dir.join(crate::creation_journal::FILE) });
+pub fn check_level(disk: &Arc<dyn Disk>, paths: &StorePaths, supported: Level) -> Result<(), LevelError> {
+    read_level(&**disk, paths, supported)?;
+    if CreationJournal::new(Arc::clone(disk), paths).is_newer() {
+        return Err(LevelError::NewerJournal { path: paths.resolve(crate::creation_journal::FILE) });
     }
     Ok(())
 }
@@ -59,9 +60,9 @@ pub fn check_level(disk: &Arc<dyn Disk>, store_dir: &Path, supported: Level) -> 
 ///
 /// # Errors
 /// It is above `supported`, or cannot be read.
-pub fn read_level(disk: &dyn Disk, store_dir: &Path, supported: Level) -> Result<Level, LevelError> {
-    let path = store_dir.join(FILE);
-    let named = match disk.list_dirs(&store_dir.join(NAMES)) {
+pub fn read_level(disk: &dyn Disk, paths: &StorePaths, supported: Level) -> Result<Level, LevelError> {
+    let path = paths.resolve(FILE);
+    let named = match disk.list_dirs(&paths.resolve(NAMES)) {
         Err(error) if error.is_not_found() => None,
         names => names?.iter().filter_map(|name| name.parse().ok()).max(),
     };
@@ -82,11 +83,11 @@ pub fn read_level(disk: &dyn Disk, store_dir: &Path, supported: Level) -> Result
 ///
 /// # Errors
 /// The file cannot be read or written.
-pub fn raise_level(disk: &dyn Disk, store_dir: &Path, level: Level) -> Result<(), LevelError> {
-    let level = level.max(read_level(disk, store_dir, Level(u8::MAX))?);
-    let path = store_dir.join(FILE);
+pub fn raise_level(disk: &dyn Disk, paths: &StorePaths, level: Level) -> Result<(), LevelError> {
+    let level = level.max(read_level(disk, paths, Level(u8::MAX))?);
+    let path = paths.resolve(FILE);
     let text = format!("{level}\n");
-    let names = store_dir.join(NAMES);
+    let names = paths.resolve(NAMES);
     if level > Level::FIRST && !disk.read(&path, FILE_LEN_MAX).is_ok_and(|found| found == text.as_bytes()) {
         disk.create_dir_all(&names.join(level.to_string()))?;
         disk.sync_dir(&names)?;
@@ -97,14 +98,16 @@ pub fn raise_level(disk: &dyn Disk, store_dir: &Path, level: Level) -> Result<()
 
 #[cfg(test)]
 mod tests {
+    use std::path::Path;
+
     use disk::SimDisk;
 
     use super::*;
 
     #[test]
     fn the_bytes_of_the_second_level_stay() {
-        let (disk, dir) = (SimDisk::new(0), Path::new("/s"));
-        disk.create_dir_all(&dir.join("nats-rs")).expect("a disk");
+        let (disk, dir) = (SimDisk::new(0), &StorePaths::beside(Path::new("/s")));
+        disk.create_dir_all(&dir.own_dir()).expect("a disk");
         raise_level(&disk, dir, Level::SECOND).expect("a disk");
         assert_eq!(disk.contents(Path::new("/s/nats-rs/level")).as_deref(), Some(&b"2\n"[..]));
         assert_eq!(disk.list_dirs(Path::new("/s/nats-rs/.levels")).expect("a disk"), ["2"]);
@@ -113,8 +116,8 @@ mod tests {
 
     #[test]
     fn the_first_level_needs_no_file_and_a_higher_one_stops_older_builds() {
-        let (disk, dir, path) = (SimDisk::new(0), Path::new("/s"), Path::new("/s/nats-rs/level"));
-        disk.create_dir_all(&dir.join("nats-rs")).expect("a disk");
+        let (disk, dir, path) = (SimDisk::new(0), &StorePaths::beside(Path::new("/s")), Path::new("/s/nats-rs/level"));
+        disk.create_dir_all(&dir.own_dir()).expect("a disk");
         raise_level(&disk, dir, Level::FIRST).expect("a disk");
         assert_eq!(disk.contents(path), None);
         for level in [3, 2] {
@@ -128,7 +131,7 @@ mod tests {
             assert_eq!(read_level(&disk, dir, Level(3)).ok(), Some(Level(3)));
             raise_level(&disk, dir, Level(3)).expect("a disk");
         }
-        disk.remove_tree(&dir.join(NAMES)).expect("a disk");
+        disk.remove_tree(&dir.resolve(NAMES)).expect("a disk");
         assert_eq!(read_level(&disk, dir, Level(3)).ok(), Some(Level(3)));
         disk.replace(path, b"").expect("a disk");
         assert!(matches!(read_level(&disk, dir, Level(3)), Err(LevelError::Invalid { .. })));

@@ -85,6 +85,97 @@ fn the_streams_and_consumers_of_nats_servers_continue() {
     }
 }
 
+/// Sends the requests with which applications look for their streams and consumers, until all succeed. None may be denied.
+fn look_up(cluster: &Cluster, index: usize, requests: &[String], streams: usize) {
+    let mut client = cluster.client(index).unwrap();
+    client.set_patience(std::time::Duration::from_secs(5));
+    for request in requests {
+        let attempt = || {
+            let response = client.api(request, &Value::Null)?;
+            match response["error"]["err_code"].as_u64() {
+                None => Ok(response),
+                // Not ready, or its server is offline.
+                Some(10008 | 10118 | 10119) => Err(response.to_string().into()),
+                Some(_) => panic!("{request}: {response}"),
+            }
+        };
+        let response = retry(request, attempt).unwrap();
+        assert!(request != "STREAM.NAMES" || response["total"] == streams, "{response}");
+    }
+}
+
+#[test]
+fn nothing_is_reported_as_missing_during_a_take_over() {
+    let (mut cluster, truth) = unpack("go-store-cluster", "");
+    let streams = truth["streams"].as_object().unwrap();
+    let mut requests = vec!["STREAM.NAMES".to_owned()];
+    for (name, stream) in streams {
+        requests.push(format!("STREAM.INFO.{name}"));
+        let consumers = stream["consumers"].as_array().into_iter().flatten();
+        requests.extend(consumers.map(|it| format!("CONSUMER.INFO.{name}.{}", it["name"].as_str().unwrap())));
+    }
+    for index in 0..3 {
+        adopt(&store(&cluster, index), &["--cluster"]);
+    }
+    (0..3).for_each(|index| cluster.restart(index).unwrap());
+    std::thread::scope(|scope| {
+        for (at, request) in requests.chunks(1).enumerate() {
+            let cluster = &cluster;
+            scope.spawn(move || look_up(cluster, at % 3, request, streams.len()));
+        }
+    });
+    (0..3).for_each(|index| wait_readyz(&cluster, index));
+    assert_eq!(cluster.client(0).unwrap().api("STREAM.INFO.OTHER", &Value::Null).unwrap()["error"]["err_code"], 10059);
+}
+
+#[test]
+fn the_stream_of_a_server_that_is_late_is_not_ready_and_keeps_its_name() {
+    let (mut cluster, truth) = unpack("go-store-cluster", "");
+    let streams = truth["streams"].as_object().unwrap();
+    let (name, single) = streams.iter().find(|(_, it)| it["config"]["num_replicas"] == 1).unwrap();
+    let late = (0..3).find(|index| super::stream_dir(&cluster, *index, name).exists()).unwrap();
+    for index in 0..3 {
+        adopt(&store(&cluster, index), &["--cluster"]);
+    }
+    let others = [(late + 1) % 3, (late + 2) % 3];
+    let code = |cluster: &Cluster, request: &str, body: &Value| {
+        cluster.client(others[0]).unwrap().api(request, body).unwrap()["error"]["err_code"].take()
+    };
+    let info = format!("STREAM.INFO.{name}");
+    let await_others = |cluster: &Cluster| {
+        let is_served = || match code(cluster, "STREAM.INFO.OTHER", &Value::Null) {
+            code if code == 10059 => Ok(()),
+            code => Err(code.to_string().into()),
+        };
+        retry("the end of the adoption", is_served).unwrap();
+    };
+    others.iter().for_each(|index| cluster.restart(*index).unwrap());
+    let bootstrap = || {
+        cluster.client_as(others[0], "sys")?.api("META.BEGIN", &Value::Null)?;
+        match cluster.monitor(others[0], "/jsz")?["meta_cluster"]["leader"].as_str() {
+            Some(leader) if !leader.is_empty() => Ok(()),
+            _ => Err("no meta leader".into()),
+        }
+    };
+    retry("a cluster of the others", bootstrap).unwrap();
+    await_others(&cluster);
+    assert_eq!(code(&cluster, &info, &Value::Null), 10008);
+    // That outlasts a restart.
+    others.iter().for_each(|index| cluster.stop(*index).unwrap());
+    others.iter().for_each(|index| cluster.restart(*index).unwrap());
+    await_others(&cluster);
+    assert_eq!(code(&cluster, &format!("STREAM.CREATE.{name}"), &single["config"]), 10008);
+
+    cluster.restart(late).unwrap();
+    look_up(&cluster, others[0], std::slice::from_ref(&info), 0);
+    assert_eq!(cluster.api(&info, &Value::Null).unwrap()["state"]["messages"], single["state"]["messages"]);
+    let has_ended = || match (0..3).find(|index| store(&cluster, *index).join("nats-rs/meta/taking-over").exists()) {
+        Some(index) => Err(Cluster::name(index).into()),
+        None => Ok(()),
+    };
+    retry("the end of the take-over", has_ended).unwrap();
+}
+
 /// Creates a durable consumer with these further settings.
 pub(super) fn add_consumer(cluster: &Cluster, stream: &str, name: &str, mut config: Value) {
     (config["durable_name"], config["ack_policy"]) = (json!(name), json!("explicit"));

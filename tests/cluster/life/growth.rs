@@ -116,7 +116,7 @@ fn a_replica_that_waits_in_vain_for_the_others_keeps_its_name_across_a_restart_a
     let mut cluster = single_with_stream();
     cluster.stop(0).unwrap();
     // The offer stays without a response, because the meta leader waits for those of the other two replicas.
-    let label = Label::Adopt.path(&store(&cluster, 0), &support::with_keys("APP"), "S");
+    let label = Label::Adopt.path(&::store::StorePaths::beside(&store(&cluster, 0)), &support::with_keys("APP"), "S");
     fs::write(label, [0, 1, 2].map(Cluster::name).join("\n")).unwrap();
     (0..3).for_each(|index| restart_clustered(&mut cluster, index, true));
     cluster.server(0).wait_for_log("Offering stream 'APP > S'").unwrap();

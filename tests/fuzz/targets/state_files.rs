@@ -114,7 +114,7 @@ pub fn run_journal(body: &[u8]) {
     let record = [&(body.len() as u32).to_le_bytes(), &crc32c::crc32c(body).to_le_bytes(), body].concat();
     disk.insert(&root.join("nats-rs/creations"), &record);
     disk.insert(&root.join("jetstream/A/streams/OLD/meta.inf"), b"{}");
-    let journal = store::CreationJournal::new(std::sync::Arc::new(disk.clone()), root);
+    let journal = store::CreationJournal::new(std::sync::Arc::new(disk.clone()), &store::StorePaths::beside(root));
     // A record may name a file as a directory.
     let _ = journal.recover();
     assert!(disk.files().iter().all(|(path, _)| path.starts_with(root)), "nothing is written outside of the store");
@@ -131,7 +131,7 @@ pub fn run_message_journal(body: &[u8]) {
     let block = root.join("jetstream/A/streams/S/msgs/1.blk");
     disk.insert(&block, BLOCK);
     // The entry may be of a newer kind.
-    let _ = store::MessageJournal::open(std::sync::Arc::new(disk.clone()), root);
+    let _ = store::MessageJournal::open(std::sync::Arc::new(disk.clone()), &store::StorePaths::beside(root));
     assert!(disk.contents(&block).is_some_and(|bytes| bytes.starts_with(BLOCK)), "a block only grows");
     let is_ours = |path: &std::path::Path| path == block || path.starts_with(root.join("nats-rs"));
     assert!(disk.files().iter().all(|(path, _)| is_ours(path)), "no other file is written");

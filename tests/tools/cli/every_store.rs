@@ -86,6 +86,7 @@ const ON_BACKUPS: &[&str] = &[
 /// Commands that are not walked through: they need a server, measure the disk, or have tests of their own because they
 /// take what another command has made.
 const ELSEWHERE: &[&str] = &[
+    "store move-state",
     "backup compare",
     "backup create",
     "backup restore",

@@ -211,6 +211,7 @@ fn unreadable(path: &Path, error: InspectError) -> Result<Finding, CommandError>
         | InspectError::Ambiguous { .. }
         | InspectError::Key { .. }
         | InspectError::Changed { .. }
+        | InspectError::Layout(_)
         | InspectError::Refused { .. }
         | InspectError::Disk(_) => false,
     };

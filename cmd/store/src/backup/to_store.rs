@@ -108,7 +108,8 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
     let summary = backup.summary().map_err(inspect_error)?;
     let keys = args.directory_keys()?;
     let is_encrypted = keys.is_some();
-    let directory = StoreDirectory::new(Arc::new(RealDisk), &store_dir, keys);
+    let paths = store::StorePaths::find(&RealDisk, &store_dir).map_err(|error| inspect_error(error.into()))?;
+    let directory = StoreDirectory::of(Arc::new(RealDisk), paths, keys);
     check_subjects(&directory, &args.account, &config)?;
     let mut placed = Placed {
         encrypted: is_encrypted,

@@ -146,7 +146,7 @@ impl OpenGroup<'_> {
         let point = self.snapshot()?.point;
         let name = self.snapshot_path();
         let root = &self.cluster.root;
-        let bytes = root.disk.metadata(&root.store_dir.join(&name)).map_or(0, |found| found.len);
+        let bytes = root.disk.metadata(&root.resolve(&name)).map_or(0, |found| found.len);
         Some(SnapshotFile { term: point.term, index: point.index, name, bytes })
     }
 

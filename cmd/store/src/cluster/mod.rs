@@ -64,11 +64,10 @@ impl ClusterStore {
     /// Why the log cannot be read at all.
     pub(crate) fn open(root: &StoreRoot, ring: &KeyRing) -> Result<Option<Self>, Box<Finding>> {
         let parts = ["nats-rs/raft/doubt", "nats-rs/raft/log", META_SNAPSHOT];
-        if parts.iter().all(|part| root.disk.exists(&root.store_dir.join(part)).is_ok_and(|exists| !exists)) {
+        if parts.iter().all(|part| root.disk.exists(&root.resolve(part)).is_ok_and(|exists| !exists)) {
             return Ok(None);
         }
-        if let Err(error @ LevelError::Newer { .. }) = store::read_level(&*root.disk, &root.store_dir, Level::SUPPORTED)
-        {
+        if let Err(error @ LevelError::Newer { .. }) = store::read_level(&*root.disk, &root.paths(), Level::SUPPORTED) {
             return Err(newer("nats-rs/level", &error).into());
         }
         let scratch = std::env::temp_dir().join(format!("nats-rs-{}", Rng::from_system().alphanumeric(12)));
@@ -153,11 +152,11 @@ impl ClusterStore {
     }
 
     fn directory(&self, disk: Arc<Overlay>) -> StoreDirectory {
-        StoreDirectory::new(disk, &self.root.store_dir, self.keys.clone())
+        StoreDirectory::of(disk, self.root.paths(), self.keys.clone())
     }
 
     fn open_log(root: &StoreRoot, ring: &KeyRing, scratch: &Path) -> Result<Self, Box<Finding>> {
-        let real = root.store_dir.join(RAFT_DIR);
+        let real = root.resolve(RAFT_DIR);
         let text = |error: &dyn Display| error.to_string().replace(&*scratch.to_string_lossy(), RAFT_DIR);
         let failed = |error: &dyn Display| {
             damage(RAFT_DIR, format!("the Raft log cannot be read: {}", text(error)))
@@ -208,13 +207,13 @@ impl ClusterStore {
     }
 
     fn read_metadata(&mut self) {
-        let directory = self.root.store_dir.join(CLUSTER_DIRECTORIES[1]);
+        let directory = self.root.resolve(CLUSTER_DIRECTORIES[1]);
         let files = MetaFiles { disk: Arc::new(Overlay::default()), directory, keys: self.keys.clone() };
         let read = files.last_snapshot().and_then(|snapshot| {
             self.meta_snapshot = snapshot;
             files.last_metadata(&self.log)
         });
-        let exists = self.root.disk.exists(&self.root.store_dir.join(META_SNAPSHOT)).unwrap_or(true);
+        let exists = self.root.disk.exists(&self.root.resolve(META_SNAPSHOT)).unwrap_or(true);
         let has_log = self.log.states().iter().any(|log| log.identity.stream == StreamId::META && log.last > 0);
         let lost = |what: &dyn Display| {
             damage(META_SNAPSHOT, format!("the snapshot of the cluster metadata {what}")).effect(

@@ -45,7 +45,7 @@ pub(crate) fn replay(stored: &Place, names: &[String], invocation: &Invocation) 
             }
             let view = Arc::new(Overlay::default());
             // For its standalone streams. Opening the store has reported what goes wrong.
-            let _ = store::MessageJournal::open(view.clone(), &root.store_dir);
+            let _ = store::MessageJournal::open(view.clone(), &root.paths());
             let mut groups = cluster.groups();
             groups.retain(|group| group.has_files() && group.is_selected(&stored.scope, names));
             for open in cluster.open_groups(&groups) {

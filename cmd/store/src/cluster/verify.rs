@@ -47,10 +47,10 @@ pub(crate) fn verify(place: &Place, names: &[String], depth: Depth) -> VerifiedG
 /// Reports a store that has snapshots of replicas, and nothing else of their cluster.
 fn missing_log(place: &Place) -> Option<Finding> {
     let root = &place.root;
-    let directory = StoreDirectory::new(root.disk.clone(), &root.store_dir, None);
+    let directory = StoreDirectory::of(root.disk.clone(), root.paths(), None);
     let streams = root.streams(&place.scope).ok()?;
     streams.iter().find(|it| root.disk.exists(&directory.snapshot_path(&it.account, &it.name)).unwrap_or(false))?;
-    let is_aside = root.store_dir.parent().is_some_and(|parent| parent.ends_with("nats-rs/set-aside"));
+    let is_aside = root.paths().is_set_aside();
     let finding = damage(RAFT_DIR, "the store has replicas, and neither a Raft log nor cluster metadata")
         .effect("after a kill, the replicas may lack their latest messages and acknowledgements");
     Some(Finding { severity: if is_aside { Severity::Note } else { Severity::Warning }, ..finding })

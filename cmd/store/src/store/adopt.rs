@@ -55,7 +55,7 @@ pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         let source =
             StoreRoot::find(Arc::clone(&root.disk), &dir).and_then(|(root, scope)| Ok((root.stream(&scope)?, root)));
         if let Ok((_, root)) = &source {
-            super::journal::refuse_if_incomplete(&root.store_dir)?;
+            super::journal::refuse_if_incomplete(&root.paths())?;
         }
         let source =
             source.map_or(Ok(ClusterState::default()), |(entry, root)| cluster_state::read(&root, &[entry], keys));

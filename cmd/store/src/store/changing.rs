@@ -61,7 +61,7 @@ pub(super) fn replay_journal(
     invocation: &Invocation,
 ) -> Result<(), CommandError> {
     let root = &place.root;
-    let files = list_or_none(&*root.disk, &root.store_dir.join(store::JOURNAL_DIRECTORY)).map_err(inspect_error)?;
+    let files = list_or_none(&*root.disk, &root.resolve(store::JOURNAL_DIRECTORY)).map_err(inspect_error)?;
     if files.is_empty() || !in_use::survey(root).holders.is_empty() {
         return Ok(());
     }

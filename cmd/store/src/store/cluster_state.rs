@@ -24,7 +24,7 @@ type Outcome<T> = Result<T, Box<dyn Error>>;
 /// Describes those of `streams` that are replicas. What cannot be read is named in the result, because the store may be all that
 /// is left of its cluster.
 pub(super) fn read(root: &StoreRoot, streams: &[StreamEntry], keys: &KeyRing) -> Result<ClusterState, InspectError> {
-    let directory = StoreDirectory::new(Arc::clone(&root.disk), &root.store_dir, None);
+    let directory = StoreDirectory::of(Arc::clone(&root.disk), root.paths(), None);
     let scratch = Scratch(std::env::temp_dir().join(format!("nats-rs-{}", clock::Rng::from_system().alphanumeric(12))));
     let is_clustered = directory.is_clustered()?;
     let logs = if is_clustered { open_copy(root, keys, &scratch.0) } else { Ok(None) };
@@ -89,8 +89,8 @@ fn open_copy(root: &StoreRoot, keys: &KeyRing, scratch: &Path) -> Outcome<Option
         Some(Lock::Plain) | None => None,
     };
     for part in CLUSTER_DIRECTORIES {
-        for (path, _) in root.files_below(&root.store_dir.join(part))? {
-            let copy = scratch.join(root.relative(&path));
+        for (path, _) in root.files_below(&root.resolve(part))? {
+            let copy = scratch.join(root.name_of(&path));
             root.disk.create_dir_all(copy.parent().unwrap_or(scratch))?;
             std::fs::copy(&path, copy)?;
         }

@@ -57,7 +57,7 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
     files.extend(place.root.files_of_streams_beside().map_err(inspect_error)?);
     // Without its log and the cluster metadata, the copy of a replica would lack its latest changes.
     for part in store::CLUSTER_DIRECTORIES {
-        files.extend(place.root.files_below(&place.root.store_dir.join(part)).map_err(inspect_error)?);
+        files.extend(place.root.files_below(&place.root.resolve(part)).map_err(inspect_error)?);
     }
     for path in ["level", "inventory"].map(|name| place.root.own_dir().join(name)) {
         files.extend(RealDisk.metadata(&path).ok().map(|found| (path, found.len)));

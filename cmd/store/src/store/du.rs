@@ -83,7 +83,7 @@ pub(super) fn du(args: &DuArgs, invocation: &mut Invocation) -> Result<(), Comma
         }
         rows.push(row);
     }
-    let log = stored.root.files_below(&stored.root.store_dir.join(store::CLUSTER_DIRECTORIES[0]));
+    let log = stored.root.files_below(&stored.root.resolve(store::CLUSTER_DIRECTORIES[0]));
     let log_bytes: u64 = log.map_err(inspect_error)?.iter().map(|(_, len)| len).sum();
     Ok(invocation.output.show_list(&rows, |rows| {
         let table = Columns::of(rows)

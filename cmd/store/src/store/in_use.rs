@@ -24,21 +24,26 @@ pub(super) fn hold(
     is_server_stopped: bool,
     remark: impl FnMut(&str),
 ) -> Result<DirLock, CommandError> {
-    refuse_if_used(root, is_server_stopped)?;
-    let held = store_lock::hold(&root.own_dir(), "nats-rs store")
+    let held = lock(root, is_server_stopped)?;
+    store::check_level(&root.disk, &root.paths(), Level::SUPPORTED)
         .map_err(|error| CommandError::new(CommandErrorKind::Refused, error))?;
-    store::check_level(&root.disk, &root.store_dir, Level::SUPPORTED)
-        .map_err(|error| CommandError::new(CommandErrorKind::Refused, error))?;
-    store::sync_names(&*root.disk, &root.store_dir)
+    store::sync_names(&*root.disk, &root.paths())
         .map_err(|error| CommandError::new(CommandErrorKind::Failed, error))?;
-    super::journal::replay(&root.store_dir, remark)?;
+    super::journal::replay(&root.paths(), remark)?;
     // Otherwise the next server would create again what this command removes.
     journal(root).recover().map_err(|error| CommandError::new(CommandErrorKind::Failed, error))?;
     Ok(held)
 }
 
+/// As [`hold`], but it reads no file of the store.
+pub(super) fn lock(root: &StoreRoot, is_server_stopped: bool) -> Result<DirLock, CommandError> {
+    refuse_if_used(root, is_server_stopped)?;
+    store_lock::hold(&root.own_dir(), "nats-rs store")
+        .map_err(|error| CommandError::new(CommandErrorKind::Refused, error))
+}
+
 fn journal(root: &StoreRoot) -> Arc<CreationJournal> {
-    CreationJournal::new(Arc::clone(&root.disk), &root.store_dir)
+    CreationJournal::new(Arc::clone(&root.disk), &root.paths())
 }
 
 /// Warns of streams and consumers that a crash has left only in the server's journal.

@@ -7,7 +7,7 @@ use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::{quantity, shell};
 use disk::RealDisk;
-use store::{JOURNAL_DIRECTORY, JournalError, MessageJournal, SetAside};
+use store::{JOURNAL_DIRECTORY, JournalError, MessageJournal, SetAside, StorePaths};
 use store_inspect::finding::{Finding, FindingKind, FindingPlace, Severity};
 use store_inspect::layout::StoreRoot;
 
@@ -17,11 +17,12 @@ use crate::cluster::Overlay;
 /// Returns the store as a replay would leave it, and what a replay could not do. It warns if that store differs from the files.
 pub(super) fn replayed_view(root: StoreRoot, invocation: &Invocation) -> (StoreRoot, Vec<Finding>) {
     let finding = |account: &str, stream: &str, message: String| {
-        let place = FindingPlace { account, stream, consumer: None, file: JOURNAL_DIRECTORY.to_owned() };
+        let place =
+            FindingPlace { account, stream, consumer: None, file: root.relative(&root.resolve(JOURNAL_DIRECTORY)) };
         Finding::new(Severity::Error, FindingKind::Journal, &place, message)
     };
     let view = Arc::new(Overlay::default());
-    let (journal, replay) = match MessageJournal::open(view.clone(), &root.store_dir) {
+    let (journal, replay) = match MessageJournal::open(view.clone(), &root.paths()) {
         Ok(opened) => opened,
         Err(error) => {
             let unreadable = finding("", "", error.to_string())
@@ -64,30 +65,31 @@ pub(super) fn with_set_aside(root: StoreRoot, invocation: &Invocation) -> StoreR
         return root;
     }
     let view = Arc::new(Overlay::default());
-    if let Err(error) = MessageJournal::open(view.clone(), &root.store_dir) {
+    if let Err(error) = MessageJournal::open(view.clone(), &root.paths()) {
         invocation.remark(&format!("warning: {error}"));
     }
     StoreRoot { disk: view, ..root }
 }
 
 /// Returns how many writes the blocks lack. It changes nothing.
-pub(super) fn missing_writes(store_dir: &Path) -> Result<u64, CommandError> {
-    let (_, replay) = MessageJournal::open(Arc::new(Overlay::default()), store_dir).map_err(refused)?;
+pub(super) fn missing_writes(paths: &StorePaths) -> Result<u64, CommandError> {
+    let (_, replay) = MessageJournal::open(Arc::new(Overlay::default()), paths).map_err(refused)?;
     Ok(replay.writes)
 }
 
 /// Refuses a store that is to be copied file by file, if its blocks lack messages.
-pub(super) fn refuse_if_incomplete(store_dir: &Path) -> Result<(), CommandError> {
-    if missing_writes(store_dir)? == 0 {
+pub(super) fn refuse_if_incomplete(paths: &StorePaths) -> Result<(), CommandError> {
+    if missing_writes(paths)? == 0 {
         return Ok(());
     }
+    let store_dir = &paths.store_dir;
     let message = format!("the latest messages of {} are only in its journal", store_dir.display());
     Err(CommandError::message(CommandErrorKind::Refused, message).hint_command("replay it", prepare_command(store_dir)))
 }
 
 /// Replays and empties the journal, as a start does. The caller holds the lock of the store.
-pub(super) fn replay(store_dir: &Path, mut remark: impl FnMut(&str)) -> Result<(), CommandError> {
-    let (journal, replay) = MessageJournal::open(Arc::new(RealDisk), store_dir).map_err(refused)?;
+pub(super) fn replay(paths: &StorePaths, mut remark: impl FnMut(&str)) -> Result<(), CommandError> {
+    let (journal, replay) = MessageJournal::open(Arc::new(RealDisk), paths).map_err(refused)?;
     if replay.writes > 0 {
         remark(&format!("Replayed {} from the journal.", quantity::counted(replay.writes, "write")));
     }

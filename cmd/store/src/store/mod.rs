@@ -21,6 +21,7 @@ mod journal;
 mod key;
 mod list;
 mod meta;
+mod move_state;
 mod orphans;
 mod own_settings;
 mod place;
@@ -83,6 +84,12 @@ pub enum Command {
     /// List, compare and remove streams that the cluster does not assign
     #[command(subcommand)]
     Orphans(orphans::Command),
+    /// Move the directory nats-rs into a volume at store_dir/jetstream
+    ///
+    /// That directory has the Raft log and the latest positions of consumers. A container whose volume is only
+    /// store_dir/jetstream loses it when it is replaced. This moves it to jetstream/$G/nats-rs, which nats-server ignores.
+    /// If the command is interrupted, repeat it.
+    MoveState(move_state::Args),
     /// Show disk usage
     Du(du::DuArgs),
     /// Reclaim the space of deleted messages
@@ -121,6 +128,7 @@ pub async fn run(command: Command, invocation: &mut Invocation) -> Result<(), Co
         Command::PrepareForGo(args) => repair::prepare_for_go(&args, invocation).await,
         Command::Adopt(args) => adopt::run(&args, invocation).await,
         Command::Orphans(command) => orphans::run(command, invocation).await,
+        Command::MoveState(args) => move_state::run(&args, invocation),
         Command::Du(args) => du::du(&args, invocation),
         Command::Compact(args) => compact::run(&args, invocation).await,
         Command::RecoveryEstimate(args) => du::estimate(&args, invocation),

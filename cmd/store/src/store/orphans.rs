@@ -12,7 +12,7 @@ use serde::Serialize;
 use store::StoreDirectory;
 use store_inspect::change::{orphan_reason, plan_removal, plan_set_aside};
 use store_inspect::contents::StreamContents;
-use store_inspect::layout::{JETSTREAM_DIR, OWN_DIR, Scope, StoreRoot, StreamEntry, list_or_none};
+use store_inspect::layout::{OWN_DIR, Scope, StoreRoot, StreamEntry, list_or_none};
 use store_inspect::raft::assigned_streams;
 use store_inspect::stream::StreamReader;
 use store_inspect::{InspectError, Result as Inspected};
@@ -190,7 +190,7 @@ async fn rm(args: &RmArgs, invocation: &mut Invocation) -> Result<(), CommandErr
         let own = row.source.as_ref().map(|(root, it)| root.own_stream_dir(&it.account, &it.name));
         // Our own files go first: a snapshot that stayed behind could be taken for that of the next stream.
         dirs.extend(own.filter(|own| place.root.disk.exists(own).unwrap_or(false)).map(|own| (own, String::new())));
-        dirs.push((place.root.store_dir.join(&row.dir), content));
+        dirs.push((place.root.resolve(&row.dir), content));
     }
     let plan = plan_removal(&place.root, &dirs, now()).map_err(inspect_error)?;
     propose(&plan, &place, &args.change, None, invocation).await?;
@@ -232,7 +232,7 @@ fn orphans(place: &Place) -> Result<Option<Vec<(StreamEntry, String)>>, CommandE
             streams.into_iter().map(|entry| (entry, "the cluster does not assign it".to_owned())).collect(),
         ));
     }
-    if !StoreDirectory::new(place.root.disk.clone(), &place.root.store_dir, None)
+    if !StoreDirectory::of(place.root.disk.clone(), place.root.paths(), None)
         .is_clustered()
         .map_err(|error| inspect_error(error.into()))?
     {
@@ -270,10 +270,13 @@ fn add_set_aside(root: &StoreRoot, rows: &mut Vec<Row>) -> Inspected<()> {
     let dirs_in = |dir: &Path| -> Inspected<Vec<String>> {
         Ok(list_or_none(&*root.disk, dir)?.into_iter().filter(|it| it.is_dir).map(|it| it.name).collect())
     };
-    for name in dirs_in(&root.own_dir().join("set-aside"))? {
-        let store_dir = root.own_dir().join("set-aside").join(&name);
+    let mut stores = Vec::new();
+    for dir in root.paths().kept_dirs(&*root.disk, "set-aside")? {
+        stores.extend(dirs_in(&dir)?.into_iter().map(|name| (dir.join(&name), name)));
+    }
+    for (store_dir, name) in stores {
         let view = Arc::new(Overlay::default());
-        let aside = StoreRoot { disk: view.clone(), jetstream: store_dir.join(JETSTREAM_DIR), store_dir };
+        let aside = StoreRoot::new(view.clone(), store::StorePaths::beside(&store_dir));
         if name.parse::<u64>().is_ok() {
             for entry in aside.streams(&Scope::default())? {
                 let dir = aside.stream_dir(&entry.account, &entry.name);
@@ -304,7 +307,7 @@ fn add_set_aside(root: &StoreRoot, rows: &mut Vec<Row>) -> Inspected<()> {
 
 /// Adds the copies that servers keep of damaged files. Those of an orphan go with it.
 fn add_quarantines(root: &StoreRoot, rows: &mut Vec<Row>) -> Inspected<()> {
-    let mut dirs = vec![(root.store_dir.join(store::CLUSTER_DIRECTORIES[0]), String::new(), String::new())];
+    let mut dirs = vec![(root.resolve(store::CLUSTER_DIRECTORIES[0]), String::new(), String::new())];
     for StreamEntry { account, name, .. } in root.streams(&Scope::default())? {
         if !rows.iter().any(|row| row.kind == Kind::Orphan && row.account == account && row.stream == name) {
             dirs.push((root.own_stream_dir(&account, &name), account, name));

@@ -245,7 +245,7 @@ pub(crate) fn inspect_error(error: InspectError) -> CommandError {
             Some("name the file with the key with --key-file; 'nats-rs store key check' shows which files it opens"),
         ),
         InspectError::Changed { .. } => (CommandErrorKind::Refused, Some("create a new plan")),
-        InspectError::Refused { .. } => (CommandErrorKind::Refused, None),
+        InspectError::Refused { .. } | InspectError::Layout(_) => (CommandErrorKind::Refused, None),
         InspectError::Format { .. } | InspectError::Json { .. } => {
             (CommandErrorKind::Failed, Some("'nats-rs store verify' lists all damage"))
         }

@@ -281,7 +281,7 @@ pub(super) async fn prepare_for_go(args: &PrepareArgs, invocation: &mut Invocati
         }
     }
     propose(&plan, &place, change, None, invocation).await?;
-    if change.is_dry_run() && journal::missing_writes(&place.root.store_dir)? > 0 {
+    if change.is_dry_run() && journal::missing_writes(&place.root.paths())? > 0 {
         return Err(CommandError::message(CommandErrorKind::Findings, "the journal has to be replayed"));
     }
     Ok(())

@@ -132,7 +132,7 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
     let has_no_plan = |found: &Finding| {
         found.severity == Severity::Note
             || found.kind == FindingKind::Journal
-            || found.file.starts_with("nats-rs/raft")
+            || found.file.contains("nats-rs/raft")
             || found.file.ends_with("/mark")
     };
     let has_plan = !verified.findings.iter().all(has_no_plan);

@@ -321,7 +321,11 @@ fn health(now: &Observation, server: &ServerReports, before: Option<&ServerRepor
     if health.errors.is_empty() && has_failed(health) {
         errors.push(if health.error.is_empty() { &health.status } else { &health.error }.clone());
     }
-    let warnings: Vec<String> = health.warnings.iter().filter(is_new).map(ToString::to_string).collect();
+    let (apart, warnings): (Vec<String>, Vec<String>) =
+        health.warnings.iter().filter(is_new).map(ToString::to_string).partition(|it| it.contains("store move-state"));
+    if !apart.is_empty() {
+        found.push(state_outside_volume(server));
+    }
     for (severity, what, facts) in
         [(Severity::Critical, "is unhealthy", errors), (Severity::Warning, "warns", warnings)]
     {
@@ -331,6 +335,18 @@ fn health(now: &Observation, server: &ServerReports, before: Option<&ServerRepor
             found.push(finding.because(others.to_vec()).advise("Read its log.").run(["server", "report", "health"]));
         }
     }
+}
+
+fn state_outside_volume(server: &ServerReports) -> Finding {
+    let name = &server.info.name;
+    let summary =
+        format!("server {name} keeps its Raft log and the positions of consumers outside the volume of its streams");
+    let advice = "A new container would lose them, and with them replicated streams. Before you replace it, stop the server, and \
+                  run 'nats-rs store move-state' there with its store_dir.";
+    Finding::new(Severity::Warning, Rule::Disk, summary)
+        .with_cause("state_outside_volume")
+        .on_server(name)
+        .advise(advice)
 }
 
 fn unread(now: &Observation, found: &mut Vec<Finding>) {

@@ -33,7 +33,7 @@ use crate::request::{Done, Offer, Request, RequestId, StreamReport};
 /// Requests in progress. More get 10008.
 const REQUESTS_MAX: usize = 65_536;
 
-/// How long new streams wait for those that a new server brings along.
+/// How long new streams wait for those that a new leafnode brings along. A slow edge must not hold up its hub.
 const OFFERS_WAIT_MAX: Duration = Duration::from_secs(30);
 
 /// The interval in which quorum recoveries are called.
@@ -94,6 +94,10 @@ impl MetaLeader {
 
     pub(crate) fn refused(&self) -> impl Iterator<Item = &String> {
         self.watch.refused.values()
+    }
+
+    pub(crate) fn has_refused(&self, server: ServerId) -> bool {
+        self.watch.refused.contains_key(&server)
     }
 
     /// Whether the newest stream that a request waits for has not reported its members.
@@ -168,12 +172,14 @@ impl MetaLeader {
         let metadata = &self.draft.metadata;
         let now = context.turn.now.mono;
         let is_member = |server| metadata.server(server).is_some() && context.turn.is_live(server);
-        if !context.peers.iter().any(|(server, hello)| hello.brings_streams && is_member(server)) {
+        let bringing = || context.peers.iter().filter(|(server, hello)| hello.brings_streams && is_member(*server));
+        if bringing().next().is_none() {
             self.offers_awaited_at = None;
             return false;
         }
         metadata.find(&new.account, &new.name).is_none()
-            && now < *self.offers_awaited_at.get_or_insert(now) + OFFERS_WAIT_MAX
+            && (bringing().any(|(server, _)| !metadata.is_leafnode(server))
+                || now < *self.offers_awaited_at.get_or_insert(now) + OFFERS_WAIT_MAX)
     }
 
     pub(crate) fn preview(&mut self, context: Context<'_>, request: &Request) -> Result<Done, ApiError> {

@@ -8,6 +8,7 @@ use raft_group::{Refusal, Role};
 use super::{Meta, bootstrap};
 use crate::change::Head;
 use crate::message::MetaMessage;
+use crate::output::Adoption;
 use crate::output::MetaOutput;
 use crate::planner::Context;
 use crate::record::ClusterId;
@@ -18,6 +19,25 @@ use crate::settings::MetaContext;
 const FORMER_MAX: usize = 16;
 
 impl Meta {
+    /// Returns how far the servers are with entering their streams.
+    pub fn adoption(&self, turn: MetaContext<'_>) -> Adoption {
+        let is_running_here = turn.observations.brings_streams();
+        let mut adoption = Adoption { is_running_here, is_running: is_running_here, settled_servers: 0 };
+        let metadata = &self.replica.metadata;
+        for (server, hello) in self.discovery.peers.direct().filter(|(server, _)| turn.is_live(*server)) {
+            let is_member = metadata.server(server).is_some();
+            // The leader is about to admit a server that it has not refused.
+            let is_joining = || self.leader.as_ref().is_some_and(|leader| !leader.has_refused(server));
+            let is_of_cluster = hello.cluster.as_ref().is_none_or(|its| Some(its.id) == self.cluster_id());
+            if hello.brings_streams {
+                adoption.is_running |= is_member || (is_of_cluster && !metadata.has_removed(server) && is_joining());
+            } else if is_member {
+                adoption.settled_servers += 1;
+            }
+        }
+        adoption
+    }
+
     /// Takes a request. It gets exactly one [`MetaOutput::Response`]; with 10008, its outcome is unknown.
     pub fn submit(&mut self, turn: MetaContext<'_>, id: RequestId, request: Request) {
         let result = if self.replica.local_peer.is_none() {

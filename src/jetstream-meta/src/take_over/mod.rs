@@ -9,10 +9,12 @@
 //! Nothing is agreed on before that offer, and the inventories never change. So a server that restarts simply starts
 //! over.
 
+mod awaited;
 mod choice;
 mod fetches;
 #[cfg(test)]
 mod tests;
 
+pub use awaited::AwaitedStreams;
 pub use choice::{Beginning, Choice, ChosenConsumer, Inventories};
 pub use fetches::{Fetches, InventoryMessage, PART_BYTES_MAX};

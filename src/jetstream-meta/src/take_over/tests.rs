@@ -6,7 +6,7 @@ use raft_group::ServerId;
 use store_format::consumer::{ConsumerState, SequencePair};
 use store_format::inventory::{Assigned, ConsumerFiles, Inventory, ListedConsumer, ListedStream, LogEnd, StreamFiles};
 
-use super::{Beginning, Choice, Fetches, Inventories, InventoryMessage};
+use super::{AwaitedStreams, Beginning, Choice, Fetches, Inventories, InventoryMessage};
 
 const ALL: &[u64] = &[0, 1, 2];
 
@@ -145,4 +145,19 @@ fn an_inventory_arrives_in_parts_although_notes_are_lost_and_repeated() {
     assert!(!fetches.is_waiting(&[server], now) && fetches.take_due(&[server], later(9)).is_empty());
     let part = InventoryMessage::Part { offset: 3, total: 5, bytes: "de".into() };
     assert_eq!((part.encode(), InventoryMessage::decode(b"{}")), (vec![2, 3, 5, 2, b'd', b'e'], None));
+}
+
+#[test]
+fn a_stream_is_awaited_while_it_or_a_stored_consumer_lacks_a_majority() {
+    let lacks = |servers: &[u64], consumers: &[ListedConsumer], name: &str, present: &[&str]| {
+        let awaited = AwaitedStreams::of(&inventory(1, assigned("1", servers), None, consumers));
+        awaited.lacks_servers("A", name, present.iter().copied())
+    };
+    assert!(lacks(&[2], &[], "S", &["n0", "n1"]) && lacks(ALL, &[], "S", &["n0", "new"]));
+    assert!(!lacks(&[2], &[], "S", &["n2"]) && !lacks(ALL, &[], "S", &["n0", "n1"]));
+    assert!(!lacks(&[2], &[], "OTHER", &[]));
+    let mut single = consumer("C", &[2], None);
+    assert!(lacks(ALL, &[single.clone()], "S", &["n0", "n1"]));
+    single.assigned.is_volatile = true;
+    assert!(!lacks(ALL, &[single], "S", &["n0", "n1"]));
 }

@@ -96,6 +96,14 @@ impl ClusterView for View<'_> {
     fn fault_of(&self, record: &StreamRecord) -> Option<String> {
         self.0.reconciler.core.fault_of(record)
     }
+
+    fn adoption(&self) -> jetstream_meta::Adoption {
+        jetstream_meta::Adoption::default()
+    }
+
+    fn awaited_streams(&self) -> Option<std::sync::Arc<jetstream_meta::take_over::AwaitedStreams>> {
+        None
+    }
 }
 
 impl Call {

@@ -366,10 +366,11 @@ impl World {
             LogTrust::start(Arc::new(disk.clone()), Path::new("/data/nats-rs/raft"), log, start, &mut self.rng);
         let log_trust = log_trust.expect("the disk works");
         let (message_journal, replay) =
-            MessageJournal::open(Arc::new(disk.clone()), Path::new("/data")).expect("the disk works");
-        let journal = CreationJournal::new(message_journal.clone(), Path::new("/data"));
-        let directory = StoreDirectory::with_journal(&journal, Path::new("/data"), None);
-        store::sync_names(disk, Path::new("/data")).expect("the disk works");
+            MessageJournal::open(Arc::new(disk.clone()), &store::StorePaths::beside(Path::new("/data")))
+                .expect("the disk works");
+        let journal = CreationJournal::new(message_journal.clone(), &store::StorePaths::beside(Path::new("/data")));
+        let directory = StoreDirectory::with_journal(&journal, store::StorePaths::beside(Path::new("/data")), None);
+        store::sync_names(disk, &store::StorePaths::beside(Path::new("/data"))).expect("the disk works");
         journal.recover().expect("the disk works");
         assert!(directory.sweep().is_empty(), "the disk works");
         let mut found_logs = BTreeMap::<_, Vec<_>>::new();

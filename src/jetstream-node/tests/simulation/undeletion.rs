@@ -9,7 +9,7 @@ use raft_group::StreamId;
 use store::KeptStream;
 use store_scan::contents::StreamContents;
 use store_scan::key_ring::KeyRing;
-use store_scan::layout::{JETSTREAM_DIR, StoreRoot, StreamEntry};
+use store_scan::layout::{StoreRoot, StreamEntry};
 use store_scan::stream::StreamReader;
 
 use crate::api::Command;
@@ -116,8 +116,7 @@ impl World {
         let kept = all.into_iter().find(|kept| kept.name == record.name())?;
         let stored = StoredStream::read(&kept.directory, ACCOUNT, &kept.name).expect("the disk works");
         let (config, created) = stored.and_then(|stored| stored.meta.ok()).unzip();
-        let (disk, store_dir) = (Arc::clone(kept.directory.disk()), kept.directory.root().to_owned());
-        let root = StoreRoot { disk, jetstream: store_dir.join(JETSTREAM_DIR), store_dir };
+        let root = StoreRoot::new(Arc::clone(kept.directory.disk()), kept.directory.paths().clone());
         let entry = StreamEntry { account: ACCOUNT.to_owned(), name: kept.name.clone(), consumers: Vec::new() };
         let contents = StreamReader::open(&root, &entry, &KeyRing::default()).and_then(|it| StreamContents::load(&it));
         let state = contents.ok().map(|it| LeftoverState { last_seq: it.totals.last_seq, ..LeftoverState::default() });

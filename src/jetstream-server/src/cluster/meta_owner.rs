@@ -262,7 +262,7 @@ impl Driver {
     fn open(&mut self, settings: MetaSettings) -> Result<Meta, jetstream_meta::Error> {
         let node = &self.cluster.node;
         let local = self.context.settings();
-        let [_, directory] = store::CLUSTER_DIRECTORIES.map(|dir| local.store_dir.join(dir));
+        let [_, directory] = store::CLUSTER_DIRECTORIES.map(|dir| self.context.directory.paths().resolve(dir));
         let files = MetaFiles { disk: Arc::new(RealDisk), directory, keys: local.keys.clone() };
         let raft = node.group_settings(StreamId::META);
         let logs = node.take_logs(StreamId::META);
@@ -271,6 +271,7 @@ impl Driver {
         tracing::info!("JetStream cluster {}", if is_new { "bootstrapping" } else { "recovering state" });
         let mut meta = Meta::open(settings, files, &raft, &node.log_trust(), logs, &mut self.batch.rng)?;
         self.cluster.reconciler.record_start(&self.context, meta.cluster_id().is_none());
+        self.cluster.await_streams(&self.context);
         if meta.cluster_id().is_none() {
             meta.handle_own_streams(self.context.storage().own_streams());
         }
@@ -306,7 +307,11 @@ impl Driver {
             outputs.extend(std::iter::from_fn(|| meta.poll_output(turn)));
             let deadline = meta.next_deadline();
             let standing = meta.hub_standing();
+            let adoption = meta.adoption(turn);
             drop((core, liveness));
+            if adoption != **cluster.adoption.load() {
+                cluster.adoption.store(Arc::new(adoption));
+            }
             self.show_standing(standing);
             let mut job = None;
             for output in outputs {
@@ -388,7 +393,7 @@ impl Driver {
         let cluster = &self.cluster;
         if metadata.level() != cluster.metadata().level() {
             // First, so that no file of the new level is in a directory that older builds still open.
-            if let Err(error) = store::raise_level(&RealDisk, &self.context.settings().store_dir, metadata.level()) {
+            if let Err(error) = store::raise_level(&RealDisk, self.context.directory.paths(), metadata.level()) {
                 return cluster.meta.fail(format!("JetStream cannot record the format level of its cluster: {error}"));
             }
             cluster.node.set_level(metadata.level());

@@ -70,6 +70,9 @@ pub(crate) struct Cluster {
     reconciler: ReconcilerOwner,
     /// The lock is taken before that of the reconciler's core, and not by network threads.
     take_over: Mutex<TakeOver>,
+    /// The meta thread publishes it before it names a leader.
+    adoption: ArcSwap<jetstream_meta::Adoption>,
+    awaited_streams: arc_swap::ArcSwapOption<jetstream_meta::take_over::AwaitedStreams>,
     /// The streams that run here. The lock is a leaf.
     owners: RwLock<BTreeMap<StreamId, Followed>>,
     context: Weak<JetStreamContext>,
@@ -95,6 +98,8 @@ impl Cluster {
             meta: Arc::default(),
             reconciler: ReconcilerOwner::new(load_account),
             take_over: Default::default(),
+            adoption: Default::default(),
+            awaited_streams: Default::default(),
             owners: RwLock::default(),
             context,
             listener,

@@ -301,6 +301,7 @@ impl Driver {
         let reconciling = reconciler.reconciliation.lock();
         self.batch.begin(context.clock.now());
         let now = self.batch.now.mono;
+        cluster.review_awaited_streams(context);
         let again = cluster.review_take_over(&mut self.batch);
         self.batch.flush();
         let mut found = if is_first { context.storage().stream_names() } else { Vec::new() };

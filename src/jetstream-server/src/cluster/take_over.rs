@@ -3,8 +3,10 @@
 //!
 //! The file of the inventory stays, since a server that starts late needs it.
 
+use std::sync::Arc;
+
 use disk::OpenMode;
-use jetstream_meta::take_over::{Inventories, InventoryMessage, PART_BYTES_MAX};
+use jetstream_meta::take_over::{AwaitedStreams, Inventories, InventoryMessage, PART_BYTES_MAX};
 use jetstream_node::StreamName;
 use raft_group::ServerId;
 use server_core::Batch;
@@ -37,13 +39,35 @@ impl Cluster {
 
     /// Reads this server's inventory, if it has one.
     pub(super) fn read_inventory(&self, context: &JetStreamContext) -> Option<Inventories> {
-        let path = has_inventory(context).then(|| context.settings().store_dir.join(INVENTORY))?;
+        let path = has_inventory(context).then(|| context.directory.paths().resolve(INVENTORY))?;
         let read = || -> Result<_, Box<dyn std::error::Error>> {
             Ok(Inventory::decode(&context.directory.disk().read(&path, u64::MAX)?)?)
         };
         let inventory =
             read().inspect_err(|error| tracing::error!("JetStream cannot read {}: {error}", path.display())).ok()?;
         Some(Inventories::new(self.node.id(), &context.published.view().info.server_name, inventory))
+    }
+
+    /// Makes requests wait for the streams of servers that have not been taken over yet. It is called at the start.
+    pub(super) fn await_streams(&self, context: &JetStreamContext) {
+        if context.directory.is_taking_over().unwrap_or(true) {
+            let awaited = self.read_inventory(context).map(|it| Arc::new(AwaitedStreams::of(it.own())));
+            self.awaited_streams.store(awaited);
+        }
+    }
+
+    /// Ends that for good when all servers have entered their streams, or an operator has given up on them and deleted the inventory.
+    pub(super) fn review_awaited_streams(&self, context: &JetStreamContext) {
+        let Some(awaited) = self.awaited_streams.load_full() else { return };
+        let adoption = **self.adoption.load();
+        let is_complete = !adoption.is_running && awaited.is_complete_with(adoption.settled_servers);
+        let inventory = context.directory.paths().resolve(INVENTORY);
+        if is_complete || context.directory.disk().exists(&inventory).is_ok_and(|exists| !exists) {
+            self.awaited_streams.store(None);
+            if let Err(error) = context.directory.set_taking_over(false) {
+                tracing::warn!("JetStream cannot record the end of the take-over: {error}");
+            }
+        }
     }
 
     /// Fetches inventories and creates consumers, between two rounds of the reconciler. Returns the names to reconcile again.
@@ -76,12 +100,12 @@ impl Cluster {
 
 /// Whether this server's store was converted from that of a nats-server.
 pub(super) fn has_inventory(context: &JetStreamContext) -> bool {
-    context.directory.disk().exists(&context.settings().store_dir.join(INVENTORY)).unwrap_or(false)
+    context.directory.disk().exists(&context.directory.paths().resolve(INVENTORY)).unwrap_or(false)
 }
 
 fn read_part(context: &JetStreamContext, offset: u64) -> Result<InventoryMessage, disk::Error> {
     let disk = context.directory.disk();
-    let path = context.settings().store_dir.join(INVENTORY);
+    let path = context.directory.paths().resolve(INVENTORY);
     if !disk.exists(&path)? {
         return Ok(InventoryMessage::Part { offset, total: 0, bytes: Default::default() });
     }

@@ -1,6 +1,9 @@
 //! The cluster as the routing of requests sees it.
 
-use jetstream_meta::StreamRecord;
+use std::sync::Arc;
+
+use jetstream_meta::take_over::AwaitedStreams;
+use jetstream_meta::{Adoption, StreamRecord};
 use jetstream_node::{Availability, ClusterView};
 use raft_group::{ServerId, StreamId};
 
@@ -29,5 +32,13 @@ impl ClusterView for Cluster {
 
     fn fault_of(&self, record: &StreamRecord) -> Option<String> {
         self.local_fault(record.id)
+    }
+
+    fn adoption(&self) -> Adoption {
+        **self.adoption.load()
+    }
+
+    fn awaited_streams(&self) -> Option<Arc<AwaitedStreams>> {
+        self.awaited_streams.load_full()
     }
 }

@@ -9,7 +9,7 @@ use store::StoreDirectory;
 use store_scan::InspectError;
 use store_scan::contents::{StreamContents, Totals};
 use store_scan::key_ring::KeyRing;
-use store_scan::layout::{JETSTREAM_DIR, StoreRoot, StreamEntry};
+use store_scan::layout::{StoreRoot, StreamEntry};
 use store_scan::messages::{Selection, for_each};
 use store_scan::stream::StreamReader;
 
@@ -32,9 +32,7 @@ pub(crate) struct Messages {
 
 impl LeftoverFiles {
     fn root(&self) -> StoreRoot {
-        let disk = Arc::clone(self.directory.disk());
-        let store_dir = self.directory.root().to_owned();
-        StoreRoot { disk, jetstream: store_dir.join(JETSTREAM_DIR), store_dir }
+        StoreRoot::new(Arc::clone(self.directory.disk()), self.directory.paths().clone())
     }
 
     /// Returns the directory, relative to the server's `store`.

@@ -75,7 +75,7 @@ fn evict(context: &JetStreamContext, accounts: &RwLock<JsAccounts>) -> bool {
         return false;
     }
     let settings = context.settings();
-    let space = raft_node::disk_space(context.directory.root());
+    let space = raft_node::disk_space(&context.directory.paths().jetstream);
     let eviction = Eviction {
         now: context.stream_clock()().wall,
         keep_for: settings.keep_deleted,

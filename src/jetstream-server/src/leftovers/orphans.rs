@@ -71,7 +71,7 @@ impl Orphans<'_> {
             // A removed server has set its whole store aside. That Raft log has the same messages.
             if *kind == LeftoverKind::SetAside && directory.stream_names()?.is_empty() {
                 for part in CLUSTER_DIRECTORIES {
-                    directory.disk().remove_tree(&directory.root().join(part))?;
+                    directory.disk().remove_tree(&directory.paths().resolve(part))?;
                 }
             }
             Ok(())

@@ -9,7 +9,7 @@ use std::path::PathBuf;
 use jetstream_api::leftovers::{Leftover, LeftoverKind};
 use serde_json::Value;
 use store::{CLUSTER_DIRECTORIES, StoreDirectory};
-use store_scan::paths::{QUARANTINE, own_place};
+use store_scan::paths::QUARANTINE;
 
 use super::orphans::Outcome;
 
@@ -29,10 +29,10 @@ impl<'a> Quarantine<'a> {
     /// Returns those of all streams and of the Raft log by their directories. A request selects from these, so its text never
     /// becomes a path.
     pub(crate) fn find(store: &'a StoreDirectory) -> Outcome<BTreeMap<String, Self>> {
-        let path = store.root().join(CLUSTER_DIRECTORIES[0]).join(QUARANTINE);
+        let path = store.paths().resolve(CLUSTER_DIRECTORIES[0]).join(QUARANTINE);
         let mut all = vec![Self { store, path, account: String::new(), stream: String::new() }];
         for (account, stream) in store.stream_names()? {
-            if let Some(own) = own_place(&store.stream_location(&account, &stream).dir) {
+            if let Some(own) = store.stream_location(&account, &stream).own_place() {
                 all.push(Self { store, path: own.join(QUARANTINE), account, stream });
             }
         }

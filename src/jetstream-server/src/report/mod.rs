@@ -282,10 +282,10 @@ impl JetStream {
 
     /// Returns `None` if the file system does not report its size.
     fn disk(&self) -> Option<StoreDisk> {
-        let stat = disk::wait_for(|| rustix::fs::statvfs(&self.context().settings().store_dir));
+        let stat = disk::wait_for(|| rustix::fs::statvfs(self.context().directory.paths().own_dir()));
         let stat = stat.ok().filter(|stat| stat.f_blocks > 0)?;
         let log = self.cluster().map(|cluster| cluster.node().log_status()).unwrap_or_default();
-        let free_inodes = raft_node::free_inodes(&self.context().settings().store_dir);
+        let free_inodes = raft_node::free_inodes(&self.context().directory.paths().own_dir());
         Some(StoreDisk {
             total_inodes: free_inodes.map_or(0, |_| stat.f_files),
             free_inodes: free_inodes.unwrap_or(0),

@@ -13,8 +13,8 @@ use clock::Moment;
 use options::{Compression, RemoteLeafOptions};
 use protocol::{ClosedReason, PeerConnect, PeerInfo, ServerError};
 use server_core::{
-    AccountState, Batch, HubState, InterestKey, LogLine, Peer, PeerKind, PeerTraits, PublishDenied, SessionOutput,
-    is_link_subject,
+    AccountState, Batch, HubLogin, HubState, InterestKey, LogLine, Peer, PeerKind, PeerTraits, PublishDenied,
+    SessionOutput, is_link_subject,
 };
 use subject::subject::{is_literal, is_valid_subject};
 
@@ -156,6 +156,7 @@ impl Leafnode {
             if self.sharing == Sharing::Extended {
                 account.hub_payload_max.store(payload_max, Ordering::Relaxed);
             }
+            self.record_login(wire, &remote, &account);
             let kind = if remote.is_hub { PeerKind::Spoke } else { PeerKind::Hub };
             self.establish(wire, batch, account, kind, remote.isolation.local)?;
             if extension::is_system_remote(&wire.settings.options, &remote) {
@@ -163,6 +164,24 @@ impl Leafnode {
             }
         }
         Ok(())
+    }
+
+    /// Records what the login of a remote shows about the name of its account on the hub.
+    fn record_login(&self, wire: &Wire, remote: &RemoteLeafOptions, account: &AccountState) {
+        let options = &wire.settings.options;
+        let domain = &self.info.domain;
+        let may_be_hub = domain.is_empty() || Some(domain) == options.jetstream.domain.as_ref();
+        let login = HubLogin {
+            remote: remote.clone(),
+            connection: Some(wire.connection.id.0),
+            cluster: may_be_hub.then(|| self.info.cluster.clone()),
+            is_extended: self.sharing == Sharing::Extended,
+            is_renamed: self.is_renamed,
+        };
+        account.hub_logins.record(login, &options.leafnodes.remotes);
+        if !account.hub_logins.is_renamed() {
+            account.is_renamed_by_hub.store(false, Ordering::Relaxed);
+        }
     }
 
     /// Begins to replicate on the connection of the system account, or logs why this server does not get what it has `wanted`.
@@ -425,19 +444,10 @@ impl Leafnode {
         let Some(remote) = &self.remote else { return Ok(()) };
         extension::review(wire, remote, &self.info)?;
         if Sharing::with_hub(&wire.settings.options, &self.info) != Sharing::Extended {
-            // Another remote of the account may still lead to the hub.
-            let remotes = wire.settings.options.leafnodes.remotes.iter();
-            let mut own = remotes.filter(|it| !it.is_disabled && local_account(it) == account.name);
-            let urls = |remote: &RemoteLeafOptions| format!("{:?}", remote.urls);
-            let mut others = account.other_remotes.lock();
-            others.insert(urls(remote));
-            account.has_only_other_remotes.store(own.all(|it| others.contains(&urls(it))), Ordering::Release);
             return Ok(());
         }
         let is_member = wire.published.hub_state.get() == HubState::Member;
-        let is_renamed = self.is_renamed && is_member && self.sharing == Sharing::Extended;
-        account.is_renamed_by_hub.store(is_renamed, Ordering::Relaxed);
-        account.is_named_by_hub.store(is_member || !self.is_renamed, Ordering::Release);
+        account.is_renamed_by_hub.store(is_member && account.hub_logins.is_renamed(), Ordering::Relaxed);
         let conflict = wire.peering.hub_conflict().filter(|_| !is_member);
         if self.has_conflict != conflict.is_some() && !self.info.implementation.is_empty() {
             let notice = PeerInfo { connect_info: true, shares_jetstream: conflict.is_none(), ..PeerInfo::default() };
@@ -554,14 +564,7 @@ impl Leafnode {
     pub(crate) fn handle_closed(wire: &Wire) {
         if let Some(Exchange { account: Some(account), .. }) = &wire.exchange {
             account.counters.leafnodes.fetch_sub(1, Ordering::AcqRel);
-            // While the account has a remote, its requests must not fall back to the streams of its own name.
-            let settings = wire.peering.settings();
-            let mut remotes = settings.options.leafnodes.remotes.iter();
-            if !remotes.any(|remote| !remote.is_disabled && local_account(remote) == account.name) {
-                account.is_named_by_hub.store(false, Ordering::Release);
-                account.has_only_other_remotes.store(false, Ordering::Release);
-                account.is_renamed_by_hub.store(false, Ordering::Relaxed);
-            }
+            account.hub_logins.handle_closed(wire.connection.id.0);
         }
     }
 

@@ -5,6 +5,7 @@ use std::path::Path;
 use clock::Timestamp;
 use serde_json::{Value, json};
 use store::Label;
+use store::Layout;
 use store::check_name;
 use subject::overlap::filters_overlap;
 
@@ -14,7 +15,7 @@ use super::plan::{Action, AssetRef, Plan};
 use crate::asset::{AssetMeta, AssetNames, Config, Sum};
 use crate::consumer::ConsumerReader;
 use crate::key_ring::KeyRing;
-use crate::layout::{StoreRoot, StreamEntry};
+use crate::layout::{Scope, StoreRoot, StreamEntry};
 use crate::raft::{META_GROUP, assigned_streams};
 use crate::replica::{directory, guards, snapshot_path};
 use crate::stream::StreamReader;
@@ -38,7 +39,9 @@ pub fn plan_adopt_stream(
     let name = from.file_name().unwrap_or_default().to_string_lossy().into_owned();
     check_account(account)?;
     let names = AssetNames::of_stream(account, &name);
-    let found = AssetMeta::read(root.disk.as_ref(), from, &names, keys)?;
+    let old = store_around(root, from)?;
+    let layout = old.as_ref().map_or(Layout::Beside, |(old_root, _)| old_root.layout.clone());
+    let found = AssetMeta::read(&StoreRoot { layout, ..root.clone() }, from, &names, keys)?;
     let Config::Json(config) = &found.config else {
         let reason = format!("{} has no readable meta.inf of a stream of account {account:?}", from.display());
         return Err(InspectError::refused(reason));
@@ -70,7 +73,7 @@ pub fn plan_adopt_stream(
     let asset = AssetRef::stream(account, &name);
     let does = format!("copies {} into account {account}", from.display());
     plan.push(Action::CopyStream { from: from.display().to_string(), asset: asset.clone() }, does, "");
-    if let Ok((old_root, scope)) = StoreRoot::find(root.disk.clone(), from)
+    if let Some((old_root, scope)) = old
         && let Ok(entry) = old_root.stream(&scope)
     {
         let reader = StreamReader::open(&old_root, &entry, keys)?;
@@ -109,7 +112,7 @@ pub fn plan_leave_cluster(root: &StoreRoot, cluster: &ClusterState, keys: &KeyRi
             let reader = StreamReader::open(root, entry, keys)?;
             reader.state_key()?;
             let before = plan.actions.len();
-            let orphan = Label::Orphan.path(&root.store_dir, &entry.account, &entry.name);
+            let orphan = Label::Orphan.path(&root.paths(), &entry.account, &entry.name);
             if root.disk.exists(&orphan)? {
                 plan.push(
                     Action::RemoveFile { file: root.relative(&orphan) },
@@ -117,7 +120,7 @@ pub fn plan_leave_cluster(root: &StoreRoot, cluster: &ClusterState, keys: &KeyRi
                     "",
                 );
             }
-            let offer = Label::Adopt.path(&root.store_dir, &entry.account, &entry.name);
+            let offer = Label::Adopt.path(&root.paths(), &entry.account, &entry.name);
             if root.disk.exists(&offer)? {
                 has_offers = true;
                 let does = format!("withdraws the offer of {} to a cluster", entry.name);
@@ -145,7 +148,7 @@ pub fn plan_leave_cluster(root: &StoreRoot, cluster: &ClusterState, keys: &KeyRi
     let unassigned = absent_from_nats_server(root, keys);
     set_groups_aside(&mut plan, root, now, |group| if group == META_GROUP { &unassigned } else { UNAPPLIED })?;
     for part in store::CLUSTER_DIRECTORIES {
-        let dir = root.store_dir.join(part);
+        let dir = root.resolve(part);
         if is_clustered && root.disk.exists(&dir)? {
             let to = root.own_dir().join("set-aside").join(stamp(now)).join(part);
             let loses = match &cluster.absent {
@@ -154,7 +157,7 @@ pub fn plan_leave_cluster(root: &StoreRoot, cluster: &ClusterState, keys: &KeyRi
                 Some(names) => format!("{ABSENT}: {}", names.join(", ")),
                 None => ABSENT.to_owned(),
             };
-            let action = Action::MoveDir { from: part.to_owned(), to: root.relative(&to) };
+            let action = Action::MoveDir { from: root.relative(&dir), to: root.relative(&to) };
             plan.push(action, format!("sets {part} aside"), loses);
             plan.record_dir(root, &dir)?;
         }
@@ -228,6 +231,17 @@ fn set_groups_aside<'a>(
         plan.record_dir(root, &dir)?;
     }
     Ok(())
+}
+
+/// Finds the store that a stream's directory comes from, if it is in one.
+///
+/// # Errors
+/// That store has our state in two places, so the latest positions of the consumers are unknown.
+pub(super) fn store_around(root: &StoreRoot, dir: &Path) -> Result<Option<(StoreRoot, Scope)>> {
+    match StoreRoot::find(root.disk.clone(), dir) {
+        Err(error @ InspectError::Layout(_)) => Err(error),
+        found => Ok(found.ok()),
+    }
 }
 
 /// A time as part of a name.

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::sync::Arc;
 
 use clock::Timestamp;
 use serde::Serialize;
@@ -61,6 +60,9 @@ pub struct Applied {
 /// until then can be undone.
 pub fn apply(changer: &Changer, plan: &Plan) -> Result<Applied> {
     plan.check(&changer.root)?;
+    if plan.actions.iter().any(|it| matches!(it.action, Action::MoveDir { .. } | Action::RemoveDir { .. })) {
+        changer.root.refuse_if_apart()?;
+    }
     for asset in plan.actions.iter().filter_map(|planned| planned.action.asset()) {
         asset.check()?;
     }
@@ -102,14 +104,15 @@ struct HighWaterMark<'a> {
 impl<'a> HighWaterMark<'a> {
     /// The note of a stream, if it counts.
     fn read(root: &StoreRoot, account: &'a str, stream: &'a str) -> Option<Self> {
-        let mut evidence = Evidence::new(&root.stream_dir(account, stream), stream);
+        let mut evidence = Evidence::new(&root.layout, &root.stream_dir(account, stream), stream);
         let mark = evidence.read_high_water(root.disk.as_ref())?;
         Some(Self { account, stream, evidence, mark })
     }
 
     /// The note of a stream whose metadata was restored: it is known by that, too.
     fn read_restored(root: &StoreRoot, account: &'a str, stream: &'a str) -> Result<Option<Self>> {
-        Evidence::new(&root.stream_dir(account, stream), stream).follow_restored_meta(root.disk.as_ref())?;
+        Evidence::new(&root.layout, &root.stream_dir(account, stream), stream)
+            .follow_restored_meta(root.disk.as_ref())?;
         Ok(Self::read(root, account, stream))
     }
 
@@ -172,7 +175,7 @@ impl Changer {
     }
 
     fn create_dirs_above(&self, file: &Path) -> Result<()> {
-        for dir in file.ancestors().skip(1).take_while(|dir| dir.starts_with(&self.root.store_dir)) {
+        for dir in file.ancestors().skip(1).take_while(|dir| self.root.paths().name_of(dir).is_some()) {
             self.root.disk.create_dir_all(dir)?;
             self.root.disk.sync_dir(dir)?;
         }
@@ -232,7 +235,7 @@ impl Changer {
 
     fn write_sum(&self, asset: &AssetRef, journal: &mut Journal) -> Result<()> {
         let (dir, names) = self.asset_dir(asset);
-        let meta = AssetMeta::read(self.root.disk.as_ref(), &dir, &names, &self.keys)?;
+        let meta = AssetMeta::read(&self.root, &dir, &names, &self.keys)?;
         if meta.json().is_none() {
             return Err(invalid(&dir.join("meta.inf"), "it is not readable, so a checksum would be useless"));
         }
@@ -260,7 +263,7 @@ impl Changer {
 
     fn write_meta(&self, asset: &AssetRef, config: &Value, journal: &mut Journal) -> Result<()> {
         let (dir, names) = self.asset_dir(asset);
-        let meta = AssetMeta::read(self.root.disk.as_ref(), &dir, &names, &self.keys)?;
+        let meta = AssetMeta::read(&self.root, &dir, &names, &self.keys)?;
         let path = dir.join("meta.inf");
         let file = self.root.relative(&path);
         let plain = serde_json::to_vec(config).map_err(|source| InspectError::Json { file: file.clone(), source })?;
@@ -372,10 +375,10 @@ impl Changer {
 }
 
 impl Changer {
-    /// Writes the states of copied consumers with the changes that are only in their logs: those lie beside the store that the
+    /// Writes the states of copied consumers with the changes that are only in their logs: those are in the store that the
     /// stream comes from, and stay there.
     fn fold_copied(&self, from: &Path, copy: &Path) -> Result<()> {
-        let Ok((root, scope)) = StoreRoot::find(Arc::clone(&self.root.disk), from) else { return Ok(()) };
+        let Some((root, scope)) = super::adopt::store_around(&self.root, from)? else { return Ok(()) };
         let Ok(entry) = root.stream(&scope) else { return Ok(()) };
         for name in &entry.consumers {
             let consumer = ConsumerReader::open(&root, &entry, name, &self.keys)?;

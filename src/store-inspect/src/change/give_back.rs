@@ -21,7 +21,7 @@ use crate::replica::guards;
 use crate::stream::StreamReader;
 use crate::{InspectError, Result};
 
-/// Where the store for nats-server is built, relative to `store_dir`.
+/// The name of the directory in which the store for nats-server is built.
 pub const STAGING: &str = "nats-rs/set-aside/for-nats-server";
 
 /// Returns the system account of a server in a cluster of nats-rs. Only its guard against nats-server records it.
@@ -76,12 +76,12 @@ pub fn plan_give_back(root: &StoreRoot, staged: &StoreRoot, now: Timestamp) -> R
     let system = system_account(root)?;
     let aside = root.own_dir().join("set-aside").join(stamp(now));
     let mut moves = Vec::new();
-    let mut set_aside = |path: &Path| moves.push((path.to_owned(), aside.join(root.relative(path))));
+    let mut set_aside = |path: &Path| moves.push((path.to_owned(), aside.join(root.name_of(path))));
     for entry in list_or_none(&*root.disk, &root.own_dir())? {
         set_aside(&root.own_dir().join(entry.name).join("streams"));
     }
     for it in store::CLUSTER_DIRECTORIES.into_iter().chain([INVENTORY]) {
-        set_aside(&root.store_dir.join(it));
+        set_aside(&root.resolve(it));
     }
     let accounts = |of: &StoreRoot| Ok::<_, InspectError>(of.accounts()?.into_iter().map(|it| it.name));
     let mut names: Vec<String> = accounts(root)?.chain(accounts(staged)?).filter(|name| *name != system).collect();
@@ -89,9 +89,15 @@ pub fn plan_give_back(root: &StoreRoot, staged: &StoreRoot, now: Timestamp) -> R
     names.dedup();
     // The system account is last: until then, the guard in its place keeps nats-server from starting.
     for name in names.iter().chain([&system]) {
-        let place = root.jetstream.join(name);
-        moves.push((place.clone(), aside.join(root.relative(&place))));
-        moves.push((staged.jetstream.join(name), place));
+        for old in root.paths().parts_of_account(&*root.disk, name)? {
+            moves.push((old.clone(), aside.join(root.name_of(&old))));
+        }
+        let (new, place) = (staged.jetstream.join(name), root.jetstream.join(name));
+        if root.paths().hosts_own(&*root.disk, name)? {
+            moves.extend(["streams", "_js_"].map(|part| (new.join(part), place.join(part))));
+        } else {
+            moves.push((new, place));
+        }
     }
     for (from, to) in moves.into_iter().filter(|(from, _)| root.disk.metadata(from).is_ok()) {
         let from = root.relative(&from);
@@ -100,7 +106,7 @@ pub fn plan_give_back(root: &StoreRoot, staged: &StoreRoot, now: Timestamp) -> R
         plan.push(Action::MoveDir { from, to }, does, "");
     }
     // Each start of a server changes these files.
-    plan.record_dir(root, &root.store_dir.join(store::CLUSTER_DIRECTORIES[0]))?;
+    plan.record_dir(root, &root.resolve(store::CLUSTER_DIRECTORIES[0]))?;
     Ok((plan, aside.display().to_string()))
 }
 

@@ -25,7 +25,7 @@ const LABEL_LEN_MAX: u64 = 1 << 16;
 
 /// Returns why a server of our own clusters has found a stream to be an orphan, if it has.
 pub fn orphan_reason(root: &StoreRoot, stream: &StreamEntry) -> Result<Option<String>> {
-    let path = Label::Orphan.path(&root.store_dir, &stream.account, &stream.name);
+    let path = Label::Orphan.path(&root.paths(), &stream.account, &stream.name);
     let text = read_or_none(root.disk.as_ref(), &path, LABEL_LEN_MAX)?;
     Ok(text.map(|text| String::from_utf8_lossy(&text).into_owned()))
 }
@@ -41,7 +41,7 @@ pub fn plan_join_cluster(
     keys: &KeyRing,
     now: Timestamp,
 ) -> Result<Plan> {
-    if root.store_dir.parent().is_some_and(|parent| parent.ends_with("nats-rs/set-aside")) {
+    if root.paths().is_set_aside() {
         return Err(InspectError::refused(
             "no server opens this directory; copy a stream from it with 'store adopt STORE_DIR --stream-dir DIR --into ACCOUNT'",
         ));
@@ -54,7 +54,7 @@ pub fn plan_join_cluster(
                 let last = StreamContents::load(&StreamReader::open(root, entry, keys)?)?.totals.last_seq;
                 let does =
                     format!("offers {} of {} to the cluster, with the last sequence {last}", entry.name, entry.account);
-                let path = Label::Adopt.path(&root.store_dir, &entry.account, &entry.name);
+                let path = Label::Adopt.path(&root.paths(), &entry.account, &entry.name);
                 let awaited = read_or_none(root.disk.as_ref(), &path, LABEL_LEN_MAX)?.unwrap_or_default();
                 let loses = if awaited.is_empty() {
                     ""
@@ -191,5 +191,5 @@ fn plan_assigned(
 }
 
 fn label(root: &StoreRoot, stream: &StreamEntry, label: Label, text: String) -> Action {
-    Action::WriteText { file: root.relative(&label.path(&root.store_dir, &stream.account, &stream.name)), text }
+    Action::WriteText { file: root.relative(&label.path(&root.paths(), &stream.account, &stream.name)), text }
 }

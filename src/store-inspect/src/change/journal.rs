@@ -111,7 +111,7 @@ impl Journal {
         let mut journal = Self { root: root.clone(), id, dir, file, len: 0, steps: 0, inputs };
         let head = Head { schema_version: SCHEMA_VERSION, title: title.to_owned(), created: now.to_string() };
         journal.append(&head)?;
-        for dir in [&journal.dir, &undo, &root.own_dir(), &root.store_dir] {
+        for dir in [&journal.dir, &undo, &root.own_dir(), &root.paths().own_parent()] {
             root.disk.sync_dir(dir)?;
         }
         Ok(journal)
@@ -161,15 +161,14 @@ impl Journal {
         if self.root.disk.exists(to)? {
             return Err(InspectError::refused(format!("{} already exists", self.root.relative(to))));
         }
-        self.append(&Step::Move { from: self.root.relative(from), to: self.root.relative(to) })?;
+        self.append(&Step::Move { from: self.root.name_of(from), to: self.root.name_of(to) })?;
         self.steps += 1;
         move_path(&self.root, from, to)
     }
 
     fn note(&mut self, path: &Path, old: Option<&[u8]>, new: Option<&[u8]>) -> Result<()> {
-        let file = self.root.relative(path);
         // Another process may have written it since the plan was checked.
-        if let Some(print) = self.inputs.remove(&file) {
+        if let Some(print) = self.inputs.remove(&self.root.relative(path)) {
             print.check(&self.root)?;
         }
         self.steps += 1;
@@ -177,6 +176,7 @@ impl Journal {
         if let (Some(name), Some(old)) = (&kept, old) {
             self.root.disk.replace(&self.dir.join(name), old)?;
         }
+        let file = self.root.name_of(path);
         self.append(&Step::Replace { file, kept, old: old.map(sha256_text), new: new.map(sha256_text) })
     }
 

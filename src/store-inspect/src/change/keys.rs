@@ -8,6 +8,7 @@ use store_format::cipher::ServerKey;
 use store_format::index::Index;
 use store_format::meta;
 use store_scan::key_copy::key_copy_path;
+use store_scan::store_paths::Layout;
 
 use super::journal::{Journal, invalid};
 use super::plan::{Action, AssetRef, Plan};
@@ -67,7 +68,7 @@ fn plan_keys(plan: &mut Plan, root: &StoreRoot, dir: &Path, names: &AssetNames, 
             files.push((path, format!("{}:{number}", names.key_context)));
         }
     }
-    let copy = key_copy_path(dir);
+    let copy = key_copy_path(&root.layout, dir);
     files.extend(copy.iter().map(|copy| (copy.clone(), names.key_context.clone())));
     for (path, key_context) in files {
         let Some(file) = read_key_file(root.disk.as_ref(), &path)? else { continue };
@@ -149,7 +150,7 @@ pub(super) fn decrypt(
             Err(_) => journal.remove(&index_path)?,
         }
     }
-    decrypt_meta(reader.dir(), reader.name(), &reader.meta().lock, &reader.meta().raw, journal)?;
+    decrypt_meta(reader.files().layout, reader.dir(), reader.name(), &reader.meta().lock, &reader.meta().raw, journal)?;
     for name in &entry.consumers {
         let consumer = ConsumerReader::open(root, entry, name, reader.keys())?;
         let Lock::Open(opened) = &consumer.meta().lock else { continue };
@@ -167,7 +168,7 @@ pub(super) fn decrypt(
         }
         let hashed = format!("{}/{name}", entry.name);
         let dir = consumer.path("");
-        decrypt_meta(&dir, &hashed, &consumer.meta().lock, &consumer.meta().raw, journal)?;
+        decrypt_meta(reader.files().layout, &dir, &hashed, &consumer.meta().lock, &consumer.meta().raw, journal)?;
     }
     Ok(())
 }
@@ -186,12 +187,19 @@ fn decrypt_block(reader: &StreamReader, number: u64, journal: &mut Journal) -> R
     journal.remove(&key_path(reader, number))
 }
 
-fn decrypt_meta(dir: &Path, hashed: &str, lock: &Lock, raw: &[u8], journal: &mut Journal) -> Result<()> {
+fn decrypt_meta(
+    layout: &Layout,
+    dir: &Path,
+    hashed: &str,
+    lock: &Lock,
+    raw: &[u8],
+    journal: &mut Journal,
+) -> Result<()> {
     let Lock::Open(opened) = lock else { return Ok(()) };
     let path = dir.join("meta.inf");
     let plain = opened.key.unseal(raw).map_err(|_| invalid(&path, "it cannot be decrypted"))?;
     journal.write(&path, &plain)?;
     journal.write(&dir.join("meta.sum"), meta::sum_text(&Hasher::named(hashed), &plain).as_bytes())?;
     journal.remove(&dir.join("meta.key"))?;
-    key_copy_path(dir).map_or(Ok(()), |copy| journal.remove(&copy))
+    key_copy_path(layout, dir).map_or(Ok(()), |copy| journal.remove(&copy))
 }

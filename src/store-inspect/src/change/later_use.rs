@@ -28,7 +28,7 @@ pub(super) fn refuse_if_taken_over(root: &StoreRoot, steps: &[Step]) -> Result<(
     if !restores_nats_server(steps) {
         return super::give_back::refuse_if_started(root, steps);
     }
-    let label = Label::Adopt.path(Path::new(""), "", "");
+    let label = Label::Adopt.path(&root.paths(), "", "");
     for step in steps {
         if let Step::Replace { file, new: Some(_), .. } = step
             && Path::new(file).file_name() == label.file_name()
@@ -49,8 +49,8 @@ pub(super) fn loss(root: &StoreRoot, steps: &[Step], finished: Timestamp) -> Res
     let concerns_all = restores_nats_server(steps) || steps.iter().any(is_cluster);
     let mut names = Vec::new();
     for entry in root.accounts()?.iter().flat_map(|account| &account.streams) {
-        let dir = root.relative(&root.stream_dir(&entry.account, &entry.name));
-        let snapshot = root.relative(&snapshot_path(root, entry));
+        let dir = root.name_of(&root.stream_dir(&entry.account, &entry.name));
+        let snapshot = root.name_of(&snapshot_path(root, entry));
         let concerns = |step: &Step| match step {
             Step::Move { to, .. } => *to == dir,
             Step::Replace { file, .. } => *file == snapshot,

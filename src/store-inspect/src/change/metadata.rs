@@ -10,7 +10,7 @@ use super::plan::{Action, AssetRef, Plan};
 use crate::asset::{AssetMeta, AssetNames, Config, Lock, Sum};
 use crate::consumer::ConsumerReader;
 use crate::key_ring::KeyRing;
-use crate::layout::{JETSTREAM_DIR, Scope, StoreRoot, StreamEntry};
+use crate::layout::{Scope, StoreRoot, StreamEntry};
 use crate::stream::StreamReader;
 use crate::{InspectError, Result, store_error};
 
@@ -145,7 +145,7 @@ fn read_meta(root: &StoreRoot, asset: &AssetRef, keys: &KeyRing) -> Result<Asset
             (stream.join("obs").join(consumer), AssetNames::of_consumer(&asset.account, &asset.stream, consumer))
         }
     };
-    AssetMeta::read(root.disk.as_ref(), &dir, &names, keys)
+    AssetMeta::read(root, &dir, &names, keys)
 }
 
 /// Plans to restore metadata from the second copy; whether there is one that helps.
@@ -168,7 +168,7 @@ pub(super) fn second_copies(
     asset: &AssetRef,
     keys: &KeyRing,
 ) -> Result<Vec<(&'static str, Vec<u8>)>> {
-    if root.jetstream != root.store_dir.join(JETSTREAM_DIR) {
+    if root.layout.own_place(&root.stream_dir(&asset.account, &asset.stream)).is_none() {
         return Ok(Vec::new());
     }
     let keys = match read_meta(root, asset, keys)?.lock {
@@ -177,7 +177,7 @@ pub(super) fn second_copies(
         Lock::Locked => return Ok(Vec::new()),
         Lock::Open(opened) => keys.as_configured(&opened),
     };
-    let directory = StoreDirectory::new(Arc::clone(&root.disk), &root.store_dir, keys);
+    let directory = StoreDirectory::of(Arc::clone(&root.disk), root.paths(), keys);
     let account = &asset.account;
     let stream = &asset.stream;
     let consumer = asset.consumer.as_deref();

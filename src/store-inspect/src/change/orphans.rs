@@ -21,7 +21,7 @@ pub fn plan_set_aside(root: &StoreRoot, streams: &[StreamEntry], now: Timestamp)
         // A snapshot that stayed behind could be taken for that of the next stream of this name.
         let own = root.own_stream_dir(&entry.account, &entry.name);
         if root.disk.exists(&own)? {
-            let to = root.own_dir().join("set-aside").join(stamp(now)).join(root.relative(&own));
+            let to = root.own_dir().join("set-aside").join(stamp(now)).join(root.name_of(&own));
             let action = Action::MoveDir { from: root.relative(&own), to: root.relative(&to) };
             plan.push(action, format!("sets the files of nats-rs for {} aside", entry.name), "");
         }

@@ -370,6 +370,7 @@ fn a_stream_without_its_blocks_keeps_its_last_sequence_through_a_repair() {
         let location = StoreLocation {
             disk: Arc::new(fixture.disk.clone()),
             dir: root.stream_dir(&entry.account, &entry.name),
+            layout: store::Layout::Beside,
             keys: fixture.keys(),
         };
         let store = FileStore::open(location, StoreConfig::new(&entry.name), NOW).expect("opens");

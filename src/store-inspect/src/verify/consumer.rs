@@ -20,7 +20,7 @@ impl Check<'_> {
             consumer: Some(name),
             file: consumer.rel(file),
         };
-        if is_never_created(self.reader.disk(), consumer.dir())? {
+        if is_never_created(self.reader.files(), consumer.dir())? {
             self.seen.findings.push(never_created(&place("meta.inf")));
             return Ok(());
         }

@@ -2,7 +2,6 @@
 
 use std::path::Path;
 
-use disk::Disk;
 use serde_json::Value;
 use store::{CATCH_UP, before_damage, is_unmade};
 use store_format::checksum::Hasher;
@@ -10,6 +9,7 @@ use store_format::schedule::Schedules;
 use store_format::snapshot::StoreSnapshot;
 use store_format::sources::Sources;
 use store_format::ttl::Expiries;
+use store_scan::files::StreamFiles;
 use store_scan::key_copy::meta_copy_path;
 
 use super::{Check, Depth, runs_of};
@@ -24,7 +24,7 @@ impl Check<'_> {
     /// Looks at the stream's metadata; returns whether nothing in the stream can be opened.
     pub(super) fn metadata(&mut self) -> Result<bool> {
         let place = self.place("meta.inf");
-        if is_never_created(self.reader.disk(), self.reader.dir())? {
+        if is_never_created(self.reader.files(), self.reader.dir())? {
             self.seen.findings.push(never_created(&place));
             return Ok(false);
         }
@@ -105,8 +105,7 @@ impl Check<'_> {
             let number = kept.block.number;
             let sequences = runs_of(&kept.readable);
             let messages = messages_text(&sequences);
-            let file =
-                format!("nats-rs/{}/streams/{}/quarantine/{}.blk", self.entry.account, self.entry.name, kept.name);
+            let file = self.reader.own_name(&format!("quarantine/{}.blk", kept.name));
             let place = FindingPlace { file, ..self.place("") };
             let message = format!("{messages} were lost with block {number}, and can be read from this copy");
             let finding = Finding::new(Severity::Warning, FindingKind::BlockKept, &place, message)
@@ -118,9 +117,7 @@ impl Check<'_> {
     }
 
     fn are_sources_damaged(&self, file: &[u8]) -> bool {
-        let dir = self.reader.path("");
-        let index = self.reader.path("msgs/index.db");
-        before_damage(self.reader.disk(), &dir, &self.entry.name, &index, file).is_some()
+        before_damage(self.reader.files(), file).is_some()
     }
 
     /// Reads what `thw.db` says of messages, if they are going to be looked at.
@@ -168,8 +165,9 @@ impl Check<'_> {
 
 /// Whether a directory is what a crash has left of a stream or consumer that was never created. nats-rs restores others from
 /// the second copy of their metadata.
-pub(super) fn is_never_created(disk: &dyn Disk, dir: &Path) -> Result<bool> {
-    let has_copy = meta_copy_path(dir).map(|path| disk.exists(&path)).transpose()?.unwrap_or(false);
+pub(super) fn is_never_created(files: StreamFiles<'_>, dir: &Path) -> Result<bool> {
+    let disk = files.disk;
+    let has_copy = meta_copy_path(files.layout, dir).map(|path| disk.exists(&path)).transpose()?.unwrap_or(false);
     Ok(!has_copy && is_unmade(disk, dir)?)
 }
 

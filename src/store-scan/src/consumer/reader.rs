@@ -47,7 +47,7 @@ impl ConsumerReader {
         }
         let names = AssetNames::of_consumer(&stream.account, &stream.name, name);
         let dir = root.stream_dir(&stream.account, &stream.name).join("obs").join(name);
-        let meta = AssetMeta::read(root.disk.as_ref(), &dir, &names, keys)?;
+        let meta = AssetMeta::read(root, &dir, &names, keys)?;
         let own_dir = root.own_stream_dir(&stream.account, &stream.name).join(OWN_CONSUMERS);
         Ok(Self { root: root.clone(), dir, meta, stream: stream.name.clone(), name: name.to_owned(), own_dir })
     }

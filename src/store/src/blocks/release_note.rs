@@ -6,7 +6,7 @@
 use std::path::PathBuf;
 
 use disk::{Disk, OpenMode};
-use store_scan::paths::{RELEASING, own_place};
+use store_scan::paths::RELEASING;
 
 use super::{Backing, BlockStore};
 
@@ -39,5 +39,5 @@ pub(crate) fn is_set<B: Backing>(store: &BlockStore<B>) -> bool {
 
 fn place<B: Backing>(store: &BlockStore<B>) -> Option<(&dyn Disk, PathBuf)> {
     let location = store.backing.location()?;
-    Some((&*location.disk, own_place(&location.dir)?))
+    Some((&*location.disk, location.own_place()?))
 }

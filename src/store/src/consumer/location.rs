@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 
 use disk::Disk;
 use store_scan::consumer::{ConsumerFiles, Durability};
-use store_scan::key_copy::key_copy_path;
+use store_scan::key_copy::CONSUMER_KEY;
 use store_scan::own_name::own_name;
 use store_scan::paths::CONSUMER_META;
 
@@ -24,7 +24,7 @@ pub struct ConsumerLocation {
     pub name: String,
     /// The consumer's directory, `…/obs/NAME`.
     pub dir: PathBuf,
-    /// The directory of ours for this stream's consumers, outside of `jetstream/`.
+    /// The directory of ours for this stream's consumers.
     pub own_dir: PathBuf,
     /// The keys of an encrypted store.
     pub keys: Option<StoreKeys>,
@@ -38,6 +38,7 @@ impl ConsumerLocation {
             disk: Arc::clone(&self.disk),
             dir: self.dir.clone(),
             copy: self.own_dir.join(own_name(&self.name, CONSUMER_META)),
+            key_copy: self.own_dir.join(own_name(&self.name, CONSUMER_KEY)),
             hash_name: format!("{}/{}", self.stream, self.name),
             key_name: format!("{}.{}", self.stream, self.name),
             keys: self.keys.clone(),
@@ -51,10 +52,11 @@ impl ConsumerLocation {
     }
 
     pub(crate) fn removal(&self) -> Removal {
+        let MetaPair { copy, key_copy, .. } = self.meta_pair();
         Removal {
             dir: self.dir.clone(),
             aside: self.own_dir.join(own_name(&self.name, REMOVED_CONSUMER)),
-            own_files: [self.log_path(), self.meta_pair().copy].into_iter().chain(key_copy_path(&self.dir)).collect(),
+            own_files: vec![self.log_path(), copy, key_copy],
             has_key: self.keys.is_some(),
             outcome: OnceLock::new(),
         }

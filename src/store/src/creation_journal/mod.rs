@@ -33,6 +33,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use disk::{Disk, Result};
 use parking_lot::Mutex;
 use store_format::checksum::{Checksum, Hasher};
+use store_scan::store_paths::StorePaths;
 
 use creation::sync_together;
 pub(crate) use creation::{Creation, LateFile};
@@ -53,7 +54,7 @@ const READ_LEN_MAX: u64 = 1 << 30;
 #[derive(Debug)]
 pub struct CreationJournal {
     disk: Arc<dyn Disk>,
-    root: PathBuf,
+    paths: StorePaths,
     file: Mutex<JournalFile>,
     staged: Mutex<Staged>,
     pending: Mutex<Pending>,
@@ -74,12 +75,12 @@ struct Staged {
 }
 
 impl CreationJournal {
-    /// Returns the journal of the store directory `root`. [`CreationJournal::recover`] has to be called first.
-    pub fn new(disk: Arc<dyn Disk>, root: &Path) -> Arc<Self> {
+    /// Returns the journal of a store. [`CreationJournal::recover`] has to be called first.
+    pub fn new(disk: Arc<dyn Disk>, paths: &StorePaths) -> Arc<Self> {
         Arc::new(Self {
             disk,
-            root: root.to_owned(),
-            file: Mutex::new(JournalFile::new(root.join(FILE), false)),
+            paths: paths.clone(),
+            file: Mutex::new(JournalFile::new(paths.resolve(FILE), false)),
             staged: Mutex::default(),
             pending: Mutex::default(),
             removals: Mutex::default(),
@@ -96,7 +97,7 @@ impl CreationJournal {
     /// The journal cannot be read.
     pub fn unfinished(&self) -> Result<Vec<PathBuf>> {
         let bytes = read(&*self.disk, self.file.lock().path())?.unwrap_or_default();
-        let creations = record::decode(&bytes, &self.root).into_values();
+        let creations = record::decode(&bytes, &self.paths).into_values();
         Ok(creations.filter(|creation| !creation.has_valid_meta(&*self.disk)).map(|creation| creation.dir).collect())
     }
 
@@ -116,10 +117,10 @@ impl CreationJournal {
         let mut file = self.file.lock();
         let Some(found) = read(&*self.disk, file.path()).transpose() else { return Ok(()) };
         *file = JournalFile::new(file.path().to_owned(), true);
-        let creations = record::decode(&found?, &self.root);
+        let creations = record::decode(&found?, &self.paths);
         for (number, creation) in (1..).zip(creations.into_values()) {
             // Its parent was durable before it, so a missing one was deleted on purpose.
-            if self.disk.exists(creation.dir.parent().unwrap_or(&self.root))? {
+            if self.disk.exists(creation.dir.parent().unwrap_or(&self.paths.jetstream))? {
                 let stage = if creation.has_valid_meta(&*self.disk) { Stage::Committed } else { Stage::Failed };
                 self.staged.lock().last_number = number;
                 self.change_pending(|pending| pending.insert(number, Arc::new(creation), stage));
@@ -173,7 +174,7 @@ impl CreationJournal {
         }
         let mut records = Vec::new();
         for (number, creation, _) in &staged {
-            record::encode_created(&mut records, *number, creation, &self.root);
+            record::encode_created(&mut records, *number, creation, &self.paths);
         }
         let is_recorded = file.append(&*self.disk, &records, true);
         for (number, creation, late) in &staged {

@@ -8,7 +8,7 @@
 //! | 4 | 4 | CRC-32C of the body |
 //! | 8 | 1 | body: 1 for a creation, 2 for the end of one |
 //! | 9 | 8 | number of the creation |
-//! | 17 | | creations only: `meta.inf`, `meta.sum`, the name that keys the checksum, and the directories relative to `store_dir`, each after its length (4 bytes) |
+//! | 17 | | creations only: `meta.inf`, `meta.sum`, the name that keys the checksum, and the [names](StorePaths) of the directories, each after its length (4 bytes) |
 
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
@@ -16,13 +16,15 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::{Component, Path};
 
 use super::Creation;
+use crate::StorePaths;
 
 const CREATED: u8 = 1;
 const ENDED: u8 = 2;
 
-/// Appends the record of a creation below `root`.
-pub(super) fn encode_created(out: &mut Vec<u8>, number: u64, creation: &Creation, root: &Path) {
-    let dirs = creation.dirs().map(|dir| dir.strip_prefix(root).unwrap_or(dir).as_os_str().as_bytes());
+/// Appends the record of a creation.
+pub(super) fn encode_created(out: &mut Vec<u8>, number: u64, creation: &Creation, paths: &StorePaths) {
+    let names: Vec<_> = creation.dirs().map(|dir| paths.name_of(dir).unwrap_or_else(|| dir.to_path_buf())).collect();
+    let dirs = names.iter().map(|name| name.as_os_str().as_bytes());
     let fields = [creation.inf.as_slice(), &creation.sum, creation.hash_name.as_bytes()];
     encode(out, CREATED, number, fields.into_iter().chain(dirs));
 }
@@ -46,10 +48,10 @@ fn encode<'a>(out: &mut Vec<u8>, kind: u8, number: u64, fields: impl Iterator<It
 }
 
 /// Returns the creations that have not ended, by number. Reading stops at the first bytes that are not a record.
-pub(super) fn decode(mut bytes: &[u8], root: &Path) -> BTreeMap<u64, Creation> {
+pub(super) fn decode(mut bytes: &[u8], paths: &StorePaths) -> BTreeMap<u64, Creation> {
     let mut creations = BTreeMap::new();
     while let Some((kind, number, fields)) = next_record(&mut bytes) {
-        match (kind, decode_creation(fields, root)) {
+        match (kind, decode_creation(fields, paths)) {
             (CREATED, Some(creation)) => creations.insert(number, creation),
             (ENDED, _) => creations.remove(&number),
             _ => break,
@@ -80,7 +82,7 @@ fn next_field<'a>(bytes: &mut &'a [u8]) -> Option<&'a [u8]> {
     Some(field)
 }
 
-fn decode_creation(mut fields: &[u8], root: &Path) -> Option<Creation> {
+fn decode_creation(mut fields: &[u8], paths: &StorePaths) -> Option<Creation> {
     let inf = next_field(&mut fields)?.to_vec();
     let sum = next_field(&mut fields)?.to_vec();
     let hash_name = String::from_utf8(next_field(&mut fields)?.to_vec()).ok()?;
@@ -89,7 +91,7 @@ fn decode_creation(mut fields: &[u8], root: &Path) -> Option<Creation> {
         let dir = Path::new(OsStr::from_bytes(next_field(&mut fields)?));
         // A record never names a place outside of the store.
         let is_below = dir.file_name().is_some() && dir.components().all(|part| matches!(part, Component::Normal(_)));
-        dirs.push(is_below.then(|| root.join(dir))?);
+        dirs.push(is_below.then(|| paths.resolve(dir))?);
     }
     let dir = (!dirs.is_empty()).then(|| dirs.remove(0))?;
     Some(Creation { dir, other_dirs: dirs, hash_name, inf, sum })
@@ -106,7 +108,8 @@ mod tests {
 
     #[test]
     fn a_journal_that_is_cut_or_damaged_anywhere_gives_the_records_before_that_place() {
-        let (root, first, second) = (Path::new("/d"), creation("/d/S"), creation("/d/T"));
+        let (root, first, second) =
+            (&StorePaths::beside(Path::new("/d")), creation("/d/jetstream/S"), creation("/d/nats-rs/T"));
         let (mut bytes, mut states) = (Vec::new(), vec![(0, BTreeMap::new())]);
         encode_created(&mut bytes, 1, &first, root);
         states.push((bytes.len(), BTreeMap::from([(1, first.clone())])));
@@ -126,10 +129,11 @@ mod tests {
 
     #[test]
     fn directories_outside_of_the_store_are_rejected() {
-        for dir in ["/etc", "/d/../etc", "/d"] {
+        let paths = StorePaths::beside(Path::new("/d"));
+        for dir in ["/etc", "/d/jetstream/../../etc", "/d"] {
             let mut bytes = Vec::new();
-            encode_created(&mut bytes, 1, &creation(dir), Path::new("/d"));
-            assert_eq!(decode(&bytes, Path::new("/d")), BTreeMap::new(), "{dir}");
+            encode_created(&mut bytes, 1, &creation(dir), &paths);
+            assert_eq!(decode(&bytes, &paths), BTreeMap::new(), "{dir}");
         }
     }
 }

@@ -15,9 +15,10 @@ const FIRST: &[u8] = br#"{"version":1}"#;
 const SECOND: &[u8] = br#"{"version":2}"#;
 
 fn open(disk: &SimDisk, is_sealed: bool) -> (Arc<CreationJournal>, StoreDirectory) {
-    let journal = CreationJournal::new(Arc::new(disk.clone()), Path::new(ROOT));
+    let journal = CreationJournal::new(Arc::new(disk.clone()), &crate::StorePaths::beside(Path::new(ROOT)));
     let keys = DirectoryKeys { cipher: Cipher::ChaCha, current: ServerKey::new("k"), previous: None };
-    let directory = StoreDirectory::with_journal(&journal, Path::new(ROOT), is_sealed.then_some(keys));
+    let directory =
+        StoreDirectory::with_journal(&journal, crate::StorePaths::beside(Path::new(ROOT)), is_sealed.then_some(keys));
     (journal, directory)
 }
 
@@ -69,7 +70,7 @@ impl Model {
 
     fn check(&self, disk: &SimDisk, is_sealed: bool, case: &str) -> Content {
         let (journal, directory) = open(disk, is_sealed);
-        crate::sync_names(disk, Path::new(ROOT)).expect("the disk works");
+        crate::sync_names(disk, &crate::StorePaths::beside(Path::new(ROOT))).expect("the disk works");
         journal.recover().expect("the disk works");
         assert!(directory.sweep().is_empty(), "{case}");
         let found = content(&directory);

@@ -8,11 +8,12 @@
 //! its whole log, committed or not, finishes its erasures, and writes its consumers and message IDs. If the move fails,
 //! the files are deleted, because a deletion must work on a full disk.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use clock::Timestamp;
 
-use super::{OWN, StoreDirectory, check_name};
+use super::{StoreDirectory, check_name};
+use crate::StorePaths;
 use crate::error::Result;
 
 pub(super) const DELETED: &str = ".deleted";
@@ -52,16 +53,24 @@ impl Deletion {
 impl StoreDirectory {
     /// Returns its path.
     pub fn root(&self) -> &Path {
-        &self.root
+        &self.paths.store_dir
     }
 
     /// Returns another store directory with the same disk and keys.
     pub fn at(&self, root: &Path) -> Self {
-        Self { root: root.into(), journal: None, ..self.clone() }
+        Self { paths: StorePaths::beside(root).into(), journal: None, ..self.clone() }
     }
 
-    fn deleted_dir(&self) -> PathBuf {
-        self.root.join(OWN).join(DELETED)
+    /// Returns the store directories in all places for this kind of kept streams, with their names.
+    pub(super) fn kept_stores(&self, kind: &str) -> Result<Vec<(String, Self)>> {
+        let mut found = Vec::new();
+        for dir in self.paths.kept_dirs(&*self.disk, kind)? {
+            for name in self.list(&dir)? {
+                let directory = self.at(&dir.join(&name));
+                found.push((name, directory));
+            }
+        }
+        Ok(found)
     }
 
     /// Frees the name of a stream, and keeps its files. Durable on return. [`StoreDirectory::take_staged`] brings them back.
@@ -75,7 +84,7 @@ impl StoreDirectory {
         let hash = crc32c::crc32c(format!("{account}/{stream}").as_bytes());
         let log_end = deletion.log_end.map(|[group, term, index]| format!(".{group}.{term}.{index}"));
         let name = format!("{}-{applied}-{hash:08x}{}", deletion.time.nanos(), log_end.unwrap_or_default());
-        let directory = self.at(&self.deleted_dir().join(name));
+        let directory = self.at(&self.paths.kept_dir(DELETED).join(name));
         self.move_stream(&directory, account, stream)?;
         Ok(KeptStream { directory, account: account.to_owned(), name: stream.to_owned(), deletion })
     }
@@ -83,9 +92,8 @@ impl StoreDirectory {
     /// Returns the deleted streams that are kept, and removes what a crash has left of others. No stream may be deleted meanwhile.
     pub fn recover_deleted(&self) -> Result<Vec<KeptStream>> {
         let mut found = Vec::new();
-        for name in self.list(&self.deleted_dir())? {
+        for (name, directory) in self.kept_stores(DELETED)? {
             let Some(deletion) = Deletion::of_directory(&name) else { continue };
-            let directory = self.at(&self.deleted_dir().join(name));
             match directory.stream_names()?.pop() {
                 Some((account, name)) => found.push(KeptStream { directory, account, name, deletion }),
                 None => self.discard(&directory)?,

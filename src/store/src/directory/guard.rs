@@ -6,14 +6,14 @@
 //!
 //! Earlier versions of nats-rs must still work on the store. They skip files among the accounts, but their server takes any
 //! `_meta_` for the store of a nats-server, and their offline commands fail on a file `_js_`. That second place is therefore
-//! used only if the system account has streams from a time when it was an ordinary one.
+//! used only if the system account has streams from a time when it was an ordinary one, or if its directory has our state.
 //!
 //! The error of nats-server says only "not a directory", so the file itself has the explanation.
 
 use std::path::{Path, PathBuf};
 
 use super::labels::SET_ASIDE;
-use super::{JETSTREAM, StoreDirectory, check_name};
+use super::{StoreDirectory, check_name};
 use crate::error::Result;
 use crate::meta_pair::create_dir_durably;
 
@@ -40,9 +40,10 @@ impl StoreDirectory {
         let account = self.account_dir(system_account);
         let guards = self.guards()?;
         let has_streams = !guards.contains(&account) && !self.list(&self.streams_dir(system_account))?.is_empty();
-        let path = if has_streams { account.join(GROUPS) } else { account };
+        let has_own = self.paths.hosts_own(&*self.disk, system_account)?;
+        let path = if has_streams || has_own { account.join(GROUPS) } else { account };
         if !guards.contains(&path) {
-            create_dir_durably(&*self.disk, &self.root.join(JETSTREAM))?;
+            create_dir_durably(&*self.disk, &self.paths.jetstream)?;
             self.clear_for_guard(&path)?;
             self.disk.replace(&path, [FIRST_LINE, EXPLANATION].concat().as_bytes())?;
         }
@@ -56,8 +57,8 @@ impl StoreDirectory {
 
     /// Returns the files that are guards: one at most, except after a crash during a change of the system account.
     pub fn guards(&self) -> Result<Vec<PathBuf>> {
-        let dir = self.root.join(JETSTREAM);
-        let entries = if self.disk.exists(&dir)? { self.disk.list(&dir)? } else { Vec::new() };
+        let dir = &self.paths.jetstream;
+        let entries = if self.disk.exists(dir)? { self.disk.list(dir)? } else { Vec::new() };
         let places = entries.iter().map(|entry| dir.join(&entry.name)).flat_map(|path| [path.join(GROUPS), path]);
         let is_guard = |path: &PathBuf| {
             self.disk.metadata(path).is_ok_and(|found| !found.is_dir)
@@ -81,7 +82,7 @@ impl StoreDirectory {
         if self.disk.remove_dir(path).is_ok() {
             return Ok(());
         }
-        let aside = self.root.join(SET_ASIDE);
+        let aside = self.paths.kept_dir(SET_ASIDE);
         let mut number = 1_u64;
         while self.disk.exists(&aside.join(format!("system-account-{number}")))? {
             number += 1;

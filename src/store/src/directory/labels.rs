@@ -1,20 +1,23 @@
 //! What a store directory says about the place of its streams in a cluster, and moving a stream out of the way.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use store_scan::meta_files::MetaProblem;
 
-use super::{FoundAsset, StoreDirectory, check_name, found, own_stream_dir};
+use super::{FoundAsset, StoreDirectory, check_name, found};
+use crate::StorePaths;
 use crate::error::Result;
 use crate::meta_pair::create_dir_durably;
 use crate::snapshot_write::SNAPSHOT;
 
-/// Where a server of a cluster has its Raft log, and its copy of the cluster's table, relative to `store_dir`.
+/// Where a server of a cluster has its Raft log, and its copy of the cluster's table, as [names](StorePaths).
 pub const CLUSTER_DIRECTORIES: [&str; 2] = ["nats-rs/raft", "nats-rs/meta"];
 
 /// Exists from a server's first start in a cluster until the streams that it brings along are entered.
 const ENTERING: &str = "nats-rs/meta/entering";
-pub(super) const SET_ASIDE: &str = "nats-rs/set-aside";
+/// Exists from the same start, on the store of a nats-server, until all servers of its cluster have entered theirs.
+const TAKING_OVER: &str = "nats-rs/meta/taking-over";
+pub(super) const SET_ASIDE: &str = "set-aside";
 
 const LABEL_LEN_MAX: u64 = 1 << 16;
 
@@ -31,32 +34,46 @@ pub enum Label {
 
 impl Label {
     /// Returns the file of this label in a store directory.
-    pub fn path(self, store_dir: &Path, account: &str, stream: &str) -> PathBuf {
+    pub fn path(self, paths: &StorePaths, account: &str, stream: &str) -> PathBuf {
         let name = match self {
             Self::Orphan => "orphan",
             Self::Adopt => "adopt",
             Self::Standalone => "standalone",
         };
-        own_stream_dir(store_dir, account, stream).join(name)
+        paths.own_stream_dir(account, stream).join(name)
     }
 }
 
 impl StoreDirectory {
     /// Whether a server has used the directory as a member of a cluster. Its first start as one writes this file.
     pub fn is_clustered(&self) -> disk::Result<bool> {
-        self.disk.exists(&self.root.join(CLUSTER_DIRECTORIES[0]).join("doubt"))
+        self.disk.exists(&self.paths.resolve(CLUSTER_DIRECTORIES[0]).join("doubt"))
     }
 
     /// Whether a run has begun to enter the directory's streams into a cluster, and has not finished.
     pub fn is_adopting(&self) -> disk::Result<bool> {
-        self.disk.exists(&self.root.join(ENTERING))
+        self.disk.exists(&self.paths.resolve(ENTERING))
     }
 
     /// Sets what [`StoreDirectory::is_adopting`] returns. Durable on return.
     pub fn set_adopting(&self, is_adopting: bool) -> Result<()> {
-        let dir = self.root.join(CLUSTER_DIRECTORIES[1]);
-        let path = self.root.join(ENTERING);
-        if is_adopting {
+        self.set_mark(ENTERING, is_adopting)
+    }
+
+    /// Whether servers of the cluster of nats-servers that this one has belonged to may still be missing.
+    pub fn is_taking_over(&self) -> disk::Result<bool> {
+        self.disk.exists(&self.paths.resolve(TAKING_OVER))
+    }
+
+    /// Sets what [`StoreDirectory::is_taking_over`] returns. Durable on return.
+    pub fn set_taking_over(&self, is_taking_over: bool) -> Result<()> {
+        self.set_mark(TAKING_OVER, is_taking_over)
+    }
+
+    fn set_mark(&self, name: &str, is_set: bool) -> Result<()> {
+        let dir = self.paths.resolve(CLUSTER_DIRECTORIES[1]);
+        let path = self.paths.resolve(name);
+        if is_set {
             create_dir_durably(&*self.disk, &dir)?;
             return Ok(self.disk.replace(&path, b"")?);
         }
@@ -87,7 +104,7 @@ impl StoreDirectory {
 
     /// Returns the text of a label, or `None` if the stream does not have it.
     pub fn label(&self, account: &str, stream: &str, label: Label) -> Result<Option<String>> {
-        match self.disk.read_past_damage(&label.path(&self.root, account, stream), LABEL_LEN_MAX) {
+        match self.disk.read_past_damage(&label.path(&self.paths, account, stream), LABEL_LEN_MAX) {
             Err(error) if error.is_not_found() => Ok(None),
             read => Ok(Some(String::from_utf8_lossy(&read?).into_owned())),
         }
@@ -99,7 +116,7 @@ impl StoreDirectory {
             return Ok(());
         }
         let dir = self.own_stream_dir(account, stream);
-        let path = label.path(&self.root, account, stream);
+        let path = label.path(&self.paths, account, stream);
         if let Some(text) = text {
             create_dir_durably(&*self.disk, &dir)?;
             return Ok(self.disk.replace(&path, text.as_bytes())?);
@@ -116,7 +133,7 @@ impl StoreDirectory {
         let mut aside = self.clone();
         let has_own = self.disk.exists(&self.own_stream_dir(account, stream))?;
         for number in 1_u64.. {
-            aside.root = self.root.join(SET_ASIDE).join(number.to_string()).into();
+            aside = self.at(&self.paths.kept_dir(SET_ASIDE).join(number.to_string()));
             // A crash between the two moves leaves our own files there. The rest follows them, unless there are new ones by now.
             let is_taken = has_own && self.disk.exists(&aside.own_stream_dir(account, stream))?;
             if !is_taken && !self.disk.exists(&aside.streams_dir(account).join(stream))? {
@@ -124,7 +141,7 @@ impl StoreDirectory {
             }
         }
         self.move_stream(&aside, account, stream)?;
-        Ok(aside.root.to_path_buf())
+        Ok(aside.root().to_owned())
     }
 
     /// Moves a stream to another store directory, durably.
@@ -148,14 +165,11 @@ impl StoreDirectory {
 
     /// Returns directory, account and name of each stream that [`StoreDirectory::set_aside`] has moved and that still exists.
     pub fn streams_set_aside(&self) -> Result<Vec<(PathBuf, String, String)>> {
-        let root = self.root.join(SET_ASIDE);
-        let mut aside = self.clone();
         let mut found = Vec::new();
         // The offline commands name their directories by time.
-        for number in self.list(&root)?.iter().filter(|name| name.parse::<u64>().is_ok()) {
-            aside.root = root.join(number).into();
+        for (_, aside) in self.kept_stores(SET_ASIDE)?.iter().filter(|(name, _)| name.parse::<u64>().is_ok()) {
             found.extend(
-                aside.stream_names()?.into_iter().map(|(account, name)| (aside.root.to_path_buf(), account, name)),
+                aside.stream_names()?.into_iter().map(|(account, name)| (aside.root().to_owned(), account, name)),
             );
         }
         Ok(found)

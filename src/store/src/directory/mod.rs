@@ -1,6 +1,6 @@
 //! [`StoreDirectory`]: the accounts, streams and consumers under one `store_dir`.
 //!
-//! `jetstream/ACCOUNT/streams/STREAM/` is as the Go server lays it out. What is ours alone lies beside it:
+//! `jetstream/ACCOUNT/streams/STREAM/` is as the Go server lays it out. What is ours alone is in `nats-rs`, see [`StorePaths`]:
 //! `nats-rs/ACCOUNT/streams/STREAM/` holds `stream.meta`, `stream.key`, `consumers/` with `NAME.meta`, `NAME.key` and `NAME.log`,
 //! `high-water`, `block-stamps`, `message-ids`, `message-ids.old`, `mark`, `convert/` and `quarantine/`; `nats-rs/creations` is the journal of new streams and consumers, `nats-rs/.journal/` that of messages, `nats-rs/.removed/` what is being removed, `nats-rs/.restoring/` what is being restored. Whatever is
 //! incomplete is reported and left where it is.
@@ -31,8 +31,9 @@ use store_scan::key_ring::DirectoryKeys;
 use store_scan::meta_files::MetaProblem;
 use store_scan::own_name::own_name;
 use store_scan::paths::{
-    CONSUMER_META, CONSUMERS, HIGH_WATER, LENGTHS, MAPS, MSGS, OWN_CONSUMERS, OWN_META, RELEASING, own_stream_dir,
+    CONSUMER_META, CONSUMERS, HIGH_WATER, LENGTHS, MAPS, MSGS, OWN_CONSUMERS, OWN_META, RELEASING,
 };
+use store_scan::store_paths::StorePaths;
 
 use crate::consumer::{ConsumerLocation, FileConsumerStore};
 use crate::creation_journal::CreationJournal;
@@ -42,8 +43,6 @@ use crate::location::{StoreKeys, StoreLocation};
 use crate::meta_pair::{Meta, MetaPair, create_dir, create_dir_durably};
 use crate::snapshot_write::SNAPSHOT;
 
-const JETSTREAM: &str = "jetstream";
-const OWN: &str = "nats-rs";
 // Hidden names, which no account has.
 const REMOVED: &str = ".removed";
 const RESTORING: &str = ".restoring";
@@ -53,7 +52,7 @@ const STREAMS: &str = "streams";
 #[derive(Clone, Debug)]
 pub struct StoreDirectory {
     disk: Arc<dyn Disk>,
-    root: Arc<Path>,
+    paths: Arc<StorePaths>,
     keys: Option<Arc<DirectoryKeys>>,
     durability: Durability,
     journal: Option<Arc<CreationJournal>>,
@@ -72,17 +71,22 @@ pub struct FoundAsset {
 }
 
 impl StoreDirectory {
-    /// The directory that a configuration names as `store_dir`.
+    /// A store directory that we make ourselves. One that a user names may have another layout, see [`StorePaths::find`].
     pub fn new(disk: Arc<dyn Disk>, root: &Path, keys: Option<DirectoryKeys>) -> Self {
-        let root = root.into();
+        Self::of(disk, StorePaths::beside(root), keys)
+    }
+
+    /// The store at these paths.
+    pub fn of(disk: Arc<dyn Disk>, paths: StorePaths, keys: Option<DirectoryKeys>) -> Self {
+        let paths = Arc::new(paths);
         let keys = keys.map(Arc::new);
         let creating_accounts = Arc::default();
-        Self { disk, root, keys, durability: Durability::Synced, journal: None, creating_accounts }
+        Self { disk, paths, keys, durability: Durability::Synced, journal: None, creating_accounts }
     }
 
     /// Returns the directory of a journal. Its new streams and consumers are durable after [`CreationJournal::commit`].
-    pub fn with_journal(journal: &Arc<CreationJournal>, root: &Path, keys: Option<DirectoryKeys>) -> Self {
-        Self { journal: Some(Arc::clone(journal)), ..Self::new(Arc::<CreationJournal>::clone(journal), root, keys) }
+    pub fn with_journal(journal: &Arc<CreationJournal>, paths: StorePaths, keys: Option<DirectoryKeys>) -> Self {
+        Self { journal: Some(Arc::clone(journal)), ..Self::of(Arc::<CreationJournal>::clone(journal), paths, keys) }
     }
 
     /// The same directory, where streams are made, changed and deleted as durably as this says; the device has everything
@@ -96,8 +100,12 @@ impl StoreDirectory {
         &self.disk
     }
 
+    pub fn paths(&self) -> &StorePaths {
+        &self.paths
+    }
+
     fn account_dir(&self, account: &str) -> PathBuf {
-        self.root.join(JETSTREAM).join(account)
+        self.paths.jetstream.join(account)
     }
 
     fn streams_dir(&self, account: &str) -> PathBuf {
@@ -105,7 +113,7 @@ impl StoreDirectory {
     }
 
     fn own_stream_dir(&self, account: &str, stream: &str) -> PathBuf {
-        own_stream_dir(&self.root, account, stream)
+        self.paths.own_stream_dir(account, stream)
     }
 
     fn store_keys(&self, account: &str) -> Option<StoreKeys> {
@@ -117,7 +125,12 @@ impl StoreDirectory {
     /// Where a stream's files are.
     pub fn stream_location(&self, account: &str, stream: &str) -> StoreLocation {
         let dir = self.streams_dir(account).join(stream);
-        StoreLocation { disk: Arc::clone(&self.disk), dir, keys: self.store_keys(account) }
+        StoreLocation {
+            disk: Arc::clone(&self.disk),
+            dir,
+            layout: self.paths.layout.clone(),
+            keys: self.store_keys(account),
+        }
     }
 
     /// Where a consumer's files are.
@@ -151,6 +164,7 @@ impl StoreDirectory {
             disk: Arc::clone(&self.disk),
             dir: self.streams_dir(account).join(stream),
             copy: self.own_stream_dir(account, stream).join(OWN_META),
+            key_copy: self.own_stream_dir(account, stream).join(STREAM_KEY),
             hash_name: stream.to_owned(),
             key_name: stream.to_owned(),
             keys: self.store_keys(account),
@@ -173,7 +187,7 @@ impl StoreDirectory {
     /// The disk fails; the same goes for all that follow.
     pub fn accounts(&self) -> Result<Vec<String>> {
         let mut accounts = Vec::new();
-        for name in self.list(&self.root.join(JETSTREAM))? {
+        for name in self.list(&self.paths.jetstream)? {
             if self.disk.exists(&self.streams_dir(&name))? {
                 accounts.push(name);
             }
@@ -198,7 +212,7 @@ impl StoreDirectory {
     /// The streams of an account of which nothing is left but what is ours alone, sorted: their directories are lost, or another
     /// server has deleted them.
     pub fn missing_streams(&self, account: &str) -> Result<Vec<String>> {
-        let own = self.root.join(OWN).join(account).join(STREAMS);
+        let own = self.paths.own_dir().join(account).join(STREAMS);
         let mut missing = Vec::new();
         for name in self.list(&own)? {
             if self.disk.exists(&own.join(&name).join(OWN_META))?
@@ -305,7 +319,7 @@ impl StoreDirectory {
         let is_repaired = pair.repair()?;
         if is_repaired {
             // Without it a loss may go unnoticed, which is no reason to leave the stream out.
-            let _ = Evidence::new(&pair.dir, stream).follow_restored_meta(&*self.disk);
+            let _ = Evidence::new(&self.paths.layout, &pair.dir, stream).follow_restored_meta(&*self.disk);
         }
         Ok(is_repaired)
     }
@@ -346,7 +360,7 @@ impl StoreDirectory {
                 removed => removed?,
             }
         }
-        self.sync_dir(&self.root.join(JETSTREAM))
+        self.sync_dir(&self.paths.jetstream)
     }
 
     fn sync_dir(&self, dir: &Path) -> Result<()> {
@@ -383,7 +397,7 @@ impl StoreDirectory {
             return Ok(());
         }
         // A second copy that is half there could be taken for that of a later stream of this name.
-        let removed = self.root.join(OWN).join(REMOVED);
+        let removed = self.paths.own_dir().join(REMOVED);
         create_dir(&*self.disk, &removed, self.durability)?;
         let gone = removed.join(own_name(name, ""));
         self.disk.remove_tree(&gone)?;
@@ -409,10 +423,10 @@ impl StoreDirectory {
     pub fn stage_as(&self, account: &str, name: &str) -> Result<Self> {
         check_name(account)?;
         check_name(name)?;
-        let root: Arc<Path> = self.root.join(OWN).join(RESTORING).join(account).join(name).into();
+        let root = self.paths.own_dir().join(RESTORING).join(account).join(name);
         self.disk.remove_tree(&root)?;
         create_dir_durably(&*self.disk, &root)?;
-        Ok(Self { root, journal: None, ..self.clone() })
+        Ok(self.at(&root))
     }
 
     /// Removes what was staged.
@@ -420,7 +434,7 @@ impl StoreDirectory {
     /// # Errors
     /// The disk fails; the next sweep removes it.
     pub fn discard(&self, staged: &Self) -> Result<()> {
-        Ok(self.disk.remove_tree(&staged.root)?)
+        Ok(self.disk.remove_tree(staged.root())?)
     }
 
     /// Moves a stream here that was made elsewhere. Its own directory comes last and in one step, so that a crash
@@ -436,7 +450,7 @@ impl StoreDirectory {
         self.clear_own(account, stream)?;
         self.create_account_dirs(account)?;
         // It may have been made without syncs.
-        disk::sync_tree(&*self.disk, &staged.root, 0)?;
+        disk::sync_tree(&*self.disk, staged.root(), 0)?;
         let from = staged.own_stream_dir(account, stream);
         let own = self.own_stream_dir(account, stream);
         create_dir_durably(&*self.disk, &own)?;

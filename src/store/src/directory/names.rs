@@ -8,13 +8,12 @@
 //! first sync, snapshot, transfer or move includes its directories. With `sync_interval`, the names of consumers and of
 //! changed configurations are left to the system.
 
-use std::path::Path;
-
 use disk::{Disk, sync_path, sync_tree};
 
-use super::{JETSTREAM, OWN, STREAMS, StoreDirectory};
+use super::{STREAMS, StoreDirectory};
 use crate::error::Result;
 use crate::meta_pair::create_dir_durably;
+use crate::{Layout, StorePaths};
 
 /// Operators may link accounts, streams and the directories of a stream to other disks.
 const LINK_DEPTH: usize = 4;
@@ -26,9 +25,12 @@ const LINK_DEPTH: usize = 4;
 ///
 /// # Errors
 /// The first directory that cannot be synced. All others are.
-pub fn sync_names(disk: &dyn Disk, store_dir: &Path) -> Result<()> {
-    let [streams, own] = [JETSTREAM, OWN].map(|part| sync_tree(disk, &store_dir.join(part), LINK_DEPTH));
-    let path = sync_path(disk, store_dir).or_else(|error| if error.is_not_found() { Ok(()) } else { Err(error) });
+pub fn sync_names(disk: &dyn Disk, paths: &StorePaths) -> Result<()> {
+    let streams = sync_tree(disk, &paths.jetstream, LINK_DEPTH);
+    let is_inside = matches!(paths.layout, Layout::Inside(_));
+    let own = if is_inside { Ok(()) } else { sync_tree(disk, &paths.own_dir(), LINK_DEPTH) };
+    let path =
+        sync_path(disk, &paths.own_parent()).or_else(|error| if error.is_not_found() { Ok(()) } else { Err(error) });
     Ok(streams.and(own).and(path)?)
 }
 
@@ -38,6 +40,6 @@ impl StoreDirectory {
     pub(super) fn create_account_dirs(&self, account: &str) -> Result<()> {
         let _creating = self.creating_accounts.lock();
         create_dir_durably(&*self.disk, &self.streams_dir(account))?;
-        create_dir_durably(&*self.disk, &self.root.join(OWN).join(account).join(STREAMS))
+        create_dir_durably(&*self.disk, &self.paths.own_dir().join(account).join(STREAMS))
     }
 }

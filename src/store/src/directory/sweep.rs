@@ -7,7 +7,7 @@ use disk::Disk;
 use store_scan::meta_files::MetaProblem;
 use store_scan::paths::{CONSUMERS, OWN_CONSUMERS};
 
-use super::{JETSTREAM, OWN, REMOVED, RESTORING, STREAMS, StoreDirectory, hidden_name};
+use super::{REMOVED, RESTORING, STREAMS, StoreDirectory, hidden_name};
 use crate::consumer::{FileConsumerStore, REMOVED_CONSUMER};
 use crate::error::{Error, Result};
 use crate::meta_pair::{MetaPair, is_half_named};
@@ -34,7 +34,7 @@ pub fn is_unmade(disk: &dyn Disk, dir: &Path) -> std::result::Result<bool, disk:
 impl StoreDirectory {
     /// Where the bytes of a backup are kept until they are restored; `id` is in the file's name.
     pub fn upload_path(&self, id: &str) -> PathBuf {
-        self.root.join(OWN).join(format!("{UPLOAD}{id}"))
+        self.paths.own_dir().join(format!("{UPLOAD}{id}"))
     }
 
     /// Finishes removals and undoes restores that a crash has cut: streams under a hidden name, and what is ours in
@@ -45,9 +45,9 @@ impl StoreDirectory {
     pub fn sweep(&self) -> Vec<Error> {
         let mut errors = Vec::new();
         let mut note = |done: Result<()>| errors.extend(done.err());
-        note(self.disk.remove_tree(&self.root.join(OWN).join(RESTORING)).map_err(Into::into));
+        note(self.disk.remove_tree(&self.paths.own_dir().join(RESTORING)).map_err(Into::into));
         note(self.remove_uploads());
-        match self.list(&self.root.join(JETSTREAM)) {
+        match self.list(&self.paths.jetstream) {
             Ok(accounts) => {
                 for account in &accounts {
                     self.sweep_account(account, &mut note);
@@ -56,12 +56,12 @@ impl StoreDirectory {
             Err(error) => note(Err(error)),
         }
         // Last, since what was finished above has passed through it.
-        note(self.disk.remove_tree(&self.root.join(OWN).join(REMOVED)).map_err(Into::into));
+        note(self.disk.remove_tree(&self.paths.own_dir().join(REMOVED)).map_err(Into::into));
         errors
     }
 
     fn remove_uploads(&self) -> Result<()> {
-        let own = self.root.join(OWN);
+        let own = self.paths.own_dir();
         let entries = match self.disk.list(&own) {
             Err(error) if error.is_not_found() => return Ok(()),
             entries => entries?,
@@ -91,7 +91,7 @@ impl StoreDirectory {
 
     /// Removes a stream that has its hidden name already, with what is ours of it.
     fn finish_deletion(&self, account: &str, hidden: &str, streams: &[String]) -> Result<()> {
-        let own = self.list(&self.root.join(OWN).join(account).join(STREAMS))?;
+        let own = self.list(&self.paths.own_dir().join(account).join(STREAMS))?;
         // There may be a new stream of this name by now, which another server has made.
         let is_gone = |name: &&String| hidden_name(name) == hidden && !streams.contains(name);
         if let Some(stream) = own.iter().find(is_gone) {

@@ -102,7 +102,7 @@ pub struct FileBacking {
 
 impl FileBacking {
     pub(super) fn new(location: StoreLocation, stream: &str, stream_key: Option<AssetKey>) -> Self {
-        let evidence = Evidence::new(&location.dir, stream);
+        let evidence = Evidence::new(&location.layout, &location.dir, stream);
         let open_files = location.disk.open_files();
         Self {
             location,
@@ -135,7 +135,7 @@ impl FileBacking {
     }
 
     pub(super) fn files(&self) -> StreamFiles<'_> {
-        StreamFiles { disk: self.disk(), dir: &self.location.dir, name: &self.stream }
+        StreamFiles { disk: self.disk(), dir: &self.location.dir, layout: &self.location.layout, name: &self.stream }
     }
 
     pub(super) fn msgs_dir(&self) -> PathBuf {
@@ -284,11 +284,7 @@ impl FileBacking {
         let sources = read(self.location.dir.join(SOURCES))?;
         Ok((
             schedules.and_then(|file| Schedules::decode(&file).ok()),
-            sources.and_then(|file| {
-                let dir = &self.location.dir;
-                let index = self.msgs_dir().join(INDEX);
-                before_damage(self.disk(), dir, &self.stream, &index, &file).or_else(|| Sources::decode(&file).ok())
-            }),
+            sources.and_then(|file| before_damage(self.files(), &file).or_else(|| Sources::decode(&file).ok())),
         ))
     }
 

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use disk::OpenMode;
 use store_scan::files::{LAST_LENGTHS, StreamFiles};
-use store_scan::paths::{LENGTHS, MAPS, own_place};
+use store_scan::paths::{LENGTHS, MAPS};
 
 use super::evidence::create_place;
 
@@ -60,6 +60,6 @@ impl<'a> BlockNotes<'a> {
     }
 
     fn dir(&self) -> Option<PathBuf> {
-        Some(own_place(self.files.dir)?.join(self.kind))
+        Some(self.files.own_place()?.join(self.kind))
     }
 }

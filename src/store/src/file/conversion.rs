@@ -14,7 +14,6 @@ use store_format::checksum::Hasher;
 use store_format::cipher::AssetKey;
 use store_format::scan::{BlockPart, Scanner};
 use store_scan::files::FILE_LEN_MAX;
-use store_scan::paths::{jetstream_above, own_place};
 
 use super::backing::{FileBacking, KEY_FILE_LEN_MAX};
 use crate::error::{Error, Result};
@@ -24,7 +23,7 @@ const CONVERT: &str = "convert";
 impl FileBacking {
     /// Where new keys wait; `None` if there is no such place, and so no conversion.
     fn waiting_keys(&self) -> Option<PathBuf> {
-        Some(own_place(&self.location.dir)?.join(CONVERT))
+        Some(self.location.own_place()?.join(CONVERT))
     }
 
     /// Whether a block is not encrypted as configured.
@@ -61,11 +60,11 @@ impl FileBacking {
             return Ok(());
         }
         self.disk().create_dir_all(waiting)?;
-        let store_dir = jetstream_above(&self.location.dir).and_then(Path::parent);
-        for dir in waiting.ancestors().skip(1).take_while(|dir| Some(*dir) != store_dir) {
+        let top = self.location.layout.own_parent(&self.location.dir);
+        for dir in waiting.ancestors().skip(1).take_while(|dir| Some(*dir) != top.as_deref()) {
             self.disk().sync_dir(dir)?;
         }
-        store_dir.map_or(Ok(()), |dir| Ok(self.disk().sync_dir(dir)?))
+        top.map_or(Ok(()), |dir| Ok(self.disk().sync_dir(&dir)?))
     }
 
     /// Finishes conversions that a crash has cut: a key that waits takes its place if it is the one that fits.

@@ -11,7 +11,8 @@ use store_format::block_stamps::{self, BlockStamp};
 use store_format::checksum::{Checksum, Hasher};
 use store_format::high_water::{self, HighWater, SLOT_LEN};
 use store_scan::files::{BLOCK_STAMPS_LEN_MAX, StreamFiles};
-use store_scan::paths::{BLOCK_STAMPS, HIGH_WATER, own_place};
+use store_scan::paths::{BLOCK_STAMPS, HIGH_WATER};
+use store_scan::store_paths::Layout;
 
 use crate::error::Error;
 
@@ -19,6 +20,7 @@ use crate::error::Error;
 #[derive(Debug)]
 pub struct Evidence {
     dir: PathBuf,
+    layout: Layout,
     /// Where they are; `None` if there is no such place.
     place: Option<PathBuf>,
     stream: String,
@@ -28,8 +30,14 @@ pub struct Evidence {
 
 impl Evidence {
     /// The files of the stream in `dir`.
-    pub fn new(dir: &Path, stream: &str) -> Self {
-        Self { dir: dir.to_owned(), place: own_place(dir), stream: stream.to_owned(), count: 0 }
+    pub fn new(layout: &Layout, dir: &Path, stream: &str) -> Self {
+        Self {
+            dir: dir.to_owned(),
+            layout: layout.clone(),
+            place: layout.own_place(dir),
+            stream: stream.to_owned(),
+            count: 0,
+        }
     }
 
     /// Checks that no newer version has written the files.
@@ -48,7 +56,7 @@ impl Evidence {
     }
 
     fn files<'a>(&'a self, disk: &'a dyn Disk) -> StreamFiles<'a> {
-        StreamFiles { disk, dir: &self.dir, name: &self.stream }
+        StreamFiles { disk, dir: &self.dir, layout: &self.layout, name: &self.stream }
     }
 
     fn read_mark(&mut self, disk: &dyn Disk) -> Option<HighWater> {

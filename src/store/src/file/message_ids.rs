@@ -6,7 +6,6 @@ use clock::Timestamp;
 use disk::OpenMode;
 use store_format::FormatError;
 use store_format::message_ids::{self, KeptMessageIds, MessageId, MessageIds};
-use store_scan::paths::own_place;
 
 use super::backing::FileBacking;
 use crate::error::{Error, Result};
@@ -20,7 +19,7 @@ fn format_error(source: FormatError) -> Error {
 
 impl FileBacking {
     fn message_ids_path(&self, name: &str) -> Option<PathBuf> {
-        Some(own_place(&self.location.dir)?.join(name))
+        Some(self.location.own_place()?.join(name))
     }
 
     pub(super) fn put_message_ids(&mut self, ids: &[MessageId], now: Timestamp, is_synced: bool) -> Result<()> {

@@ -42,7 +42,7 @@ use crate::removed_ids::RemovedIds;
 pub(super) fn open(location: StoreLocation, config: StoreConfig, now: Timestamp) -> Result<FileStore> {
     let stream_key = stream_key(&location, &config.name)?;
     let has_keys = location.keys.is_some();
-    Evidence::new(&location.dir, &config.name).check_versions(&*location.disk)?;
+    Evidence::new(&location.layout, &location.dir, &config.name).check_versions(&*location.disk)?;
     let backing = FileBacking::new(location, &config.name, stream_key);
     backing.prepare_dirs()?;
     backing.finish_conversions()?;
@@ -244,9 +244,9 @@ fn from_blocks(
     };
     let mut recovery = Recovery::new(&config, trusted);
     recovery.read_blocks(&backing, scan)?;
-    let StoreLocation { disk, dir, keys } = &backing.location;
+    let keys = &backing.location.keys;
     let open_key = |context: &str, file: &[u8]| keys.as_ref()?.open(context, file);
-    let conclusion = scan.conclude(&witnesses(&**disk, dir, backing.stream(), &open_key));
+    let conclusion = scan.conclude(&witnesses(backing.files(), &open_key));
     let deleted = recovery.deleted_since_index(scan);
     let has_zero_tail = recovery.has_zero_tail();
     let mut state = recovery.finish(conclusion.last);

@@ -18,7 +18,6 @@ use store_format::checksum::Hasher;
 use store_format::message_ids::{frame, frames};
 use store_format::sources::Sources;
 use store_scan::files::FILE_LEN_MAX;
-use store_scan::paths::{jetstream_above, own_place};
 
 use crate::error::{Error, Result};
 use crate::location::StoreLocation;
@@ -76,7 +75,7 @@ impl PositionsFile {
     fn at(location: &StoreLocation, stream: &str) -> Option<Self> {
         Some(Self {
             disk: Arc::clone(&location.disk),
-            path: own_place(&location.dir)?.join(POSITIONS),
+            path: location.own_place()?.join(POSITIONS),
             hasher: Hasher::named(&format!("{stream}/{POSITIONS}")),
             idle: None,
             end: End::default(),
@@ -90,12 +89,12 @@ impl PositionsFile {
     /// Makes an empty file, durably with all directories above it that may be new. `None` if there is no place for it.
     pub(crate) fn create(location: &StoreLocation, stream: &str) -> Result<Option<Self>> {
         let Some(new) = Self::at(location, stream) else { return Ok(None) };
-        let Some(store_dir) = jetstream_above(&location.dir).and_then(|dir| dir.parent()) else { return Ok(None) };
+        let Some(top) = location.layout.own_parent(&location.dir) else { return Ok(None) };
         let Some(place) = new.path.parent() else { return Ok(None) };
         new.disk.create_dir_all(place)?;
         // The frames of an earlier stream of this name must not return.
         new.disk.open(&new.path, OpenMode::CreateOrEmpty)?.sync_data()?;
-        for dir in place.ancestors().take_while(|dir| dir.starts_with(store_dir) && !dir.as_os_str().is_empty()) {
+        for dir in place.ancestors().take_while(|dir| dir.starts_with(&top) && !dir.as_os_str().is_empty()) {
             new.disk.sync_dir(dir)?;
         }
         Ok(Some(new))

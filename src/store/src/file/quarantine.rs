@@ -5,7 +5,7 @@ use std::path::Path;
 use disk::Disk;
 use store_format::cipher::AssetKey;
 use store_scan::files::FILE_LEN_MAX;
-use store_scan::paths::{MSGS, QUARANTINE, own_place};
+use store_scan::paths::{MSGS, QUARANTINE};
 
 use super::backing::FileBacking;
 use crate::error::{Error, Result};
@@ -18,7 +18,7 @@ const KINDS: [&str; 3] = ["blk", "key", "json"];
 impl FileBacking {
     /// Copies a block with its key, and a note about it; durable on return. Whether there is a place for that.
     pub(super) fn keep_damaged(&self, number: u64, note: &str) -> Result<bool> {
-        let Some(place) = own_place(&self.location.dir) else { return Ok(false) };
+        let Some(place) = self.location.own_place() else { return Ok(false) };
         let place = place.join(QUARANTINE);
         self.disk().create_dir_all(&place)?;
         disk::sync_path(self.disk(), &place)?;
@@ -39,7 +39,7 @@ impl FileBacking {
 
     /// Removes the copies of all blocks; durable on return.
     pub(super) fn discard_damaged(&self) -> Result<()> {
-        let Some(place) = own_place(&self.location.dir).map(|own| own.join(QUARANTINE)) else { return Ok(()) };
+        let Some(place) = self.location.own_place().map(|own| own.join(QUARANTINE)) else { return Ok(()) };
         if self.disk().exists(&place)? {
             make_room(self.disk(), &place, u64::MAX)?;
             self.disk().sync_dir(&place)?;
@@ -50,7 +50,7 @@ impl FileBacking {
     /// Whether a block's key file that can't be opened is damaged, and not made with another key: the stream's own key opens, and
     /// so do those of all other blocks, unless the store is a replica.
     pub(super) fn is_key_damaged(&self, number: u64) -> Result<bool> {
-        if self.stream_key.is_none() || own_place(&self.location.dir).is_none() {
+        if self.stream_key.is_none() || self.location.own_place().is_none() {
             return Ok(false);
         }
         for other in self.list_blocks()?.into_iter().filter(|other| *other != number && !self.is_replica) {

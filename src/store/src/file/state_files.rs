@@ -7,7 +7,7 @@ use store_format::checksum::Hasher;
 use store_format::index::Index;
 use store_format::sources::Sources;
 use store_scan::files::{FILE_LEN_MAX, StreamFiles};
-use store_scan::paths::{BLOCK_STAMPS, INDEX, own_place};
+use store_scan::paths::{BLOCK_STAMPS, INDEX};
 
 use super::backing::{EXPIRIES, FileBacking, SCHEDULES, SOURCES};
 use super::evidence::create_place;
@@ -124,7 +124,7 @@ impl FileBacking {
         // Without them the next start reads more.
         let _ = state.stamps.as_ref().map(|stamps| self.evidence.write_stamps(self.disk(), checksum, stamps));
         // Without a copy damage goes unnoticed.
-        let keep = |file: &Vec<u8>| keep(self.disk(), &self.location.dir, self.stream(), checksum, file);
+        let keep = |file: &Vec<u8>| keep(self.files(), checksum, file);
         let _ = state.sources.as_ref().map(keep);
     }
 }
@@ -138,7 +138,7 @@ pub(super) fn remove_stamp(backing: &mut FileBacking, number: u64, blocks: impl 
         stamps.retain(|stamp| stamp.number != number);
     }
     let files = backing.files();
-    let Some(place) = own_place(files.dir) else { return Ok(()) };
+    let Some(place) = files.own_place() else { return Ok(()) };
     let checksum = match files.read_index_checksum() {
         Err(error) if error.is_not_found() || error.is_device_fault() => None,
         read => read?,

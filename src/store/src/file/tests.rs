@@ -176,7 +176,12 @@ fn small_store(disk: &SimDisk, cipher: Option<Cipher>, is_compressed: bool) -> (
         previous: None,
         account: "A".to_owned(),
     });
-    let location = StoreLocation { disk: Arc::new(disk.clone()), dir: "/A/streams/DAMAGE".into(), keys };
+    let location = StoreLocation {
+        disk: Arc::new(disk.clone()),
+        dir: "/A/streams/DAMAGE".into(),
+        layout: crate::Layout::Beside,
+        keys,
+    };
     let config = StoreConfig { block_len: 400, is_compressed, ..StoreConfig::new("DAMAGE") };
     let mut store = FileStore::open(location.clone(), config.clone(), Timestamp::EPOCH).expect("opens");
     for n in 0..24_u8 {

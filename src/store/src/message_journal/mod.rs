@@ -36,6 +36,7 @@ use std::sync::{Arc, Weak};
 use disk::{Disk, Operation, Result, work_in_order};
 use parking_lot::Mutex;
 
+use crate::StorePaths;
 use crate::sync_request::SyncRequest;
 use block::JournaledBlock;
 use entry::BlockName;
@@ -57,7 +58,7 @@ const IDLE_FLUSHES_MAX: u32 = 10;
 pub struct MessageJournal {
     me: Weak<Self>,
     disk: Arc<dyn Disk>,
-    root: PathBuf,
+    paths: StorePaths,
     segments: Vec<Mutex<Segment>>,
     /// The index of the segment that takes entries.
     active: AtomicUsize,
@@ -76,13 +77,13 @@ struct Pause {
 }
 
 impl MessageJournal {
-    /// Replays what a crash has left in the journal of the store directory `root`, and returns the journal. The caller holds the
+    /// Replays what a crash has left in the journal of a store, and returns the journal. The caller holds the
     /// lock of that directory, and has not opened a stream. Without a crash, this only looks for a directory.
     ///
     /// # Errors
     /// The journal cannot be read, or a newer version has written it. Nothing was changed then.
-    pub fn open(disk: Arc<dyn Disk>, root: &Path) -> std::result::Result<(Arc<Self>, Replay), JournalError> {
-        let (mut segments, replay) = replay::replay(&*disk, root)?;
+    pub fn open(disk: Arc<dyn Disk>, paths: &StorePaths) -> std::result::Result<(Arc<Self>, Replay), JournalError> {
+        let (mut segments, replay) = replay::replay(&*disk, paths)?;
         let held = segments.iter().flat_map(Segment::held);
         let blocks = held.map(|held| (held.block.path.clone(), Arc::clone(&held.block))).collect();
         let active = AtomicUsize::new(segments.len());
@@ -90,7 +91,7 @@ impl MessageJournal {
         let journal = Arc::new_cyclic(|me| Self {
             me: Weak::clone(me),
             disk,
-            root: root.to_owned(),
+            paths: paths.clone(),
             segments: segments.into_iter().map(Mutex::new).collect(),
             active,
             is_filling_up: AtomicBool::new(false),
@@ -123,7 +124,7 @@ impl MessageJournal {
         let copies = requests.iter().filter_map(|request| request.copy());
         let len_max = copies.map(|(path, write)| entry::encoded_len(path.as_os_str().len(), &write)).sum();
         if len_max > segment.room() {
-            segment.reserve(&*self.disk, &self.root.join(JOURNAL_DIRECTORY), index, len_max)?;
+            segment.reserve(&*self.disk, &self.paths.resolve(JOURNAL_DIRECTORY), index, len_max)?;
         }
         let mut bytes = Vec::with_capacity(len_max);
         let mut held = Vec::with_capacity(requests.len());
@@ -161,7 +162,8 @@ impl MessageJournal {
 
     /// `None` for a block that no replay would find, such as one of a restore.
     fn new_block(&self, path: &Path) -> Option<Arc<JournaledBlock>> {
-        let name = path.strip_prefix(&self.root).ok()?.to_str().filter(|name| BlockName::parse(name).is_some())?;
+        let name = self.paths.name_of(path)?;
+        let name = name.to_str().filter(|name| BlockName::parse(name).is_some())?;
         Some(Arc::new(JournaledBlock::new(path.to_owned(), name.to_owned())))
     }
 

@@ -17,14 +17,15 @@ use std::sync::Arc;
 
 use disk::{DirEntry, Disk, Error, File, OpenMode, Operation, Result, work_in_order};
 use store_scan::files::FILE_LEN_MAX;
-use store_scan::paths::{QUARANTINE, own_stream_dir};
+use store_scan::paths::QUARANTINE;
+use store_scan::store_paths::StorePaths;
 
 use super::block::JournaledBlock;
 use super::entry::{self, BlockName, Entry, block_number};
 use super::segment::{Held, Segment, marker_of};
 use crate::block_write::BlockWrite;
 
-/// The directory of the journal, relative to the store directory. No account has a hidden name.
+/// The [name](StorePaths) of the journal's directory. No account has a hidden name.
 pub const JOURNAL_DIRECTORY: &str = "nats-rs/.journal";
 
 /// Why the streams of a store directory must not be opened: they may lack acknowledged messages.
@@ -81,8 +82,8 @@ enum Fit {
 }
 
 /// Replays all entries, and frees them. Returns the files that stay, with the entries of the blocks that have failed.
-pub(super) fn replay(disk: &dyn Disk, root: &Path) -> std::result::Result<(Vec<Segment>, Replay), JournalError> {
-    let files = read_files(disk, &root.join(JOURNAL_DIRECTORY))?;
+pub(super) fn replay(disk: &dyn Disk, paths: &StorePaths) -> std::result::Result<(Vec<Segment>, Replay), JournalError> {
+    let files = read_files(disk, &paths.resolve(JOURNAL_DIRECTORY))?;
     let mut by_block = BTreeMap::<&str, Vec<&BlockWrite>>::new();
     for entry in files.iter().flat_map(|file| &file.entries) {
         by_block.entry(&entry.name).or_default().push(&entry.write);
@@ -92,7 +93,8 @@ pub(super) fn replay(disk: &dyn Disk, root: &Path) -> std::result::Result<(Vec<S
     }
     let mut total = Replay::default();
     let mut failed = BTreeMap::new();
-    let work = |(name, writes): &(&str, Vec<&BlockWrite>)| ((*name).to_owned(), replay_block(disk, root, name, writes));
+    let work =
+        |(name, writes): &(&str, Vec<&BlockWrite>)| ((*name).to_owned(), replay_block(disk, paths, name, writes));
     work_in_order(disk.syncs_at_once(), &Vec::from_iter(by_block), work, |(name, replayed)| {
         match replayed {
             Ok(replay) => {
@@ -101,7 +103,7 @@ pub(super) fn replay(disk: &dyn Disk, root: &Path) -> std::result::Result<(Vec<S
                 total.set_aside.extend(replay.set_aside);
             }
             Err(error) => {
-                let block = JournaledBlock::new(root.join(&name), name.clone());
+                let block = JournaledBlock::new(paths.resolve(&name), name.clone());
                 block.fail(&error);
                 failed.insert(name, Arc::new(block));
             }
@@ -145,17 +147,17 @@ fn read_files(disk: &dyn Disk, dir: &Path) -> std::result::Result<Vec<FoundFile>
 }
 
 /// Makes the writes of one block, which ascend, needless in the journal. Durable on return.
-fn replay_block(disk: &dyn Disk, root: &Path, name: &str, writes: &[&BlockWrite]) -> Result<Replay> {
+fn replay_block(disk: &dyn Disk, paths: &StorePaths, name: &str, writes: &[&BlockWrite]) -> Result<Replay> {
     let mut replay = Replay::default();
     let Some(block) = BlockName::parse(name) else { return Ok(replay) };
-    let path = root.join(name);
+    let path = paths.resolve(name);
     let mut misfits = Vec::new();
     match disk.open(&path, OpenMode::Write) {
-        Err(error) if error.is_not_found() && is_deleted(disk, root, block)? => replay.dropped = writes.len() as u64,
+        Err(error) if error.is_not_found() && is_deleted(disk, paths, block)? => replay.dropped = writes.len() as u64,
         Err(error) if error.is_not_found() => misfits.extend(writes),
         opened => {
             let file = opened?;
-            let neighbours = disk.list(path.parent().unwrap_or(root))?;
+            let neighbours = disk.list(path.parent().unwrap_or(&paths.jetstream))?;
             let is_later =
                 |other: &DirEntry| !other.is_dir && block_number(Path::new(&other.name)) > Some(block.number);
             let is_last = !neighbours.iter().any(is_later);
@@ -176,7 +178,7 @@ fn replay_block(disk: &dyn Disk, root: &Path, name: &str, writes: &[&BlockWrite]
         }
     }
     if !misfits.is_empty() {
-        replay.set_aside.push(set_aside(disk, root, block, &path, &misfits)?);
+        replay.set_aside.push(set_aside(disk, paths, block, &path, &misfits)?);
     }
     Ok(replay)
 }
@@ -206,9 +208,10 @@ fn fit(file: &dyn File, write: &BlockWrite) -> Result<Fit> {
 ///
 /// # Errors
 /// It or a directory above it is a link that leads nowhere, as to a disk that is not mounted.
-fn is_deleted(disk: &dyn Disk, root: &Path, block: BlockName<'_>) -> Result<bool> {
-    let mut dir = root.to_owned();
-    for part in ["jetstream", block.account, "streams", block.stream] {
+fn is_deleted(disk: &dyn Disk, paths: &StorePaths, block: BlockName<'_>) -> Result<bool> {
+    let mut dir = paths.store_dir.clone();
+    let jetstream = (paths.jetstream != dir).then_some("jetstream");
+    for part in jetstream.into_iter().chain([block.account, "streams", block.stream]) {
         if disk.list(&dir)?.iter().all(|found| found.name != part) {
             return Ok(true);
         }
@@ -220,13 +223,13 @@ fn is_deleted(disk: &dyn Disk, root: &Path, block: BlockName<'_>) -> Result<bool
 /// Keeps the bytes of writes as the engine keeps a damaged block: with the key, and a note that has their places in the block.
 fn set_aside(
     disk: &dyn Disk,
-    root: &Path,
+    paths: &StorePaths,
     block: BlockName<'_>,
     block_path: &Path,
     writes: &[&BlockWrite],
 ) -> Result<SetAside> {
     let BlockName { account, stream, number } = block;
-    let place = own_stream_dir(root, account, stream).join(QUARANTINE);
+    let place = paths.own_stream_dir(account, stream).join(QUARANTINE);
     disk.create_dir_all(&place)?;
     disk::sync_path(disk, &place)?;
     let mut copy = 1;

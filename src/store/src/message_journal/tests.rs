@@ -23,7 +23,9 @@ struct Server {
 
 impl Server {
     fn start(disk: &SimDisk) -> Self {
-        let (journal, replay) = MessageJournal::open(Arc::new(disk.clone()), Path::new(ROOT)).expect("it is readable");
+        let (journal, replay) =
+            MessageJournal::open(Arc::new(disk.clone()), &crate::StorePaths::beside(Path::new(ROOT)))
+                .expect("it is readable");
         Self { disk: disk.clone(), journal, replay, cipher: None }
     }
 
@@ -332,7 +334,7 @@ fn a_journal_that_cannot_be_read_stops_the_start() {
     let server = Server::start(&SimDisk::new(1));
     let _store = server.filled("S");
     server.fail(Operation::Open, JOURNAL_DIRECTORY, 0);
-    let opened = MessageJournal::open(Arc::new(server.disk.clone()), Path::new(ROOT));
+    let opened = MessageJournal::open(Arc::new(server.disk.clone()), &crate::StorePaths::beside(Path::new(ROOT)));
     assert!(matches!(opened, Err(JournalError::Unreadable(_))) && keeps_secret(&server.disk));
 }
 
@@ -395,7 +397,7 @@ impl Run {
     fn check(&self, disk: &SimDisk, config: &StoreConfig, cipher: Option<Cipher>, what: &str) {
         let server = Server { cipher, ..Server::start(disk) };
         assert!(server.replay.set_aside.is_empty() && journal_files(disk).is_empty(), "{what}: {:?}", server.replay);
-        sync_names(disk, Path::new(ROOT)).expect("the disk works");
+        sync_names(disk, &crate::StorePaths::beside(Path::new(ROOT))).expect("the disk works");
         // The journal is gone, so the blocks must have its messages durably before any stream has synced them.
         let neighbour = server.after(CrashOutcome::Lost).open("NEIGHBOUR").expect("every crash point recovers");
         assert!(neighbour.state().msgs >= self.neighbour_msgs, "{what}: the neighbour has lost a message");
@@ -429,7 +431,8 @@ fn crash_everywhere(config: &StoreConfig, cipher: Option<Cipher>, seed: u64, cou
         for again_at in 1.. {
             let replaying = disk.after_crash(first);
             replaying.crash_at(replaying.changes() + again_at);
-            let _fails_at_the_crash = MessageJournal::open(Arc::new(replaying.clone()), Path::new(ROOT));
+            let _fails_at_the_crash =
+                MessageJournal::open(Arc::new(replaying.clone()), &crate::StorePaths::beside(Path::new(ROOT)));
             if !replaying.is_crashed() {
                 break;
             }

@@ -19,7 +19,7 @@ use store_inspect::consumer::ConsumerReader;
 use store_inspect::contents::StreamContents;
 use store_inspect::digest::sha256_text;
 use store_inspect::key_ring::KeyRing;
-use store_inspect::layout::{JETSTREAM_DIR, Scope, StoreRoot, StreamEntry};
+use store_inspect::layout::{Scope, StoreRoot, StreamEntry};
 use store_inspect::stream::StreamReader;
 use store_inspect::{InspectError, Result, store_error};
 
@@ -62,8 +62,8 @@ impl Staging {
             .map(|it| Position::new(it.log.state.identity.group, it.log.end()));
         let report = Report::new(metadata, cluster.server().0, snapshot.max(log.unwrap_or_default()));
 
-        let store_dir = original.store_dir.join(STAGING);
-        let root = StoreRoot { disk: Arc::clone(&original.disk), jetstream: store_dir.join(JETSTREAM_DIR), store_dir };
+        original.refuse_if_apart()?;
+        let root = StoreRoot::new(Arc::clone(&original.disk), store::StorePaths::beside(&original.resolve(STAGING)));
         root.disk.remove_tree(&root.store_dir)?;
         root.disk.create_dir_all(&root.jetstream)?;
         let mut staging = Self { root, report, states: BTreeMap::new() };
@@ -112,7 +112,7 @@ impl Staging {
                 (Replica { damage: Some(fault.to_string()), ..Replica::default() }, Vec::new())
             }
         };
-        let directory = StoreDirectory::new(Arc::clone(&self.root.disk), &self.root.store_dir, None);
+        let directory = StoreDirectory::of(Arc::clone(&self.root.disk), self.root.paths(), None);
         directory.remove_snapshot(&name.0, &name.1).map_err(store_error(name.1.clone()))?;
         self.states.insert(name, state);
         Ok(replica)

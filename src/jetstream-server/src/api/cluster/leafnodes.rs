@@ -17,9 +17,9 @@ use std::time::Duration;
 
 use jetstream_api::api_subjects::ApiRequest;
 use jetstream_node::{HOLD_TIMEOUT, pause_after};
-use raft_group::ServerId;
+use raft_group::{LinkKind, ServerId};
 use serde::{Deserialize, Serialize};
-use server_core::{AccountState, Arrival, Batch, InternalDelivery, InternalMessage, OtherReceivers};
+use server_core::{AccountState, Arrival, Batch, HubName, InternalDelivery, InternalMessage, OtherReceivers};
 
 use super::envelope::Envelope;
 use super::routing::{is_traffic, route_again};
@@ -83,15 +83,30 @@ fn is_of_own_client(request: &InternalDelivery<'_>) -> bool {
         || Envelope::read(request).is_some_and(|it| it.entrance.is_none() && it.state.was_held())
 }
 
-/// Whether this leafnode does not know yet which account of the hub a request is for. The hub may have an account of the
-/// same name that belongs to another tenant.
-pub(super) fn awaits_name(context: &ApiContext, cluster: &Cluster, request: &InternalDelivery<'_>) -> bool {
-    !request.account.is_named_by_hub.load(Ordering::Acquire)
-        && !request.account.has_only_other_remotes.load(Ordering::Acquire)
-        && cluster.metadata().is_leafnode(cluster.node().id())
-        && context.settings().accounts_with_remotes.contains(request.account.name.as_str())
-        && !context.published.view().is_system_account(request.account)
-        && Envelope::read(request).is_none_or(|envelope| envelope.entrance.is_none())
+/// Returns the name that the hub has for the account of a request, compared with the name under which it would leave this server.
+/// The hub may have an account of that name which belongs to another tenant. `link` is the way that the request is about to take.
+pub(super) fn name_on_hub(
+    context: &ApiContext,
+    cluster: &Cluster,
+    request: &InternalDelivery<'_>,
+    link: LinkKind,
+) -> HubName {
+    let metadata = cluster.metadata();
+    let own = cluster.node().id();
+    let has_joined = metadata.server(own).is_some();
+    // Only the metadata can show that this server is no leafnode, and a new server has none.
+    let is_of_hub = has_joined && !metadata.is_leafnode(own) && link != LinkKind::Hub;
+    let has_crossed = || Envelope::read(request).is_some_and(|envelope| envelope.entrance.is_some());
+    if is_of_hub || context.published.view().is_system_account(request.account) || has_crossed() {
+        return HubName::Same;
+    }
+    let settings = context.settings();
+    let remotes = settings.remotes.get(request.account.name.as_str()).map_or(&[][..], Vec::as_slice);
+    if !has_joined && !remotes.is_empty() {
+        return HubName::Unknown;
+    }
+    let is_hub = |name: &str| metadata.servers().any(|it| it.info.cluster == name && !metadata.is_leafnode(it.id));
+    request.account.hub_logins.name(remotes, is_hub)
 }
 
 /// Sends a request on the link to a server. Returns whether there is one.

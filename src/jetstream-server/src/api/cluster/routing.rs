@@ -11,7 +11,7 @@ use clock::Moment;
 use jetstream_api::api_subjects::{ApiRequest, ConsumerVerb, SystemVerb};
 use jetstream_node::{Responder, Routing, pause_for_interest};
 use raft_group::LinkKind;
-use server_core::{Arrival, Batch, InternalDelivery, InternalMessage, relay};
+use server_core::{Arrival, Batch, HubName, InternalDelivery, InternalMessage, relay};
 
 use super::envelope::{Envelope, Stage};
 use super::leafnodes::{self, Entrance};
@@ -33,8 +33,6 @@ pub(crate) fn route(
     message: &InternalDelivery<'_>,
 ) -> bool {
     let Some(cluster) = context.cluster() else { return true };
-    // Read first: the hub may name the account between the two.
-    let awaits_name = leafnodes::awaits_name(context, cluster, message);
     if leafnodes::has_missed_hub(account, message) {
         give_up(context, account, message, Envelope::of(context, message));
         return false;
@@ -71,9 +69,15 @@ pub(crate) fn route(
         pulls::take_copy(context, &InternalDelivery { reply: copy.waiting.as_bytes(), ..*message }, holder);
         return false;
     }
-    let crosses_leafnode = server.as_ref().is_some_and(|server| server.link_kind != LinkKind::Direct);
+    let link = server.as_ref().map_or(LinkKind::Direct, |server| server.link_kind);
+    let crosses_leafnode = link != LinkKind::Direct;
     let has_no_streams = || account.is_none_or(|account| account.stream_count() == 0);
-    if awaits_name && (crosses_leafnode || (responder == Responder::Anyone && has_no_streams())) {
+    let is_account_known = || match leafnodes::name_on_hub(context, cluster, message, link) {
+        HubName::Other => request.is_some_and(|request| routing.concerns_near_stream(request, stage)),
+        HubName::Same => true,
+        HubName::Unknown => false,
+    };
+    if (crosses_leafnode || (responder == Responder::Anyone && has_no_streams())) && !is_account_known() {
         hold(context, account, message, envelope.unwrap_or_else(|| Envelope::of(context, message)));
         return false;
     }

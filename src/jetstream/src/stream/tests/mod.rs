@@ -486,7 +486,7 @@ fn on_disk(change: impl FnOnce(&mut StreamConfig)) -> Bench {
 
 fn on(disk: &SimDisk, change: impl FnOnce(&mut StreamConfig)) -> Bench {
     let dir = "/store/jetstream/A/streams/S".into();
-    let location = StoreLocation { disk: Arc::new(disk.clone()), dir, keys: None };
+    let location = StoreLocation { disk: Arc::new(disk.clone()), dir, layout: store::Layout::Beside, keys: None };
     let open = |config| FileStore::open(location, config, Timestamp::EPOCH).expect("there is space");
     Bench::on(change, |config| Box::new(open(config)))
 }

@@ -67,6 +67,7 @@ fn open(config: &StreamConfig, disk: &SimDisk, log: Option<&mut InstantLog>, now
     let location = StoreLocation {
         disk: Arc::new(disk.clone()),
         dir: Path::new("/store/jetstream/A/streams/S").to_owned(),
+        layout: store::Layout::Beside,
         keys: None,
     };
     let store: Box<dyn StreamStore> = match log {
