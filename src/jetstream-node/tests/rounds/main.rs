@@ -1,0 +1,68 @@
+//! A stream with one or three replicas against the model of `tests/model`, after each round of random operations.
+//!
+//! Blocks have a few messages, and the cache has room for about one block. Reads fail for a while, servers restart, and the stream
+//! is scaled. With `TEST_SEED=7`, only that seed runs, with its log.
+
+mod clients;
+mod comparison;
+mod profile;
+mod run;
+mod servers;
+
+use std::collections::BTreeMap;
+use std::panic::catch_unwind;
+
+use run::Run;
+
+const SAMPLE: u64 = 60;
+
+/// What a sample must reach ten times, or it proves little.
+const PATHS: [&str; 17] = [
+    "acknowledgements",
+    "clean restarts",
+    "crashes",
+    "deleted consumers",
+    "deletions",
+    "duplicates",
+    "duplicates of removed messages",
+    "expiries",
+    "messages behind requests",
+    "purges",
+    "read errors",
+    "refusals by limits",
+    "repeated requests",
+    "rounds with one replica",
+    "rounds with three",
+    "scalings",
+    "stored messages",
+];
+
+#[test]
+fn the_stream_equals_the_model_after_each_round() {
+    let seeds = test_size::seeds(SAMPLE, 3000, 30_000);
+    let is_verbose = seeds.end - seeds.start == 1;
+    if is_verbose {
+        tracing_subscriber::fmt().without_time().with_ansi(false).with_writer(std::io::stderr).init();
+    }
+    let mut counts = BTreeMap::<_, u64>::new();
+    let mut failures = Vec::new();
+    for seed in seeds.clone() {
+        let played = catch_unwind(|| {
+            let mut run = Run::new(seed, is_verbose);
+            run.play();
+            run.counts
+        });
+        match played {
+            Ok(reached) => reached.into_iter().for_each(|(name, count)| *counts.entry(name).or_default() += count),
+            Err(panic) => {
+                let text = panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref().copied());
+                failures.push(format!("TEST_SEED={seed}: {:.300}", text.unwrap_or_default().replace('\n', " ")));
+            }
+        }
+    }
+    eprintln!("seeds {seeds:?} have reached: {counts:?}");
+    assert!(failures.is_empty(), "{} seeds fail:\n{}", failures.len(), failures.join("\n"));
+    for path in PATHS.iter().filter(|_| seeds.end - seeds.start >= SAMPLE) {
+        assert!(counts.get(path).is_some_and(|count| *count >= 10), "the seeds hardly reach: {path}");
+    }
+}
