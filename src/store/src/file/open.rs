@@ -179,8 +179,9 @@ pub(super) fn create(location: StoreLocation, config: StoreConfig) -> Result<Fil
     Ok(store)
 }
 
-/// Syncs the blocks after the last sequence that is known to be durable. A killed server may have only written them, and from now
-/// on their messages are delivered, and acknowledged as duplicates.
+/// Syncs the blocks from the last sequence that is known to be durable. A killed server may have only written them, and from now
+/// on their messages are delivered, and acknowledged as duplicates. The block of that sequence may end with tombstones: a client that
+/// repeats its deletion learns that the message is gone, so a power failure must not bring it back.
 ///
 /// The directory is synced even if the last block is empty. Appends sync only the names of blocks that they create, so a power
 /// failure could otherwise take that block away with acknowledged messages in it.
@@ -188,7 +189,7 @@ fn sync_tail(store: &FileStore, durable_seq: u64) -> Result<()> {
     /// More blocks than one sync ever waits for.
     const BLOCKS_MAX: usize = 16;
     let backing = store.backing();
-    for number in store.catalog().last_blocks_after(durable_seq).take(BLOCKS_MAX) {
+    for number in store.catalog().last_blocks_after(durable_seq.saturating_sub(1)).take(BLOCKS_MAX) {
         match backing.disk().open(&backing.block_path(number), OpenMode::Read) {
             Err(error) if error.is_not_found() => continue,
             file => file?.sync_data()?,
