@@ -11,6 +11,7 @@ use jetstream::{Environment, Input, InputKind, Outputs, Stream, StreamContext, S
 use jetstream_api::StreamConfig;
 use jetstream_api::request::{MsgDeleteRequest, MsgGetRequest, PurgeRequest};
 use store::{Durability, FileStore, Position, StoreLocation};
+use stream_model::{Config, Message, Requests};
 
 const SUBJECTS: [&str; 3] = ["s.a", "s.b", "s.c"];
 const STEPS: u64 = 80;
@@ -29,39 +30,27 @@ impl Environment for Nobody {
     }
 }
 
-/// A message that was sent, under its payload.
-#[derive(Clone, Debug)]
-struct Sent {
-    subject: &'static str,
-    id: Option<String>,
-    /// Its sequence, once it is acknowledged.
-    acked: Option<u64>,
-    /// Whether a later message or request may have removed it.
-    is_replaced: bool,
-    /// Whether it removes all earlier messages of its subject.
-    is_rollup: bool,
-    batch: Option<u64>,
-}
-
-/// A request that removes the messages of a subject, or one message.
-#[derive(Debug)]
-struct Removing {
-    subject: Option<&'static str>,
-    seqs: std::ops::Range<u64>,
-    /// The answer follows once this is durable; `None` if the request was refused.
-    position: Option<Position>,
-    is_answered: bool,
+/// What shows that a change was confirmed.
+#[derive(Clone, Copy, Debug)]
+enum Receipt {
+    /// The acknowledgement of this sequence. That of a batch names its last message.
+    Acknowledgement(u64),
+    /// The response to a request, which follows once this is durable.
+    Response(Position),
 }
 
 /// What was sent, and what the stream said.
 #[derive(Debug, Default)]
 struct Witness {
-    sent: BTreeMap<String, Sent>,
+    requests: Requests<Receipt>,
+    acknowledged: BTreeSet<u64>,
+    durable: Position,
+    batches: Vec<std::ops::RangeInclusive<u64>>,
     /// The last sequence on each subject, assigned or durable.
     last_on: BTreeMap<&'static str, u64>,
+    /// The highest sequence in any response.
     last: u64,
     ids: BTreeSet<String>,
-    removing: Vec<Removing>,
     is_bucket: bool,
 }
 
@@ -134,12 +123,9 @@ impl Driver {
             StreamContext { now: self.now, outputs: &mut outputs, rng: &mut self.rng, environment: &Nobody };
         let result = act(&mut self.stream, &mut self.sync, &mut context);
         for message in outputs.iter().filter(|message| message.subject.starts_with(b"_R.")) {
-            let payload = String::from_utf8(message.subject[3..].to_vec()).expect("text");
-            self.witness.record_answer(&payload, message.payload());
+            self.witness.record_answer(message.payload());
         }
-        for request in &mut self.witness.removing {
-            request.is_answered |= request.position.is_some_and(|position| self.stream.is_durable(position));
-        }
+        self.witness.durable = self.stream.store().durable();
         result
     }
 
@@ -181,13 +167,7 @@ impl Driver {
                 assert_eq!(self.stream.last_seq(), before, "a wrong expectation is refused");
                 self.store_one(subject, &payload, &[(name, expected.to_string())]);
             }
-            5 => {
-                for sent in self.witness.sent.values_mut().filter(|sent| sent.subject == subject) {
-                    sent.is_replaced = true;
-                }
-                self.store_one(subject, &payload, &[("Nats-Rollup", "sub".to_owned())]);
-                self.witness.sent.get_mut(&payload).expect("it was sent").is_rollup = true;
-            }
+            5 => self.store_one(subject, &payload, &[("Nats-Rollup", "sub".to_owned())]),
             6 => self.publish_batch(subject, &payload),
             7 => {
                 if self.sync.is_none() {
@@ -207,43 +187,33 @@ impl Driver {
     fn delete_one(&mut self) {
         let seq = 1 + self.rng.below(self.stream.last_seq().max(1));
         let request = MsgDeleteRequest { seq, no_erase: self.rng.below(2) == 0 };
-        let deleted = self.context(|stream, _, context| stream.delete_message(request, context));
-        // Even one that fails may have deleted the message.
-        self.record_removing(None, seq..seq + 1, deleted.ok());
+        self.remove(vec![seq], |stream, context| stream.delete_message(request, context).ok());
     }
 
     fn purge(&mut self, subject: &'static str) {
         let request = PurgeRequest { filter: subject.to_owned(), ..PurgeRequest::default() };
-        let seqs = 0..self.stream.last_seq() + 1;
-        let purged = self.context(|stream, _, context| stream.purge(&request, context));
-        self.record_removing(Some(subject), seqs, purged.ok().map(|purged| purged.position));
+        let on_subject = self.witness.requests.stored().filter(|(_, message, _)| message.subject == subject);
+        let seqs = on_subject.map(|(seq, ..)| seq).collect();
+        self.remove(seqs, |stream, context| stream.purge(&request, context).ok().map(|purged| purged.position));
     }
 
-    fn record_removing(
-        &mut self,
-        subject: Option<&'static str>,
-        seqs: std::ops::Range<u64>,
-        position: Option<Position>,
-    ) {
-        self.witness.removing.push(Removing { subject, seqs, position, is_answered: false });
+    /// Even a request that fails may have removed the messages.
+    fn remove(&mut self, seqs: Vec<u64>, act: impl FnOnce(&mut Stream, &mut StreamContext<'_>) -> Option<Position>) {
+        let mut requests = std::mem::take(&mut self.witness.requests);
+        requests.begin_removal(seqs.clone(), |receipt| self.witness.is_confirmed(*receipt));
+        if let Some(position) = self.context(|stream, _, context| act(stream, context)) {
+            requests.end_removal(seqs, Receipt::Response(position));
+        }
+        self.witness.requests = requests;
     }
 
     fn store_one(&mut self, subject: &'static str, payload: &str, headers: &[(&str, String)]) {
-        let id = headers.iter().find(|(name, _)| *name == "Nats-Msg-Id").map(|(_, id)| id.clone());
-        self.witness.sent.insert(
-            payload.to_owned(),
-            Sent { subject, id, acked: None, is_replaced: false, is_rollup: false, batch: None },
-        );
         let before = self.stream.last_seq();
         self.publish(subject, payload, headers);
-        self.record_assigned(subject, before);
-    }
-
-    fn record_assigned(&mut self, subject: &'static str, before: u64) {
         let seq = self.stream.last_seq();
         if seq > before {
             assert_eq!(seq, before + 1);
-            self.witness.last_on.insert(subject, seq);
+            self.witness.record_assigned(seq, (subject, payload, headers), seq);
         }
     }
 
@@ -253,9 +223,6 @@ impl Driver {
         let before = self.stream.last_seq();
         for place in 1..=size {
             let payload = format!("{payload}-{place}");
-            let batch = Some(self.batches);
-            let sent = Sent { subject, id: None, acked: None, is_replaced: false, is_rollup: false, batch };
-            self.witness.sent.insert(payload.clone(), sent);
             let mut headers =
                 vec![("Nats-Batch-Id", format!("b{}", self.batches)), ("Nats-Batch-Sequence", place.to_string())];
             if place == size {
@@ -263,102 +230,69 @@ impl Driver {
             }
             self.publish(subject, &payload, &headers);
         }
-        let seq = self.stream.last_seq();
-        if seq > before {
-            assert_eq!(seq, before + size);
-            self.witness.last_on.insert(subject, seq);
+        // A crash in the middle of the commit may leave any part of it.
+        for place in 1..=size {
+            self.witness.record_assigned(before + place, (subject, &format!("{payload}-{place}"), &[]), before + size);
         }
-    }
-}
-
-impl Removing {
-    fn names(&self, subject: &str, seq: u64) -> bool {
-        self.seqs.contains(&seq) && self.subject.is_none_or(|of| of == subject)
+        self.witness.batches.push(before + 1..=before + size);
     }
 }
 
 impl Witness {
-    /// Whether a request may have removed an acknowledged message, or the limit of its subject.
-    fn may_have_removed(&self, sent: &Sent, seq: u64) -> bool {
-        // What was sent and not acknowledged may have been stored after it.
-        let is_after = |other: &&Sent| other.subject == sent.subject && other.acked.is_none_or(|other| other > seq);
-        let after = self.sent.values().filter(is_after).count();
-        self.removing.iter().any(|request| request.names(sent.subject, seq))
-            || after >= usize::try_from(HISTORY).expect("small") && self.is_bucket
+    fn record_assigned(&mut self, seq: u64, sent: (&'static str, &str, &[(&str, String)]), acknowledged_as: u64) {
+        let (subject, payload, headers) = sent;
+        let message =
+            Message { subject: subject.to_owned(), headers: block(headers), payload: payload.into(), time: 0 };
+        self.requests.store(seq, message, Receipt::Acknowledgement(acknowledged_as));
+        self.last_on.insert(subject, seq);
     }
 
-    fn record_answer(&mut self, payload: &str, answer: &[u8]) {
+    fn record_answer(&mut self, answer: &[u8]) {
         let Ok(answer) = serde_json::from_slice::<serde_json::Value>(answer) else { return };
-        let seq = answer["seq"].as_u64().unwrap_or(0);
-        if !answer["error"].is_null() || seq == 0 {
-            return;
-        }
-        self.last = self.last.max(seq);
-        if answer["duplicate"] == true {
-            return;
-        }
-        // A batch is acknowledged by its last message.
-        let batch = self.sent.get(payload).and_then(|sent| sent.batch);
-        let count = answer["count"].as_u64().unwrap_or(1);
-        let of_batch = self.sent.values_mut().filter(|sent| batch.is_some() && sent.batch == batch);
-        for (place, sent) in of_batch.enumerate() {
-            sent.acked = Some(seq + 1 + place as u64 - count);
-        }
-        if let Some(sent) = self.sent.get_mut(payload) {
-            sent.acked = Some(seq);
+        if let Some(seq) = answer["seq"].as_u64().filter(|_| answer["error"].is_null()) {
+            self.last = self.last.max(seq);
+            self.acknowledged.insert(seq);
         }
     }
-}
 
-/// Nothing is there that a request or a message has removed which was answered.
-fn check_removed(found: &BTreeMap<String, u64>, witness: &Witness, what: &str) {
-    let mut on_subject: BTreeMap<&str, i64> = BTreeMap::new();
-    for (payload, seq) in found {
-        let Some(subject) = witness.sent.get(payload).map(|sent| sent.subject) else { continue };
-        *on_subject.entry(subject).or_default() += 1;
-        let request = witness.removing.iter().find(|request| request.is_answered && request.names(subject, *seq));
-        assert!(request.is_none(), "{what}: {payload} ({seq}) is back, although {request:?} was answered");
-        let replaces = |later: &&Sent| later.is_rollup && later.subject == subject && later.acked > Some(*seq);
-        let later = witness.sent.values().find(replaces);
-        assert!(later.is_none(), "{what}: {payload} ({seq}) is back, although {later:?} has replaced it");
+    fn is_confirmed(&self, receipt: Receipt) -> bool {
+        match receipt {
+            Receipt::Acknowledgement(seq) => self.acknowledged.contains(&seq),
+            Receipt::Response(position) => position <= self.durable,
+        }
     }
-    assert!(on_subject.values().all(|count| *count <= HISTORY), "{what}: {on_subject:?}");
 }
 
 fn check(disk: &SimDisk, seed: u64, witness: &Witness, what: &str) {
     let now = Now { wall: Timestamp::from_nanos(2_000_000_000), mono: Moment::default() };
     let mut stream = open(disk, seed, now).expect("every crash point recovers");
-    let mut found = BTreeMap::new();
-    for seq in 1..=stream.last_seq() {
-        let request = MsgGetRequest { seq, ..MsgGetRequest::default() };
-        if let Ok(message) = stream.message(&request) {
-            found.insert(String::from_utf8(message.data).expect("text"), seq);
-        }
+    let last_seq = stream.last_seq();
+    assert!(last_seq >= witness.last, "{what}: {} was acknowledged", witness.last);
+    let get = |seq| Some((seq, stream.message(&MsgGetRequest { seq, ..MsgGetRequest::default() }).ok()?.data));
+    let found = BTreeMap::from_iter((1..=last_seq).filter_map(get));
+    let limits = Config { msgs_per_subject_max: is_bucket(seed).then_some(HISTORY as u64), ..Config::default() };
+    let bounds = witness.requests.bounds(limits, last_seq, |receipt| witness.is_confirmed(*receipt));
+    let model = bounds.check(&found.keys().copied().collect()).unwrap_or_else(|wrong| panic!("{what}: {wrong}"));
+    // Limits and deletions can take a part of a batch.
+    for batch in witness.batches.iter().filter(|_| !is_bucket(seed)) {
+        let is_found = |seq: u64| found.contains_key(&seq);
+        let is_rolled_up = || {
+            let subject = witness.requests.stored().find(|(seq, ..)| seq == batch.start()).map(|it| &it.1.subject);
+            let mut later =
+                witness.requests.stored().filter(|(seq, it, _)| seq > batch.end() && Some(&it.subject) == subject);
+            later.any(|(_, it, _)| it.header("Nats-Rollup").is_some())
+        };
+        let is_torn = batch.clone().any(is_found) && !batch.clone().all(is_found);
+        assert!(!is_torn || is_rolled_up(), "{what}: the batch {batch:?} is there in part");
     }
-    if is_bucket(seed) {
-        check_removed(&found, witness, what);
-    }
-    let mut whole: BTreeMap<u64, BTreeSet<bool>> = BTreeMap::new();
-    for (payload, sent) in &witness.sent {
-        let seq = found.get(payload).copied();
-        if let Some(acked) = sent.acked {
-            assert!(stream.last_seq() >= acked, "{what}: {payload} was acknowledged under {acked}");
-            assert!(seq.is_none_or(|seq| seq == acked), "{what}: {payload} moved from {acked} to {seq:?}");
-            let is_removed = || witness.may_have_removed(sent, acked);
-            assert!(seq.is_some() || sent.is_replaced || is_removed(), "{what}: {payload} ({acked}) is lost");
-        }
-        if let Some(batch) = sent.batch.filter(|_| !sent.is_replaced && !is_bucket(seed)) {
-            whole.entry(batch).or_default().insert(seq.is_some());
-        }
-    }
-    assert!(whole.values().all(|found| found.len() == 1), "{what}: a batch is there in part");
     let mut driver = Driver::new(stream, 1);
     driver.now = now;
-    let with_id = witness.sent.iter().filter(|(payload, sent)| sent.id.is_some() && found.contains_key(*payload));
-    for (payload, sent) in with_id {
-        let before = driver.stream.last_seq();
-        driver.publish(sent.subject, payload, &[("Nats-Msg-Id", sent.id.clone().expect("filtered"))]);
-        assert_eq!(driver.stream.last_seq(), before, "{what}: the id of {payload} is forgotten");
+    for (seq, message) in model.messages() {
+        assert_eq!(found[seq], message.payload, "{what}: {seq}");
+        if let Some(id) = message.header("Nats-Msg-Id") {
+            driver.publish("s.a", "again", &[("Nats-Msg-Id", id.to_owned())]);
+            assert_eq!(driver.stream.last_seq(), last_seq, "{what}: the ID of {seq} is forgotten");
+        }
     }
     driver.store_one("s.a", "after", &[]);
     assert!(driver.stream.last_seq() > witness.last, "{what}: a sequence is used twice");
@@ -383,7 +317,7 @@ fn what_was_acknowledged_outlives_power_cuts() {
     for seed in 0..32 {
         let disk = SimDisk::new(seed);
         let witness = drive(&disk, seed);
-        acked += witness.sent.values().filter(|sent| sent.acked.is_some()).count();
+        acked += witness.acknowledged.len();
         let changes = disk.changes();
         for change in 0..changes {
             let disk = SimDisk::new(seed);

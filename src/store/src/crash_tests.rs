@@ -1,19 +1,21 @@
 //! Power cuts and killed processes at every operation of the disk, with unsynced writes lost, kept, torn and reordered.
 //!
 //! A driver performs random changes on a simulated disk that stops at its n-th changing operation, for every n. It
-//! knows what was acknowledged. Then the store is opened on what the disk has kept, and must hold what was
-//! acknowledged, must not hold what was acknowledged as removed, and must go on without using a sequence twice.
+//! knows what was acknowledged. Then the store is opened on what the disk has kept. The model says which messages it
+//! must hold and which it must not, and it must go on without using a sequence twice.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
 use clock::{Rng, Timestamp};
 use disk::{CrashOutcome, Fault, FaultKind, Operation, SimDisk};
 use store_format::cipher::{Cipher, ServerKey};
+use stream_model::{Bounds, Message, Model, Requests, matches};
 
 use crate::agreement_tests::disagreement;
 use crate::fixtures::{CrashCount, seeds};
+use crate::model_tests::model_config;
 use crate::stream_store::StreamStore;
 use crate::{
     Appended, Durability, FileStore, Filter, Limits, NewMessage, Position, Purge, Removal, Result, StoreConfig,
@@ -23,30 +25,12 @@ use crate::{
 const SUBJECTS: [&str; 4] = ["a", "a.b", "b.c", "b.d.e"];
 const STEPS: u64 = 40;
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-enum Fate {
-    /// Its removal was not requested.
-    Kept,
-    /// It may be gone or not: a removal is under way, or a limit may have taken it.
-    Open,
-    /// It is gone once the store is durable up to here.
-    Gone(Position),
-}
-
-#[derive(Clone, Debug)]
-struct Entry {
-    subject: &'static str,
-    payload: Vec<u8>,
-    stored: Position,
-    fate: Fate,
-}
-
 /// What was asked of a store and what it has promised.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Witness {
-    entries: BTreeMap<u64, Entry>,
-    /// The highest sequence that was promised.
-    last_promised: u64,
+    requests: Requests<Position>,
+    /// The messages whose removal was requested.
+    doomed: BTreeSet<u64>,
     durable: Position,
     /// What a store that waits for no device otherwise has synced in its maintenance.
     synced: Position,
@@ -57,76 +41,58 @@ pub(crate) struct Witness {
 }
 
 impl Witness {
-    fn choose(&mut self, seqs: &[u64]) {
-        for seq in seqs {
-            if let Some(entry) = self.entries.get_mut(seq).filter(|entry| entry.fate == Fate::Kept) {
-                entry.fate = Fate::Open;
-            }
-        }
-    }
-
-    fn remove(&mut self, seqs: &[u64], position: Position) {
-        for seq in seqs {
-            if let Some(entry) = self.entries.get_mut(seq) {
-                entry.fate = Fate::Gone(position);
-            }
-        }
+    fn begin_removal(&mut self, seqs: &[u64]) {
+        self.doomed.extend(seqs);
+        self.requests.begin_removal(seqs.to_vec(), |position| *position <= self.durable);
     }
 
     /// A power cut takes from a store that waits for no device what came after its last maintenance, and removals with it.
     fn forget_unsynced(&mut self) {
         self.durable = self.synced;
         self.has_lost_unsynced = true;
-        let (kept, later): (Vec<_>, Vec<_>) =
-            std::mem::take(&mut self.entries).into_iter().partition(|(_, entry)| entry.stored <= self.synced);
-        self.last_promised = kept.iter().map(|(seq, _)| *seq).max().unwrap_or(0);
-        let open = |(seq, entry): (u64, Entry)| (seq, Entry { fate: Fate::Open, ..entry });
-        self.entries = kept.into_iter().chain(later.into_iter().map(open)).collect();
     }
 
-    fn live(&self) -> Vec<u64> {
-        self.entries.iter().filter(|(_, entry)| entry.fate == Fate::Kept).map(|(seq, _)| *seq).collect()
+    fn bounds(&self, limits: Limits, last_seq: u64) -> Bounds {
+        self.requests.bounds(model_config(limits), last_seq, |position| *position <= self.durable)
+    }
+
+    /// Returns the messages that the store may have, and whose removal was not requested.
+    fn live(&self, limits: Limits) -> Vec<u64> {
+        let bounds = self.bounds(limits, u64::MAX);
+        let seqs = self.requests.stored().map(|(seq, ..)| seq);
+        seqs.filter(|seq| !self.doomed.contains(seq) && bounds.possible(*seq).is_some()).collect()
+    }
+
+    fn promised(&self) -> impl Iterator<Item = u64> {
+        self.requests.stored().filter(|(.., position)| **position <= self.durable).map(|(seq, ..)| seq)
     }
 
     pub(crate) fn note(&mut self, store: &FileStore) {
         self.durable = store.durable();
-        let promised = self.entries.iter().filter(|(_, entry)| entry.stored <= self.durable);
-        self.last_promised = promised.map(|(seq, _)| *seq).max().unwrap_or(0).max(self.last_promised);
-        let limits = store.config().limits;
-        if limits.msgs_max.is_some() || limits.msgs_per_subject_max.is_some() {
-            for (seq, entry) in &mut self.entries {
-                if entry.fate == Fate::Kept && !store.catalog().is_live(*seq) {
-                    entry.fate = Fate::Open;
-                }
-            }
-        }
     }
 
-    /// Compares a store that was opened after the crash with what was promised.
-    fn check(&self, store: &mut FileStore, what: &str) {
-        for (seq, entry) in &self.entries {
-            let found = store.load_seq(*seq).expect("the disk works");
-            if let Some(message) = &found {
-                assert_eq!(message.payload, entry.payload, "{what}: {seq}");
-                assert_eq!(message.subject, entry.subject.as_bytes(), "{what}: {seq}");
-            }
-            match entry.fate {
-                Fate::Kept if entry.stored <= self.durable => {
-                    let is_there = found.is_some() || is_full(store, entry.subject);
-                    assert!(is_there, "{what}: {seq} is lost: {}", describe(store));
-                }
-                Fate::Gone(position) if position <= self.durable => assert_eq!(found, None, "{what}: {seq} is back"),
-                Fate::Kept | Fate::Open | Fate::Gone(_) => {}
-            }
+    /// Compares a store that was opened after the crash with what was promised. Returns the model of what it holds.
+    fn check(&self, store: &mut FileStore, what: &str) -> Model {
+        let last_seq = store.state().last_seq;
+        let bounds = self.bounds(store.config().limits, last_seq);
+        let checked = bounds.check(&live_seqs(store));
+        let mut model = checked.unwrap_or_else(|difference| panic!("{what}: {difference}: {}", describe(store)));
+        assert!(self.promised().all(|seq| seq <= last_seq), "{what}: it ends at {last_seq}");
+        model.set_last_seq(last_seq);
+        self.check_equal(store, &model, what);
+        model
+    }
+
+    /// Checks that a store holds exactly the messages of a model, and reports no false loss.
+    fn check_equal(&self, store: &mut FileStore, model: &Model, what: &str) {
+        assert_eq!(model.check(&live_seqs(store)), Ok(()), "{what}: {}", describe(store));
+        for (seq, message) in model.messages() {
+            let found = store.load_seq(*seq).expect("the disk works").expect("it is live");
+            assert_eq!((&*found.subject, &found.payload), (message.subject.as_bytes(), &message.payload), "{what}");
         }
-        let state = store.state();
-        assert!(state.last_seq >= self.last_promised, "{what}: {} after {}", state.last_seq, self.last_promised);
-        let known = self.entries.last_key_value().map_or(0, |(seq, _)| *seq);
-        assert_eq!(store.load_next(&[], known + 1).expect("the disk works"), None, "{what}: nobody stored that");
         // Neither what is there to stay, nor what was being removed.
-        let was_durable = |seq: u64| self.entries.get(&seq).is_some_and(|entry| entry.stored <= self.durable);
-        let is_false_alarm = |seq: u64| was_durable(seq) && !self.is_removal_forgotten(seq);
-        assert!(!store.lost().seqs.iter().any(is_false_alarm), "{what}: {}", describe(store));
+        let is_false_alarm = |seq: u64| store.lost().seqs.contains(seq) && !self.is_removal_forgotten(seq);
+        assert!(!self.promised().any(is_false_alarm), "{what}: {}", describe(store));
         // What was torn at the very end was never acknowledged, so it does not count as lost.
         let last = store.catalog().blocks().back().expect("there is always one");
         let end = last.content.as_ref().map_or(0, |content| content.bytes().len() as u64);
@@ -139,21 +105,13 @@ impl Witness {
     ///
     /// Only a sync could order the two. The files are then those of a store that has really lost the block, so it must report that.
     fn is_removal_forgotten(&self, seq: u64) -> bool {
-        self.has_lost_unsynced
-            && self.entries.get(&seq).is_some_and(|entry| match entry.fate {
-                Fate::Kept => false,
-                Fate::Open => true,
-                Fate::Gone(position) => position > self.synced,
-            })
+        let bounds = self.bounds(Limits::default(), u64::MAX);
+        self.has_lost_unsynced && !bounds.must_exist(seq) && bounds.possible(seq).is_some()
     }
 }
 
-/// Whether a limit is reached, so that messages which were written but never promised may have pushed others out.
-fn is_full(store: &FileStore, subject: &str) -> bool {
-    let limits = store.config().limits;
-    let on_subject: u64 = store.subject_totals(&Filter::new(subject.as_bytes())).iter().map(|(_, total)| total).sum();
-    limits.msgs_max.is_some_and(|max| store.state().msgs >= max)
-        || limits.msgs_per_subject_max.is_some_and(|max| on_subject >= max)
+fn live_seqs(store: &FileStore) -> BTreeSet<u64> {
+    (1..=store.state().last_seq).filter(|seq| store.catalog().is_live(*seq)).collect()
 }
 
 /// The blocks of a store, for the reader of a failure.
@@ -177,8 +135,8 @@ pub(crate) fn append(store: &mut FileStore, witness: &mut Witness, rng: &mut Rng
     let message = NewMessage { subject: subject.as_bytes(), headers: b"", payload: &payload };
     let Appended { seq, position, .. } = store.append(message, now)?;
     witness.trace.push(format!("append {seq} {subject}"));
-    let before = witness.entries.insert(seq, Entry { subject, payload, stored: position, fate: Fate::Kept });
-    assert!(before.is_none(), "sequence {seq} was given out twice");
+    assert!(witness.requests.stored().all(|(earlier, ..)| earlier < seq), "sequence {seq} was given out twice");
+    witness.requests.store(seq, Message { subject: subject.to_owned(), payload, ..Message::default() }, position);
     Ok(())
 }
 
@@ -202,12 +160,12 @@ pub(crate) fn step(store: &mut FileStore, witness: &mut Witness, rng: &mut Rng, 
     match kind {
         0..=10 => append(store, witness, rng, now)?,
         11..=13 => {
-            if let Some(seq) = pick(rng, &witness.live()) {
+            if let Some(seq) = pick(rng, &witness.live(store.config().limits)) {
                 let how = if rng.below(3) == 0 { Removal::Erase } else { Removal::Tombstone };
                 witness.trace.push(format!("remove {seq} {how:?}"));
-                witness.choose(&[seq]);
+                witness.begin_removal(&[seq]);
                 if let Some(position) = store.remove(seq, how)? {
-                    witness.remove(&[seq], position);
+                    witness.requests.end_removal(vec![seq], position);
                 }
             }
         }
@@ -235,22 +193,22 @@ pub(crate) fn step(store: &mut FileStore, witness: &mut Witness, rng: &mut Rng, 
 }
 
 fn purge(store: &mut FileStore, witness: &mut Witness, rng: &mut Rng) -> Result<()> {
-    let live = witness.live();
+    let live = witness.live(store.config().limits);
     let border = pick(rng, &live).unwrap_or(1);
     let filter = Filter::new(b"a.>");
-    let matches = |seq: &u64| filter.matches(witness.entries[seq].subject.as_bytes());
     let (what, gone): (Purge, Vec<u64>) = match rng.below(4) {
         0 => (Purge::All, live),
         1 | 2 => (Purge::Below(border), live.into_iter().filter(|seq| *seq < border).collect()),
         _ => {
-            let gone = live.into_iter().filter(matches).collect();
-            (Purge::Matching { filter: filter.clone(), below: None }, gone)
+            let matching = witness.requests.stored().filter(|(_, message, _)| matches("a.>", &message.subject));
+            let gone = matching.map(|(seq, ..)| seq).filter(|seq| live.contains(seq)).collect();
+            (Purge::Matching { filter, below: None }, gone)
         }
     };
     witness.trace.push(format!("{what:?} {gone:?}"));
-    witness.choose(&gone);
+    witness.begin_removal(&gone);
     let position = store.purge(&what)?.position;
-    witness.remove(&gone, position);
+    witness.requests.end_removal(gone, position);
     Ok(())
 }
 
@@ -308,7 +266,7 @@ fn crash_everywhere(config: &StoreConfig, cipher: Option<Cipher>, seed: u64, cou
             crate::sync_names(&after, Path::new("/data")).expect("the disk works");
             let trace = witness.trace.join("\n");
             let what = format!("{trace}\nseed {seed}, stop at {crash_at} of {changes}, {outcome:?}");
-            let mut witness = witness_copy(&witness);
+            let mut witness = witness.clone();
             if is_lazy && outcome != CrashOutcome::Killed {
                 witness.forget_unsynced();
             }
@@ -317,52 +275,32 @@ fn crash_everywhere(config: &StoreConfig, cipher: Option<Cipher>, seed: u64, cou
                 let StoreLocation { dir, keys, .. } = location(&after, cipher);
                 assert_eq!(disagreement(&after, &dir, keys.as_ref()), None, "{what}");
             }
-            recover(&after, config, cipher, witness, &what);
+            recover(&after, config, cipher, &witness, &what);
             count.outcomes += 1;
         }
     }
 }
 
-pub(crate) fn witness_copy(witness: &Witness) -> Witness {
-    let Witness { entries, last_promised, durable, synced, .. } = witness;
-    let (last_promised, durable, synced) = (*last_promised, *durable, *synced);
-    Witness { entries: entries.clone(), last_promised, durable, synced, ..Witness::default() }
-}
-
 /// Opens what a crash left, checks it, goes on with it, and opens it again after a clean stop.
-pub(crate) fn recover(disk: &SimDisk, config: &StoreConfig, cipher: Option<Cipher>, mut witness: Witness, what: &str) {
+pub(crate) fn recover(disk: &SimDisk, config: &StoreConfig, cipher: Option<Cipher>, witness: &Witness, what: &str) {
     let now = Timestamp::from_nanos(1000);
     let open = || FileStore::open(location(disk, cipher), config.clone(), now).expect("every crash point recovers");
     let mut store = open();
-    witness.check(&mut store, what);
-    let live: Vec<u64> = (1..=store.state().last_seq).filter(|seq| store.catalog().is_live(*seq)).collect();
+    let mut model = witness.check(&mut store, what);
     let message = NewMessage { subject: b"after", headers: b"", payload: b"" };
     let appended = store.append(message, now).expect("the disk works");
-    assert!(appended.seq > witness.last_promised, "{what}: sequence {} again", appended.seq);
-    let position = store.sync_now().expect("the disk works");
-    // Sequences from here on that the crashed store gave out were never promised.
-    witness.entries.split_off(&appended.seq);
-    let entry = Entry { subject: "after", payload: Vec::new(), stored: position, fate: Fate::Kept };
-    witness.entries.insert(appended.seq, entry);
-    let limits = config.limits;
-    let is_limited = limits.msgs_max.is_some() || limits.msgs_per_subject_max.is_some();
-    assert!(is_limited || live.iter().all(|seq| store.catalog().is_live(*seq)), "{what}");
-    if !is_limited {
-        let after = location(&disk.after_crash(CrashOutcome::Lost), cipher);
-        let mut found = FileStore::open(after, config.clone(), now).expect("every crash point recovers");
-        witness.check(&mut found, &format!("{what}, after a later power cut"));
-        assert!(
-            live.iter().chain([&appended.seq]).all(|seq| found.catalog().is_live(*seq)),
-            "{what}: a later power cut takes what was found"
-        );
-    }
+    assert!(appended.seq > model.last_seq(), "{what}: sequence {} again", appended.seq);
+    store.sync_now().expect("the disk works");
+    model.store(appended.seq, Message { subject: "after".to_owned(), ..Message::default() });
+    witness.check_equal(&mut store, &model, &format!("{what}, after another message"));
+    let after = location(&disk.after_crash(CrashOutcome::Lost), cipher);
+    let mut found = FileStore::open(after, config.clone(), now).expect("every crash point recovers");
+    witness.check_equal(&mut found, &model, &format!("{what}, after a later power cut"));
     store.stop().expect("the disk works");
     let state = store.state();
     let mut again = open();
     assert_eq!(again.state(), state, "{what}: after a clean stop");
-    if !is_limited {
-        witness.check(&mut again, &format!("{what}, after a clean stop"));
-    }
+    witness.check_equal(&mut again, &model, &format!("{what}, after a clean stop"));
 }
 
 #[test]
@@ -421,7 +359,8 @@ fn a_full_disk_refuses_messages_and_lets_removals_through_until_there_is_space()
         let outcome = store.append(message, now).and_then(|_| store.start_sync());
         assert!(outcome.expect_err("there is no space").is_disk_full(), "seed {seed}");
         assert_eq!(store.state().msgs, 10);
-        let seq = pick(&mut rng, &witness.live()).expect("ten are there");
+        let seq = pick(&mut rng, &witness.live(Limits::default())).expect("ten are there");
+        witness.begin_removal(&[seq]);
         let position = store.remove(seq, Removal::Tombstone).expect("removals go on").expect("it was there");
         assert_eq!(store.load_seq(seq).expect("readable"), None);
         assert_eq!(store.state().msgs, 9);
@@ -430,13 +369,13 @@ fn a_full_disk_refuses_messages_and_lets_removals_through_until_there_is_space()
         assert!(store.durable() < position);
         disk.heal();
         append(&mut store, &mut witness, &mut rng, now).expect("there is space again");
-        witness.remove(&[seq], position);
+        witness.requests.end_removal(vec![seq], position);
         sync(&mut store, &mut witness).expect("there is space again");
         assert!(store.durable() >= position);
         witness.check(&mut store, "after there was space");
         drop(store);
         let after = disk.after_crash(CrashOutcome::Lost);
-        recover(&after, &plain(), None, witness, &format!("seed {seed}"));
+        recover(&after, &plain(), None, &witness, &format!("seed {seed}"));
     }
 }
 
@@ -516,13 +455,13 @@ fn a_failed_sync_or_write_poisons_the_store_and_breaks_no_promise() {
                 disk.heal();
                 let message = NewMessage { subject: b"a", headers: b"", payload: b"" };
                 assert!(store.append(message, now).is_err(), "{operation} {skip}: nothing is accepted after a failure");
-                for seq in witness.live().into_iter().filter(|seq| *seq <= witness.last_promised) {
+                for seq in witness.promised() {
                     assert!(store.load_seq(seq).expect("readable").is_some(), "{operation} {skip}: {seq}");
                 }
             }
             drop(store);
             let what = format!("{operation} {skip}");
-            recover(&disk.after_crash(CrashOutcome::Lost), &plain(), None, witness, &what);
+            recover(&disk.after_crash(CrashOutcome::Lost), &plain(), None, &witness, &what);
         }
     }
 }

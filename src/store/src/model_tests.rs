@@ -1,6 +1,5 @@
-//! Random operations on both stores against a model that keeps everything in a map.
+//! Random operations on both stores against the model of `tests/model`.
 
-use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,6 +8,7 @@ use clock::{Rng, Timestamp};
 use disk::SimDisk;
 use store_format::SequenceSet;
 use store_format::cipher::{Cipher, ServerKey};
+use stream_model::{Config, Discard, Message, Model, Outcome, SECOND};
 
 use crate::blocks::Backing;
 use crate::fixtures::seeds;
@@ -21,81 +21,21 @@ use crate::{
 const SUBJECTS: [&str; 6] = ["a", "a.b", "a.c", "a.b.c", "x.b", "x.y.z"];
 const FILTERS: [&str; 8] = [">", "a", "a.*", "a.>", "*.b", "x.>", "none", "a.b.c"];
 const STEPS: usize = 250;
-const SECOND: i64 = 1_000_000_000;
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-struct Entry {
-    subject: &'static str,
-    payload: Vec<u8>,
-    time: Timestamp,
+/// Returns the configuration of the model for the limits of a store.
+pub(crate) fn model_config(limits: Limits) -> Config {
+    let discard = match (limits.refuses_new, limits.refuses_new_per_subject) {
+        (false, _) => Discard::Old,
+        (true, false) => Discard::New,
+        (true, true) => Discard::NewPerSubject,
+    };
+    let Limits { msgs_max, bytes_max, msgs_per_subject_max, age_max, .. } = limits;
+    let age_max = age_max.map(|age| age.as_nanos() as i64);
+    Config { discard, msgs_max, bytes_max, msgs_per_subject_max, age_max, ..Config::default() }
 }
 
-#[derive(Clone, Debug, Default)]
-struct Model {
-    live: BTreeMap<u64, Entry>,
-    last_seq: u64,
-    last_time: Timestamp,
-    /// How many messages were ever stored.
-    stored: usize,
-}
-
-impl Model {
-    fn bytes(&self) -> u64 {
-        self.live.values().map(len).sum()
-    }
-
-    fn on_subject(&self, subject: &str) -> Vec<u64> {
-        self.live.iter().filter(|(_, entry)| entry.subject == subject).map(|(seq, _)| *seq).collect()
-    }
-
-    fn matching(&self, filter: &Filter) -> Vec<u64> {
-        let matches = |entry: &Entry| filter.matches(entry.subject.as_bytes());
-        self.live.iter().filter(|(_, entry)| matches(entry)).map(|(seq, _)| *seq).collect()
-    }
-
-    fn refusal(&self, limits: &Limits, subject: &str, len_new: u64) -> Option<Refusal> {
-        if !limits.refuses_new {
-            return None;
-        }
-        let on_subject = self.on_subject(subject);
-        let is_subject_full = limits.msgs_per_subject_max.is_some_and(|max| on_subject.len() as u64 >= max);
-        if is_subject_full && limits.refuses_new_per_subject {
-            return Some(Refusal::MaxMsgsPerSubject);
-        }
-        if !is_subject_full && limits.msgs_max.is_some_and(|max| self.live.len() as u64 >= max) {
-            return Some(Refusal::MaxMsgs);
-        }
-        let freed = if is_subject_full { on_subject.first().map_or(0, |seq| len(&self.live[seq])) } else { 0 };
-        let is_over = limits.bytes_max.is_some_and(|max| self.bytes() + len_new > max) && freed < len_new;
-        is_over.then_some(Refusal::MaxBytes)
-    }
-
-    fn expire(&mut self, age_max: Option<Duration>, now: Timestamp) -> u64 {
-        let before = self.live.len();
-        let Some(age_max) = age_max else { return 0 };
-        while self.live.first_key_value().is_some_and(|(_, entry)| entry.time <= now - age_max) {
-            self.live.pop_first();
-        }
-        (before - self.live.len()) as u64
-    }
-
-    fn enforce(&mut self, limits: &Limits, subject: &str) {
-        if let Some(max) = limits.msgs_per_subject_max.filter(|_| !limits.refuses_new_per_subject) {
-            let on_subject = self.on_subject(subject);
-            let over = on_subject.len().saturating_sub(usize::try_from(max).expect("small"));
-            on_subject.iter().take(over).for_each(|seq| _ = self.live.remove(seq));
-        }
-        while !limits.refuses_new
-            && (limits.msgs_max.is_some_and(|max| self.live.len() as u64 > max)
-                || limits.bytes_max.is_some_and(|max| self.bytes() > max))
-        {
-            self.live.pop_first();
-        }
-    }
-}
-
-fn len(entry: &Entry) -> u64 {
-    store_format::record::encoded_len(entry.subject.len(), 0, entry.payload.len()) as u64
+fn on_subject(model: &Model, subject: &str) -> Vec<u64> {
+    model.subjects().get(subject).into_iter().flatten().copied().collect()
 }
 
 fn pick<'a>(rng: &mut Rng, list: &[&'a str]) -> &'a str {
@@ -113,22 +53,19 @@ fn change<B: Backing>(store: &mut BlockStore<B>, model: &mut Model, rng: &mut Rn
     match rng.below(20) {
         0..=10 => append(store, model, rng, now),
         11..=13 => {
-            let seq = rng.below(model.last_seq + 3);
+            let seq = rng.below(model.last_seq() + 3);
             let how = if rng.below(3) == 0 { Removal::Erase } else { Removal::Tombstone };
             let removed = store.remove(seq, how).expect("the disk works").is_some();
-            assert_eq!(removed, model.live.remove(&seq).is_some(), "remove {seq}");
+            assert_eq!(removed, model.delete(seq), "remove {seq}");
         }
         14 => purge(store, model, rng),
         15 => {
             let count = rng.below(4);
             store.skip(count, now).expect("the disk works");
-            if count > 0 {
-                model.last_seq += count;
-                model.last_time = model.last_time.max(now);
-            }
+            model.set_last_seq(model.last_seq() + count);
         }
         16 => {
-            let expired = model.expire(store.config().limits.age_max, now);
+            let expired = model.expire(now.nanos());
             let mut found = 0;
             // In steps, as an owner does that has other work too.
             while store.next_deadline().is_some_and(|(due_at, _)| due_at <= now) {
@@ -179,28 +116,25 @@ fn rarely<B: Backing>(store: &mut BlockStore<B>, model: &mut Model, rng: &mut Rn
         }
         5 if rng.below(8) == 0 => {
             store.reset().expect("the disk works");
-            (model.live, model.last_seq, model.last_time) = (BTreeMap::new(), 0, Timestamp::EPOCH);
+            model.set_last_seq(0);
             assert_eq!(store.state().last_seq, 0);
         }
         5 => {}
         6 => {
             // The time of a sequence that is cut off may be that of the next one.
             let mut message = StoredMessage::default();
-            let found = store.load_seq_into(model.last_seq + 1, &mut message).expect("the disk works");
+            let found = store.load_seq_into(model.last_seq() + 1, &mut message).expect("the disk works");
             assert!(!found, "there is nothing behind the last one");
         }
         0 => {
-            let seq = rng.below(model.last_seq + 2);
+            let seq = rng.below(model.last_seq() + 2);
             store.truncate(seq).expect("the disk works");
-            model.live.retain(|live, _| *live <= seq);
-            model.last_seq = model.last_seq.min(seq);
+            model.set_last_seq(model.last_seq().min(seq));
         }
         1 => {
-            let deleted: SequenceSet = (0..5).map(|_| rng.below(model.last_seq + 2)).collect();
-            let before = model.live.len();
-            model.live.retain(|live, _| !deleted.contains(*live));
+            let deleted: SequenceSet = (0..5).map(|_| rng.below(model.last_seq() + 2)).collect();
             let purged = store.sync_deleted(&deleted).expect("the disk works");
-            assert_eq!(purged.msgs, (before - model.live.len()) as u64);
+            assert_eq!(purged.msgs, model.delete_all(deleted.iter()));
         }
         2 => {
             store.scrub(500).expect("the disk works");
@@ -210,82 +144,82 @@ fn rarely<B: Backing>(store: &mut BlockStore<B>, model: &mut Model, rng: &mut Rn
     }
 }
 
+/// Appends one message, or several that share a sync.
 fn append<B: Backing>(store: &mut BlockStore<B>, model: &mut Model, rng: &mut Rng, now: Timestamp) {
-    let subject = pick(rng, &SUBJECTS);
-    let payload = vec![rng.below(256) as u8; usize::try_from(rng.below(60)).expect("small")];
-    let time = model.last_time.max(now);
-    let entry = Entry { subject, payload, time };
-    let message = NewMessage { subject: subject.as_bytes(), headers: b"", payload: &entry.payload };
-    let limits = store.config().limits;
-    match (store.append(message, now), model.refusal(&limits, subject, len(&entry))) {
-        (Ok(appended), None) => {
-            model.last_seq += 1;
-            model.stored += 1;
-            model.last_time = time;
-            assert_eq!((appended.seq, appended.timestamp), (model.last_seq, time));
-            model.live.insert(model.last_seq, entry);
-            sync(store);
-            model.enforce(&limits, subject);
-        }
-        (Err(Error::Refused(got)), Some(expected)) => assert_eq!(got, expected),
-        (got, expected) => panic!("append gave {got:?}, the model {expected:?}"),
+    let count = if rng.below(5) == 0 { 1 + rng.below(20) } else { 1 };
+    for _ in 0..count {
+        let subject = pick(rng, &SUBJECTS);
+        let payload = vec![rng.below(256) as u8; usize::try_from(rng.below(60)).expect("small")];
+        let message = NewMessage { subject: subject.as_bytes(), headers: b"", payload: &payload };
+        let outcome = match store.append(message, now) {
+            Ok(appended) => {
+                assert_eq!(appended.timestamp, now);
+                Outcome::Stored(appended.seq)
+            }
+            Err(Error::Refused(Refusal::MaxMsgs)) => Outcome::MaxMsgs,
+            Err(Error::Refused(Refusal::MaxBytes)) => Outcome::MaxBytes,
+            Err(Error::Refused(Refusal::MaxMsgsPerSubject)) => Outcome::MaxMsgsPerSubject,
+            Err(error) => panic!("the disk works: {error}"),
+        };
+        let message = Message { subject: subject.to_owned(), headers: String::new(), payload, time: now.nanos() };
+        assert_eq!(outcome, model.publish(message));
     }
+    sync(store);
 }
 
 fn purge<B: Backing>(store: &mut BlockStore<B>, model: &mut Model, rng: &mut Rng) {
-    let filter = Filter::new(pick(rng, &FILTERS).as_bytes());
-    let matching = model.matching(&filter);
-    let border = rng.below(model.last_seq + 2);
-    let (what, gone): (Purge, Vec<u64>) = match rng.below(8) {
-        0 => (Purge::All, model.live.keys().copied().collect()),
-        1..=3 => (Purge::Below(border), model.live.range(..border).map(|(seq, _)| *seq).collect()),
+    let pattern = pick(rng, &FILTERS);
+    let (filter, matching) = (Filter::new(pattern.as_bytes()), stream_model::Purge::of(pattern));
+    let border = rng.below(model.last_seq() + 2);
+    let (what, expected) = match rng.below(8) {
+        0 => (Purge::All, stream_model::Purge::of(">")),
+        1..=3 => (Purge::Below(border), stream_model::Purge::below(border)),
         4 | 5 => {
-            let gone = matching.iter().copied().filter(|seq| *seq < border).collect();
-            (Purge::Matching { filter, below: Some(border) }, gone)
+            let below = Some(border);
+            (Purge::Matching { filter, below }, stream_model::Purge { below, ..matching })
         }
         _ => {
             let keep = rng.below(4);
-            let gone = matching.len().saturating_sub(usize::try_from(keep).expect("small"));
-            (Purge::Keeping { filter, keep }, matching.into_iter().take(gone).collect())
+            (Purge::Keeping { filter, keep }, stream_model::Purge { keep, ..matching })
         }
     };
-    let purged = store.purge(&what).expect("the disk works");
-    assert_eq!(purged.msgs, gone.len() as u64, "{what:?}");
-    gone.iter().for_each(|seq| _ = model.live.remove(seq));
+    assert_eq!(store.purge(&what).expect("the disk works").msgs, model.purge(&expected), "{what:?}");
 }
 
 /// Asks the store everything that the model can answer.
 fn compare<B: Backing>(store: &mut BlockStore<B>, model: &Model, rng: &mut Rng) {
-    let live: Vec<u64> = (1..=model.last_seq).filter(|seq| store.catalog().is_live(*seq)).collect();
-    assert_eq!(live, model.live.keys().copied().collect::<Vec<u64>>());
+    let live = (1..=model.last_seq()).filter(|seq| store.catalog().is_live(*seq)).collect();
+    assert_eq!(model.check(&live), Ok(()));
     let state = store.state();
-    assert_eq!((state.msgs, state.bytes, state.last_seq), (model.live.len() as u64, model.bytes(), model.last_seq));
-    let first = model.live.first_key_value().map_or(model.last_seq + 1, |(seq, _)| *seq);
-    assert_eq!(state.first_seq, if model.last_seq == 0 { 0 } else { first });
-    let subjects: std::collections::BTreeSet<&str> = model.live.values().map(|entry| entry.subject).collect();
-    assert_eq!(state.subjects, subjects.len() as u64);
+    assert_eq!(
+        (state.msgs, state.bytes, state.last_seq),
+        (model.messages().len() as u64, model.bytes(), model.last_seq())
+    );
+    let first = model.messages().first_key_value().map_or(model.last_seq() + 1, |(seq, _)| *seq);
+    assert_eq!(state.first_seq, if model.last_seq() == 0 { 0 } else { first });
+    assert_eq!(state.subjects, model.subjects().len() as u64);
     assert!(store.lost().seqs.is_empty() && store.lost().places.is_empty());
-    let from = rng.below(model.last_seq + 2);
+    let from = rng.below(model.last_seq() + 2);
     let mut reused = StoredMessage::default();
     for pattern in FILTERS {
         let filters = [Filter::new(pattern.as_bytes())];
-        let matching = model.matching(&filters[0]);
+        let matching = model.matching(pattern);
         let next = matching.iter().copied().find(|seq| *seq >= from);
         let found = store.load_next(&filters, from).expect("the disk works");
         assert_eq!(found.as_ref().map(|message| message.seq), next, "next {pattern} from {from}");
         if let (Some(message), Some(seq)) = (found, next) {
-            let entry = &model.live[&seq];
+            let entry = &model.messages()[&seq];
             assert_eq!(
                 (message.subject.as_slice(), message.payload),
                 (entry.subject.as_bytes(), entry.payload.clone())
             );
-            assert_eq!(message.timestamp, entry.time);
+            assert_eq!(message.timestamp.nanos(), entry.time);
         }
         let is_found = store.load_next_into(&filters, from, &mut reused).expect("the disk works");
         assert_eq!(is_found.then_some(reused.seq), next, "next {pattern} from {from}, reusing memory");
-        if let Some(entry) = next.and_then(|seq| model.live.get(&seq)) {
+        if let Some(entry) = next.and_then(|seq| model.messages().get(&seq)) {
             assert_eq!(
-                (reused.subject.as_slice(), &reused.payload, reused.timestamp),
+                (reused.subject.as_slice(), &reused.payload, reused.timestamp.nanos()),
                 (entry.subject.as_bytes(), &entry.payload, entry.time)
             );
         }
@@ -298,7 +232,7 @@ fn compare<B: Backing>(store: &mut BlockStore<B>, model: &Model, rng: &mut Rng) 
         assert_eq!(totals, matching.len() as u64);
         let states = store.subject_states(&filters).expect("the disk works");
         for found in &states {
-            let on_subject = model.on_subject(std::str::from_utf8(&found.subject).expect("UTF-8"));
+            let on_subject = on_subject(model, std::str::from_utf8(&found.subject).expect("UTF-8"));
             let edges = (on_subject.first().copied(), on_subject.last().copied(), on_subject.len() as u64);
             assert_eq!((Some(found.first_seq), Some(found.last_seq), found.msgs), edges);
         }
@@ -309,24 +243,27 @@ fn compare<B: Backing>(store: &mut BlockStore<B>, model: &Model, rng: &mut Rng) 
         }
     }
     let many = [Filter::new(b"a.*"), Filter::new(b"x.>")];
-    let count = model.matching(&many[0]).len() + model.matching(&many[1]).len();
+    let count = model.matching("a.*").len() + model.matching("x.>").len();
     assert_eq!(store.count_matches(&many, 0).expect("the disk works"), count as u64);
-    let mut last_of_each: Vec<u64> =
-        SUBJECTS.iter().filter_map(|subject| model.on_subject(subject).into_iter().rfind(|seq| *seq <= from)).collect();
+    let mut last_of_each: Vec<u64> = SUBJECTS
+        .iter()
+        .filter_map(|subject| on_subject(model, subject).into_iter().rfind(|seq| *seq <= from))
+        .collect();
     last_of_each.sort_unstable();
     assert_eq!(store.multi_last(&[], from, 10).expect("the disk works"), last_of_each, "up to {from}");
     multi_last(store, model, rng, from);
-    let last_since = SUBJECTS.iter().filter(|subject| model.on_subject(subject).last().is_some_and(|seq| *seq >= from));
+    let last_since =
+        SUBJECTS.iter().filter(|subject| on_subject(model, subject).last().is_some_and(|seq| *seq >= from));
     assert_eq!(store.count_last_per_subject(&[], from).expect("the disk works"), last_since.count() as u64);
     let dead: Vec<u64> =
-        (state.first_seq.max(1)..=model.last_seq).filter(|seq| !model.live.contains_key(seq)).collect();
+        (state.first_seq.max(1)..=model.last_seq()).filter(|seq| !model.messages().contains_key(seq)).collect();
     if state.msgs > 0 {
         assert_eq!(store.deleted().iter().collect::<Vec<u64>>(), dead);
     }
-    let time =
-        Timestamp::from_nanos(i64::try_from(rng.below(model.last_time.nanos().unsigned_abs() + 2)).expect("small"));
-    let at_or_after = model.live.iter().find(|(_, entry)| entry.time >= time).map(|(seq, _)| *seq);
-    assert_eq!(store.seq_from_time(time).expect("the disk works"), at_or_after.unwrap_or(model.last_seq + 1));
+    let last_time = model.messages().values().next_back().map_or(0, |entry| entry.time);
+    let time = Timestamp::from_nanos(i64::try_from(rng.below(last_time.unsigned_abs() + 2)).expect("small"));
+    let at_or_after = model.messages().iter().find(|(_, entry)| entry.time >= time.nanos()).map(|(seq, _)| *seq);
+    assert_eq!(store.seq_from_time(time).expect("the disk works"), at_or_after.unwrap_or(model.last_seq() + 1));
 }
 
 /// The last message of each subject that one of two filters stands for, and the refusal of more than is wanted.
@@ -334,7 +271,7 @@ fn multi_last<B: Backing>(store: &mut BlockStore<B>, model: &Model, rng: &mut Rn
     let filters = [Filter::new(pick(rng, &FILTERS).as_bytes()), Filter::new(pick(rng, &SUBJECTS).as_bytes())];
     let wanted = SUBJECTS.iter().filter(|subject| filters.iter().any(|filter| filter.matches(subject.as_bytes())));
     let mut expected: Vec<u64> =
-        wanted.filter_map(|subject| model.on_subject(subject).into_iter().rfind(|seq| *seq <= to)).collect();
+        wanted.filter_map(|subject| on_subject(model, subject).into_iter().rfind(|seq| *seq <= to)).collect();
     expected.sort_unstable();
     assert_eq!(store.multi_last(&filters, to, expected.len()).expect("the disk works"), expected, "up to {to}");
     if let Some(fewer) = expected.len().checked_sub(1) {
@@ -364,6 +301,7 @@ fn configs() -> Vec<(&'static str, StoreConfig, Option<Cipher>)> {
         ("bytes", with(Limits { bytes_max: Some(900), ..limits }), None),
         ("per subject", with(Limits { msgs_per_subject_max: Some(2), msgs_max: Some(9), ..limits }), None),
         ("refusing", with(Limits { msgs_max: Some(12), bytes_max: Some(800), refuses_new: true, ..limits }), None),
+        ("bucket", with(Limits { msgs_per_subject_max: Some(1), ..limits }), None),
         (
             "refusing per subject",
             with(Limits { msgs_per_subject_max: Some(3), refuses_new: true, refuses_new_per_subject: true, ..limits }),
@@ -400,14 +338,16 @@ fn the_memory_store_does_what_the_model_does() {
             continue;
         }
         for seed in 0..6 {
-            let (mut rng, mut model) = (Rng::seeded(seed), Model::default());
+            let (mut rng, mut model) = (Rng::seeded(seed), Model::new(model_config(config.limits)));
             let mut store = MemoryStore::new(config.clone());
+            let mut msgs_max = 0;
             for step in 0..STEPS {
                 let now = Timestamp::from_nanos(i64::try_from(step).expect("small") * SECOND);
                 change(&mut store, &mut model, &mut rng, now);
                 compare(&mut store, &model, &mut rng);
+                msgs_max = msgs_max.max(model.messages().len());
             }
-            assert!(model.stored > 20, "{what} {seed}");
+            assert!(msgs_max >= 5, "{what} {seed}");
         }
     }
 }
@@ -420,12 +360,13 @@ fn the_file_store_does_what_the_model_does_and_keeps_it_over_restarts() {
         let (usual, steps) = if cipher.is_some() { (1, STEPS / 4) } else { (3, STEPS) };
         count += seeds(usual);
         for seed in 0..seeds(usual) {
-            let (mut rng, mut model) = (Rng::seeded(seed), Model::default());
+            let (mut rng, mut model) = (Rng::seeded(seed), Model::new(model_config(config.limits)));
             eprintln!("{what}, seed {seed}");
             let disk = SimDisk::new(seed);
             disk.set_short_transfers(true);
             let open = |now| FileStore::open(location(&disk, cipher), config.clone(), now);
             let mut store = open(Timestamp::EPOCH).expect("opens");
+            let mut msgs_max = 0;
             for step in 0..steps {
                 let now = Timestamp::from_nanos(i64::try_from(step).expect("small") * SECOND);
                 change(&mut store, &mut model, &mut rng, now);
@@ -435,11 +376,12 @@ fn the_file_store_does_what_the_model_does_and_keeps_it_over_restarts() {
                         store.stop().expect("the disk works");
                     }
                     store = open(now).expect("opens");
-                    model.expire(config.limits.age_max, now);
+                    model.expire(now.nanos());
                     compare(&mut store, &model, &mut rng);
                 }
+                msgs_max = msgs_max.max(model.messages().len());
             }
-            assert!(model.stored > 20, "{what} {seed}");
+            assert!(msgs_max >= 5, "{what} {seed}");
         }
     }
     eprintln!("a model: {count} runs of {STEPS} random changes, fewer where there is a cipher");
@@ -451,12 +393,12 @@ fn a_store_larger_than_its_cache_does_what_the_model_does() {
     let config = StoreConfig { block_len: 6000, window_len: 4000, cache_len_max: 5000, ..StoreConfig::new("MODEL") };
     let limited = Limits { msgs_per_subject_max: Some(90), ..Limits::default() };
     for (seed, limits) in [(0, Limits::default()), (1, limited)] {
-        let (mut rng, mut model) = (Rng::seeded(seed), Model::default());
+        let (mut rng, mut model) = (Rng::seeded(seed), Model::new(model_config(limits)));
         let disk = SimDisk::new(seed);
         let config = StoreConfig { limits, ..config.clone() };
         let open = |now| FileStore::open(location(&disk, None), config.clone(), now);
         let mut store = open(Timestamp::EPOCH).expect("opens");
-        for step in 0..600 {
+        for step in 0..200 {
             append(&mut store, &mut model, &mut rng, Timestamp::from_nanos(step * SECOND));
         }
         compare(&mut store, &model, &mut rng);
@@ -464,18 +406,17 @@ fn a_store_larger_than_its_cache_does_what_the_model_does() {
             let now = Timestamp::from_nanos(step * SECOND);
             match rng.below(4) {
                 0 => {
-                    let (filter, keep) = (Filter::new(pick(&mut rng, &SUBJECTS).as_bytes()), 1 + rng.below(80));
-                    let matching = model.matching(&filter);
-                    let gone = matching.len().saturating_sub(usize::try_from(keep).expect("small"));
+                    let (subject, keep) = (pick(&mut rng, &SUBJECTS), 1 + rng.below(80));
+                    let filter = Filter::new(subject.as_bytes());
                     store.purge(&Purge::Keeping { filter, keep }).expect("the disk works");
-                    matching.into_iter().take(gone).for_each(|seq| _ = model.live.remove(&seq));
+                    model.purge(&stream_model::Purge { keep, ..stream_model::Purge::of(subject) });
                     sync(&mut store);
                 }
                 1 | 2 => {
-                    let seq = 1 + rng.below(model.last_seq);
+                    let seq = 1 + rng.below(model.last_seq());
                     let how = if rng.below(3) == 0 { Removal::Erase } else { Removal::Tombstone };
                     let removed = store.remove(seq, how).expect("the disk works").is_some();
-                    assert_eq!(removed, model.live.remove(&seq).is_some(), "remove {seq}");
+                    assert_eq!(removed, model.delete(seq), "remove {seq}");
                     sync(&mut store);
                 }
                 _ => append(&mut store, &mut model, &mut rng, now),

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use jetstream_api::ConsumerConfig;
 use jetstream_api::switches::{DEAD_LETTER_KEY, ORDER_BY_KEY};
 
-use crate::history::Epoch;
+use crate::history::{END, Epoch};
 use crate::world::MS;
 
 /// The name of the consumer from which clients pull all the time.
@@ -183,11 +183,12 @@ impl ConsumerHistory {
         *before = sent.max(*before);
     }
 
-    /// Checks that a work queue, or a stream with interest retention, has removed what was acknowledged.
-    pub(crate) fn check_consumed(&self, contains: impl Fn(u64) -> bool) {
+    /// Returns the messages that a work queue, or a stream with interest retention, must have removed before `epoch`.
+    pub(crate) fn consumed_before(&self, epoch: Epoch) -> impl Iterator<Item = u64> {
         // As in nats-server, `AckAll` does not cover earlier messages that the consumer has given up.
-        let is_covered = |seq: u64| !(self.acks_all && self.is_exhausted(seq));
-        let kept = self.confirmed.keys().find(|seq| contains(**seq) && is_covered(**seq));
-        assert!(kept.is_none(), "an acknowledged message stays in the stream: {kept:?}");
+        let is_covered = |seq: &u64| !(self.acks_all && self.is_exhausted(*seq));
+        // A dying message stays until its dead letter is stored, also after the response.
+        let is_due = move |seq: u64, by: Epoch| by < epoch && (epoch == END || !self.may_die(seq));
+        self.confirmed.iter().filter(move |(seq, (by, _))| is_due(**seq, *by)).map(|(seq, _)| *seq).filter(is_covered)
     }
 }

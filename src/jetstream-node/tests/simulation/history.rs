@@ -2,16 +2,25 @@
 //!
 //! Responses carry sequences, so the order of all writes is known and linearizability needs no search. The *floor* is the
 //! highest sequence in any response so far. An operation takes effect after the floor that held when it was invoked.
+//!
+//! The model of `tests/model` says which messages must exist and which must not. It takes the messages in the order of their
+//! sequences, and is in doubt only about what clients cannot know: requests without a response, and when an update took effect.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
+use clock::Timestamp;
 use jetstream_api::{ConsumerConfig, RetentionPolicy, StreamConfig};
 use raft_group::{GroupId, StreamId, Term};
+use stream_model::{Bounds, Config, Message, SECOND};
 
 use crate::consumers::{ConsumerHistory, number_of_consumer};
 
 /// A leadership. Later ones are greater.
 pub(crate) type Epoch = (GroupId, Term);
+
+/// It follows all leaderships.
+pub(crate) const END: Epoch = (GroupId(u64::MAX), 0);
 
 /// What a publish requires of the stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -65,10 +74,13 @@ pub(crate) struct History {
     pub(crate) removed: BTreeMap<u64, Epoch>,
     /// By their numbers: all that a leader has begun to create.
     pub(crate) consumers: Vec<ConsumerHistory>,
-    /// The lowest limits that the stream has had: of all messages, and of those of a key.
-    limits: [Option<u64>; 2],
+    /// The lowest and the highest limits that the stream has had.
+    limits: Option<(Config, Config)>,
     is_work_queue: bool,
-    has_max_age: bool,
+    /// The times of the messages that were read from a store.
+    times: BTreeMap<u64, Timestamp>,
+    /// The earliest and the latest clock of the servers; `None` once one has jumped.
+    pub(crate) clocks: Option<(Timestamp, Timestamp)>,
     reads: Vec<Read>,
     last_seq: u64,
     /// The servers that have run the stream without a group since their machines started.
@@ -81,12 +93,16 @@ pub(crate) struct History {
 
 impl History {
     pub(crate) fn record_config(&mut self, config: &StreamConfig) {
-        for (limit, value) in self.limits.iter_mut().zip([config.max_msgs, config.max_msgs_per_subject]) {
-            *limit = u64::try_from(value).ok().filter(|value| *value > 0).into_iter().chain(*limit).min();
-        }
+        let new = limits_of(config);
+        let (lowest, highest) = self.limits.get_or_insert((new, new));
+        // Updates change no other limit, and remove none.
+        lowest.msgs_max = lowest.msgs_max.min(new.msgs_max);
+        highest.msgs_max = highest.msgs_max.max(new.msgs_max);
         self.is_work_queue = config.retention != RetentionPolicy::Limits;
-        // No run takes so long.
-        self.has_max_age |= config.max_age.positive().is_some_and(|age| age < crate::health::LONG_AGE);
+    }
+
+    pub(crate) fn has_max_age(&self) -> bool {
+        self.limits.is_some_and(|(lowest, _)| lowest.age_max.is_some())
     }
 
     /// Returns the history of a stream that starts with these messages and consumers of this one, and nothing else.
@@ -177,6 +193,12 @@ impl History {
         self.record_last_seq(seq);
     }
 
+    /// The same for a message that was read from a store.
+    pub(crate) fn record_read_back(&mut self, seq: u64, payload: &[u8], time: Timestamp) {
+        self.record_stored(seq, self.number_of(payload));
+        self.times.insert(seq, time);
+    }
+
     /// Notes a response of a leader that names a message.
     pub(crate) fn acknowledge(&mut self, seq: u64, number: usize, epoch: Epoch, now: u64) {
         self.record_stored(seq, number);
@@ -186,26 +208,46 @@ impl History {
         }
     }
 
-    /// Whether a message may no longer exist.
-    pub(crate) fn may_be_gone(&self, seq: u64) -> bool {
-        self.may_be_removed(seq) || self.ruined.contains(&seq)
+    /// Whether a client has asked to remove a message, or has acknowledged it in a work queue.
+    fn is_given_up(&self, seq: u64) -> bool {
+        self.doomed.contains(&seq) || (self.is_work_queue && self.consumers.iter().any(|it| it.has_released(seq)))
     }
 
-    /// Whether a request or a limit can have removed a message by now.
-    pub(crate) fn may_be_removed(&self, seq: u64) -> bool {
-        let key = self.publishes[self.numbers[&seq]].key;
-        self.has_max_age
-            || self.doomed.contains(&seq)
-            || (self.is_work_queue && self.consumers.iter().any(|it| it.has_released(seq)))
-            || self.limits[0].is_some_and(|limit| self.last_seq() - seq >= limit)
-            || self.limits[1].is_some_and(|limit| self.seqs_of(key, seq).nth(limit as usize - 1).is_some())
+    /// Passes the model the messages up to `last_seq`, and later ones that are `certain`.
+    fn bounds(&self, last_seq: u64, is_certain: impl Fn(u64) -> bool) -> Bounds {
+        let (lowest, highest) = self.limits.unwrap_or_default();
+        let mut bounds = Bounds::new(lowest, highest);
+        for seq in (1..=self.last_seq.max(last_seq)).filter(|seq| *seq <= last_seq || is_certain(*seq)) {
+            // Of a message that has left before anybody saw it, only the sequence is known.
+            let key = self.numbers.get(&seq).map(|number| self.publishes[*number].key);
+            let time = self.times.get(&seq);
+            if key.is_none() || !is_certain(seq) || self.is_given_up(seq) || (self.has_max_age() && time.is_none()) {
+                bounds.doubt(seq);
+            }
+            let subject = key.map_or_else(|| format!("unknown.{seq}"), |key| key.to_string());
+            bounds.store(seq, Message { subject, time: time.map_or(0, |it| it.nanos()), ..Message::default() });
+        }
+        // While its server doubts the time, a stream ages by a clock of its own.
+        bounds.expire_perhaps(self.clocks.map_or(i64::MAX, |(_, latest)| latest.nanos() + SECOND / 10));
+        bounds
+    }
+
+    /// Returns those of some messages that no request and no limit can have removed by now.
+    pub(crate) fn not_removed(&self, seqs: impl Iterator<Item = u64>) -> impl Iterator<Item = u64> {
+        let bounds = LazyCell::new(|| self.bounds(self.last_seq, |_| true));
+        seqs.filter(move |seq| !self.is_given_up(*seq) && bounds.must_exist(*seq))
+    }
+
+    /// Returns those of some messages that must still exist.
+    pub(crate) fn kept(&self, seqs: impl Iterator<Item = u64>) -> impl Iterator<Item = u64> {
+        self.not_removed(seqs.filter(|seq| !self.ruined.contains(seq)))
     }
 
     /// Whether the last message of a key can be removed, so that a read or a condition finds an earlier one.
     pub(crate) fn may_lose_last(&self, key: u64) -> bool {
         self.is_work_queue
-            || self.has_max_age
-            || self.limits[0].is_some()
+            || self.has_max_age()
+            || self.limits.is_some_and(|(lowest, _)| lowest.msgs_max.is_some())
             || self.doomed.contains(&self.last_seq_of(key))
             || self.ruined.contains(&self.last_seq_of(key))
     }
@@ -225,19 +267,15 @@ impl History {
     pub(crate) fn missed_by(&self, key: u64, floor: u64, found: u64) -> Option<u64> {
         // A limit for each key never removes the last message.
         let is_kept = self.doomed.is_empty() && self.ruined.is_empty() && !self.may_lose_last(key);
-        self.seqs_of(key, found).take_while(|seq| *seq <= floor).find(|seq| is_kept || !self.may_be_gone(*seq))
+        let mut later = self.seqs_of(key, found).take_while(|seq| *seq <= floor);
+        if is_kept { later.next() } else { self.kept(later).next() }
     }
 
     /// Returns a message that a consumer has still to deliver.
     pub(crate) fn owed_by(&self, consumer: usize) -> Option<u64> {
         let consumer = &self.consumers[consumer];
         let is_owed = |seq: &u64| self.numbers[seq] >= consumer.first_owed && !consumer.is_finished(*seq);
-        self.acknowledged.keys().copied().find(|seq| is_owed(seq) && !self.may_be_gone(*seq))
-    }
-
-    /// Checks that a work queue, or a stream with interest retention, has removed what was acknowledged.
-    pub(crate) fn check_consumed(&self, contains: impl Fn(u64) -> bool) {
-        self.consumers.iter().filter(|_| self.is_work_queue).for_each(|it| it.check_consumed(&contains));
+        self.kept(self.acknowledged.keys().copied().filter(is_owed)).next()
     }
 
     /// Checks the consumers of a leader, or of any replica at the end, against what leaders before `epoch` have promised.
@@ -251,13 +289,28 @@ impl History {
     }
 
     /// Checks the messages of a leader, or of any replica at the end, against what leaders before `epoch` have promised.
-    pub(crate) fn check_contents(&self, epoch: Epoch, contains: impl Fn(u64) -> bool) {
-        for (seq, _) in self.acknowledged.iter().filter(|(_, by)| **by < epoch) {
-            assert!(contains(*seq) || self.may_be_gone(*seq), "an acknowledged message is lost: {seq}");
+    pub(crate) fn check_contents(
+        &self,
+        epoch: Epoch,
+        config: &StreamConfig,
+        last_seq: u64,
+        contains: impl Fn(u64) -> bool,
+    ) {
+        let is_certain = |seq| self.acknowledged.get(&seq).is_some_and(|by| *by < epoch) && !self.ruined.contains(&seq);
+        let mut bounds = self.bounds(last_seq, is_certain);
+        let deleted = self.removed.iter().filter(|(_, by)| **by < epoch).map(|(seq, _)| *seq);
+        let consumed = self.consumers.iter().filter(|_| self.is_work_queue).flat_map(|it| it.consumed_before(epoch));
+        deleted.chain(consumed).for_each(|seq| bounds.delete(seq));
+        // At the end, the stream has had a leader for long enough to remove what has expired.
+        if let Some((earliest, _)) = self.clocks.filter(|_| epoch == END) {
+            bounds.expire(earliest.nanos() - SECOND / 2);
         }
-        for (seq, _) in self.removed.iter().filter(|(_, by)| **by < epoch) {
-            assert!(!contains(*seq), "a deleted message is back: {seq}");
-        }
+        let found = (1..=last_seq).filter(|seq| contains(*seq)).collect();
+        let checked = bounds.check(&found).and_then(|mut model| {
+            model.configure(limits_of(config));
+            model.check(&found)
+        });
+        checked.unwrap_or_else(|difference| panic!("{difference} in {}", config.name));
     }
 
     /// Checks what needs the complete order of the writes.
@@ -283,5 +336,16 @@ impl History {
             };
             assert!(holds, "not linearizable: {seq} is stored although it requires {:?}", publish.condition);
         }
+    }
+}
+
+fn limits_of(config: &StreamConfig) -> Config {
+    // No run takes so long that a message may reach this age.
+    let age_max = config.max_age.positive().filter(|age| *age < crate::health::LONG_AGE);
+    Config {
+        msgs_max: config.msgs_max(),
+        msgs_per_subject_max: config.msgs_per_subject_max(),
+        age_max: age_max.map(|age| age.as_nanos() as i64),
+        ..Config::default()
     }
 }

@@ -296,7 +296,7 @@ impl World {
         applied.store_mut().set_allows_gaps(true);
         for seq in history.last_seq() + 1..=own.store[3] {
             if let Ok(Some(message)) = applied.store_mut().load_seq(seq) {
-                history.record_stored(seq, history.number_of(&message.payload));
+                history.record_read_back(seq, &message.payload, message.timestamp);
             }
         }
         applied.store_mut().set_allows_gaps(false);
@@ -344,11 +344,11 @@ impl World {
             // Messages whose acknowledgement a crash has prevented count for the limits too.
             for seq in state.first_seq..=state.last_seq {
                 if let Ok(message) = standalone.message(&MsgGetRequest { seq, ..MsgGetRequest::default() }) {
-                    history.record_stored(seq, history.number_of(&message.data));
+                    history.record_read_back(seq, &message.data, message.time);
                 }
             }
             history.record_last_seq(state.last_seq);
-            history.check_contents(epoch, |seq| {
+            history.check_contents(epoch, standalone.config(), state.last_seq, |seq| {
                 (state.first_seq..=state.last_seq).contains(&seq) && !state.deleted.contains(&seq)
             });
             standalone.consumers().map(|consumer| consumer.config().clone()).collect()
@@ -359,7 +359,8 @@ impl World {
             let Some(applied) = owner.runner.applied() else { return };
             // A leader that is being repaired responds to no read of what it lacks, and is checked at the end.
             if applied.is_exact() {
-                history.check_contents(epoch, |seq| applied.store().contains(seq));
+                let store = applied.store();
+                history.check_contents(epoch, applied.config(), store.state().last_seq, |seq| store.contains(seq));
             }
             let (consumers, is_first) = (consumers_of(applied), applied.config_version().is_none());
             // The first leader creates lost consumers in its first round, which is not applied yet.
@@ -515,7 +516,7 @@ impl World {
                 std::mem::replace(&mut time, message.timestamp) < time,
                 "a message is no later than the one before"
             );
-            history.record_stored(message.seq, history.number_of(&message.payload));
+            history.record_read_back(message.seq, &message.payload, message.timestamp);
             let place = [message.seq.to_le_bytes(), message.timestamp.nanos().to_le_bytes()].concat();
             sum = [&place, &message.subject, &message.headers, &message.payload]
                 .iter()

@@ -40,8 +40,8 @@ impl History {
         }
         let mut seen = consumer.newest.range((key, Epoch::default())..=(key, epoch));
         assert!(seen.all(|(_, newest)| *newest <= seq), "a key goes back: {seq} follows a later message");
-        let is_open = |earlier: &u64| !consumer.is_finished(*earlier) && !self.may_be_gone(*earlier);
-        let open = self.seqs_of(key, 0).take_while(|earlier| *earlier < seq).find(is_open);
+        let earlier = self.seqs_of(key, 0).take_while(|earlier| *earlier < seq);
+        let open = self.kept(earlier.filter(|earlier| !consumer.is_finished(*earlier))).next();
         assert!(open.is_none(), "a key has two messages in turn: {seq} is delivered before {open:?} has ended");
         self.consumers[number].newest.insert((key, epoch), seq);
     }
@@ -50,7 +50,7 @@ impl History {
     pub(crate) fn record_termination(&mut self, advisory: &[u8], epoch: Epoch) {
         let advisory: serde_json::Value = serde_json::from_slice(advisory).expect("JSON");
         let [seq, count] = ["stream_seq", "deliveries"].map(|name| advisory[name].as_u64().expect("a number"));
-        let may_be_gone = self.may_be_gone(seq);
+        let may_be_gone = self.kept([seq].into_iter()).next().is_none();
         let mut consumers = self.consumers.iter_mut();
         let Some(consumer) = consumers.rfind(|it| it.terminates(seq) && it.has_seen(seq)) else { return };
         let has_ended = may_be_gone || consumer.copiers.contains_key(&seq);

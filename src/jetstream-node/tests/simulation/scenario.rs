@@ -8,10 +8,11 @@ use jetstream_api::{RetentionPolicy, StorageType};
 use jetstream_meta::{ClusterMetadata, Phase, Request, StreamRecord};
 use jetstream_node::Idle;
 use jetstream_replica::ReplicaRole;
-use raft_group::{GroupId, StreamId};
+use raft_group::StreamId;
 
 use crate::api::Command;
 use crate::consumers::{BUSY, IDLE, number_of_consumer};
+use crate::history::END;
 use crate::leafnodes::{EDGE, FIRST_LEAFNODE_SEED, HUB};
 use crate::manager::NAMES;
 use crate::operator::{ACCOUNT, KINDS};
@@ -459,9 +460,9 @@ impl World {
             history.check_order();
             for slot in record.assignment.voters.iter().filter_map(|id| self.slot_of(*id)) {
                 let applied = self.servers[slot].applied(record.id).expect("it was read");
-                history.check_consumers((GroupId(u64::MAX), 0), &consumers_of(applied), &[]);
-                history.check_contents((GroupId(u64::MAX), 0), |seq| applied.store().contains(seq));
-                history.check_consumed(|seq| applied.store().contains(seq));
+                history.check_consumers(END, &consumers_of(applied), &[]);
+                let store = applied.store();
+                history.check_contents(END, applied.config(), store.state().last_seq, |seq| store.contains(seq));
             }
         }
         self.expect("only assigned streams on the disks", 10 * SECOND, |world| {

@@ -127,9 +127,8 @@ impl World {
             // A log records a commit with the next entry. A keeper that is killed before cannot vouch for the last messages.
             let vouched =
                 if is_stopped { u64::MAX } else { history.floor_at(history.last_write.saturating_sub(20 * MS)) };
-            let is_kept = |seq: &u64| history.acknowledged.contains_key(seq) && !history.may_be_gone(*seq);
             let seqs = places[0].keys().copied().filter(|seq| places.iter().all(|it| it.contains_key(seq)));
-            let seqs = seqs.filter(is_kept).collect();
+            let seqs = history.kept(seqs.filter(|seq| history.acknowledged.contains_key(seq))).collect();
             let (seqs, count) = (self.shuffled(seqs), slots.len() + self.below(5));
             if seqs.len() < slots.len() {
                 continue;
@@ -280,11 +279,11 @@ impl World {
         assert!(wrong.is_none(), "{wrong:?} is reported as lost although it had a good copy: {reports:?}");
         let mut agreed = 0;
         // The log may remove a message between the reports of two replicas.
-        for seq in history.ruined.iter().filter(|seq| !history.may_be_removed(**seq)) {
+        for seq in history.not_removed(history.ruined.iter().copied()) {
             let applied = self.servers[slots[0]].applied(record.id);
             // One that is not lost was read from all replicas, and is equal on them.
-            let is_lost = !applied.expect("it was read").store().contains(*seq);
-            let is_agreed = reports.iter().all(|report| report.contains(seq) == is_lost);
+            let is_lost = !applied.expect("it was read").store().contains(seq);
+            let is_agreed = reports.iter().all(|report| report.contains(&seq) == is_lost);
             assert!(is_agreed, "{seq} of {} is lost: {is_lost}, but {slots:?} report {reports:?}", record.name());
             agreed += u64::from(is_lost);
         }

@@ -231,11 +231,20 @@ impl World {
             let ((time, _), event) = next.remove_entry();
             at_once = if time == self.now { at_once + 1 } else { 0 };
             assert!(at_once < 10_000, "a server is busy without end");
-            self.now = time;
+            self.set_time(time);
             self.trace = self.trace.rotate_left(17) ^ time;
             self.handle(event);
         }
-        self.now = end;
+        self.set_time(end);
+    }
+
+    fn set_time(&mut self, now: u64) {
+        self.now = now;
+        for history in self.histories.values_mut().filter(|history| history.has_max_age()) {
+            let clocks = self.servers.iter().map(|server| server.system_clock(now).wall);
+            let has_jumped = self.servers.iter().any(|server| server.has_clock_jumped);
+            history.clocks = clocks.clone().min().zip(clocks.max()).filter(|_| !has_jumped);
+        }
     }
 
     /// Runs until nothing is missing, and returns how long that took.

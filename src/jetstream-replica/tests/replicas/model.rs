@@ -1,87 +1,78 @@
-//! A random log, and what a stream holds after each of its entries, worked out without a store.
+//! A random log, and what a stream holds after each of its entries, according to the model of `tests/model`.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
-use clock::{Rng, Timestamp};
+use clock::Rng;
 use jetstream_api::{StreamConfig, json};
 use jetstream_replica::{Change, StreamEntry};
-use store::{Filter, NewMessage, Purge, Removal, StoredMessage};
+use store::{Filter, NewMessage, Purge, Removal};
+use stream_model::{Config, Message, Model};
 
-use crate::cluster::{START, config};
+use crate::cluster::{START, config, text};
 
 const TTL: &[u8] = b"NATS/1.0\r\nNats-TTL: 9\r\n\r\n";
 
-/// What a stream holds.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Model {
+/// What a replica holds after an entry.
+#[derive(Clone, Debug)]
+pub(crate) struct Expected {
     pub(crate) config: StreamConfig,
-    pub(crate) messages: BTreeMap<u64, StoredMessage>,
-    pub(crate) last_seq: u64,
+    pub(crate) stream: Model,
     /// The payloads of the messages that were erased.
     pub(crate) erased: Vec<Vec<u8>>,
 }
 
-impl Model {
-    fn apply(&mut self, change: &Change<'_>, now: Timestamp) {
-        let messages = &mut self.messages;
-        if let Change::Append { message, .. } = change {
-            self.last_seq += 1;
-            let [subject, headers, payload] = [message.subject, message.headers, message.payload].map(<[u8]>::to_vec);
-            messages
-                .insert(self.last_seq, StoredMessage { seq: self.last_seq, timestamp: now, subject, headers, payload });
-            self.limit_subjects();
-        } else if let Change::Skip { count, .. } = change {
-            self.last_seq += count;
-        } else if let Change::Remove(seq, how) = change {
-            self.erased.extend(messages.remove(seq).filter(|_| *how == Removal::Erase).map(|message| message.payload));
-        } else if let Change::Expire { time, last_seq, .. } = change {
-            let is_old = |message: &StoredMessage, span| message.timestamp + span <= *time;
-            messages.retain(|seq, message| {
-                let is_due = !message.headers.is_empty() && is_old(message, Duration::from_secs(9));
-                seq > last_seq || !(is_due || self.config.max_age.positive().is_some_and(|age| is_old(message, age)))
-            });
-        } else if let Change::Config(json) = change {
-            self.config = serde_json::from_slice(json).expect("a configuration");
-            self.limit_total();
-            self.limit_subjects();
-        } else if let Change::Purge(what) = change {
-            self.purge(what);
-        }
-        self.limit_total();
+impl Expected {
+    pub(crate) fn new(config: StreamConfig) -> Self {
+        Self { stream: Model::new(limits(&config)), config, erased: Vec::new() }
     }
 
-    fn purge(&mut self, what: &Purge) {
-        match what {
-            Purge::All => self.messages.clear(),
-            Purge::Below(below) => {
-                self.messages.retain(|seq, _| seq >= below);
-                self.last_seq = self.last_seq.max(below.saturating_sub(1));
-            }
-            Purge::Matching { filter, below } => {
-                self.messages.retain(|seq, message| {
-                    !filter.matches(&message.subject) || below.is_some_and(|below| *seq >= below)
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the random log has no other changes")]
+    fn apply(&mut self, change: &Change<'_>, time: i64) {
+        let stream = &mut self.stream;
+        match change {
+            Change::Append { message: NewMessage { subject, headers, payload }, .. } => {
+                stream.publish(Message {
+                    subject: text(subject),
+                    headers: text(headers),
+                    payload: payload.to_vec(),
+                    time,
                 });
             }
-            Purge::Keeping { filter, keep } => self.keep_newest(filter, *keep),
+            Change::Skip { count, .. } => stream.set_last_seq(stream.last_seq() + count),
+            Change::Remove(seq, how) => {
+                let erased = stream.messages().get(seq).filter(|_| *how == Removal::Erase);
+                self.erased.extend(erased.map(|message| message.payload.clone()));
+                stream.delete(*seq);
+            }
+            Change::Expire { time, last_seq, .. } => {
+                stream.delete_all(stream.expired_at(time.nanos()).into_iter().filter(|seq| seq <= last_seq));
+            }
+            Change::Config(json) => {
+                self.config = serde_json::from_slice(json).expect("a configuration");
+                stream.configure(limits(&self.config));
+            }
+            Change::Purge(Purge::All) => _ = stream.purge(&stream_model::Purge::of(">")),
+            Change::Purge(Purge::Below(below)) => {
+                stream.purge(&stream_model::Purge::below(*below));
+                stream.set_last_seq(stream.last_seq().max(below.saturating_sub(1)));
+            }
+            Change::Purge(Purge::Matching { filter, below }) => {
+                stream.purge(&stream_model::Purge { filter: text(filter.as_ref()), below: *below, keep: 0 });
+            }
+            Change::Purge(Purge::Keeping { filter, keep }) => {
+                stream.purge(&stream_model::Purge { filter: text(filter.as_ref()), below: None, keep: *keep });
+            }
+            other => unreachable!("{other:?}"),
         }
     }
+}
 
-    fn keep_newest(&mut self, filter: &Filter, keep: u64) {
-        let matching = self.messages.values().rev().filter(|message| filter.matches(&message.subject));
-        let old: Vec<u64> =
-            matching.skip(usize::try_from(keep).unwrap_or(usize::MAX)).map(|message| message.seq).collect();
-        self.messages.retain(|seq, _| !old.contains(seq));
-    }
-
-    fn limit_subjects(&mut self) {
-        for subject in SUBJECTS {
-            self.keep_newest(&Filter::new(subject), self.config.msgs_per_subject_max().unwrap_or(u64::MAX));
-        }
-    }
-
-    fn limit_total(&mut self) {
-        self.keep_newest(&Filter::all(), self.config.msgs_max().unwrap_or(u64::MAX));
+fn limits(config: &StreamConfig) -> Config {
+    Config {
+        msgs_max: config.msgs_max(),
+        msgs_per_subject_max: config.msgs_per_subject_max(),
+        age_max: config.max_age.positive().map(|age| age.as_nanos() as i64),
+        ..Config::default()
     }
 }
 
@@ -98,9 +89,9 @@ fn random_config(rng: &mut Rng) -> StreamConfig {
 }
 
 /// Entries of one term, and the model after each; the first model is that before any.
-pub(crate) fn random_log(seed: u64, rounds: u64) -> (Vec<Vec<u8>>, Vec<Model>) {
+pub(crate) fn random_log(seed: u64, rounds: u64) -> (Vec<Vec<u8>>, Vec<Expected>) {
     let rng = &mut Rng::seeded(seed);
-    let mut model = Model { config: random_config(rng), ..Model::default() };
+    let mut model = Expected::new(random_config(rng));
     let (mut log, mut models) = (Vec::new(), vec![model.clone()]);
     for round in 0..rounds {
         let time = START + Duration::from_secs(round);
@@ -111,7 +102,7 @@ pub(crate) fn random_log(seed: u64, rounds: u64) -> (Vec<Vec<u8>>, Vec<Model>) {
             let mut changes = Vec::new();
             for payload in &payloads {
                 let subject = SUBJECTS[usize::try_from(rng.below(3)).expect("small")];
-                let (seq, filter) = ((model.last_seq + 1).saturating_sub(rng.below(20)), Filter::new(subject));
+                let (seq, filter) = ((model.stream.last_seq() + 1).saturating_sub(rng.below(20)), Filter::new(subject));
                 let headers = if rng.below(5) == 0 { TTL } else { b"" };
                 let change = match rng.below(100) {
                     0..66 => Change::Append {
@@ -129,7 +120,7 @@ pub(crate) fn random_log(seed: u64, rounds: u64) -> (Vec<Vec<u8>>, Vec<Model>) {
                     92..94 => Change::Config(&json),
                     _ => Change::Expire { time, msgs_max: u64::MAX, last_seq: seq + 9 },
                 };
-                model.apply(&change, time);
+                model.apply(&change, time.nanos());
                 changes.push(change);
             }
             log.push(StreamEntry { is_continued: part < parts, time, changes }.encode());

@@ -14,7 +14,7 @@ use store::{
 use store_format::cipher::{Cipher, ServerKey};
 
 use crate::cluster::{START, config};
-use crate::model::{Model, random_log};
+use crate::model::{Expected, random_log};
 use crate::picture::Picture;
 use crate::seeds;
 
@@ -29,7 +29,7 @@ pub(crate) struct Case {
     seed: u64,
     pub(crate) is_encrypted: bool,
     pub(crate) log: Vec<Vec<u8>>,
-    models: Vec<Model>,
+    models: Vec<Expected>,
 }
 
 impl Case {
@@ -114,17 +114,17 @@ impl Case {
     pub(crate) fn check(&self, applied: &mut Applied) {
         let (picture, index) = (Picture::of(applied), applied.last().index);
         let model = &self.models[usize::try_from(index).expect("small")];
-        assert_eq!(
-            picture.messages,
-            model.messages.values().cloned().collect::<Vec<_>>(),
-            "seed {}, entry {index}",
-            self.seed
-        );
-        assert_eq!((picture.state.last_seq, picture.state.msgs), (model.last_seq, model.messages.len() as u64));
-        assert_eq!(picture.config, model.config);
-        for (subject, msgs) in &picture.subjects {
-            assert_eq!(*msgs, model.messages.values().filter(|message| message.subject == *subject).count() as u64);
-        }
+        let Expected { config, stream, .. } = model;
+        let found =
+            picture.messages.iter().map(|it| (it.seq, it.timestamp.nanos(), [&*it.subject, &it.headers, &it.payload]));
+        let expected = stream.messages().iter();
+        let expected =
+            expected.map(|(seq, it)| (*seq, it.time, [it.subject.as_bytes(), it.headers.as_bytes(), &it.payload]));
+        assert_eq!(Vec::from_iter(found), Vec::from_iter(expected), "seed {}, entry {index}", self.seed);
+        assert_eq!((picture.state.last_seq, picture.state.msgs), (stream.last_seq(), stream.messages().len() as u64));
+        assert_eq!(picture.config, *config);
+        let subjects = stream.subjects().iter().map(|(subject, seqs)| (subject.as_bytes().to_vec(), seqs.len() as u64));
+        assert_eq!(picture.subjects, Vec::from_iter(subjects));
     }
 
     /// After a snapshot and its maintenance, the files have no erased message, and little else that is dead.
@@ -139,7 +139,7 @@ impl Case {
         assert_eq!(applied.store().blocks_awaiting_snapshot(), 0, "seed {}", self.seed);
         let (model, files) = (self.models.last().expect("a model"), disk.files());
         let blocks = files.iter().filter(|(path, _)| path.extension().is_some_and(|ending| ending == "blk"));
-        assert!(blocks.clone().count() <= model.messages.len() + 8, "seed {}", self.seed);
+        assert!(blocks.clone().count() <= model.stream.messages().len() + 8, "seed {}", self.seed);
         for (path, bytes) in blocks {
             let found = model.erased.iter().find(|payload| bytes.windows(payload.len()).any(|part| part == *payload));
             assert_eq!(found, None, "seed {}: {}", self.seed, path.display());
@@ -252,12 +252,7 @@ fn filled() -> (Case, SimDisk, Applied) {
     let message = NewMessage { subject: b"s.a", headers: b"", payload: &[7; 30] };
     let entry =
         StreamEntry { is_continued: false, time: START, changes: vec![Change::Append { message, place: None }; 10] };
-    let case = Case {
-        seed: 0,
-        is_encrypted: false,
-        log: Vec::new(),
-        models: vec![Model { config: config(""), ..Model::default() }],
-    };
+    let case = Case { seed: 0, is_encrypted: false, log: Vec::new(), models: vec![Expected::new(config(""))] };
     let (disk, mut applied) = case.create();
     for index in 1..=3 {
         snapshot(&mut applied).expect("the disk works");

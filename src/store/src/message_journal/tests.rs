@@ -399,7 +399,7 @@ impl Run {
         // The journal is gone, so the blocks must have its messages durably before any stream has synced them.
         let neighbour = server.after(CrashOutcome::Lost).open("NEIGHBOUR").expect("every crash point recovers");
         assert!(neighbour.state().msgs >= self.neighbour_msgs, "{what}: the neighbour has lost a message");
-        crash_tests::recover(disk, config, cipher, crash_tests::witness_copy(&self.witness), what);
+        crash_tests::recover(disk, config, cipher, &self.witness, what);
     }
 }
 
