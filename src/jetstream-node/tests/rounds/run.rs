@@ -159,7 +159,8 @@ impl Run {
             self.servers.pass(CATCH_UP);
         }
         self.recover();
-        if crash.is_some() {
+        // A leader that stops here does not hand over first, so its last deliveries may not be in the log.
+        if crash.is_some() || !self.servers.spec.is_standalone {
             self.forget_deliveries();
         }
         if self.servers.spec.is_standalone && crash.is_some_and(|outcome| outcome != CrashOutcome::Killed) {
