@@ -165,7 +165,8 @@ impl Run {
         }
         if self.servers.spec.is_standalone && crash.is_some_and(|outcome| outcome != CrashOutcome::Killed) {
             // A single server does not sync the IDs of messages that limits and acknowledgements have removed.
-            self.ids.retain(|(_, seq)| self.model.messages().contains_key(seq));
+            let latest = BTreeMap::from_iter(self.ids.iter().copied());
+            self.ids.retain(|(id, _)| self.model.messages().contains_key(&latest[id]));
             // A torn record may have been a message, so its sequence is not used again.
             let found = last_seq(&mut self.servers);
             if crash == Some(mixed) && found > self.model.last_seq() {

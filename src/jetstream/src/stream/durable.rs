@@ -126,7 +126,9 @@ impl Stream {
             self.acknowledge(held.seq, &held.reply, Some(&held.extra), context);
         }
         let mut in_flight = std::mem::take(&mut self.in_flight);
-        while let Some(entry) = in_flight.pop_durable(durable) {
+        // The purge of a rollup may sync later messages. Consumers must hear of those before they hear of their removal, or they
+        // would count them as pending for good.
+        while let Some(entry) = in_flight.pop_durable(self.store.durable()) {
             self.handle_entry(&in_flight, entry, context);
         }
         in_flight.forget_done();
