@@ -31,6 +31,7 @@ pub(crate) struct Run {
     pub(crate) synced: BTreeMap<String, u64>,
     /// What the run has reached.
     pub(crate) counts: BTreeMap<&'static str, u64>,
+    has_torn_records: bool,
     is_verbose: bool,
 }
 
@@ -52,6 +53,7 @@ impl Run {
             deliveries: BTreeMap::new(),
             synced: BTreeMap::new(),
             counts: BTreeMap::new(),
+            has_torn_records: false,
             is_verbose,
         };
         run.log(format_args!("{profile:?}\n{config:?}\n{replicas} replicas, blocks of {block_lens:?}"));
@@ -167,11 +169,13 @@ impl Run {
             // A single server does not sync the IDs of messages that limits and acknowledgements have removed.
             let latest = BTreeMap::from_iter(self.ids.iter().copied());
             self.ids.retain(|(id, _)| self.model.messages().contains_key(&latest[id]));
-            // A torn record may have been a message, so its sequence is not used again.
-            let found = last_seq(&mut self.servers);
-            if crash == Some(mixed) && found > self.model.last_seq() {
-                self.model.set_last_seq(found);
-            }
+        }
+        // A torn record may have been a message, so a start after a crash leaves out a sequence for it.
+        self.has_torn_records |= crash == Some(mixed);
+        let found = last_seq(&mut self.servers);
+        if self.servers.spec.is_standalone && crash.is_some() && self.has_torn_records && found > self.model.last_seq()
+        {
+            self.model.set_last_seq(found);
         }
     }
 
