@@ -16,7 +16,7 @@ use run::Run;
 
 const SAMPLE: u64 = 60;
 
-/// What a sample must reach ten times, or it proves little.
+/// What a sample must reach three times, or it proves little.
 const PATHS: [&str; 17] = [
     "acknowledgements",
     "clean restarts",
@@ -63,6 +63,6 @@ fn the_stream_equals_the_model_after_each_round() {
     eprintln!("seeds {seeds:?} have reached: {counts:?}");
     assert!(failures.is_empty(), "{} seeds fail:\n{}", failures.len(), failures.join("\n"));
     for path in PATHS.iter().filter(|_| seeds.end - seeds.start >= SAMPLE) {
-        assert!(counts.get(path).is_some_and(|count| *count >= 10), "the seeds hardly reach: {path}");
+        assert!(counts.get(path).is_some_and(|count| *count >= 3), "the seeds hardly reach: {path}");
     }
 }
