@@ -89,6 +89,11 @@ fn a_server_without_memory_slows_refuses_and_reports() {
 }
 
 #[test]
+fn a_busy_server_delays_messages_and_discards_none() {
+    succeed(&mut script("bench/aging/room.py"));
+}
+
+#[test]
 fn stops_and_long_requests_misreport_nothing() {
     succeed(&mut script("restarts.py"));
 }

@@ -65,7 +65,7 @@ fn a_full_disk_is_told_at_once_and_is_no_end() {
 }
 
 #[test]
-fn more_messages_than_may_wait_are_refused() {
+fn more_messages_than_may_wait_are_stored_all_the_same() {
     let config = "jetstream { store_dir: \"@DIR@/js\", max_buffered_msgs: 10 }";
     let server = Launch::new(Implementation::NatsRs).config(config).start().expect("the server starts");
     let mut client = Client::connect(&server);
@@ -73,12 +73,9 @@ fn more_messages_than_may_wait_are_refused() {
     let message = publication("s", &client.0.new_reply(), b"", b"x");
     client.0.send(message.repeat(500)).expect("the connection is open");
     let answers: Vec<Value> = (0..500).map(|_| client.0.next_message().expect("a response").expect_json()).collect();
-    let refused = answers.iter().filter(|answer| answer["error"]["err_code"] == 10167).count();
-    let stored = answers.iter().filter(|answer| answer["error"].is_null()).count();
-    assert_eq!(refused + stored, 500, "each is answered");
-    assert!(refused > 0 && stored >= 10, "{refused} refused, {stored} stored");
+    assert!(answers.iter().zip(1..).all(|(answer, seq)| answer["seq"] == seq), "{answers:?}");
     let info = client.api("STREAM.INFO.S", &json!({}));
-    assert_eq!(info["state"]["messages"], json!(stored));
+    assert_eq!(info["state"]["messages"], json!(500));
 }
 
 #[test]

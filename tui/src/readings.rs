@@ -114,6 +114,8 @@ fn connection(info: ConnectionInfo) -> Connection {
         pending_bytes: activity.pending_bytes,
         rate_wait: Duration::from_millis(activity.rate_wait_ms),
         is_rate_limited: activity.rate_limited,
+        room_wait: Duration::from_millis(activity.room_wait_ms),
+        waits_for: activity.waits_for,
         traffic: Traffic {
             in_msgs: activity.in_msgs,
             out_msgs: activity.out_msgs,

@@ -166,16 +166,28 @@ fn serve(arguments: ServeArguments) -> ExitCode {
     let file = arguments.config_file.as_ref().map(PathBuf::from);
     let reload: Option<server::Reload> =
         file.is_some().then(|| -> server::Reload { Box::new(move || load(&arguments)) });
-    run_as_process(Start { loaded, file, reload, git_commit: env!("NATS_RS_GIT_COMMIT"), configure_log })
+    run_as_process(Start {
+        loaded,
+        file,
+        reload,
+        git_commit: env!("NATS_RS_GIT_COMMIT"),
+        owns_process: true,
+        configure_log,
+    })
 }
 
-/// Runs a server with what belongs to the whole process: signals, the limit of open files, the log and the panic hook.
+/// Runs a server with what belongs to the whole process: signals, the limit of open files, huge pages, the log and the panic hook.
 fn run_as_process(start: Start) -> ExitCode {
+    // Before any thread starts.
+    let without_huge_pages = platform::disable_huge_pages();
     let early = EarlySignals::catch();
     let logging = &start.loaded.options.logging;
     let logs_here = logging.file.is_none() && !logging.syslog && logging.remote_syslog.is_none();
     if let Err(error) = configure_log(logging) {
         return fail(&error);
+    }
+    if let Err(error) = without_huge_pages {
+        tracing::debug!("Cannot switch off transparent huge pages: {error}");
     }
     // Connections and streams need a file each.
     if let Err(error) = platform::raise_open_file_limit() {

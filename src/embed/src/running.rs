@@ -111,6 +111,7 @@ impl Server {
             file,
             reload: Some(Box::new(move || latest.lock().load())),
             git_commit: "",
+            owns_process: false,
             configure_log: |options| {
                 warn_of_log_output(options);
                 Ok(())

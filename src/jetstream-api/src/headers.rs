@@ -23,6 +23,8 @@ pub const EXPECTED_LAST_MSG_ID: &str = "Nats-Expected-Last-Msg-Id";
 pub const EXPECTED_PREFIX: &str = "Nats-Expected-";
 /// Where a sourced message comes from; see [`SourceHeader`].
 pub const STREAM_SOURCE: &str = "Nats-Stream-Source";
+/// In a response to flow control: for how many milliseconds it has waited for the disk. Not in nats-server.
+pub const HELD_MILLIS: &str = "Nats-Rs-Held";
 /// In heartbeats: the last delivery.
 pub const LAST_CONSUMER: &str = "Nats-Last-Consumer";
 /// In heartbeats: the last message.

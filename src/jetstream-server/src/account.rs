@@ -41,7 +41,6 @@ pub(crate) struct JsAccount {
     pub(super) tiers: Mutex<BTreeMap<String, AccountLimits>>,
     has_tiers: AtomicBool,
     usage: AccountUsage,
-    pub(crate) memory: crate::memory::AccountMemory,
     pub(crate) scalings: Scalings,
     /// What all its replicas have in common.
     pub(crate) replica_settings: std::sync::OnceLock<Arc<jetstream_replica::ReplicaSettings>>,
@@ -63,10 +62,9 @@ pub(crate) struct JsAccount {
     mirrors: Mirrors,
     /// When the server last logged that nothing more can be stored, and that messages were dropped.
     full_reported_at: AtomicI64,
-    drops_reported_at: AtomicI64,
 }
 
-/// The log gets each of these messages at most this often.
+/// The log says at most this often that the account is full.
 const LOG_PAUSE: Duration = Duration::from_secs(10);
 
 /// What is said of a consumer whose metadata is there alone.
@@ -83,7 +81,6 @@ impl JsAccount {
             tiers: Mutex::default(),
             has_tiers: AtomicBool::new(false),
             usage: AccountUsage::new(Arc::clone(&context.usage)),
-            memory: Default::default(),
             scalings: Scalings::default(),
             replica_settings: Default::default(),
             api: ApiCounters::default(),
@@ -99,7 +96,6 @@ impl JsAccount {
             subscriptions: Mutex::default(),
             mirrors: Mirrors::default(),
             full_reported_at: AtomicI64::new(i64::MIN),
-            drops_reported_at: AtomicI64::new(i64::MIN),
         })
     }
 
@@ -168,15 +164,7 @@ impl JsAccount {
 
     /// Whether to log now that nothing more can be stored. The caller does so if it gets `true`.
     pub(super) fn may_report_full(&self) -> bool {
-        self.may_report(&self.full_reported_at)
-    }
-
-    /// Whether to log now that messages are dropped. The caller does so if it gets `true`.
-    pub(super) fn may_report_drops(&self) -> bool {
-        self.may_report(&self.drops_reported_at)
-    }
-
-    fn may_report(&self, reported_at: &AtomicI64) -> bool {
+        let reported_at = &self.full_reported_at;
         let now = self.context.clock.wall();
         let last = reported_at.load(Ordering::Relaxed);
         now.since(Timestamp::from_nanos(last)) >= LOG_PAUSE

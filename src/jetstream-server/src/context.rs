@@ -14,7 +14,6 @@ use store::{CreationJournal, Deletion, StoreDirectory};
 use crate::journal_flusher::JournalFlusher;
 use crate::leftovers::deleted::DeletedStreams;
 use crate::leftovers::erasures::Erasures;
-use crate::memory::MemoryBudget;
 use crate::pool::Pool;
 use crate::settings::{Queues, Settings};
 use crate::stream_owner::StreamOwner;
@@ -52,7 +51,6 @@ pub(crate) struct JetStreamContext {
     pub(crate) queues: Queues,
     /// Use by all accounts.
     pub(crate) usage: Arc<Usage>,
-    pub(crate) memory: MemoryBudget,
     /// The durations of the syncs of streams with one replica, and of their consumers.
     pub(crate) sync_latency: raft_group::LatencyRecorder,
     /// The limits that the transfers of all replicas share.
@@ -77,7 +75,7 @@ pub(crate) struct JetStreamContext {
 impl JetStreamContext {
     /// Returns a context whose threads have not started.
     pub(crate) fn new(
-        (settings, memory): (Settings, MemoryBudget),
+        settings: Settings,
         published: &Arc<Published>,
         clock: &Clock,
         (directory, journal): (StoreDirectory, Arc<CreationJournal>),
@@ -92,7 +90,6 @@ impl JetStreamContext {
             flusher,
             queues: settings.queues,
             usage: Arc::default(),
-            memory,
             sync_latency: Default::default(),
             transfers: Default::default(),
             batches: [(); 2].map(|()| Shares::new(usize::try_from(settings.queues.batches_max).unwrap_or(usize::MAX))),

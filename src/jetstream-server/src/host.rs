@@ -23,7 +23,7 @@ use crate::context::{JetStreamContext, Membership};
 use crate::disabled_responders::DisabledResponders;
 use crate::journal_flusher::JournalFlusher;
 use crate::leftovers::janitor::Janitor;
-use crate::memory::{MemoryBudget, MemoryLimit};
+use crate::memory_limit::MemoryLimit;
 use crate::report::ReportBatches;
 use crate::scrubber::{ScrubCounts, Scrubber};
 use crate::settings::Settings;
@@ -186,7 +186,9 @@ impl JetStream {
         load_account: AccountLoader,
     ) -> Result<Self, JetStreamError> {
         tracing::info!("Starting JetStream");
-        let settings = Settings::new(options).with_room_of_store();
+        let budget = &published.memory;
+        let limit = MemoryLimit { bytes: budget.limit(), source: budget.source() };
+        let settings = Settings::new(options, limit).with_room_of_store();
         crate::banner::report(&settings);
         check_accounts(options, &settings)?;
         Node::make_room_for_start(&settings.store_dir);
@@ -204,9 +206,9 @@ impl JetStream {
         }
         let store = (&*settings.store_dir, settings.keys.as_ref());
         let level = crate::settings::supported_level();
-        let memory = MemoryBudget::new(settings.memory);
+        crate::memory::limit_caches(budget);
         let node = Node::is_wanted(options)
-            .then(|| Node::open(options, store, level, memory.windows.clone(), published, clock));
+            .then(|| Node::open(options, store, level, budget.replication().clone(), published, clock));
         let node = node.transpose()?;
         let system_account = options.system_account().map(|name| name.to_string());
         if node.is_some()
@@ -220,9 +222,9 @@ impl JetStream {
             let context = Arc::new_cyclic(|context| {
                 cluster = node.map(|node| Cluster::new(node, context.clone(), api.clone(), load_account));
                 let membership = cluster.clone().map(|cluster| cluster as Arc<dyn Membership>);
-                JetStreamContext::new((settings, memory), published, clock, (directory, journal), flusher, membership)
+                JetStreamContext::new(settings, published, clock, (directory, journal), flusher, membership)
             });
-            ApiContext::new(context, cluster)
+            ApiContext::new(Weak::clone(api), context, cluster)
         });
         let jetstream = Self {
             context: Arc::clone(api.streams()),
@@ -423,7 +425,8 @@ impl JetStream {
 
     /// Takes over a configuration that was read again.
     pub(crate) fn reload(&self, options: &Options) {
-        let settings = Settings::new(options).with_room_of(&self.context.settings(), options);
+        let start = self.context.settings();
+        let settings = Settings::new(options, start.memory).with_room_of(&start, options);
         if let Err(error) = check_accounts(options, &settings) {
             tracing::error!("{error}");
         }

@@ -4,10 +4,16 @@ use std::collections::BTreeSet;
 
 use jetstream::{Input, InputKind};
 use jetstream_node::RunnerInput;
+use memory_budget::{Pressure, StreamMemory, Taken};
 use server_core::{InternalDelivery, Stall, StreamVerdict};
+
+use crate::settings::Queues;
 
 /// What a stream and its store keep beside the bytes of a message, until it is durable.
 const MESSAGE_BYTES: usize = 160;
+
+/// Acknowledgements, pulls and gets that take less never wait and are never dropped, however many publishes wait beside them.
+const FREE_REQUEST_BYTES: usize = 4 << 20;
 
 /// Refused publishers that are told so; further ones time out.
 const REFUSED_MAX: usize = 4096;
@@ -46,6 +52,10 @@ pub(super) struct Awaited {
 pub(super) struct Inbox {
     bytes: Vec<u8>,
     messages: Vec<Waiting>,
+    /// The payloads of those that are to be stored.
+    payload_bytes: usize,
+    /// What the others count for.
+    request_bytes: usize,
     /// The traced ones among them, in order.
     pub(super) traced: Vec<Awaited>,
     /// Push consumers whose deliver subjects have a new subscriber.
@@ -106,14 +116,6 @@ impl Inbox {
         self.has_messages()
     }
 
-    /// Moves everything but the inputs to an inbox that is clear.
-    pub(super) fn take_messages(&mut self, taken: &mut Self) {
-        self.is_held = false;
-        self.is_deferred = false;
-        std::mem::swap(self, taken);
-        std::mem::swap(&mut self.inputs, &mut taken.inputs);
-    }
-
     /// Sets whether the messages wait for the runner. Returns whether they did.
     pub(super) fn hold(&mut self, is_held: bool) -> bool {
         std::mem::replace(&mut self.is_held, is_held)
@@ -135,12 +137,38 @@ impl Inbox {
         (self.len_bytes() + self.len() * MESSAGE_BYTES) as u64
     }
 
+    #[inline]
+    pub(super) fn pressure(&self, queues: &Queues) -> Pressure {
+        Pressure::of_inbox(self.len(), queues.messages_max).max(Pressure::of_inbox(self.len_bytes(), queues.bytes_max))
+    }
+
+    /// Whether a further message of this kind needs room, so that its sender may have to wait.
+    #[inline]
+    pub(super) fn needs_room(&self, kind: InputKind) -> bool {
+        is_stored(kind) || self.request_bytes >= FREE_REQUEST_BYTES
+    }
+
+    /// Moves everything but the inputs to an inbox that is clear, and adds it to what the stream has taken in this round.
+    pub(super) fn take_counted(&mut self, taken: &mut Self, memory: &StreamMemory, round: &mut Taken) {
+        memory.take_inbox(round, self.counted_bytes(), self.payload_bytes as u64);
+        self.is_held = false;
+        self.is_deferred = false;
+        std::mem::swap(self, taken);
+        std::mem::swap(&mut self.inputs, &mut taken.inputs);
+    }
+
     /// Adds a message; one whose trace comes with it is to be told of.
     pub(super) fn push(&mut self, kind: InputKind, message: &InternalDelivery<'_>) {
         let parts = [message.subject, message.reply, message.headers, message.payload];
         // Nothing that a connection takes in is near 4 GiB.
         let Ok([subject, reply, headers, payload]) = lengths(parts) else { return };
-        self.bytes.reserve(parts.iter().map(|part| part.len()).sum());
+        let len = parts.iter().map(|part| part.len()).sum();
+        if is_stored(kind) {
+            self.payload_bytes += message.payload.len();
+        } else {
+            self.request_bytes += len + MESSAGE_BYTES;
+        }
+        self.bytes.reserve(len);
         for part in parts {
             self.bytes.extend_from_slice(part);
         }
@@ -153,8 +181,8 @@ impl Inbox {
         self.messages.push(Waiting { kind, subject, reply, headers, payload });
     }
 
-    /// Returns how long the sender of the last message waits, so that one that expects no acknowledgements does not outrun the
-    /// stream. Most messages cause no wait: a stream that hangs must not delay the other traffic of their connections.
+    /// Returns how long the sender of the last message pauses, so that a stream works on batches that fit into the processor's
+    /// caches. Most messages cause no wait: a stream that hangs must not delay the other traffic of their connections.
     #[inline]
     pub(super) fn stall(&self, bytes_before: usize) -> Stall {
         let byte_steps = self.len_bytes() / STEP_BYTES;
@@ -179,6 +207,8 @@ impl Inbox {
     pub(super) fn clear(&mut self, kept_bytes: usize) {
         self.bytes.clear();
         self.messages.clear();
+        self.payload_bytes = 0;
+        self.request_bytes = 0;
         self.traced.clear();
         self.refused.clear();
         self.listened_to.clear();
@@ -211,6 +241,10 @@ impl Inbox {
             payload: take(waiting.payload),
         })
     }
+}
+
+fn is_stored(kind: InputKind) -> bool {
+    matches!(kind, InputKind::Publish | InputKind::Heard(_))
 }
 
 fn lengths(parts: [&[u8]; 4]) -> Result<[u32; 4], std::num::TryFromIntError> {

@@ -34,6 +34,7 @@ mod inbox;
 mod journal_flusher;
 mod leftovers;
 mod memory;
+mod memory_limit;
 mod pool;
 mod quota;
 mod receivers;
@@ -57,6 +58,7 @@ mod turns;
 mod usage;
 
 pub use host::{JetStream, JetStreamError};
+pub use memory_limit::MemoryLimit;
 pub use raft_node::NodeError;
 pub use scrubber::ScrubCounts;
 pub use switch::{JetStreamSwitch, Recovery};

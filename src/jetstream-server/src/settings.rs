@@ -11,7 +11,7 @@ use options::{JetStreamOptions, Options, StoreCipher};
 use store::{DirectoryKeys, Durability};
 use store_format::cipher::{Cipher, ServerKey};
 
-use crate::memory::MemoryLimit;
+use crate::memory_limit::MemoryLimit;
 
 /// Bytes on disk where the file system doesn't tell how much is free.
 const STORE_DEFAULT: u64 = 1 << 40;
@@ -117,14 +117,13 @@ pub(crate) struct Queues {
 
 impl Settings {
     /// The settings of `options`.
-    pub(crate) fn new(options: &Options) -> Self {
+    pub(crate) fn new(options: &Options, memory: MemoryLimit) -> Self {
         let jetstream = &options.jetstream;
         let is_temporary = jetstream.has_temporary_store();
         let store_dir = jetstream.store_dir_or_default();
         let sync = &jetstream.sync;
         let remotes = options.leafnodes.remotes.iter().filter(|remote| !remote.is_disabled);
         let is_lazy = !sync.precedes_acknowledgements();
-        let memory = MemoryLimit::find(jetstream.memory_budget_bytes);
         Self {
             memory,
             has_memory_store_limit: jetstream.memory_bytes_max.is_some(),
@@ -259,7 +258,7 @@ mod tests {
         options.jetstream.store_dir = store.path().to_str().map(str::to_owned);
         for (limit, added) in [(None, 3000), (Some(9000), 0)] {
             options.jetstream.store_bytes_max = limit;
-            let settings = Settings::new(&options);
+            let settings = Settings::new(&options, MemoryLimit::of_machine());
             let free = settings.room.store_bytes;
             assert_eq!(settings.with_room_of_store().room.store_bytes, free + added);
         }

@@ -15,10 +15,7 @@ use crate::settings::Room;
 /// A tier is a number of replicas, from 1 to this.
 const TIERS: usize = 5;
 
-/// Memory that an account may use for message IDs, however little storage it has: a million short ones.
-const ID_BYTES_MIN: u64 = 64 << 20;
-
-/// For how many accounts a server has the least memory for batches and IDs, however low its own limits are.
+/// For how many accounts a server has the least memory for batches, however low its own limits are.
 const ACCOUNTS_MIN: u64 = 4;
 
 /// Bytes that are used, by where they are.
@@ -28,8 +25,6 @@ pub(crate) struct Usage {
     file: AtomicI64,
     /// In memory, whatever the storage of their streams is.
     batches: AtomicI64,
-    /// In memory, by the storage of their streams.
-    ids: [AtomicI64; 2],
     /// Bytes that streams have reserved by their limits.
     reserved_memory: AtomicI64,
     reserved_file: AtomicI64,
@@ -74,15 +69,12 @@ impl Usage {
         self.reserved_of(storage).fetch_add(bytes, Ordering::Relaxed);
     }
 
-    /// Whether the batches or IDs, if they have grown by `more`, take more memory than they may.
+    /// Whether the batches, if they have grown by `more`, take more memory than they may.
     ///
-    /// Batches may take the limit of memory storage. IDs may take that of their streams' storage, as they could if their messages
-    /// were still stored. Neither gets less than `factor` times its least share, so that both work with low limits.
-    fn lacks_memory(&self, storage: StorageType, more: Footprint, room: Room, factor: u64) -> bool {
-        let exceeds =
-            |bytes: &AtomicI64, max: u64| u64::try_from(bytes.load(Ordering::Relaxed)).is_ok_and(|it| it > max);
-        (more.batch_bytes > 0 && exceeds(&self.batches, room.memory_bytes.max(BATCH_BYTES_MAX * factor)))
-            || (more.id_bytes > 0 && exceeds(&self.ids[column(storage)], room.of(storage).max(ID_BYTES_MIN * factor)))
+    /// They may take the limit of memory storage, and at least `factor` times the largest batch, so that they work with low limits.
+    fn lacks_memory(&self, more: Footprint, room: Room, factor: u64) -> bool {
+        let max = room.memory_bytes.max(BATCH_BYTES_MAX * factor);
+        more.batch_bytes > 0 && u64::try_from(self.batches.load(Ordering::Relaxed)).is_ok_and(|bytes| bytes > max)
     }
 }
 
@@ -234,11 +226,11 @@ impl AccountUsage {
         self.set(counted, storage, held.plus(more));
         let has_messages = more.message_bytes > 0;
         let code = if (has_messages && self.server.bytes(storage) > limits.server.of(storage))
-            || self.server.lacks_memory(storage, more, limits.server, ACCOUNTS_MIN)
+            || self.server.lacks_memory(more, limits.server, ACCOUNTS_MIN)
         {
             ErrorCode::InsufficientResources
         } else if (has_messages && self.left(storage, replicas, &limits).is_none())
-            || self.own.lacks_memory(storage, more, limits.account_room(1), 1)
+            || self.own.lacks_memory(more, limits.account_room(1), 1)
         {
             ErrorCode::AccountResourcesExceeded
         } else {
@@ -272,7 +264,6 @@ impl AccountUsage {
         add(self.server.of(storage), messages);
         for usage in [&self.own, &*self.server] {
             add(&usage.batches, growth(|it| it.batch_bytes));
-            add(&usage.ids[column(storage)], growth(|it| it.id_bytes));
         }
     }
 
@@ -374,22 +365,26 @@ mod tests {
     }
 
     #[test]
-    fn batches_and_ids_have_limits_in_memory_whatever_the_disk_has() {
-        let batch = Footprint { message_bytes: 200 * MIB, batch_bytes: 200 * MIB, id_bytes: 0 };
-        let ids = Footprint { id_bytes: 50 * MIB, ..Footprint::default() };
-        for (more, limits) in [(batch, limits(1 << 40, 1 << 40)), (ids, limits(MIB, MIB))] {
-            let server = Arc::new(Usage::default());
-            let accounts = [(); 6].map(|()| (AccountUsage::new(Arc::clone(&server)), StreamUsage::default()));
-            let admit = |account: &AccountUsage, stream: &StreamUsage| {
-                account.admit(stream, FILE, (Footprint::default(), more), |_| limits).err()
-            };
-            let (first, stream) = &accounts[0];
-            assert_eq!(admit(first, stream), None);
-            assert_eq!(admit(first, &StreamUsage::default()), Some(ErrorCode::AccountResourcesExceeded.error()));
-            let errors: Vec<_> = accounts[1..].iter().filter_map(|(account, stream)| admit(account, stream)).collect();
-            assert_eq!(errors, [ErrorCode::InsufficientResources.error()]);
-            first.uncount_memory(stream, FILE);
-            assert_eq!(admit(&accounts[5].0, &accounts[5].1), None);
-        }
+    fn batches_have_limits_in_memory_whatever_the_disk_has() {
+        let more = Footprint { message_bytes: 200 * MIB, batch_bytes: 200 * MIB, id_bytes: 0 };
+        let server = Arc::new(Usage::default());
+        let accounts = [(); 6].map(|()| (AccountUsage::new(Arc::clone(&server)), StreamUsage::default()));
+        let admit = |account: &AccountUsage, stream: &StreamUsage| {
+            account.admit(stream, FILE, (Footprint::default(), more), |_| limits(1 << 40, 1 << 40)).err()
+        };
+        let (first, stream) = &accounts[0];
+        assert_eq!(admit(first, stream), None);
+        assert_eq!(admit(first, &StreamUsage::default()), Some(ErrorCode::AccountResourcesExceeded.error()));
+        let errors: Vec<_> = accounts[1..].iter().filter_map(|(account, stream)| admit(account, stream)).collect();
+        assert_eq!(errors, [ErrorCode::InsufficientResources.error()]);
+        first.uncount_memory(stream, FILE);
+        assert_eq!(admit(&accounts[5].0, &accounts[5].1), None);
+    }
+
+    #[test]
+    fn message_ids_are_no_storage() {
+        let (account, stream) = (AccountUsage::new(Arc::default()), StreamUsage::default());
+        let more = Footprint { id_bytes: 500 * MIB, ..Footprint::default() };
+        assert_eq!(account.admit(&stream, FILE, (Footprint::default(), more), |_| limits(MIB, MIB)), Ok(()));
     }
 }

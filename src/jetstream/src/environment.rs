@@ -50,12 +50,12 @@ pub trait Environment {
         None
     }
 
-    /// How many bytes wait in front of the fullest subscriber of a subject, as a share of what it may hold, in per cent; a push
+    /// How many bytes wait in front of the fullest subscriber of a subject, as a share of what it may hold, in per cent; a
     /// consumer pauses when it is much.
     fn pressure(&self, subject: &[u8]) -> u8;
 
-    /// Whether a consumer must send nothing more to a subject for now: much waits in front of a subscriber, and the server has no
-    /// memory for more.
+    /// Whether a consumer must send nothing more to a subject for now: a stream or a link that receives it is behind, or a
+    /// client is and the server has no memory for more.
     fn holds_deliveries(&self, _subject: &[u8]) -> bool {
         false
     }

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// All figures are estimates, in bytes. Connections, subscriptions and consumers are not counted.
+/// The uses are estimates, in bytes. Connections, subscriptions and consumers are not counted.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct MemoryBudgetVarz {
@@ -11,12 +11,14 @@ pub struct MemoryBudgetVarz {
     pub source: String,
     /// The part of the limit that is for these uses.
     pub usable: u64,
+    /// What the server has measured that it uses in all; an embedded one counts it.
+    pub used: u64,
     /// The messages of streams in memory.
     pub messages: u64,
     /// Subjects and blocks of all streams, message IDs and open batches.
     pub indexes: u64,
     pub caches: u64,
-    /// Messages that wait for their stream, a sync or a quorum.
+    /// Messages that are arriving, or wait for their stream, a sync or a quorum.
     pub publishes: u64,
     /// Raft entries in memory.
     pub replication: u64,
@@ -33,6 +35,10 @@ pub struct SlowedStream {
     pub stream: String,
     /// The reason of a [`Symptom`](crate::Symptom).
     pub reason: String,
+    /// The messages that it has dropped for this reason, since it was listed.
+    pub dropped: u64,
+    /// The longest wait of a publisher since then.
+    pub longest_wait_ms: u64,
 }
 
 impl MemoryBudgetVarz {

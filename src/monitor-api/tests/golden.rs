@@ -146,6 +146,8 @@ fn record(info: ConnectionInfo) -> ConnectionRecord {
         stalls: activity.stalls,
         rate_wait_ms: activity.rate_wait_ms,
         is_rate_limited: activity.rate_limited,
+        room_wait_ms: activity.room_wait_ms,
+        waits_for: activity.waits_for,
         subscriptions: activity.subscriptions,
     };
     let owner = ConnectionOwner {

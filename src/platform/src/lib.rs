@@ -9,6 +9,7 @@ mod host_names;
 mod machine;
 mod memory;
 mod process;
+mod socket;
 mod thread;
 
 pub use arguments::{restart_with_arguments, take_hidden_arguments};
@@ -17,9 +18,11 @@ pub use file::{Advice, advise, is_damaged_file_system, raise_open_file_limit, re
 pub use host_names::resolve_host_names_without_libraries;
 pub use machine::{boot_id, interface_addresses};
 pub use memory::{
-    cgroup_memory_bytes_max, is_memory_short_after, machine_memory_bytes, resident_bytes, set_memory_limit,
+    anonymous_bytes, cgroup_memory_bytes_max, disable_huge_pages, is_memory_short_after, machine_memory_bytes,
+    resident_bytes, set_memory_limit,
 };
 pub use process::{Process, is_same_file, other_command_lines};
+pub use socket::limit_unsent_bytes;
 pub use thread::{describe_threads, lower_thread_priority};
 
 /// Whether the program is built for Linux with the GNU C library.

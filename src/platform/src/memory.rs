@@ -22,14 +22,29 @@ pub fn is_memory_short_after(allocated_bytes: usize) -> bool {
     anonymous_bytes().is_some_and(|bytes| bytes > limit / 2)
 }
 
+/// Returns the resident memory of this process that no file backs; `None` on other systems than Linux.
+///
 /// Source: `proc_pid_statm(5)`; the second and the third number are the resident pages, and those of them that are shared.
-fn anonymous_bytes() -> Option<u64> {
+pub fn anonymous_bytes() -> Option<u64> {
     use rustix::fs::{Mode, OFlags};
     let file = rustix::fs::open(c"/proc/self/statm", OFlags::RDONLY | OFlags::CLOEXEC, Mode::empty()).ok()?;
     let mut text = [0; 128];
     let len = rustix::io::read(file, &mut text).ok()?;
     let mut pages = std::str::from_utf8(text.get(..len)?).ok()?.split(' ').skip(1).map(|it| it.parse::<u64>().ok());
     Some(pages.next()??.saturating_sub(pages.next()??) * rustix::param::page_size() as u64)
+}
+
+/// Switches transparent huge pages off for this process; nothing on other systems than Linux.
+///
+/// Where they are `always` on, as in Debian, the first bytes that a thread touches in its stack and in its arena of the allocator
+/// take 2 MiB each.
+///
+/// # Errors
+/// The kernel or a filter of system calls does not allow it.
+pub fn disable_huge_pages() -> std::io::Result<()> {
+    #[cfg(target_os = "linux")]
+    rustix::thread::disable_transparent_huge_pages(true)?;
+    Ok(())
 }
 
 /// Returns the memory of the machine; `None` if the system does not report it.
@@ -82,7 +97,12 @@ pub(crate) fn lowest_in_cgroups(
 
 fn lowest_limit(cgroups: &str, read: impl Fn(&Path) -> Option<String>) -> Option<u64> {
     lowest_in_cgroups(cgroups, "memory", |dir| {
-        read(&dir.join("memory.max")).or_else(|| read(&dir.join("memory.limit_in_bytes")))?.trim().parse().ok()
+        // Above `memory.high`, the kernel slows the process down until it is of no use.
+        let limits = ["memory.max", "memory.high", "memory.limit_in_bytes"].map(|name| read(&dir.join(name)));
+        // In version 1, this includes the groups above, which a container does not see. The tasks of AWS ECS have their limit there.
+        let statistics = read(&dir.join("memory.stat")).unwrap_or_default();
+        let inherited = statistics.lines().find_map(|line| line.strip_prefix("hierarchical_memory_limit "));
+        limits.iter().flatten().map(String::as_str).chain(inherited).filter_map(|text| text.trim().parse().ok()).min()
     })
 }
 
@@ -113,13 +133,22 @@ mod tests {
             ("/sys/fs/cgroup/pod/memory.max", "500\n"),
             ("/sys/fs/cgroup/pod/free/memory.max", "max\n"),
             ("/sys/fs/cgroup/pod/small/memory.max", "100\n"),
+            ("/sys/fs/cgroup/pod/high/memory.max", "400\n"),
+            ("/sys/fs/cgroup/pod/high/memory.high", "300\n"),
             ("/sys/fs/cgroup/memory/memory.limit_in_bytes", "700\n"),
+            ("/sys/fs/cgroup/memory/task/memory.limit_in_bytes", "9223372036854771712\n"),
+            (
+                "/sys/fs/cgroup/memory/task/memory.stat",
+                "rss 5\nhierarchical_memory_limit 600\nhierarchical_memsw_limit 9\n",
+            ),
         ];
         let read =
             |path: &Path| files.iter().find(|(name, _)| Path::new(name) == path).map(|(_, text)| (*text).to_owned());
         for (cgroups, limit) in [
             ("0::/pod/free\n", Some(500)),
             ("0::/pod/small\n", Some(100)),
+            ("0::/pod/high\n", Some(300)),
+            ("4:memory:/task\n", Some(600)),
             ("0::/\n", None),
             ("5:cpu:/pod\n4:memory:/docker/of-the-host\n0::/\n", Some(700)),
             ("", None),

@@ -74,6 +74,7 @@ pub use log_trust::{DataLossCause, LogTrust, Start, TrustRecord};
 pub use membership::{Member, Membership, Role};
 pub use memory_log::MemoryLog;
 pub use message::{Body, Item, Leaders, Leadership, LogSummary, Message, RaftMessage, Report, ServerHeartbeat};
+pub use meter::Meter;
 pub use node::{
     Admission, EarlyRequests, Handshake, HeartbeatRound, Link, LinkReader, LinkState, Links, Measurements, NodeContext,
     NodeCore, NodeEffect, NodeObservations, Received, Route, ServerState, WriteLatencies, WriteTimer,
@@ -81,7 +82,7 @@ pub use node::{
 pub use output::Output;
 pub use quorum_recovery::{QuorumRecovery, RecoveryOutput};
 pub use relay::{CarrierId, LinkKind, RELAY_FRAME_KIND, Reachable, RelayEffect, RelayMessage, RelayTable};
-pub use settings::{LogClaims, Settings, WindowBudget};
+pub use settings::{LogClaims, Settings};
 pub use wire::{
     ENTRY_BYTES_MAX, FRAME_BYTES_MAX, FRAME_KIND, FrameContent, decode_content, decode_frame, encode_frame,
 };

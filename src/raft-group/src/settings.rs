@@ -4,6 +4,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use meter::Meter;
+
 use crate::latency::{LagRecorder, LatencyRecorder};
 
 const MIB: u64 = 1 << 20;
@@ -18,7 +20,7 @@ pub struct Settings {
     /// Bytes in flight above which a leader accepts no messages, and bytes that it keeps in memory for followers.
     pub window_bytes_max: u64,
     /// The same limit for all groups together.
-    pub budget: WindowBudget,
+    pub budget: Meter,
     /// Bytes of the log before its snapshot that a leader keeps for members that lag.
     pub lag_bytes_max: u64,
     /// The same for members that fetch a snapshot, until they have caught up.
@@ -39,7 +41,7 @@ impl Default for Settings {
             syncs_entries: true,
             append_bytes_max: MIB,
             window_bytes_max: 16 * MIB,
-            budget: WindowBudget::new(512 * MIB),
+            budget: Meter::new(512 * MIB),
             lag_bytes_max: 64 * MIB,
             catch_up_bytes_max: 10 * 1024 * MIB,
             catch_up_period: Duration::from_secs(10),
@@ -47,63 +49,6 @@ impl Default for Settings {
             commit_latency: Arc::default(),
             follower_lag: Arc::default(),
         }
-    }
-}
-
-/// Each account keeps this fraction of a [`WindowBudget`].
-const SHARES: u64 = 16;
-
-/// Counts the entries that the groups of a server hold in memory. Clones share the count.
-///
-/// The groups of one account may use the whole budget. Each other account then still gets a sixteenth of it, until twice the
-/// budget is in use.
-#[derive(Clone, Debug)]
-pub struct WindowBudget {
-    used_bytes: Arc<AtomicU64>,
-    /// The part of one account.
-    own_bytes: Arc<AtomicU64>,
-    bytes_max: u64,
-}
-
-impl WindowBudget {
-    /// Creates an unused budget.
-    pub fn new(bytes_max: u64) -> Self {
-        Self { used_bytes: Arc::default(), own_bytes: Arc::default(), bytes_max }
-    }
-
-    /// Returns the same budget for the groups of another account.
-    pub fn new_share(&self) -> Self {
-        Self { own_bytes: Arc::default(), ..self.clone() }
-    }
-
-    pub fn bytes_max(&self) -> u64 {
-        self.bytes_max
-    }
-
-    /// Returns the bytes in all windows.
-    pub fn used_bytes(&self) -> u64 {
-        self.used_bytes.load(Ordering::Relaxed)
-    }
-
-    pub(crate) fn is_exceeded(&self) -> bool {
-        let used = self.used_bytes();
-        let max = self.bytes_max;
-        used > max && (self.own_bytes.load(Ordering::Relaxed) > max / SHARES || used > max.saturating_mul(2))
-    }
-
-    /// Whether followers stop taking entries that their disk has no time for.
-    pub(crate) fn is_exhausted(&self) -> bool {
-        self.used_bytes() > self.bytes_max.saturating_mul(2)
-    }
-
-    pub(crate) fn take(&self, bytes: u64) {
-        self.used_bytes.fetch_add(bytes, Ordering::Relaxed);
-        self.own_bytes.fetch_add(bytes, Ordering::Relaxed);
-    }
-
-    pub(crate) fn release(&self, bytes: u64) {
-        self.used_bytes.fetch_sub(bytes, Ordering::Relaxed);
-        self.own_bytes.fetch_sub(bytes, Ordering::Relaxed);
     }
 }
 
@@ -130,24 +75,5 @@ impl LogClaims {
 impl Drop for LogClaim {
     fn drop(&mut self) {
         self.0.0.fetch_sub(1, Ordering::Relaxed);
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_account_keeps_a_share_of_a_budget_that_another_has_used_up() {
-        let stalled = WindowBudget::new(1600);
-        let other = stalled.new_share();
-        stalled.take(1601);
-        other.take(100);
-        assert_eq!((stalled.is_exceeded(), other.is_exceeded(), other.used_bytes()), (true, false, 1701));
-        other.take(1);
-        assert!(other.is_exceeded(), "it has more than its share");
-        other.release(100);
-        stalled.take(1599);
-        assert!(other.is_exceeded(), "all together have twice the budget");
     }
 }

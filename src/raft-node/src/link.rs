@@ -59,8 +59,7 @@ impl Link {
 
     pub(crate) fn is_congested(&self) -> bool {
         let pending = self.connection.outbound.pending_bytes();
-        pending > CONGESTION_BYTES
-            || (pending > CONGESTION_BYTES / 4 && server_core::Backlog::of_process().holds_deliveries())
+        pending > CONGESTION_BYTES || (pending > CONGESTION_BYTES / 4 && self.connection.outbound.is_budget_tight())
     }
 
     /// Adds an item to the frame that leaves when the batch is flushed.

@@ -198,7 +198,7 @@ impl LogWriter {
         let mut count = 0;
         let mut bytes = 0;
         // The engine copies all of it, and so does each thread that reads one of its entries.
-        let bytes_max = WRITE_BYTES_MAX.min(node.logs.settings.budget.bytes_max() / 4);
+        let bytes_max = WRITE_BYTES_MAX.min(node.logs.settings.budget.max() / 4);
         while count < queue.changes.len() && bytes < bytes_max {
             bytes += queue.changes[count].len_bytes();
             count += 1;

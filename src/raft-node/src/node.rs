@@ -150,7 +150,7 @@ impl Node {
         options: &Options,
         (store_dir, keys): (&Path, Option<&DirectoryKeys>),
         level: level::Level,
-        budget: raft_group::WindowBudget,
+        budget: raft_group::Meter,
         published: &Arc<Published>,
         clock: &Clock,
     ) -> Result<Arc<Self>, NodeError> {
@@ -431,7 +431,7 @@ impl Node {
 
     /// Describes the log.
     pub fn log_status(&self) -> LogStatus {
-        LogStatus { window_bytes: self.logs.settings.budget.used_bytes(), ..self.logs.disk.status() }
+        LogStatus { window_bytes: self.logs.settings.budget.used(), ..self.logs.disk.status() }
     }
 
     /// Returns the durations of the log's syncs and of commits, and by how much the server heartbeat thread wakes up late.

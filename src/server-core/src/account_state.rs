@@ -4,16 +4,18 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use account::AccountName;
+use memory_budget::{AccountMemory, MemoryBudget};
 use parking_lot::Mutex;
 use protocol::{Word, WordBuf};
 
 use crate::batch::OutCount;
 use crate::imports::{ReplyRoutes, secret_name};
 use crate::interest::{Interest, Matches, Scope};
-use crate::internal::ResponseWatcher;
+use crate::internal::{InternalReceiver, ResponseWatcher};
 use crate::latency::AwaitedReplies;
+use crate::outbound::Outbound;
 use crate::peer::{LOOP_DETECTION_PREFIX, PeerTraffic, Withheld};
-use crate::subscription::SubscriptionRef;
+use crate::subscription::{Receiver, SubscriptionRef};
 use crate::throttle::AccountThrottle;
 
 /// Counters of an account; every thread adds, once per read and not per message.
@@ -65,6 +67,24 @@ impl AccountCounters {
     }
 }
 
+/// Why a consumer waits for its receiver.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Congestion {
+    /// It is a stream or a link whose own queue is long.
+    Receiver,
+    /// It is behind, and the memory budget has no room for more deliveries.
+    Budget,
+}
+
+impl Congestion {
+    fn of(outbound: &Outbound) -> Option<Self> {
+        if outbound.is_behind() && outbound.is_budget_tight() {
+            return Some(Self::Budget);
+        }
+        outbound.paced_queue()?.holds_consumers().then_some(Self::Receiver)
+    }
+}
+
 /// An account as it lives in a server; configuration changes leave it in place.
 #[derive(Debug)]
 pub struct AccountState {
@@ -97,6 +117,7 @@ pub struct AccountState {
     /// What the configuration announces to leafnodes; the lock is a leaf but for the interest.
     for_leafnodes: Mutex<Vec<String>>,
     loop_subject: OnceLock<String>,
+    memory: OnceLock<AccountMemory>,
     /// The lock is a leaf.
     pub(crate) withheld: Mutex<Option<Box<Withheld>>>,
 }
@@ -127,8 +148,14 @@ impl AccountState {
             services: Mutex::new(Vec::new()),
             for_leafnodes: Mutex::default(),
             loop_subject: OnceLock::new(),
+            memory: OnceLock::new(),
             withheld: Mutex::default(),
         })
+    }
+
+    /// Its part of the server's `budget`.
+    pub fn memory(&self, budget: &MemoryBudget) -> AccountMemory {
+        self.memory.get_or_init(|| budget.new_account()).clone()
     }
 
     /// Returns what was withheld from other servers since the last call.
@@ -188,22 +215,41 @@ impl AccountState {
     }
 
     /// How full the fullest queue is in front of those who listen on `subject`, in per cent of what it may hold.
+    ///
+    /// A subscription such as `>` or `_INBOX.>` only looks on, and must not set the pace of workers.
     pub fn pressure(&self, subject: &[u8]) -> u8 {
-        self.highest_of_queues(subject, crate::Outbound::fill_percent)
+        let is_meant = |filter: &str| !filter.split('.').take(2).any(|token| token == ">") && !filter.starts_with("*.");
+        self.highest_of_receivers(subject, is_meant, Outbound::fill_percent, |_| 0)
     }
 
-    /// Whether one of those queues [is behind](crate::Outbound::is_behind).
-    pub fn has_receiver_behind(&self, subject: &[u8]) -> bool {
-        self.highest_of_queues(subject, crate::Outbound::is_behind)
+    /// Why a consumer must not deliver to `subject` now, if one of those who listen there is behind.
+    pub fn congestion(&self, subject: &[u8]) -> Option<Congestion> {
+        self.highest_of_receivers(
+            subject,
+            |_| true,
+            Congestion::of,
+            |it| it.holds_consumers().then_some(Congestion::Receiver),
+        )
     }
 
-    fn highest_of_queues<T: Ord + Default>(&self, subject: &[u8], of: fn(&crate::Outbound) -> T) -> T {
+    fn highest_of_receivers<T: Ord + Default>(
+        &self,
+        subject: &[u8],
+        counts: fn(&str) -> bool,
+        of_queue: fn(&Outbound) -> T,
+        of_internal: fn(&dyn InternalReceiver) -> T,
+    ) -> T {
         let mut matches = Matches::default();
         self.interest.matches(subject, &mut matches);
         let members = matches.queues.iter().flat_map(|group| &group.members);
-        let connections = matches.plain.iter().chain(members).filter_map(|subscription| subscription.connection());
-        let peers = matches.remote.iter().map(|found| &found.destination.peer.connection);
-        connections.chain(peers).map(|connection| of(&connection.outbound)).max().unwrap_or_default()
+        let local = matches.plain.iter().chain(members).filter(|subscription| counts(subscription.subject()));
+        let local = local.map(|subscription| match &subscription.receiver {
+            Receiver::Connection(connection) => of_queue(&connection.outbound),
+            Receiver::Internal(receiver) => of_internal(receiver.as_ref()),
+            Receiver::Service(_) => T::default(),
+        });
+        let peers = matches.remote.iter().map(|found| of_queue(&found.destination.peer.connection.outbound));
+        local.chain(peers).max().unwrap_or_default()
     }
 
     /// The subject by which this server recognises its own interest at the end of a loop of leafnode connections. The first

@@ -2,8 +2,10 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 use clock::{Now, Rng};
+use memory_budget::Awaited;
 use protocol::MessageHeads;
 
 use crate::account_state::{AccountCounters, AccountState};
@@ -51,6 +53,8 @@ pub struct Batch {
     pub(crate) out_elsewhere: OutCount,
     /// How full the fullest receiver is that was met.
     pub(crate) stall: Stall,
+    /// The streams and links that the producer has to wait for.
+    pub awaited: Awaited,
     /// Receivers of messages of the current batch.
     receivers: usize,
 }
@@ -119,11 +123,19 @@ pub enum Stall {
     Short,
     /// A receiver is full.
     Long,
-    /// A stream has rejected a message for lack of memory.
-    Rejected,
-    /// The memory for waiting messages is running out: so many per cent of the way from the first pause to the limit. Routes
-    /// reject nothing, so they can be beyond it.
-    Memory(u8),
+}
+
+impl Stall {
+    /// For how long the producer is not read.
+    #[inline]
+    pub const fn pause(self) -> Option<Duration> {
+        match self {
+            Self::None => None,
+            Self::Pause => Some(Duration::from_millis(1)),
+            Self::Short => Some(Duration::from_millis(2)),
+            Self::Long => Some(Duration::from_millis(5)),
+        }
+    }
 }
 
 impl Batch {
@@ -145,6 +157,7 @@ impl Batch {
             out: OutCount::default(),
             out_elsewhere: OutCount::default(),
             stall: Stall::None,
+            awaited: Awaited::default(),
             receivers: 0,
         }
     }
@@ -154,6 +167,7 @@ impl Batch {
         self.number += 1;
         self.now = now;
         self.stall = Stall::None;
+        self.awaited.clear();
         self.receivers = 0;
     }
 
@@ -316,6 +330,11 @@ impl Batch {
         while let Some(owner) = self.owners.pop() {
             owner.run(self);
         }
+        self.write_touched();
+    }
+
+    /// Writes every touched queue.
+    pub(crate) fn write_touched(&mut self) {
         self.touched.reverse();
         while let Some(connection) = self.touched.pop() {
             let _: Flushed = connection.outbound.end_batch(&mut self.pool);

@@ -84,6 +84,10 @@ pub struct ConnectionCounters {
     pub rate_wait: AtomicU64,
     /// Whether it waits for one of them now.
     pub is_rate_limited: AtomicBool,
+    /// How long it has waited for room in streams and links, in nanoseconds.
+    pub room_wait: AtomicU64,
+    /// Whether it waits for that now.
+    pub is_waiting_for_room: AtomicBool,
     /// Whether it has published to an inbox, as a service does.
     pub has_responded: AtomicBool,
     /// Wall time of the last message in or out or change of interest, in nanoseconds; deliveries are noted by any thread.
@@ -144,6 +148,8 @@ pub struct ConnectionDetails {
     pub rejected_jwt: Option<Arc<str>>,
     /// The client ID of an MQTT client.
     pub mqtt_client: String,
+    /// The stream or link that it waits for.
+    pub awaited: Option<Arc<memory_budget::Queue>>,
 }
 
 impl ConnectionDetails {
@@ -312,6 +318,12 @@ impl Connection {
     #[inline]
     pub fn record_activity(&self, now: Timestamp) {
         self.counters.last_activity.store(now.nanos().unsigned_abs(), Ordering::Relaxed);
+    }
+
+    /// Whether the server does not read the connection for now. Its silence then says nothing about the peer.
+    pub fn is_paused(&self) -> bool {
+        let counters = &self.counters;
+        counters.is_rate_limited.load(Ordering::Relaxed) || counters.is_waiting_for_room.load(Ordering::Relaxed)
     }
 
     /// When messages or interest last moved.

@@ -102,12 +102,14 @@ impl<'a> Publisher<'a> {
         if pending < connection.outbound.pause_mark() {
             return false;
         }
-        // The streams of the other server may be behind, and it cannot slow down the publishers itself.
-        if connection.kind == crate::ConnectionKind::Route && !self.no_stall {
-            batch.slow_down(crate::Backlog::of_process().excess_percent().map_or(Stall::None, Stall::Memory));
+        let paced = connection.outbound.paced_queue().filter(|_| !self.no_stall);
+        if let Some(queue) = paced {
+            batch.awaited.note(queue);
         }
         if pending < connection.outbound.stall_mark() {
-            batch.stall = batch.stall.max(Stall::Pause);
+            if paced.is_none() {
+                batch.stall = batch.stall.max(Stall::Pause);
+            }
             return false;
         }
         if self.no_stall {

@@ -159,6 +159,11 @@ pub trait InternalReceiver: Send + Sync {
         false
     }
 
+    /// Whether it is a stream that has no room for the deliveries of consumers.
+    fn holds_consumers(&self) -> bool {
+        false
+    }
+
     /// Whether other servers learn of its subscriptions.
     fn is_announced(&self) -> bool {
         true
@@ -180,16 +185,16 @@ pub trait Owner: Send + Sync {
 /// It never waits.
 pub trait ResponseWatcher: Any + Send + Sync + std::fmt::Debug {
     /// Takes a message to `inbox` that another server has sent, before it is delivered.
-    fn handle_received(&self, inbox: &[u8], message: &Message<'_>);
+    fn handle_received(&self, account: &Arc<AccountState>, inbox: &[u8], message: &Message<'_>);
 
     /// Takes a message of this server, after it was delivered.
     fn handle_published(&self, batch: &mut Batch, from: &Publisher<'_>, message: &Message<'_>);
 }
 
 #[inline]
-pub(crate) fn show_received(account: &AccountState, message: &Message<'_>) {
+pub(crate) fn show_received(account: &Arc<AccountState>, message: &Message<'_>) {
     if let Some(watcher) = account.response_watcher.get().filter(|_| is_response(message)) {
-        watcher.handle_received(without_prefix(message.subject), message);
+        watcher.handle_received(account, without_prefix(message.subject), message);
     }
 }
 

@@ -44,7 +44,7 @@ mod view;
 pub mod wire_trace;
 
 pub use account_directory::AccountDirectory;
-pub use account_state::{AccountCounters, AccountState};
+pub use account_state::{AccountCounters, AccountState, Congestion};
 pub use barrier::DeliveryBarrier;
 pub use batch::{Batch, Stall, Touched};
 pub use connection::{
@@ -66,8 +66,7 @@ pub use internal::{
     InternalDelivery, InternalMessage, InternalReceiver, OtherReceivers, Owner, ResponseWatcher, Traced,
 };
 pub use outbound::{
-    Appended, Backlog, BufferPool, CHUNK_BYTES, Flushed, Line, Link, Outbound, OutboundTotals, QueueEnd,
-    SHARED_BODY_MIN,
+    Appended, BufferPool, CHUNK_BYTES, Flushed, Line, Link, Outbound, OutboundTotals, QueueEnd, SHARED_BODY_MIN,
 };
 pub use peer::{
     Arrival, Copies, Destination, Fence, Gateways, HandOverMember, HandOverQueue, Ingress, MQTT_STORED_IN, NameHash,

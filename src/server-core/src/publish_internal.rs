@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use jetstream_api::api_subjects::FLOW_CONTROL_PREFIX;
 use protocol::Word;
 
 use crate::account_state::AccountState;
@@ -57,6 +58,11 @@ pub fn publish_all<'a>(
                     send_answer(batch, &publisher, &message);
                 }
                 show_published(batch, &publisher, &message);
+                // A compressed connection delivers a block only when it is complete. If the messages after a flow control
+                // request were in its block, a slow line would be idle until the response has returned.
+                if message.reply.starts_with(FLOW_CONTROL_PREFIX.as_bytes()) {
+                    batch.write_touched();
+                }
             }
         });
     });

@@ -6,13 +6,9 @@ use std::sync::Arc;
 use account::AccountName;
 use parking_lot::Mutex;
 
-/// Each account keeps this fraction of a limit.
-const SHARES: usize = 16;
-
 /// What accounts hold of a table, queue or pool.
 ///
-/// One account may use the whole limit. Once that is reached, each other account still gets a sixteenth of it, until twice the
-/// limit is in use.
+/// It has the rule of a [`meter::Meter`], for callers that know an account only by its name.
 #[derive(Debug)]
 pub struct Shares {
     max: usize,
@@ -49,7 +45,7 @@ impl Shares {
     pub fn add(&self, account: &AccountName, amount: usize) -> bool {
         let mut held = self.held.lock();
         let [total, own] = [held.total, held.of.get(account).copied().unwrap_or(0)].map(|it| it.saturating_add(amount));
-        let fits = total <= self.max || (own <= self.max / SHARES && total <= self.max.saturating_mul(2));
+        let fits = !meter::exceeds(own as u64, total as u64, self.max as u64);
         if fits {
             held.total = total;
             held.of.insert(account.clone(), own);

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use account::{AccountLimits, AccountMap, AccountView, Authenticator, ConnectionType, Grant, TrustedProxies};
 use arc_swap::ArcSwap;
+use memory_budget::MemoryBudget;
 use protocol::{Info, InfoLine};
 
 use crate::account_state::AccountState;
@@ -207,6 +208,7 @@ pub struct Published {
     /// Counters of the whole server.
     pub counters: ServerCounters,
     pub symptoms: Arc<crate::Symptoms>,
+    pub memory: Arc<MemoryBudget>,
     /// What events begin with.
     pub event_source: Arc<EventSource>,
     /// Set while this server replicates JetStream.
@@ -217,13 +219,14 @@ pub struct Published {
 
 impl Published {
     /// Publishes the first state.
-    pub fn new(view: ServerView) -> Self {
+    pub fn new(view: ServerView, memory: Arc<MemoryBudget>) -> Self {
         Self {
             view: ArcSwap::from_pointee(view),
             generation: AtomicU64::new(1),
             is_drained: AtomicBool::new(false),
             counters: ServerCounters::default(),
             symptoms: Arc::default(),
+            memory,
             event_source: Arc::default(),
             replication_host: parking_lot::Mutex::default(),
             hub_state: crate::HubStateCell::default(),
@@ -254,6 +257,13 @@ impl Published {
     /// The current `max_payload`. Unlike [`Self::view`], it writes to no memory that threads share.
     pub fn payload_max(&self) -> usize {
         self.view.load().settings.payload_max
+    }
+
+    /// Whether a receiver may be too far behind for the deliveries of consumers. If not, they need not look at its queue.
+    #[inline]
+    pub fn may_be_congested(&self) -> bool {
+        // A short queue is not counted, and may still be much of a low `max_pending`.
+        !self.memory.has_no_backlog() || self.view.load().settings.pending_max < 4 * crate::outbound::PIECE_BYTES
     }
 
     /// Changes with every new state.

@@ -9,6 +9,7 @@ use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use clock::Moment;
+use memory_budget::RoomWait;
 use monitor_api::Symptom;
 use protocol::{ClosedReason, ServerError};
 use server_core::{
@@ -26,7 +27,6 @@ use crate::events::ClientEvent;
 use crate::network::{Accepted, READ_BYTES, READ_START, ThreadContext};
 use crate::session::{Arrival, ConnectionSetup, Session};
 use crate::socket_link::SocketLink;
-use crate::stall_gate::StallGate;
 use crate::tls::Progress;
 use crate::websocket::FrameInput;
 
@@ -108,7 +108,9 @@ pub(crate) struct Driver {
     newcomer: Option<usize>,
     /// The peer's side of the socket is closed.
     has_hung_up: bool,
-    gate: StallGate,
+    /// See [`SocketLink::limit_unsent_bytes`].
+    has_short_socket: bool,
+    pub(crate) room: RoomWait,
 }
 
 impl Drop for Driver {
@@ -146,7 +148,8 @@ impl Driver {
             turn_bytes: 0,
             newcomer: None,
             has_hung_up: false,
-            gate: StallGate::default(),
+            has_short_socket: false,
+            room: RoomWait::default(),
         }
     }
 
@@ -165,6 +168,7 @@ impl Driver {
         };
         self.record_closed(reason);
         self.report_held_input(reason);
+        self.end_room_wait();
         let mut subscriptions = Vec::new();
         let farewell = {
             let farewell = pin!(self.take_leave(reason, &mut subscriptions));
@@ -213,6 +217,8 @@ impl Driver {
             }
             let ended = if let Some(&wait) = self.session.rate_wait() {
                 Box::pin(self.wait_for_rate(wait)).await
+            } else if self.room.is_due() {
+                Box::pin(self.wait_for_room()).await
             } else {
                 self.set_timer();
                 match self.next_event(self.session.takes_bytes()).await {
@@ -294,7 +300,7 @@ impl Driver {
 
     pub(crate) fn poll_read(&mut self, context: &mut Context<'_>) -> Poll<std::io::Result<usize>> {
         let mut scratch = self.context.scratch.borrow_mut();
-        let mut buffer = ReadBuf::new(&mut scratch[READ_START..READ_START + self.read_bytes]);
+        let mut buffer = ReadBuf::new(&mut scratch[READ_START..READ_START + self.read_bytes_max()]);
         ready!(Pin::new(&mut self.reader).poll_read(context, &mut buffer))?;
         let count = buffer.filled().len();
         self.has_hung_up = count == 0;
@@ -310,8 +316,6 @@ impl Driver {
     /// Handles the bytes of a read, or without one the frames that are left.
     pub(crate) async fn handle_input(&mut self, count: Option<usize>) -> Option<ClosedReason> {
         let context = Rc::clone(&self.context);
-        // A large message may have begun in earlier reads.
-        let bytes = self.session.bytes_kept() + count.unwrap_or(TURN_BYTES);
         let (stall, ended) = match count {
             None => self.handle_frames_left(&context),
             Some(count) if self.link.has_tls() => self.handle_records(&context, count),
@@ -328,7 +332,7 @@ impl Driver {
                     + self.frames.as_ref().map_or(0, |frames| frames.bytes_kept()),
             );
         }
-        self.wait_for_receivers(stall, bytes).await;
+        self.wait_for_receivers(stall).await;
         self.turn_bytes += count.unwrap_or(TURN_BYTES);
         if self.turn_bytes >= TURN_BYTES {
             self.turn_bytes = 0;
@@ -376,6 +380,8 @@ impl Driver {
         context.polling.borrow_mut().count_read(batch.now.wall, bytes.len());
         #[cfg(test)]
         crate::tests::break_on_trigger(bytes);
+        // A large message may have begun in earlier reads.
+        let handled_bytes = self.session.bytes_kept() + bytes.len();
         self.session.handle_mail(&mut batch);
         let barrier = &context.shared.published.counters.barrier;
         barrier.handle_read(&mut batch, |batch| self.session.handle_bytes(batch, bytes));
@@ -384,6 +390,7 @@ impl Driver {
         } else if batch.has_touched() {
             context.flush_later(&mut batch);
         }
+        self.record_read(&mut batch.awaited, handled_bytes);
         batch.stall()
     }
 
@@ -395,6 +402,9 @@ impl Driver {
     }
 
     fn wait_for_socket(&mut self) {
+        if self.connection.outbound.paced_queue().is_some() && !std::mem::replace(&mut self.has_short_socket, true) {
+            self.link.limit_unsent_bytes();
+        }
         self.blocked = Some(self.write_period());
     }
 
@@ -420,8 +430,8 @@ impl Driver {
     }
 
     /// The stall gate: a producer that is faster than its receivers waits a little, and holds no lock meanwhile.
-    pub(crate) async fn wait_for_receivers(&mut self, stall: Stall, bytes: usize) {
-        let Some(wait) = self.gate.pause(stall, bytes, self.session.peer().is_some()) else { return };
+    pub(crate) async fn wait_for_receivers(&mut self, stall: Stall) {
+        let Some(wait) = stall.pause() else { return };
         if stall != Stall::Pause {
             let counters = &self.context.shared.published.counters;
             self.connection.counters.stalls.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
@@ -461,7 +471,7 @@ impl Driver {
         if let Some(end) = self.connection.outbound.end() {
             return Some(self.queue_ended(end));
         }
-        if self.connection.outbound.exceeds_budget() && self.session.peer().is_none() {
+        if self.connection.outbound.exceeds_budget(self.session.peer().is_none()) {
             let pending = self.connection.outbound.pending_bytes();
             self.connection.outbound.close();
             self.count_slow_consumer(format_args!("Memory budget exceeded with {pending} pending bytes"));

@@ -1,10 +1,11 @@
-//! Input that is handled later than it was sent: while a connection waits for its rate, and after its peer has gone.
+//! Input that is handled later than it was sent: while a connection waits for its rate or for room, and after its peer has gone.
 
 use std::future::poll_fn;
 use std::net::Shutdown;
 use std::rc::Rc;
 use std::time::Duration;
 
+use clock::Moment;
 use protocol::ClosedReason;
 use server_core::{LogLine, RateWait};
 use tokio::time::Instant;
@@ -24,9 +25,7 @@ impl Driver {
         if std::mem::replace(&mut self.read_bytes, LIMITED_READ_BYTES) != LIMITED_READ_BYTES {
             self.log(&LogLine::Info(format!("Rate Limit Reached: the connection is slowed to {wait}")));
         }
-        let check_at = wait.check_at();
-        self.set_timer_to(self.next_deadline().map_or(check_at, |at| at.min(check_at)));
-        match self.next_event(false).await {
+        match self.next_event_until(wait.check_at()).await {
             Event::Read(_) | Event::FramesLeft => None,
             Event::Writable => {
                 self.handle_writable();
@@ -38,11 +37,17 @@ impl Driver {
                 if self.session.end_rate_wait(context.shared.clock.mono()) {
                     let stall = self.handle_bytes(&context, &[]);
                     self.flush_now();
-                    self.wait_for_receivers(stall, 0).await;
+                    self.wait_for_receivers(stall).await;
                 }
                 self.handle_deadline()
             }
         }
+    }
+
+    /// Waits without reading.
+    pub(crate) async fn next_event_until(&mut self, check_at: Moment) -> Event {
+        self.set_timer_to(self.next_deadline().map_or(check_at, |at| at.min(check_at)));
+        self.next_event(false).await
     }
 
     /// Ends an MQTT connection that has been replaced, after the messages that it had sent.
@@ -66,8 +71,12 @@ impl Driver {
         let mut ended = matches!(reason, ClosedReason::ClientClosed | ClosedReason::ReadError).then_some(reason);
         let mut until = Instant::now() + LINGER_MAX;
         loop {
-            if let Some(&wait) = self.session.rate_wait() {
-                let failed = self.wait_for_rate(wait).await.filter(|reason| *reason != ClosedReason::WriteError);
+            if self.session.rate_wait().is_some() || self.room.is_due() {
+                let failed = match self.session.rate_wait() {
+                    Some(&wait) => self.wait_for_rate(wait).await,
+                    None => self.wait_for_room().await,
+                };
+                let failed = failed.filter(|reason| *reason != ClosedReason::WriteError);
                 // After a failed write, nothing else looks at the commands.
                 self.with_batch(Session::handle_mail);
                 self.flush_now();

@@ -137,7 +137,7 @@ impl Hub {
             tracing::info!("Cluster name is {cluster}");
         }
         install_services(&view);
-        let published = Arc::new(Published::new(view));
+        let published = Arc::new(Published::new(view, crate::memory::budget(&options, start.owns_process)));
         let (events, requests) = Events::new(Arc::clone(&published.event_source));
         events.configure(&published.view(), &options);
         if let Some(path) = &options.process.pid_file {
@@ -420,6 +420,8 @@ impl Hub {
     /// Forgets replies across accounts that are overdue, reports those that were measured, and drops unused accounts.
     fn sweep(&mut self, batch: &mut Batch) {
         self.shared.tls.report_refused();
+        self.shared.published.memory.measure();
+        crate::memory::log_news(&self.shared.published.memory, self.shared.clock.mono());
         self.shared.newcomers.report(&self.shared.published.symptoms, self.shared.clock.mono());
         self.shared.published.symptoms.make_room(self.shared.clock.mono());
         self.shared.events.record_dropped(&self.shared.published.symptoms, self.shared.clock.mono());
@@ -558,6 +560,7 @@ impl Hub {
     /// Closes everything and waits for the threads.
     async fn stop(mut self) -> Result<(), ServerFault> {
         tracing::info!("Initiating Shutdown...");
+        crate::memory::log_news(&self.shared.published.memory, self.shared.clock.mono());
         self.remove_ports_file();
         self.readiness.send_replace(Readiness::Leaving);
         self.shared.events.shutdown(&self.shared.published, &self.shared.clock);

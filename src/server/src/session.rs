@@ -77,8 +77,8 @@ impl Session {
         let view = shared.published.view();
         let (kind, types) = setup.kind();
         let connect = |link: Box<dyn Link>, pending_max| {
-            let mut connection =
-                Connection::new(arrival.id, kind, arrival.remote, now.wall, Outbound::new(link, pending_max));
+            let outbound = Outbound::within(&shared.published.memory, link, pending_max);
+            let mut connection = Connection::new(arrival.id, kind, arrival.remote, now.wall, outbound);
             connection.connection_type = types[usize::from(arrival.is_websocket)];
             connection.forwarded_for = arrival.forwarded_for;
             connection.symptoms = Some(Arc::clone(&shared.published.symptoms));
@@ -188,6 +188,16 @@ impl Session {
             Self::Mqtt(mqtt) => mqtt.bytes_kept(),
             Self::Peer(peer) => peer.bytes_kept(),
             Self::Upgrade(_) => 0,
+        }
+    }
+
+    /// The size of the message that a client has begun; 0 if it is not known. A server sends one message at a time for all its clients.
+    #[inline]
+    pub(crate) fn bytes_announced(&self) -> usize {
+        match self {
+            Self::Client(client) if client.bytes_kept() > 0 => client.bytes_announced(),
+            Self::Mqtt(mqtt) => mqtt.bytes_announced(),
+            Self::Client(_) | Self::Peer(_) | Self::Upgrade(_) => 0,
         }
     }
 

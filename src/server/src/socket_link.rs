@@ -4,7 +4,7 @@
 use std::io::{self, IoSlice};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
-use std::task::Waker;
+use std::task::{Wake, Waker};
 
 use parking_lot::{Mutex, RwLock};
 use rustix::net::SendFlags;
@@ -104,6 +104,13 @@ impl SocketLink {
     /// Looks at the socket, if it is still open.
     pub(crate) fn with_socket<R>(&self, look: impl FnOnce(&OwnedWriteHalf) -> R) -> Option<R> {
         self.socket.read().as_ref().map(look)
+    }
+
+    /// Keeps the system from queueing megabytes that the peer has no room for. A request would wait behind them, and the
+    /// publishers that cause them would not be held back. Bytes that are under way do not count, so a long line stays full.
+    pub(crate) fn limit_unsent_bytes(&self) {
+        // If it fails, the queue is only longer.
+        self.with_socket(|socket| platform::limit_unsent_bytes(socket.as_ref(), 512 << 10).ok());
     }
 
     /// From now on everything is encrypted; until the handshake is over nothing can be written.
@@ -258,6 +265,12 @@ impl SocketLink {
             _ => rustix::io::writev(stream, parts),
         };
         Ok(written?)
+    }
+}
+
+impl Wake for SocketLink {
+    fn wake(self: Arc<Self>) {
+        self.owner.wake();
     }
 }
 

@@ -17,6 +17,8 @@ pub struct Start {
     pub reload: Option<Reload>,
     /// The commit of the program; empty if it is not known.
     pub git_commit: &'static str,
+    /// Whether the process has no other job, so that all its memory counts as that of the server.
+    pub owns_process: bool,
     /// Applies the settings of the log when a reload changes them. An error rejects the reload.
     pub configure_log: fn(&LoggingOptions) -> Result<(), String>,
 }

@@ -76,7 +76,8 @@ fn get(server: &Server, path: &str) -> String {
 fn start() -> Server {
     let source = ConfigSource::Text("listen: \"127.0.0.1:-1\"\nhttp: \"127.0.0.1:-1\"".to_owned());
     let loaded = load_config(&source, |_| Ok(())).expect("valid");
-    let start = Start { loaded, file: None, reload: None, git_commit: "", configure_log: |_| Ok(()) };
+    let start =
+        Start { loaded, file: None, reload: None, git_commit: "", owns_process: false, configure_log: |_| Ok(()) };
     ThreadGroup::new(tracing::Span::none()).run(|| Server::start(start, |_| {})).expect("started")
 }
 

@@ -129,9 +129,14 @@ fn a_hold_ends_before_it_keeps_too_much_memory() {
     for key in 0..70 {
         put(&mut store, key, &vec![0; 1 << 20]);
     }
-    let mut held = store.hold_messages().unwrap();
+    let [mut small, mut large] = [30 << 20, 300 << 20].map(|bytes_max| {
+        let held = store.hold_messages().unwrap();
+        held.count_memory(move |bytes| bytes <= bytes_max);
+        held
+    });
     store.purge(&Purge::All).unwrap();
-    assert!(next(&mut held, &mut store).unwrap_err().to_string().contains("memory"));
+    assert!(next(&mut small, &mut store).unwrap_err().to_string().contains("memory"));
+    assert_eq!(std::iter::from_fn(|| next(&mut large, &mut store).unwrap()).count(), 70);
 }
 
 #[test]

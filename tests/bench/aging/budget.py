@@ -10,10 +10,11 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 sys.path.append(str(Path(__file__).resolve().parents[2]))
 
-from memory_loads import flood, stall_pulls, start_with_slow_syncs
+from memory_loads import stall_pulls
 from rig import MIB, Rig, api, fetch, store
 
 from support.programs import OURS
+from support.server import Server
 from support.wait import wait_until
 
 BUDGET = "memory_budget: 32MB"
@@ -23,40 +24,42 @@ def slowed(rig: Rig) -> set[tuple[str, str, str]]:
     return {(it["account"], it["stream"], it["reason"]) for it in rig.budgets()[0]["slowed"]}
 
 
-def a_flood_on_a_slow_disk_is_slowed_and_refused_but_no_other_account(rig: Rig) -> None:
-    client, switch = start_with_slow_syncs(rig, 4000, BUDGET)
-    other = rig.client("b")
-    rig.stream(client, "S0")
-    rig.stream(other, "M", storage="memory")
-    store(client, [b"S0.x"], 10)
-    switch.touch()
-    wait_until("it refuses", lambda: flood(rig, 1, 4, 64_000) and ("A", "S0", "memory_exhausted") in slowed(rig))
-    store(other, [b"M.x"], 100_000)
-    budget = rig.budgets()[0]
-    assert (budget["limit"], budget["source"]) == (32 * MIB, "memory_budget"), budget
-    assert slowed(rig) == {("A", "S0", "publishers_slowed"), ("A", "S0", "memory_exhausted")}, budget
-    switch.unlink()
-    wait_until("nothing waits", lambda: rig.budgets()[0]["publishes"] == 0)
-    store(client, [b"S0.x"], 100_000)
-
-
 def consumers_wait_for_clients_that_do_not_read(rig: Rig) -> None:
     client = rig.start(None, BUDGET)
     (stalled,) = stall_pulls(rig, client, 1, 400)
     wait_until("the consumer waits", lambda: ("A", "S", "deliveries_held") in slowed(rig))
     fetch(client, "S", "C0", 10)
-    assert 0 < rig.budgets()[0]["deliveries"] < 8 * MIB
+    budget = rig.budgets()[0]
+    assert (budget["limit"], budget["source"]) == (32 * MIB, "memory_budget"), budget
+    assert 0 < budget["deliveries"] < 8 * MIB
     for _ in range(390):
         assert len(stalled.wait_for("inbox").payload) == 64_000
     wait_until("nothing waits", lambda: rig.budgets()[0]["deliveries"] == 0)
 
 
-def subscribers_that_do_not_read_are_closed_before_their_own_limits(rig: Rig) -> None:
-    rig.start(None, BUDGET)
-    for _ in range(8):
-        rig.client().subscribe("S0.x")
-    flood(rig, 1, 24, 64_000)
-    wait_until("one is closed", lambda: "Memory budget exceeded" in rig.servers[0].log())
+def subscribers_are_closed_only_if_their_queues_fill_the_memory(rig: Rig) -> None:
+    rig.set_environment(96)
+    server = Server(rig, OURS)
+    server.configure('write_deadline: "1h"')
+    server.start()
+    publisher = server.nats()
+    subscribers = [server.nats().subscribe("all") for _ in range(8)]
+    # The server keeps each of these messages once.
+    for _ in range(40):
+        publisher.publish("all", b"x" * 500_000)
+    publisher.flush()
+    for subscriber in subscribers:
+        assert [len(subscriber.receive().payload) for _ in range(40)] == [500_000] * 40
+    # The sockets of clients that have read much could hold all of it.
+    for number in range(8):
+        server.nats().subscribe(f"one.{number}")
+    for number in range(400):
+        publisher.publish(f"one.{number % 8}", b"x" * 500_000)
+    publisher.flush()
+    wait_until("some are closed", lambda: "Memory budget exceeded" in server.log())
+    peak = rig.memory_mib("VmHWM") - rig.memory_mib("RssFile")
+    assert peak <= 96, peak
+    assert "THP_enabled:\t1" not in Path(f"/proc/{server.process.pid}/status").read_text()
 
 
 def the_index_counts_against_the_default_limit_of_memory_storage(rig: Rig, setting: str = "") -> None:
@@ -65,11 +68,15 @@ def the_index_counts_against_the_default_limit_of_memory_storage(rig: Rig, setti
     rig.stream(other, "M", storage="memory")
     rig.stream(client, "M", storage="memory", max_msgs_per_subject=1)
     store(client, [b"M.x"], 10)
+    rig.stream(client, "RING", storage="memory", max_bytes=10_000)
+    store(client, [b"RING.x"] * 20, 1000)
     for number in range(4000):
         client.publish(f"M.{number}.{'k' * 3000}", b"", client.inbox)
         response = json.loads(client.wait_for("inbox").payload)
     assert response.get("error", {}).get("err_code") == (None if setting else 10023), response
-    # Keys can still be replaced, and another account has its share.
+    # Keys can still be replaced, a full ring goes on, and another account has its share.
+    store(client, [b"RING.x"], 1000)
+    api(client, "STREAM.DELETE.RING")
     store(client, [b"M.x"], 10)
     store(other, [b"M.x"], 10)
     api(other, "STREAM.DELETE.M")
@@ -85,9 +92,8 @@ def a_configured_limit_of_memory_storage_is_honoured(rig: Rig) -> None:
 
 
 for test in (
-    a_flood_on_a_slow_disk_is_slowed_and_refused_but_no_other_account,
     consumers_wait_for_clients_that_do_not_read,
-    subscribers_that_do_not_read_are_closed_before_their_own_limits,
+    subscribers_are_closed_only_if_their_queues_fill_the_memory,
     the_index_counts_against_the_default_limit_of_memory_storage,
     a_configured_limit_of_memory_storage_is_honoured,
 ):

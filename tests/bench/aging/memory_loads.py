@@ -2,7 +2,6 @@
 
 import json
 from collections.abc import Iterator
-from pathlib import Path
 
 from rig import MIB, Figure, Rig, fetch, in_threads, settled, store
 
@@ -62,11 +61,10 @@ def after_flood(rig: Rig, client: NatsClient, streams: int, sent: int) -> Iterat
     wait_until("the streams accept messages", lambda: all(counts()))
     stored = sum(counts()) - 2 * streams
     yield Figure("peak", rig.memory_mib("VmHWM"), "MiB", LIMIT_MIB)
-    yield Figure("dropped", 100 * max(0, 1 - stored / sent), "%")
+    yield Figure("dropped", max(0, sent - stored), "messages", 0)
     if rig.side == OURS:
         wait_until("no message is counted as waiting", lambda: not any(it["publishes"] for it in rig.budgets()))
-        logs = "".join(server.log() for server in rig.servers)
-        assert stored >= sent or "rejects messages" in logs or "Dropping messages" in logs, "a loss is logged"
+        assert not any("Dropping messages" in server.log() for server in rig.servers)
 
 
 def burst(rig: Rig, streams: int = 10, mib: int = 60, size: int = 16_000) -> Iterator[Figure]:
@@ -87,15 +85,10 @@ def burst_small(rig: Rig) -> Iterator[Figure]:
     return burst(rig, 10, 20, 32)
 
 
-def start_with_slow_syncs(rig: Rig, limit_mib: int | None, jetstream: str = "") -> tuple[NatsClient, Path]:
-    """Returns also the file that switches the delay on."""
-    switch = rig.directory / "slow"
-    return rig.start(limit_mib, jetstream, **slow_sync_environment(rig.directory, 3, switch)), switch
-
-
 def slow_syncs(rig: Rig) -> Iterator[Figure]:
     """Four publishers each send 150 MiB without waiting, while a sync takes 3 s."""
-    client, switch = start_with_slow_syncs(rig, LIMIT_MIB)
+    switch = rig.directory / "slow"
+    client = rig.start(LIMIT_MIB, **slow_sync_environment(rig.directory, 3, switch))
     for number in range(4):
         rig.stream(client, f"S{number}")
     switch.touch()

@@ -93,9 +93,13 @@ class Rig(Workspace):
     def scaled(self, count: int) -> int:
         return max(1, round(count * self.scale))
 
-    def start(self, limit_mib: int | None = None, jetstream: str = "", **environment: str) -> NatsClient:
+    def set_environment(self, limit_mib: int | None, **environment: str) -> None:
+        """Applies to the servers that start afterwards."""
         environment["GOMEMLIMIT"] = f"{limit_mib}MiB" if limit_mib else "off"
         self.enter_context(mock.patch.dict(os.environ, environment))
+
+    def start(self, limit_mib: int | None = None, jetstream: str = "", **environment: str) -> NatsClient:
+        self.set_environment(limit_mib, **environment)
         key = "key: secret" if self.form == "encrypted" else ""
         for number, block in enumerate(self.cluster_blocks() if self.replicas > 1 else [""]):
             server = Server(self, self.side, f"S{number}")

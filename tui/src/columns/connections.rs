@@ -3,7 +3,7 @@
 use std::cmp::Ordering;
 
 use super::{Listed, Names, Value};
-use crate::format::{age, round_trip};
+use crate::format::{age, clean, round_trip};
 use crate::state::board::Row;
 use crate::state::connection::{Connection, ConnectionState};
 use crate::state::sort::SortKey;
@@ -35,6 +35,8 @@ impl Listed for Row {
         Column::bytes("PENDING", 1, |row| row.connection.pending_bytes).sorts_as("pending").filters_as(&["pending"]),
         Column::computed("RATE_WAIT", 1, |_, row| rate_wait(&row.connection))
             .shown_if(|_, rows| rows.iter().any(|row| !rate_wait(&row.connection).is_empty())),
+        Column::computed("ROOM_WAIT", 1, |_, row| room_wait(&row.connection))
+            .shown_if(|_, rows| rows.iter().any(|row| !room_wait(&row.connection).is_empty())),
         Column::count("MSGS_TO", 3, |row| row.connection.traffic.out_msgs)
             .with_rate("MSGS_TO/S", |row| Some(row.rates?.out_msgs))
             .sorts_as("msgs_to")
@@ -91,6 +93,18 @@ impl Listed for Row {
             .cid
             .cmp(&other.connection.cid)
             .then_with(|| self.connection.server.cmp(&other.connection.server))
+    }
+}
+
+/// The time that a connection has waited for streams and other servers, and for which it still does.
+fn room_wait(connection: &Connection) -> String {
+    let seconds = connection.room_wait.as_secs_f64();
+    if !connection.waits_for.is_empty() {
+        format!("{seconds:.1}s {}", clean(&connection.waits_for))
+    } else if seconds < 0.1 {
+        String::new()
+    } else {
+        format!("{seconds:.1}s")
     }
 }
 

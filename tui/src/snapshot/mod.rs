@@ -389,6 +389,10 @@ struct ConnectionSnapshot {
     rate_wait_ms: Option<u64>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     rate_limited: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    room_wait_ms: Option<u64>,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    waits_for: String,
     #[serde(flatten)]
     traffic: TrafficSnapshot,
     rates: Option<RatesSnapshot>,
@@ -523,6 +527,8 @@ fn connection_snapshot(app: &App, row: &Row) -> ConnectionSnapshot {
         pending_bytes: connection.pending_bytes,
         rate_wait_ms: u64::try_from(connection.rate_wait.as_millis()).ok().filter(|millis| *millis > 0),
         rate_limited: connection.is_rate_limited,
+        room_wait_ms: u64::try_from(connection.room_wait.as_millis()).ok().filter(|millis| *millis > 0),
+        waits_for: connection.waits_for.clone(),
         traffic: connection.traffic.into(),
         rates: row.rates.map(Into::into),
         rtt_ns: connection.rtt.and_then(|rtt| u64::try_from(rtt.as_nanos()).ok()),

@@ -87,6 +87,10 @@ pub struct Connection {
     pub rate_wait: Duration,
     /// Whether it waits for one of them now.
     pub is_rate_limited: bool,
+    /// How long it has waited for streams and other servers that were behind.
+    pub room_wait: Duration,
+    /// What it waits for now; empty for nothing.
+    pub waits_for: String,
     pub traffic: Traffic,
     pub start: Option<Timestamp>,
     /// When it last sent or received something.

@@ -93,6 +93,20 @@ fn each_symptom_gives_one_finding() {
 }
 
 #[test]
+fn waiting_is_a_notice_and_a_loss_is_critical() {
+    let with = |used: u64, slowed: Value| {
+        let budget = json!({"limit": 125, "usable": 100, "indexes": 95, "used": used, "slowed": slowed});
+        let now = observed("abc", &[("b", "/varz", json!({"jetstream": {"memory_budget": budget}}))]);
+        diagnose(&now, Some(&now)).findings.iter().map(|finding| finding.severity).collect::<Vec<_>>()
+    };
+    let slowed = |field: &str| json!([{"account": "A", "stream": "S", field: 7}]);
+    assert_eq!(with(50, json!([])), [], "the estimate of the indexes is too high");
+    assert_eq!(with(98, json!([])), [Severity::Warning]);
+    assert_eq!(with(50, slowed("longest_wait_ms")), [Severity::Notice]);
+    assert_eq!(with(50, slowed("dropped")), [Severity::Critical]);
+}
+
+#[test]
 fn healthy_workers_and_intended_removals_are_no_findings() {
     let lost = || history(&json!({"removed_unread": lately(7)}));
     let state = |pending: u64, out: u64| ("a", "$c", json!({"num_pending": pending, "num_ack_pending": out}));

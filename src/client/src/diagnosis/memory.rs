@@ -2,7 +2,7 @@
 
 use super::storage::nearly_full;
 use super::{Finding, Observation, Rule, Severity};
-use crate::quantity::{bytes, listed, one_line};
+use crate::quantity::{bytes, counted, listed, one_line};
 
 pub(super) fn find(now: &Observation, _earlier: Option<&Observation>, found: &mut Vec<Finding>) {
     for server in &now.servers {
@@ -11,24 +11,45 @@ pub(super) fn find(now: &Observation, _earlier: Option<&Observation>, found: &mu
         };
         let name = &server.info.name;
         let held = budget.messages.saturating_add(budget.indexes);
-        let (severity, summary) = match nearly_full(held, budget.usable.cast_signed()) {
-            Some((_, share)) => {
-                (Severity::Warning, format!("messages and indexes take {share} of the usable memory of {name}"))
-            }
+        // Counts are estimates. Releases before 0.6.0 report no measured memory.
+        let is_measured_low = budget.used > 0 && nearly_full(budget.used, budget.usable.cast_signed()).is_none();
+        let full = nearly_full(held, budget.usable.cast_signed()).filter(|_| !is_measured_low);
+        let dropped = budget.slowed.iter().fold(0, |sum: u64, it| sum.saturating_add(it.dropped));
+        let (severity, summary, advice) = match full {
+            _ if dropped > 0 => (
+                Severity::Critical,
+                format!("streams on {name} have dropped {}", counted(dropped, "message")),
+                "For memory_exhausted, give the server more memory. Otherwise, check the disks and the replicas.",
+            ),
+            Some((_, share)) => (
+                Severity::Warning,
+                format!("messages and indexes take {share} of the usable memory of {name}"),
+                "Reduce the largest of these uses, or give the server more memory.",
+            ),
             None if budget.slowed.is_empty() => continue,
-            None => (Severity::Notice, format!("server {name} has slowed streams to stay within its memory budget")),
+            None => (
+                Severity::Notice,
+                format!("server {name} has slowed down the publishers or consumers of streams"),
+                "Publishers wait for the disk, and consumers for clients that do not read.",
+            ),
         };
         let uses = budget.uses().map(|(what, used)| format!("{what} {}", bytes(used)));
         let mut facts = vec![format!("the budget is {} ({})", bytes(budget.limit), budget.source), uses.join(", ")];
+        if budget.used > 0 {
+            facts.push(format!("the server uses {} in all", bytes(budget.used)));
+        }
         if !budget.slowed.is_empty() {
-            let streams = budget
-                .slowed
-                .iter()
-                .map(|it| format!("{} > {} ({})", now.account_name(&it.account), it.stream, it.reason));
+            let streams = budget.slowed.iter().map(|it| {
+                let amount = match (it.dropped, it.longest_wait_ms) {
+                    (0, 0) => String::new(),
+                    (0, millis) => format!(", for up to {millis} ms"),
+                    (dropped, _) => format!(", {dropped} dropped"),
+                };
+                format!("{} > {} ({}{amount})", now.account_name(&it.account), it.stream, it.reason)
+            });
             facts.push(format!("slowed within the last minute: {}", listed(streams)));
         }
         let finding = Finding::new(severity, Rule::StorageLimit, summary).on_server(name).with_cause("memory_budget");
-        let advice = "Reduce the largest of these uses, or give the server more memory.";
         found.push(
             finding.because(facts.iter().map(|it| one_line(it))).advise(advice).run(["server", "report", "storage"]),
         );

@@ -17,8 +17,7 @@ use jetstream_replica::{ReplicaSettings, SyncSettings};
 use level::Level;
 use raft_group::{
     CarrierId, Hello, HostEffect, HostInput, Incarnation, Item, Lane, LinkKind, LocalPeer, LogChange, LogRead,
-    LogState, LogTrust, MemoryLog, Message, RaftLog, ServerHeartbeat, ServerId, Settings, Start, StreamId,
-    WindowBudget,
+    LogState, LogTrust, MemoryLog, Message, Meter, RaftLog, ServerHeartbeat, ServerId, Settings, Start, StreamId,
 };
 use store::{CreationJournal, MessageJournal, StoreDirectory};
 
@@ -383,7 +382,7 @@ impl World {
             syncs_entries: profile.syncs_entries,
             append_bytes_max: 600,
             window_bytes_max: profile.window_bytes,
-            budget: WindowBudget::new(20_000),
+            budget: Meter::new(20_000),
             lag_bytes_max: profile.lag_bytes,
             catch_up_bytes_max: 30_000,
             ..Settings::default()

@@ -1,7 +1,7 @@
 //! [`ApiContext`]: what requests need of the server.
 
-use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, Weak};
 
 use jetstream_node::Balancer;
 use parking_lot::Mutex;
@@ -14,6 +14,7 @@ use crate::leftovers::files::Messages;
 /// The [`JetStreamContext`], to which it dereferences, with the queue of requests and the whole cluster.
 #[derive(Debug)]
 pub(crate) struct ApiContext {
+    pub(super) me: Weak<Self>,
     streams: Arc<JetStreamContext>,
     pub(crate) requests: RequestQueue,
     cluster: Option<Arc<Cluster>>,
@@ -31,9 +32,10 @@ pub(crate) struct ApiContext {
 
 impl ApiContext {
     /// Returns a context in which no request waits.
-    pub(crate) fn new(streams: Arc<JetStreamContext>, cluster: Option<Arc<Cluster>>) -> Self {
+    pub(crate) fn new(me: Weak<Self>, streams: Arc<JetStreamContext>, cluster: Option<Arc<Cluster>>) -> Self {
         let requests = RequestQueue::new(streams.queues, crate::thread_plan::api_threads());
         Self {
+            me,
             requests,
             streams,
             cluster,

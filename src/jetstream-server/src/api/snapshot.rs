@@ -151,7 +151,10 @@ fn prepare(call: &mut Call<'_>, name: &str) -> Result<(Outcome<SnapshotStarted>,
         return Err(ErrorCode::StreamSnapshot.because(text));
     }
     let (held, state, consumers, identity) = call.run(&owner, |stream, _| {
-        let held = store_for_backup(stream).hold_messages();
+        let mut memory = owner.memory.new_hold();
+        let held = store_for_backup(stream)
+            .hold_messages()
+            .inspect(|held| held.count_memory(move |bytes| memory.resize(bytes)));
         let state = stream.state(false);
         let consumers = if no_consumers { Vec::new() } else { stream.consumer_backups(state.last_seq) };
         (held, state, consumers, stream.identity())

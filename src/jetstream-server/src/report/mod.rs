@@ -227,7 +227,7 @@ impl JetStream {
             stats: Some(self.stats(&self.accounts())),
             meta: self.meta_cluster(),
             limits: Some(limits(&options.jetstream)),
-            memory_budget: Some(self.context().memory.report(self.context().clock.mono())),
+            memory_budget: Some(crate::memory::report(&self.context().published.memory, self.context().clock.mono())),
         }
     }
 

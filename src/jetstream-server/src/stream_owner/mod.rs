@@ -30,18 +30,18 @@ use jetstream_node::{
     Receipt, RunnerInput, StreamRunner,
 };
 use jetstream_replica::{Applied, LocalFault, ReplicaStatus, StreamSpec};
-use monitor_api::Symptom;
+use memory_budget::{Cause, Held, StreamMemory, Taken};
 use monitor_api::message_trace::TraceEvent;
 use parking_lot::{Condvar, Mutex, MutexGuard};
 use raft_group::{HostInput, StreamId};
 use raft_node::GroupOwner;
-use server_core::{Batch, InternalDelivery, Owner, Stall};
+use server_core::{Batch, InternalDelivery, Owner};
 use threads::fault;
 
 use super::account::JsAccount;
 use super::context::JetStreamContext;
 use super::inbox::Inbox;
-use super::memory::{StreamMemory, Verdict};
+use super::memory::symptom_of;
 use super::timers::Duty;
 use super::usage::StreamUsage;
 use alarm::Alarm;
@@ -117,7 +117,7 @@ pub(crate) struct StreamOwner {
     /// Whether it waits for a worker; only the pool uses it.
     pub(crate) is_queued: AtomicBool,
     usage: StreamUsage,
-    memory: Box<StreamMemory>,
+    pub(crate) memory: Box<StreamMemory>,
     status: SharedStatus,
     files: FileGate,
     subjects: Subjects,
@@ -161,6 +161,8 @@ impl StreamOwner {
         (config, created): (Arc<StreamConfig>, Timestamp),
         account: Arc<JsAccount>,
     ) -> Arc<Self> {
+        let budget = &account.context().published.memory;
+        let memory = StreamMemory::new(budget, account.state().memory(budget), account.name(), &config.name);
         Arc::new_cyclic(|me| Self {
             me: Weak::clone(me),
             name: config.name.clone(),
@@ -175,7 +177,7 @@ impl StreamOwner {
             callers: Callers::default(),
             is_queued: AtomicBool::new(false),
             usage: StreamUsage::default(),
-            memory: Box::default(),
+            memory: Box::new(memory),
             status: SharedStatus::default(),
             files: FileGate::default(),
             subjects: Subjects::default(),
@@ -242,26 +244,18 @@ impl StreamOwner {
         self.files.pass(work)
     }
 
-    /// Takes a message in, or rejects it if too much waits. The thread that fills an empty inbox runs the stream at the end of
-    /// its turn.
+    /// Takes a message in, and has its sender wait if the stream is behind. The thread that fills an empty inbox runs the stream at
+    /// the end of its turn.
     pub(crate) fn take(&self, kind: InputKind, batch: &mut Batch, message: &InternalDelivery<'_>) {
         if self.subjects.is_for_other(kind, message) {
             return;
         }
-        let queues = self.context.queues;
+        let queue = self.memory.queue();
         let mut inbox = self.inbox.lock();
         let was_empty = inbox.is_empty();
-        let is_full = inbox.len() >= queues.messages_max || inbox.len_bytes() >= queues.bytes_max;
-        let budget = &self.context.memory;
-        let counted = inbox.counted_bytes();
-        // Acknowledgements and reads free memory, or need little.
-        let verdict = if matches!(kind, InputKind::Publish | InputKind::Heard(_)) && !is_full {
-            let len = (message.headers.len() + message.payload.len()) as u64;
-            budget.judge(&self.account.memory, &self.memory, counted, len, kind != InputKind::Publish)
-        } else {
-            Verdict::Take
-        };
-        if is_full || verdict == Verdict::Refuse {
+        let needs_room = inbox.needs_room(kind);
+        let refusal = if needs_room { queue.refusal(batch.now.mono) } else { None };
+        if refusal.is_some() {
             if kind == InputKind::Publish {
                 inbox.refuse(message.reply);
             }
@@ -271,9 +265,9 @@ impl StreamOwner {
                 trace.push(TraceEvent::JetStream(traced(&self.name, batch.now.wall, result)));
             }
         } else {
-            let bytes_before = inbox.len_bytes();
+            let (counted, bytes_before) = (inbox.counted_bytes(), inbox.len_bytes());
             inbox.push(kind, message);
-            budget.count_inbox(&self.account.memory, counted, inbox.counted_bytes());
+            self.memory.count_inbox(counted, inbox.counted_bytes(), inbox.pressure(&self.context.queues));
             batch.slow_down(inbox.stall(bytes_before));
         }
         let is_filled = was_empty && !inbox.is_empty();
@@ -281,30 +275,12 @@ impl StreamOwner {
         if is_filled && let Some(me) = self.me.upgrade() {
             batch.touch_owner(me);
         }
-        match verdict {
-            Verdict::Take => {}
-            Verdict::Slow(percent) => {
-                if batch.stall() < Stall::Memory(0) {
-                    record_slowed(self, Symptom::PublishersSlowed, "slows down its publishers");
-                }
-                batch.slow_down(Stall::Memory(percent));
-            }
-            Verdict::Refuse => {
-                record_slowed(self, Symptom::MemoryExhausted, "rejects messages");
-                batch.slow_down(Stall::Rejected);
-            }
+        if needs_room {
+            batch.awaited.note(queue);
         }
-        if is_full {
-            let symptom = Symptom::StreamOverloaded;
-            let example = || format!("stream {}: its inbox is full", self.name);
-            self.context.published.symptoms.record(symptom, self.account.name(), batch.now.mono, example);
-        }
-        if is_full && kind == InputKind::Publish && self.account.may_report_drops() {
-            tracing::warn!(
-                "Dropping messages due to excessive stream ingest rate on '{}' > '{}'",
-                self.account.name(),
-                self.name
-            );
+        // A mirror or source notices the gap, and asks for the message again.
+        if let Some(cause) = refusal.filter(|_| !matches!(kind, InputKind::Heard(_))) {
+            record_slowed(self, cause);
         }
     }
 
@@ -628,19 +604,25 @@ pub(crate) fn is_occupied(owner: &StreamOwner, batch: &mut Batch) -> bool {
     false
 }
 
-/// Counts what a stream does for lack of memory, and logs when it begins.
+/// Counts a message that a stream has dropped, or a delivery that it holds back.
 #[cold]
-fn record_slowed(owner: &StreamOwner, symptom: Symptom, what: &str) {
-    let (account, name) = (owner.account.name(), &owner.name);
+fn record_slowed(owner: &StreamOwner, cause: Cause) {
     let now = owner.context.clock.mono();
-    owner.context.published.symptoms.record(symptom, account, now, || format!("stream {name}"));
-    if owner.context.memory.record_slowed(account, name, symptom, now) {
-        tracing::warn!("JetStream stream '{account} > {name}' {what} to stay within the memory budget of the server");
+    let example = || format!("stream {}", owner.name);
+    owner.context.published.symptoms.record(symptom_of(cause), owner.account.name(), now, example);
+    owner.memory.queue().record(cause, u64::from(cause.is_loss()), now);
+}
+
+#[inline]
+fn count_memory(owner: &StreamOwner, held: Held) {
+    if owner.memory.count(held) {
+        crate::memory::limit_caches(&owner.context.published.memory);
     }
 }
 
 fn uncount_memory(owner: &StreamOwner) {
-    owner.context.memory.count(&owner.account.memory, &owner.memory, Default::default(), Default::default());
+    count_memory(owner, Held::default());
+    owner.memory.end_round(Taken::default());
 }
 
 /// Leaves a stream to its publishers between two steps of long work.

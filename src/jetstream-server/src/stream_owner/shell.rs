@@ -7,23 +7,22 @@ use std::time::Duration;
 
 use clock::{Moment, Timestamp};
 use jetstream::{
-    BatchKind, Delivered, Environment, Footprint, InterestWatch, Need, OutputMessage, Outputs, PublishLimits,
-    StreamContext, TraceResult,
+    BatchKind, Delivered, Environment, Footprint, InputKind, InterestWatch, Need, OutputMessage, Outputs,
+    PublishLimits, StreamContext, TraceResult,
 };
 use jetstream_api::{ApiError, ErrorCode, PubAckResponse, StorageType, StreamConfig};
 use jetstream_meta::ClusterMetadata;
 use jetstream_node::{Availability, Effect, Event, Generation, Host, Storage, StreamRunner};
 use jetstream_replica::{ReplicaSettings, SyncSettings};
-use monitor_api::Symptom;
+use memory_budget::{Cause, Held, Taken};
 use monitor_api::message_trace::TraceJetStream;
 use raft_group::{HostEffect, Lane, Liveness, LogTrust, ServerId, StoredLog, StreamId};
 use raft_node::{GroupOwner, LogKind, Node, Registration};
-use server_core::{Backlog, Batch, HandOverMember, Message, Shares, publish_all};
+use server_core::{Batch, Congestion, HandOverMember, Message, Shares, publish_all};
 use threads::fault::{self, Fault};
 
-use super::{StreamOwner, record_slowed, uncount_memory};
+use super::{StreamOwner, count_memory, record_slowed, uncount_memory};
 use crate::inbox::Inbox;
-use crate::memory::in_pieces;
 use crate::pool::{Job, Pool};
 
 /// A part of a transfer of this size ends the rounds of a thread. A worker continues.
@@ -41,7 +40,7 @@ pub(super) struct Workspace {
     /// What was taken from the inbox; `None` while the stream is idle.
     taken: Option<Box<Inbox>>,
     /// What that counts for in the memory budget, until the stream has counted it.
-    taken_bytes: u64,
+    round: Taken,
     outputs: Outputs,
     /// What is passed on when the claim is released.
     events: Vec<Event>,
@@ -154,7 +153,7 @@ impl<'a> Shell<'a> {
                 return Round::Done;
             }
             is_due = runner.advance(self) == Delivered::More;
-            self.uncount_taken();
+            self.end_round();
             if self.workspace.is_holding && runner.is_accepting(self) {
                 self.workspace.is_holding = false;
                 is_due = true;
@@ -189,10 +188,10 @@ impl<'a> Shell<'a> {
                 Need::DiskLater | Need::Disk => break,
             }
             let mut taken = self.workspace.taken.take().unwrap_or_default();
-            taken.clear(self.owner.context.memory.kept_bytes());
-            inbox.take_messages(&mut taken);
+            taken.clear(self.owner.context.published.memory.kept_bytes());
+            inbox.take_counted(&mut taken, &self.owner.memory, &mut self.workspace.round);
             drop(inbox);
-            self.owner.context.memory.count_inbox(&self.owner.account.memory, taken.counted_bytes(), 0);
+            self.end_round();
             self.environment.may_read_files = false;
             let delivered = runner.run_from_memory(taken.iter(), self);
             self.workspace.taken = Some(taken);
@@ -210,7 +209,7 @@ impl<'a> Shell<'a> {
             return false;
         }
         let mut taken = self.workspace.taken.take().unwrap_or_default();
-        taken.clear(self.owner.context.memory.kept_bytes());
+        taken.clear(self.owner.context.published.memory.kept_bytes());
         let has_messages = inbox.take_inputs(&mut taken);
         drop(inbox);
         let mut is_fed = !taken.inputs.is_empty();
@@ -218,8 +217,7 @@ impl<'a> Shell<'a> {
             runner.handle_input(input, self);
         }
         if has_messages && runner.is_accepting(self) {
-            self.owner.inbox.lock().take_messages(&mut taken);
-            self.workspace.taken_bytes += in_pieces(taken.counted_bytes());
+            self.owner.inbox.lock().take_counted(&mut taken, &self.owner.memory, &mut self.workspace.round);
             // They may have arrived while this thread waited for the claim. A reader from the time of sending would miss them.
             self.batch.now = self.owner.context.clock.now();
             self.environment.clock_doubt = adjust_time(self.owner, self.workspace, self.batch);
@@ -231,7 +229,7 @@ impl<'a> Shell<'a> {
                 self.fail(runner, &fault);
                 self.pass_messages(runner, &mut taken);
             }
-            taken.clear(self.owner.context.memory.kept_bytes());
+            taken.clear(self.owner.context.published.memory.kept_bytes());
         } else if has_messages {
             // The step that follows ends the hold if the reason is over.
             self.workspace.is_holding = true;
@@ -251,6 +249,14 @@ impl<'a> Shell<'a> {
         }
         for consumer in &taken.listened_to {
             runner.handle_interest(consumer, self);
+        }
+        // A follower turns publishes away, unless it passes them on in a hand-over. Only those with a reply subject learn of that.
+        if matches!(owner.status.availability(), Availability::Current | Availability::Behind)
+            && self.workspace.hand_over.is_none()
+        {
+            for _ in taken.iter().filter(|input| input.kind == InputKind::Publish && input.reply.is_empty()) {
+                record_slowed(owner, Cause::LostLeadership);
+            }
         }
         let mut awaited = std::mem::take(&mut taken.traced).into_iter().peekable();
         let mut results = Vec::new();
@@ -278,12 +284,11 @@ impl<'a> Shell<'a> {
         self.workspace.is_holding = false;
         self.owner.inbox.lock().hold(false);
         let _ = runner.advance(self);
-        self.uncount_taken();
+        self.end_round();
     }
 
-    fn uncount_taken(&mut self) {
-        let bytes = std::mem::take(&mut self.workspace.taken_bytes);
-        self.owner.context.memory.count_inbox(&self.owner.account.memory, bytes, 0);
+    fn end_round(&mut self) {
+        self.owner.memory.end_round(std::mem::take(&mut self.workspace.round));
     }
 
     /// Gives back the room of messages that came and went. Many streams that are used in turn would each keep their own.
@@ -315,8 +320,14 @@ impl<'a> Shell<'a> {
             let message = Message::checked(to, reply, header_length, body)?;
             Some((Message { shown: protocol::Word::required(subject)?, ..message }, is_request))
         });
+        // The connection whose thread runs the stream is not the sender of these messages.
+        let of_connection = std::mem::take(&mut self.batch.awaited);
         publish_all(self.batch, &published.counters, &published.view(), self.owner.account.state(), messages);
-        outputs.clear(self.owner.context.memory.kept_bytes());
+        let awaited = std::mem::replace(&mut self.batch.awaited, of_connection);
+        if !awaited.is_empty() && self.owner.config.load().republish.is_some() {
+            self.owner.memory.queue().add_downstream(&awaited);
+        }
+        outputs.clear(self.owner.context.published.memory.kept_bytes());
     }
 
     fn configure(&self, config: Arc<StreamConfig>) {
@@ -368,7 +379,8 @@ impl Host for Shell<'_> {
             Effect::Configure(config) => self.configure(config),
             Effect::Count(storage, footprint, memory) => {
                 owner.account.usage().count(&owner.usage, storage, footprint);
-                context.memory.count(&owner.account.memory, &owner.memory, footprint, memory);
+                let indexes = memory.index_bytes + footprint.id_bytes + footprint.batch_bytes;
+                count_memory(owner, Held { messages: memory.message_bytes, indexes, unsynced: memory.unsynced_bytes });
             }
             Effect::UncountMemory(storage) => {
                 owner.account.usage().uncount_memory(&owner.usage, storage);
@@ -451,7 +463,7 @@ impl Host for Shell<'_> {
         let context = &self.owner.context;
         let settings = self.owner.account.replica_settings.get_or_init(|| {
             let server = context.settings();
-            let bytes_in_transit_max = server.catchup_bytes_max.min(context.memory.transfer_bytes_max());
+            let bytes_in_transit_max = server.catchup_bytes_max.min(context.published.memory.replication().max());
             let transfers = || SyncSettings { bytes_in_transit_max, ..Default::default() };
             Arc::new(ReplicaSettings {
                 raft: self.node().group_settings(stream),
@@ -531,27 +543,34 @@ impl Environment for StreamEnvironment<'_> {
     }
 
     fn pressure(&self, subject: &[u8]) -> u8 {
-        self.owner.account.state().pressure(subject)
+        if self.owner.context.published.may_be_congested() { self.owner.account.state().pressure(subject) } else { 0 }
     }
 
     fn holds_deliveries(&self, subject: &[u8]) -> bool {
-        let holds = Backlog::of_process().holds_deliveries() && self.owner.account.state().has_receiver_behind(subject);
-        if holds {
-            record_slowed(self.owner, Symptom::DeliveriesHeld, "waits for clients that do not read");
+        if !self.owner.context.published.may_be_congested() {
+            return false;
         }
-        holds
+        let congestion = self.owner.account.state().congestion(subject);
+        if congestion == Some(Congestion::Budget) {
+            record_slowed(self.owner, Cause::ConsumersWait);
+        }
+        congestion.is_some()
     }
 
     fn admit_to_memory(&self, replaces: &dyn Fn() -> bool) -> Result<(), ApiError> {
-        let (context, account) = (&self.owner.context, &self.owner.account);
-        if context.memory.is_exhausted(&account.memory) && !context.settings().has_memory_store_limit && !replaces() {
-            record_slowed(self.owner, Symptom::MemoryExhausted, "rejects messages");
+        if self.owner.memory.is_exhausted() && !self.owner.context.settings().has_memory_store_limit && !replaces() {
+            record_slowed(self.owner, Cause::Exhausted);
             return Err(ErrorCode::InsufficientResources.error());
         }
         Ok(())
     }
 
     fn admit(&self, storage: StorageType, held: Footprint, more: Footprint) -> Result<(), ApiError> {
+        let is_exempt = || self.owner.context.settings().has_memory_store_limit;
+        if more.id_bytes > 0 && !self.owner.memory.has_room_for_ids(held.id_bytes, is_exempt) {
+            record_slowed(self.owner, Cause::Exhausted);
+            return Err(ErrorCode::InsufficientResources.error());
+        }
         if more.message_bytes > 0
             && let Some(cluster) = self.owner.context.membership()
             && cluster.has_overfull_replica(self.owner.account.name(), &self.owner.name, storage)

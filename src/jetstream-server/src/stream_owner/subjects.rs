@@ -60,6 +60,10 @@ impl InternalReceiver for ImportReceiver {
         self.owner.take(InputKind::Publish, batch, &InternalDelivery { subject, trace: None, ..*message });
     }
 
+    fn holds_consumers(&self) -> bool {
+        self.owner.memory.queue().holds_consumers()
+    }
+
     fn is_importer(&self) -> bool {
         true
     }
@@ -278,6 +282,10 @@ impl InternalReceiver for StreamOwner {
     /// In a cluster, the owner announces its subjects itself, see [`Subjects::set_withdrawn`].
     fn is_announced(&self) -> bool {
         !self.context.is_clustered()
+    }
+
+    fn holds_consumers(&self) -> bool {
+        self.memory.queue().holds_consumers()
     }
 
     fn receive(&self, batch: &mut Batch, message: &InternalDelivery<'_>) {

@@ -1,8 +1,8 @@
 //! Mirrors and sources in their account: the subscriptions on which a stream hears others, and whose direct gets a mirror
 //! answers.
 //!
-//! A stream says what it subscribes to; see [`jetstream::SubscriptionChange`]. What comes goes into its inbox like everything else. If that
-//! is full the message is dropped: the stream notices the gap and asks for it again.
+//! A stream says what it subscribes to; see [`jetstream::SubscriptionChange`]. What comes goes into its inbox like everything else. While the
+//! stream is behind, a consumer on this server waits, and one on another server gets no response to its flow control.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
@@ -35,6 +35,10 @@ impl InternalReceiver for UpstreamReceiver {
             let message = InternalDelivery { subject: message.shown, ..*message };
             owner.take(InputKind::Heard(self.listener), batch, &message);
         }
+    }
+
+    fn holds_consumers(&self) -> bool {
+        self.owner.upgrade().is_some_and(|owner| owner.memory.queue().holds_consumers())
     }
 
     fn reads_stream(&self) -> bool {

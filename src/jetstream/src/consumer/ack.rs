@@ -23,6 +23,13 @@ const REASON_VANISHED: &str = "Unacknowledged message was deleted";
 /// use it when their client returns; nats-server ignores it.
 pub const REDELIVER_ALL: &[u8] = b"-NAK all";
 
+/// Followed by an inbox, this has a consumer send nothing to its pull requests for [`HOLD_SPAN`]. The server of a client that is
+/// behind sends it; nats-server ignores it.
+pub const HOLD_PULLS: &[u8] = b"+HOLD ";
+/// Ends that early.
+pub const RESUME_PULLS: &[u8] = b"+RESUME ";
+const HOLD_SPAN: Duration = Duration::from_secs(1);
+
 /// How long a message waits for another attempt to make it a dying one.
 const FAILURE_PAUSE: Duration = Duration::from_secs(1);
 
@@ -43,6 +50,11 @@ impl Consumer {
     ) {
         let now = self.read_time(context);
         self.activity.record_used(now);
+        for (prefix, span) in [(HOLD_PULLS, HOLD_SPAN), (RESUME_PULLS, Duration::ZERO)] {
+            if let Some(inbox) = body.strip_prefix(prefix) {
+                return self.pulls.hold(inbox, now + span);
+            }
+        }
         if !self.settings.expects_acks() {
             return;
         }
@@ -116,15 +128,16 @@ impl Consumer {
         context: &mut StreamContext<'_>,
     ) {
         let now = self.read_time(context);
-        if !self.push.record_flow_reply(subject, context.now.mono)
-            || self.settings.ack_policy != store::AckPolicy::FlowControl
-        {
-            return;
-        }
         let number = |name| {
             let value = header_value(headers, name).and_then(|value| std::str::from_utf8(value).ok());
             value.and_then(jetstream_api::headers::parse_number)
         };
+        let held = std::time::Duration::from_millis(number(jetstream_api::headers::HELD_MILLIS).unwrap_or(0));
+        if !self.push.record_flow_reply(subject, held, context.now.mono)
+            || self.settings.ack_policy != store::AckPolicy::FlowControl
+        {
+            return;
+        }
         if let Some(stream_seq) = number(jetstream_api::headers::LAST_STREAM).filter(|seq| *seq > 0) {
             let consumer_seq = number(jetstream_api::headers::LAST_CONSUMER).unwrap_or(0);
             let delivered = self.store.state().delivered;

@@ -23,6 +23,7 @@ mod history;
 mod info;
 mod key;
 mod key_order;
+mod line_pace;
 mod pacing;
 mod pause;
 mod pending;
@@ -74,7 +75,7 @@ use uncommitted::Uncommitted;
 use crate::environment::StreamContext;
 use crate::mistake::Mistake;
 
-pub use ack::REDELIVER_ALL;
+pub use ack::{HOLD_PULLS, REDELIVER_ALL, RESUME_PULLS};
 pub use activity::Lifetime;
 pub(crate) use dead_letters::CopyResponse;
 pub use delivery::Delivered;

@@ -11,6 +11,7 @@ use jetstream_api::{ConsumerConfig, Nanos, PriorityPolicy};
 use super::consumer_clock::earliest;
 use super::history::History;
 use super::priority_group::Pin;
+use super::push::is_congested;
 use super::status::{self, Heartbeat};
 use super::uncommitted::Uncommitted;
 use super::upstream::Upstream;
@@ -191,6 +192,7 @@ impl Pulls {
             heartbeat,
             heartbeat_at: (heartbeat > Duration::ZERO).then(|| now + heartbeat),
             seen_in: 0,
+            held_until: Moment::default(),
             group: has_group.then(|| group_of(request)),
         };
         self.waiting.add(waiting, config.priority_policy);
@@ -231,6 +233,11 @@ impl Pulls {
         });
     }
 
+    /// Sends nothing to the requests with this reply subject before `until`.
+    pub(super) fn hold(&mut self, reply: &[u8], until: Moment) {
+        self.waiting.hold(reply, until);
+    }
+
     /// Begins a call of the delivery loop.
     pub(super) fn start_round(&mut self) {
         self.round += 1;
@@ -260,7 +267,10 @@ impl Pulls {
                 continue;
             }
             let has_turn = self.is_turn_of(request, next, config.priority_policy);
-            if !has_turn || (request.seen_in != self.round && context.environment.holds_deliveries(&request.reply)) {
+            if !has_turn
+                || now < request.held_until
+                || (request.seen_in != self.round && is_congested(&request.reply, context))
+            {
                 if has_turn {
                     choice = Choice::Later;
                 }

@@ -3,13 +3,13 @@
 //! The window of a client starts at 2 MiB and only grows. That of a mirror or source follows the speed of its line: at 128 kbit/s,
 //! 2 MiB would delay all other streams, requests and PINGs on the connection by two minutes, and the full window by half an hour.
 
-use std::ops::Range;
 use std::time::Duration;
 
 use clock::Moment;
 use jetstream_api::ConsumerConfig;
 use jetstream_api::api_subjects::FLOW_CONTROL_PREFIX;
 
+use super::line_pace::{self, Answer, LinePace};
 use super::status::{self, Heartbeat};
 use super::upstream::Upstream;
 use crate::environment::{InterestWatch, StreamContext};
@@ -18,22 +18,14 @@ use crate::environment::{InterestWatch, StreamContext};
 const WINDOW_MAX: u64 = 32 << 20;
 /// The same for a start; it doubles with each answer.
 const WINDOW_START: u64 = WINDOW_MAX / 16;
-/// The first and the smallest window of a mirror or source.
-const SOURCING_WINDOW_MIN: u64 = 32 << 10;
-/// That window grows faster after an answer within this time, and even without being full if answers are this frequent.
-const ANSWER_FAST: Duration = Duration::from_secs(1);
-/// It doubles after an answer within this time.
-const ANSWER_SLOW: Duration = Duration::from_secs(4);
-/// It grows by a quarter until answers take this long, and is halved beyond that. A compressed connection delivers a request
-/// together with the messages after it, so the line may idle for a round trip each time, which has to be a small share. And the
-/// mirrors of nats-server give up after 10 s.
-const ANSWER_TARGET: Range<Duration> = Duration::from_secs(7)..Duration::from_secs(9);
 /// Added to the interval of heartbeats once an answer has taken half as long. At one a second, the heartbeats of eight waiting
 /// consumers would take a tenth of 128 kbit/s.
 const HEARTBEAT_DELAY: Duration = Duration::from_secs(4);
-/// Until the first answer, it doubles at this interval up to [`WINDOW_START`]. Imports or permissions may lack the subjects of flow
+/// Until the first answer, the window of a mirror or source doubles at this interval, from [`UNANSWERED_START`] up to [`WINDOW_START`].
+/// Imports or permissions may lack the subjects of flow
 /// control, and nats-server sends so much without an answer.
 const UNANSWERED_GROWTH: Duration = Duration::from_secs(10);
+const UNANSWERED_START: u64 = 64 << 10;
 /// Letters and digits of a flow control request's id.
 const FLOW_ID_LENGTH: usize = 4;
 /// Above this share of what its receiver may hold, in per cent, a consumer waits.
@@ -48,14 +40,7 @@ struct Window {
     /// What an answer takes off `outstanding`.
     covered: u64,
     /// Set for a mirror or source.
-    times: Option<Box<FlowTimes>>,
-}
-
-/// When the last flow control request was sent, and when the last answer arrived.
-#[derive(Debug, Default)]
-struct FlowTimes {
-    requested_at: Moment,
-    answered_at: Option<Moment>,
+    pace: Option<Box<LinePace>>,
 }
 
 /// The receiver of a push consumer. For a pull consumer, it is never active.
@@ -73,9 +58,9 @@ pub(super) struct Push {
 impl Push {
     pub(super) fn new(config: &ConsumerConfig, now: Moment) -> Self {
         let heartbeat = if config.is_pull() { Duration::ZERO } else { config.idle_heartbeat.to_duration() };
-        let max = if config.sourcing { SOURCING_WINDOW_MIN } else { WINDOW_START };
-        let times = config.sourcing.then(Box::default);
-        let window = Window { max, outstanding: 0, request: Vec::new(), covered: 0, times };
+        let max = if config.sourcing { line_pace::WINDOW_MIN } else { WINDOW_START };
+        let pace = config.sourcing.then(Box::default);
+        let window = Window { max, outstanding: 0, request: Vec::new(), covered: 0, pace };
         Self {
             is_active: false,
             watch: None,
@@ -104,9 +89,7 @@ impl Push {
 
     /// Whether the receiver can't keep up.
     pub(super) fn is_congested(&self, config: &ConsumerConfig, context: &StreamContext<'_>) -> bool {
-        let subject = config.deliver_subject.as_bytes();
-        self.is_active
-            && (context.environment.pressure(subject) > PRESSURE_MAX || context.environment.holds_deliveries(subject))
+        self.is_active && is_congested(config.deliver_subject.as_bytes(), context)
     }
 
     /// There is another deliver subject.
@@ -129,9 +112,8 @@ impl Push {
             debug_assert!(window.covered <= window.outstanding, "a flow control request covers only sent bytes");
             debug_assert!(window.covered == 0 || !window.request.is_empty(), "a response frees its bytes once");
             window.outstanding += size as u64;
-            if window.times.is_some() {
-                // A second large message keeps the line busy while the first is answered.
-                window.max = window.max.max((size as u64 * 3 / 2).min(WINDOW_START));
+            if let Some(pace) = &mut window.pace {
+                window.max = window.max.max(pace.record_sent(size as u64, WINDOW_START));
             }
             if !window.request.is_empty() && window.outstanding.saturating_sub(window.covered) >= window.max {
                 window.covered += size as u64;
@@ -142,19 +124,17 @@ impl Push {
         }
     }
 
-    /// Takes the answer to a flow control request; whether it is the one that is awaited.
-    pub(super) fn record_flow_reply(&mut self, subject: &[u8], now: Moment) -> bool {
+    /// Takes the answer to a flow control request; whether it is the one that is awaited. The receiver has `held` it back for so long.
+    pub(super) fn record_flow_reply(&mut self, subject: &[u8], held: Duration, now: Moment) -> bool {
         let Some(window) = self.window.as_mut().filter(|window| !subject.is_empty() && window.request == subject)
         else {
             return false;
         };
-        let max = window.max_after_answer(now);
+        let answer = Answer { held, covered: window.covered, is_awaited: window.outstanding > window.max };
+        let max = window.pace.as_mut().map_or(window.max * 2, |pace| pace.handle_answer(window.max, answer, now));
         window.outstanding = window.outstanding.saturating_sub(window.covered);
         // Only a further message brings the next request, so the window must be open.
-        window.max = max.max(window.outstanding).clamp(SOURCING_WINDOW_MIN, WINDOW_MAX);
-        if let Some(times) = &mut window.times {
-            times.answered_at = Some(now);
-        }
+        window.max = max.max(window.outstanding).clamp(line_pace::WINDOW_MIN, WINDOW_MAX);
         window.request.clear();
         window.covered = 0;
         true
@@ -163,10 +143,10 @@ impl Push {
     /// Forgets what is on its way: everything starts anew.
     pub(super) fn reset(&mut self) {
         if let Some(window) = &mut self.window {
-            if let Some(times) = &mut window.times {
+            if let Some(pace) = &mut window.pace {
                 // The receiver may have returned on another line.
-                times.answered_at = None;
-                window.max = SOURCING_WINDOW_MIN;
+                **pace = LinePace::default();
+                window.max = line_pace::WINDOW_MIN;
             }
             window.outstanding = 0;
             window.covered = 0;
@@ -209,12 +189,12 @@ impl Push {
         context: &mut StreamContext<'_>,
     ) {
         if let Some(window) = self.window.as_mut().filter(|window| !window.request.is_empty())
-            && let Some(times) = &window.times
+            && let Some(pace) = &window.pace
         {
-            let waited = context.now.mono.since(times.requested_at);
-            if times.answered_at.is_none() {
-                let doublings = (waited.as_secs() / UNANSWERED_GROWTH.as_secs()).min(u32::BITS.into());
-                window.max = window.max.max((SOURCING_WINDOW_MIN << doublings).min(WINDOW_START));
+            let waited = pace.waited(context.now.mono);
+            if !pace.has_answer() && waited >= UNANSWERED_GROWTH {
+                let doublings = (waited.as_secs() / UNANSWERED_GROWTH.as_secs() - 1).min(u32::BITS.into());
+                window.max = window.max.max((UNANSWERED_START << doublings).min(WINDOW_START));
             }
             if waited > HEARTBEAT_DELAY / 2 {
                 self.heartbeat_at = self.heartbeat_at.map(|at| at + HEARTBEAT_DELAY);
@@ -233,34 +213,21 @@ impl Push {
 }
 
 impl Window {
-    fn max_after_answer(&self, now: Moment) -> u64 {
-        let Some(times) = &self.times else { return self.max * 2 };
-        let waited = now.since(times.requested_at);
-        // A few messages are answered quickly on any line, which says nothing about a burst.
-        let is_needed = self.outstanding > self.max || times.answered_at.is_some_and(|at| now.since(at) < ANSWER_FAST);
-        if waited >= ANSWER_TARGET.end {
-            self.max / 2
-        } else if waited >= ANSWER_TARGET.start || !is_needed {
-            self.max
-        } else if waited >= ANSWER_SLOW {
-            self.max + self.max / 4
-        } else if waited < ANSWER_FAST {
-            self.max * 4
-        } else {
-            self.max * 2
-        }
-    }
-
     fn send_request(&mut self, config: &ConsumerConfig, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
         debug_assert!(self.request.is_empty(), "the response to the open request would be ignored");
         let id = context.rng.alphanumeric(FLOW_ID_LENGTH);
         self.request = format!("{FLOW_CONTROL_PREFIX}{}.{id}", upstream.address(&config.name, context)).into_bytes();
         self.covered = self.outstanding;
-        if let Some(times) = &mut self.times {
-            times.requested_at = context.now.mono;
+        if let Some(pace) = &mut self.pace {
+            pace.record_request(context.now.mono);
         }
         status::flow_control_request(context.outputs, config.deliver_subject.as_bytes(), &self.request);
     }
+}
+
+/// Whether a consumer of either kind has to wait for those who listen on `subject`.
+pub(super) fn is_congested(subject: &[u8], context: &StreamContext<'_>) -> bool {
+    context.environment.pressure(subject) > PRESSURE_MAX || context.environment.holds_deliveries(subject)
 }
 
 /// Whether it is a push consumer whose deliver subject has a subscriber at this moment.

@@ -34,6 +34,8 @@ pub(super) struct Request {
     pub(super) heartbeat_at: Option<Moment>,
     /// The round in which somebody was seen to listen on `reply`.
     pub(super) seen_in: u64,
+    /// Until then, its client is too far behind for further messages.
+    pub(super) held_until: Moment,
     pub(super) group: Option<Box<GroupRequest>>,
 }
 
@@ -135,6 +137,12 @@ impl Waiting {
         self.check_at = Some(self.check_at.map_or(at, |held| held.min(at)));
     }
 
+    pub(super) fn hold(&mut self, reply: &[u8], until: Moment) {
+        for request in self.queue.iter_mut().filter(|request| *request.reply == *reply) {
+            request.held_until = until;
+        }
+    }
+
     pub(super) fn front(&self) -> Option<&Request> {
         self.queue.front()
     }
@@ -216,6 +224,7 @@ mod tests {
             heartbeat: Duration::ZERO,
             heartbeat_at: None,
             seen_in: 0,
+            held_until: Moment::default(),
             group,
         }
     }

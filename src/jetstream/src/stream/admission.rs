@@ -75,9 +75,13 @@ impl Stream {
     }
 }
 
-/// Whether a message removes older ones of its subject. That is how the keys of a bucket are changed, deleted and purged.
+/// Whether a message removes older ones. That is how the keys of a bucket are changed, deleted and purged, and how a full ring
+/// goes on.
 fn replaces_others(stream: &Stream, message: &Message<'_>) -> bool {
-    let kept_max =
-        if message.fields.rollup.is_empty() { stream.store.config().limits.msgs_per_subject_max } else { Some(1) };
-    kept_max.is_some_and(|max| stream.store.occupancy(&message.subject).on_subject >= max)
+    let config = stream.store.config();
+    let held = stream.store.occupancy(&message.subject);
+    let kept_max = if message.fields.rollup.is_empty() { config.limits.msgs_per_subject_max } else { Some(1) };
+    let is_full = config.limits.msgs_max.is_some_and(|max| held.msgs >= max)
+        || config.limits.bytes_max.is_some_and(|max| held.bytes + config.counted_len(message.contents()) > max);
+    kept_max.is_some_and(|max| held.on_subject >= max) || (is_full && !config.limits.refuses_new)
 }

@@ -106,6 +106,12 @@ pub struct ConnectionActivity {
     /// Whether it waits for one of them now. Not in nats-server.
     #[serde(skip_serializing_if = "is_empty")]
     pub rate_limited: bool,
+    /// How long it has not been read, because streams or other servers were behind. Not in nats-server.
+    #[serde(skip_serializing_if = "is_empty")]
+    pub room_wait_ms: u64,
+    /// What it waits for now, such as `stream ORDERS` or `route to n2`. Not in nats-server.
+    #[serde(skip_serializing_if = "is_empty")]
+    pub waits_for: String,
     pub subscriptions: u64,
 }
 

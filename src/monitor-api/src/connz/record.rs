@@ -53,7 +53,7 @@ pub struct ClientDescription {
 }
 
 /// Counters of a connection.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ConnectionCounters {
     /// Bytes that wait to be sent.
     pub pending_bytes: u64,
@@ -66,6 +66,10 @@ pub struct ConnectionCounters {
     /// How long it has waited for the rates of its user and account.
     pub rate_wait_ms: u64,
     pub is_rate_limited: bool,
+    /// How long it has waited for room in streams and links.
+    pub room_wait_ms: u64,
+    /// Empty unless it waits for that now.
+    pub waits_for: String,
     pub subscriptions: u64,
 }
 
@@ -173,6 +177,8 @@ impl ConnectionRecord {
             stalls: self.counters.stalls,
             rate_wait_ms: self.counters.rate_wait_ms,
             rate_limited: self.counters.is_rate_limited,
+            room_wait_ms: self.counters.room_wait_ms,
+            waits_for: self.counters.waits_for.clone(),
             subscriptions: self.counters.subscriptions,
         }
     }

@@ -250,14 +250,14 @@ catalogue! {
         "publishes are rejected: a stream with discard new is at its limit",
         "Let its consumers catch up, or raise the limits of the stream.";
     StreamOverloaded = "stream_overloaded", NEVER, times(1), Latency,
-        "messages are dropped: they arrive faster than a stream takes them",
-        "Let publishers wait for acknowledgements, check the disk, or raise max_buffered_msgs and max_buffered_size.";
+        "messages are dropped: a stream has stored nothing for 10 s, and its buffers are full",
+        "Check the disks and the replicas of the stream.";
     MemoryExhausted = "memory_exhausted", NEVER, times(1), Latency,
-        "publishes are rejected: the server has used up its memory budget",
+        "messages are dropped: the memory of the server is nearly used up",
         "Let publishers wait for acknowledgements, check the disk, limit streams in memory, or give the server more memory.";
     PublishersSlowed = "publishers_slowed", lasting(10, 5), NEVER, Latency,
-        "publishers are slowed: their messages wait for a stream, and the memory budget has little room for more",
-        "Let publishers wait for acknowledgements, check the disk, or give the server more memory.";
+        "publishers wait: they send faster than a stream stores",
+        "Nothing is lost. If they need more speed, check the disk.";
     DeliveriesHeld = "deliveries_held", lasting(10, 5), NEVER, Connections,
         "consumers wait for clients that do not read: the memory budget has no room for more deliveries",
         "Check the clients with many pending bytes, or let them fetch less at a time.";

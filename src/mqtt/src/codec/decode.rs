@@ -34,6 +34,12 @@ const OF_PUBLISH: &[u8] = &[
 ];
 const OF_DISCONNECT: &[u8] = &[property::SESSION_EXPIRY, property::REASON_STRING, property::SERVER_REFERENCE];
 
+/// The length of the packet at the start of `input`, if its fixed header is complete and valid.
+pub(crate) fn announced_length(input: &[u8]) -> Option<usize> {
+    let (remaining, length) = variable(input.get(1..)?).ok()??;
+    Some(1 + length + remaining as usize)
+}
+
 /// Decodes the packet at the start of `input`, and returns it with its length; `None` if it is incomplete.
 ///
 /// `version` is `None` before CONNECT. A remaining length above `length_max` is rejected as soon as it is known.

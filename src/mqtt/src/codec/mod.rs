@@ -9,6 +9,7 @@ mod decode;
 pub(crate) mod encode;
 mod reader;
 
+pub(crate) use decode::announced_length;
 pub use decode::{decode, version_of};
 pub(crate) use reader::as_text;
 

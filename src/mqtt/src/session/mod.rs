@@ -150,6 +150,13 @@ impl MqttSession {
         self.rest.len()
     }
 
+    /// The size of the packet that those bytes begin; 0 if it is not known.
+    pub fn bytes_announced(&self) -> usize {
+        // A session that takes no packets has not checked the length yet.
+        let length = codec::announced_length(&self.rest).filter(|length| *length > self.rest.len());
+        length.map_or(0, |length| length.min(self.client.payload_max().saturating_add(PUBLISH_HEAD_BYTES_MAX)))
+    }
+
     /// Whether the client was sent a reason code because of one of its packets, which others may have followed.
     pub fn may_be_sending(&self) -> bool {
         let of_packets = [ClosedReason::ProtocolViolation, ClosedReason::MaxPayloadExceeded];
@@ -204,7 +211,7 @@ impl MqttSession {
         self.client.handle_deadline(batch);
         if let Phase::Attached(attached) = &mut self.phase {
             // A client that is not read is not silent.
-            if self.client.throttle.wait().is_some() {
+            if self.client.connection().is_paused() {
                 attached.record_input(batch.now.mono);
             }
             let result = attached.handle_deadline(batch, &mut self.client);

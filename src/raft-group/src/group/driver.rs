@@ -160,7 +160,8 @@ impl Driver {
         let unwritten = self.bytes_after(self.node.raft.raft_log.persisted);
         let settings = &self.settings;
         unwritten > 4 * settings.window_bytes_max
-            || (unwritten > settings.append_bytes_max / 16 && settings.budget.is_exhausted())
+            || (unwritten > settings.append_bytes_max / 16
+                && settings.budget.used() > settings.budget.max().saturating_mul(2))
     }
 
     /// Frees the buffers that only a busy group needs.

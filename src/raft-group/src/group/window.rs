@@ -12,7 +12,7 @@ use raft::{GetEntriesContext, RaftState, Storage, StorageError};
 use super::translate::to_snapshot;
 use crate::ids::{LogIndex, LogPoint, PeerId, Term};
 use crate::log::{Entry, RaftSnapshot};
-use crate::settings::{Settings, WindowBudget};
+use crate::settings::Settings;
 
 pub(super) struct Window {
     /// Needed only until the node is created.
@@ -28,7 +28,7 @@ pub(super) struct Window {
     /// Some of the entries that have left `recent`, each with the bytes of all entries before it.
     samples: VecDeque<(LogIndex, u64)>,
     sample_bytes: u64,
-    budget: WindowBudget,
+    budget: meter::Meter,
     /// Old entries, while they are sent.
     pub(super) fetched: Vec<Entry>,
     /// The first old entry that an append has needed.

@@ -166,7 +166,7 @@ fn a_follower_whose_disk_stalls_holds_a_limited_backlog() {
     world.process(follower).writing.push(LogChange::Remove(PeerId(5)));
     world.set_load(Some(5 * MS));
     world.expect("many writes", 5000 * MS, |world| world.oracle.acknowledged.len() > 400);
-    assert!(world.process(follower).settings.budget.used_bytes() < 4 * 2000 + 400);
+    assert!(world.process(follower).settings.budget.used() < 4 * 2000 + 400);
     world.input(follower, Input::Written);
     settle(&mut world, 3000 * MS);
 }

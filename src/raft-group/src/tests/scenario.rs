@@ -132,7 +132,7 @@ pub(super) fn settle(world: &mut World, limit: u64) {
             is_right
                 && process.assignment_number == world.assignment_number
                 && local_peer.next_deadline().is_none()
-                && process.settings.budget.used_bytes() == 0
+                && process.settings.budget.used() == 0
         })
     });
 }

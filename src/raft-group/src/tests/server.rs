@@ -11,9 +11,8 @@ use disk::SimDisk;
 use super::world::{Event, MS, STREAM, Storage, World};
 use crate::{
     Assignment, GroupId, GroupStatus, HEARTBEAT_INTERVAL, Item, Leaders, Liveness, LocalPeer, LogChange, LogIndex,
-    LogPoint, LogRead, LogTrust, Member, MemoryLog, Message, Output, Payload, RaftContext, RaftGroup, RaftLog,
+    LogPoint, LogRead, LogTrust, Member, MemoryLog, Message, Meter, Output, Payload, RaftContext, RaftGroup, RaftLog,
     RaftSnapshot, ReadId, Recovered, Refusal, Retention, ServerChange, ServerId, Settings, Start, Store, TrustRecord,
-    WindowBudget,
 };
 
 /// A snapshot with its data.
@@ -163,7 +162,7 @@ impl World {
             syncs_entries: profile.storage != Storage::Lazy,
             append_bytes_max: 400,
             window_bytes_max: profile.window_bytes,
-            budget: WindowBudget::new(3000),
+            budget: Meter::new(3000),
             lag_bytes_max: profile.lag_bytes,
             catch_up_bytes_max: 8000,
             ..Settings::default()

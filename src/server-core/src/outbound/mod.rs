@@ -8,22 +8,23 @@
 //!
 //! A long backlog takes memory and makes the processor's caches useless. So above `PAUSE_BYTES`, a producer stops
 //! reading for a millisecond, unless its last read had other receivers. Monitoring does not count this as a stall. The
-//! price is that a producer which also sends to others sometimes waits for one receiver.
-
-mod backlog;
+//! price is that a producer which also sends to others sometimes waits for one receiver. For a route or a hub, it waits until
+//! there is room instead, because the streams of the other server may be behind.
 
 use std::collections::VecDeque;
 use std::io::{self, IoSlice};
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
+use memory_budget::{MemoryBudget, Queue, Receiver};
 use parking_lot::Mutex;
 
 use crate::batch::MessageCount;
 use crate::subscription::Subscription;
-use backlog::PIECE_BYTES;
 
-pub use backlog::Backlog;
+/// Queues count in whole pieces in the memory budget, so a connection that keeps up causes no shared write.
+pub(crate) const PIECE_BYTES: usize = 128 << 10;
 
 /// The socket side of a connection, reachable from every thread.
 pub trait Link: Send + Sync {
@@ -144,6 +145,9 @@ pub struct Outbound {
     pending: AtomicUsize,
     pending_max: usize,
     link: Box<dyn Link>,
+    budget: Option<Arc<MemoryBudget>>,
+    /// Set if publishers wait for this peer.
+    queue: OnceLock<Arc<Queue>>,
 }
 
 #[derive(Debug)]
@@ -229,7 +233,32 @@ impl Outbound {
             messages: 0,
             bytes: 0,
         };
-        Self { state: Mutex::new(state), pending: AtomicUsize::new(0), pending_max, link }
+        let pending = AtomicUsize::new(0);
+        Self { state: Mutex::new(state), pending, pending_max, link, budget: None, queue: OnceLock::new() }
+    }
+
+    /// The same for a queue that counts in the memory budget of a server.
+    pub fn within(budget: &Arc<MemoryBudget>, link: Box<dyn Link>, pending_max: usize) -> Self {
+        let mut outbound = Self::new(link, pending_max);
+        outbound.budget = Some(Arc::clone(budget));
+        outbound
+    }
+
+    /// From now on, publishers wait while this queue is long.
+    pub(crate) fn pace_publishers(&self, receiver: Receiver) {
+        let Some(budget) = &self.budget else { return };
+        let _state = self.state.lock();
+        self.queue.get_or_init(|| {
+            let queue = Queue::new(budget, receiver);
+            queue.count(0, in_pieces(self.pending_bytes()));
+            queue
+        });
+    }
+
+    /// Set if publishers wait while this queue is long.
+    #[inline]
+    pub fn paced_queue(&self) -> Option<&Arc<Queue>> {
+        self.queue.get()
     }
 
     /// Bytes that wait, as last seen by some thread.
@@ -240,35 +269,53 @@ impl Outbound {
     /// The caller holds the lock.
     #[inline]
     fn show_pending(&self, bytes: usize) {
-        let before = self.pending_bytes() / PIECE_BYTES;
+        let before = in_pieces(self.pending_bytes());
         self.pending.store(bytes, Ordering::Relaxed);
-        if before != bytes / PIECE_BYTES {
-            self.count_pieces(before);
+        if before != in_pieces(bytes) {
+            self.count_pieces(before, in_pieces(bytes));
         }
     }
 
     #[cold]
-    fn count_pieces(&self, before: usize) {
-        let pieces = self.pending_bytes() / PIECE_BYTES;
-        Backlog::of_process().record(before, pieces);
-        if pieces > before && self.exceeds_budget() {
+    fn count_pieces(&self, before: u64, after: u64) {
+        let Some(budget) = &self.budget else { return };
+        budget.count_deliveries(before, after);
+        if let Some(queue) = self.queue.get() {
+            queue.count(before, after);
+        }
+        if after > before && (self.exceeds_budget(true) || self.exceeds_budget(false)) {
             self.link.wake();
+        }
+    }
+
+    /// Wakes the publishers that have waited for these bytes to leave.
+    #[inline]
+    fn record_done(&self, bytes: usize) {
+        if let Some(queue) = self.queue.get() {
+            queue.record_done(bytes as u64);
         }
     }
 
     fn finish(&self, state: &mut State, end: QueueEnd) {
         state.finish(end);
         self.show_pending(0);
+        self.record_done(state.dropped);
     }
 
-    /// Whether so much waits that it counts in the [`Backlog`].
-    pub fn is_behind(&self) -> bool {
+    /// Whether the queues of all connections have used their part of the memory budget.
+    pub fn is_budget_tight(&self) -> bool {
+        self.budget.as_ref().is_some_and(|budget| budget.holds_deliveries())
+    }
+
+    /// Whether so much waits that it counts in the memory budget.
+    pub(crate) fn is_behind(&self) -> bool {
         self.pending_bytes() >= PIECE_BYTES
     }
 
-    /// Whether the owner should close a client, to keep the server within its memory.
-    pub fn exceeds_budget(&self) -> bool {
-        Backlog::of_process().closes(self.pending_bytes(), self.pending_max)
+    /// Whether the owner must close the connection, to keep the server within its memory.
+    pub fn exceeds_budget(&self, is_client: bool) -> bool {
+        let pending_max = is_client.then_some(self.pending_max as u64);
+        self.budget.as_ref().is_some_and(|budget| budget.closes(self.pending_bytes() as u64, pending_max))
     }
 
     /// Bytes that may wait.
@@ -501,6 +548,7 @@ impl Outbound {
             state.pending = state.pending.saturating_sub(work.written);
             state.written += work.written as u64;
             self.show_pending(state.pending);
+            self.record_done(work.written);
             match result {
                 Ok(()) => work.give_back_buffer(&mut state, pool),
                 Err(error) => return self.flush_stopped(state, work, &error),
@@ -595,6 +643,11 @@ impl Outbound {
     pub fn wake(&self) {
         self.link.wake();
     }
+}
+
+#[inline]
+const fn in_pieces(bytes: usize) -> u64 {
+    (bytes / PIECE_BYTES * PIECE_BYTES) as u64
 }
 
 impl Drop for Outbound {

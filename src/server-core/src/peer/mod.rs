@@ -19,6 +19,7 @@ use std::time::Duration;
 use account::{ImportedStream, PeerRules};
 use arc_swap::ArcSwap;
 use clock::Timestamp;
+use memory_budget::Receiver;
 use protocol::{Word, WordBuf};
 
 use crate::connection::Connection;
@@ -146,6 +147,14 @@ pub struct Peer {
 impl Peer {
     /// A peer that has just completed its handshake.
     pub fn new(connection: Arc<Connection>, kind: PeerKind, traits: PeerTraits, may_receive: PeerRules) -> Arc<Self> {
+        // A slow gateway or leafnode must not slow down the publishers of this cluster.
+        match kind {
+            PeerKind::Route => connection.outbound.pace_publishers(Receiver::Route(traits.name.as_str().into())),
+            PeerKind::Hub if traits.is_solicited => {
+                connection.outbound.pace_publishers(Receiver::Hub(traits.name.as_str().into()));
+            }
+            PeerKind::Hub | PeerKind::Spoke | PeerKind::Gateway => {}
+        }
         let may_receive = ArcSwap::from_pointee(may_receive);
         let origin = Word::escaped(traits.cluster.as_bytes()).into_owned();
         let (pings, is_other_domain, extends_jetstream, is_in_doubt, is_closed) = Default::default();

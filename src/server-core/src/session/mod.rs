@@ -240,6 +240,14 @@ impl ClientSession {
         self.rest.len()
     }
 
+    /// The size of the operation that those bytes begin; 0 if it is not known.
+    pub fn bytes_announced(&self) -> usize {
+        match decode_client(&self.rest, &self.limits) {
+            Ok(Decoded::Partial { needed }) => needed,
+            Ok(Decoded::Op(..)) | Err(_) => 0,
+        }
+    }
+
     /// Notes that bytes have come, and takes over a new state of the server before they are handled.
     #[inline]
     pub fn begin_input(&mut self, batch: &mut Batch) {

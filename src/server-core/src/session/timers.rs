@@ -141,12 +141,14 @@ impl ClientSession {
         let interval = self.ping_interval();
         self.timers.ping_at = now + interval;
         // The PONG would wait behind the client's messages.
-        if self.throttle.wait().is_some() {
+        if self.connection.is_paused() {
             return;
         }
         // A slowed client may have closed long before its bytes are read. A PING would then reset the connection, and its
         // system would discard the rest.
-        let was_slowed = self.connection.counters.rate_wait.load(Ordering::Relaxed) > 0;
+        let counters = &self.connection.counters;
+        let was_slowed =
+            counters.rate_wait.load(Ordering::Relaxed) > 0 || counters.room_wait.load(Ordering::Relaxed) > 0;
         let rtt_due = !was_slowed && self.timers.ping_sent.is_none_or(|sent| now.since(sent) > RTT_INTERVAL);
         if self.is_translated || (now.since(self.timers.last_input) < interval && !rtt_due) {
             return;

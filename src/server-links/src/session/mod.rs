@@ -11,8 +11,9 @@ use std::time::Duration;
 
 use account::{Decision, PeerIdentity};
 use clock::Moment;
+use memory_budget::Sender;
 use protocol::{ClosedReason, PeerConnect, PeerGrammar, ServerError};
-use server_core::{Batch, Connection, ConnectionCommand, LogLine, Published, SessionOutput, Throttle};
+use server_core::{Batch, Connection, ConnectionCommand, LogLine, PeerKind, Published, SessionOutput, Throttle};
 
 use crate::backlog::Backlog;
 use crate::credentials::Credentials;
@@ -187,6 +188,24 @@ impl PeerSession {
     /// Whether the session takes bytes now.
     pub fn takes_bytes(&self) -> bool {
         !self.wire.is_paused
+    }
+
+    /// Says how the connection waits for streams and links that are behind.
+    pub fn sender(&self) -> Sender {
+        let paces =
+            self.wire.exchange.as_ref().map(|exchange| &exchange.peer).filter(|peer| !peer.traits.is_nats_server);
+        match (&self.role, paces.map(|peer| peer.kind)) {
+            (Role::ReplicationLink(_), _) => Sender::Replication,
+            (Role::Leafnode(leafnode), _) if leafnode.carrier.is_some() => Sender::Replication,
+            (_, Some(PeerKind::Route)) => Sender::Route,
+            (_, Some(PeerKind::Spoke)) => Sender::Leafnode,
+            (_, Some(PeerKind::Hub | PeerKind::Gateway) | None) => Sender::Unpaced,
+        }
+    }
+
+    /// Notes that the shell has not read the connection for a while. The PONGs wait behind the other server's messages.
+    pub fn excuse_silence(&mut self) {
+        self.wire.timers.pings_out = 0;
     }
 
     /// Whether the other server has yet to prove who it is.

@@ -17,6 +17,7 @@ use server_core::{AccountState, Connection, ConnectionDetails, Subscription};
 pub(crate) fn connection_record(connection: &Connection, closed: Option<ClosedRecord>) -> ConnectionRecord {
     let details = connection.details();
     let account = details.account.as_deref().map_or(AccountName::GLOBAL, |account| account.name.as_str());
+    let counters = counters(connection, &details);
     let claims = super::user_claims(&details, account);
     let owner = ConnectionOwner {
         user: details.user.clone(),
@@ -38,7 +39,7 @@ pub(crate) fn connection_record(connection: &Connection, closed: Option<ClosedRe
         start: connection.start,
         last_activity: connection.last_activity(),
         rtt: Duration::from_nanos(connection.counters.rtt.load(Ordering::Relaxed)),
-        counters: counters(connection),
+        counters,
         owner,
         tls: tls_record(&details),
         client: ClientDescription { name: details.name, lang: details.lang, version: details.version },
@@ -47,7 +48,7 @@ pub(crate) fn connection_record(connection: &Connection, closed: Option<ClosedRe
     }
 }
 
-fn counters(connection: &Connection) -> ConnectionCounters {
+fn counters(connection: &Connection, details: &ConnectionDetails) -> ConnectionCounters {
     let outbound = connection.outbound.totals();
     let counters = &connection.counters;
     ConnectionCounters {
@@ -59,6 +60,12 @@ fn counters(connection: &Connection) -> ConnectionCounters {
         stalls: counters.stalls.load(Ordering::Relaxed),
         rate_wait_ms: counters.rate_wait.load(Ordering::Relaxed).div_ceil(1_000_000),
         is_rate_limited: counters.is_rate_limited.load(Ordering::Relaxed),
+        room_wait_ms: counters.room_wait.load(Ordering::Relaxed).div_ceil(1_000_000),
+        waits_for: if counters.is_waiting_for_room.load(Ordering::Relaxed) {
+            crate::memory::describe_wait(details.awaited.as_deref(), details.account.as_deref())
+        } else {
+            String::new()
+        },
         subscriptions: counters.subscriptions.load(Ordering::Relaxed),
     }
 }

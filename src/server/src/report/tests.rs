@@ -61,7 +61,7 @@ pub(crate) fn reports(text: &str) -> (Arc<Reports>, watch::Sender<Readiness>) {
         .expect("accounts that fit together");
     install_services(&view);
     let settings = server_links::PeerSettings::new(&options, &view, Default::default()).expect("valid settings");
-    let published = Arc::new(Published::new(view));
+    let published = Arc::new(Published::new(view, memory_budget::MemoryBudget::new(1 << 40, "", None)));
     let shared = Arc::new(Shared {
         mqtt: Arc::new(mqtt::Mqtt::new(Arc::clone(&published), Arc::clone(&options), mqtt::ClusterFacts::default)),
         peering: Arc::new(server_links::Peering::new(settings, Arc::default(), clock::Rng::seeded(1), || {})),

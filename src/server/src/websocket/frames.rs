@@ -143,6 +143,7 @@ impl Driver {
         let mut work = 0;
         while self.session.takes_bytes()
             && self.session.rate_wait().is_none()
+            && !self.room.is_due()
             && stall == Stall::None
             && work < TURN_BYTES
         {

@@ -15,7 +15,7 @@ use parking_lot::Mutex;
 use store_format::checksum::Hasher;
 use store_format::sources::Sources;
 
-use super::message_hold::{KeptBlock, ListedBlock, MessageHold};
+use super::message_hold::{KeptBlock, ListedBlock, MemoryCount, MessageHold};
 use super::{Backing, BlockStore, Content, Parsed};
 use crate::error::{Error, Result};
 use crate::message::StoredMessage;
@@ -65,6 +65,11 @@ impl HeldMessages {
         store.message_holds.add(&hold);
         let stream = store.config.name.clone();
         Ok(Self { hold, stream, content: Content::default(), seqs: VecDeque::new(), sources, later_headers })
+    }
+
+    /// Lets `count` know how many bytes the hold keeps of a store in memory. The hold ends when it returns false, and then drops it.
+    pub fn count_memory(&self, count: impl FnMut(u64) -> bool + Send + 'static) {
+        self.hold.lock().memory = Some(MemoryCount(Box::new(count)));
     }
 
     /// Returns the next message. Messages that were erased meanwhile, or are lost to damage, are left out.

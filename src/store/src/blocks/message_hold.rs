@@ -15,10 +15,17 @@ use crate::error::{Error, Result};
 use crate::file::OpenBlock;
 use crate::location::StoreLocation;
 
-/// The most that one hold keeps of a store in memory.
-const KEPT_MEMORY_MAX: u64 = 64 << 20;
 /// The most files that one hold keeps open.
 const KEPT_FILES_MAX: usize = 1024;
+
+/// Counts the bytes that a hold keeps of a store in memory, and returns whether it may keep them.
+pub(super) struct MemoryCount(pub(super) Box<dyn FnMut(u64) -> bool + Send>);
+
+impl std::fmt::Debug for MemoryCount {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        out.write_str("MemoryCount")
+    }
+}
 
 /// What the store and the reader share.
 #[derive(Debug, Default)]
@@ -27,6 +34,7 @@ pub(super) struct MessageHold {
     pub(super) blocks: BTreeMap<u64, ListedBlock>,
     pub(super) kept: BTreeMap<u64, KeptBlock>,
     pub(super) erased: SequenceSet,
+    pub(super) memory: Option<MemoryCount>,
     stream: String,
     /// `None` in memory.
     location: Option<StoreLocation>,
@@ -77,17 +85,18 @@ impl MessageHold {
 
     /// Ends a hold that keeps too much. On disk, it may take half of the space that would be free without it.
     pub(super) fn enforce_limits(&mut self, lacks_space: bool) {
-        if self.kept.is_empty() {
-            return;
-        }
         let len = |kept: &KeptBlock| match kept {
             KeptBlock::File(file) => file.len() as u64,
             KeptBlock::Memory(content) => content.memory_len() as u64,
         };
         let bytes: u64 = self.kept.values().map(len).sum();
+        let has_memory = self.location.is_some() || self.memory.as_mut().is_none_or(|count| count.0(bytes));
+        if self.kept.is_empty() {
+            return;
+        }
         let is_short = |it: &StoreLocation| lacks_space || it.disk.free_bytes(&it.dir).is_some_and(|free| free < bytes);
         let needed = match &self.location {
-            None if bytes > KEPT_MEMORY_MAX => "memory",
+            None if !has_memory => "memory",
             Some(it) if self.kept.len() > KEPT_FILES_MAX.min(it.disk.open_files().reserve() / 2) => "open files",
             Some(it) if is_short(it) => "disk space",
             None | Some(_) => return,
@@ -98,6 +107,7 @@ impl MessageHold {
     fn end(&mut self, reason: String) {
         self.blocks.clear();
         self.kept.clear();
+        self.memory = None;
         self.failure.get_or_insert(reason);
     }
 

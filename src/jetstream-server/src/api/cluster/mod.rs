@@ -14,5 +14,6 @@ pub(super) mod lists;
 pub(super) mod members;
 mod pulls;
 pub(super) mod routing;
+mod slow_workers;
 pub(super) mod streams;
 pub(super) mod survey;

@@ -26,6 +26,7 @@ use server_core::{
 
 use super::envelope::Envelope;
 use super::leafnodes::{Entrance, send_request};
+use super::slow_workers::SlowWorkers;
 use crate::api::call::Api;
 use crate::api::context::ApiContext;
 use crate::cluster::Cluster;
@@ -38,7 +39,9 @@ const REVIEW_PAUSE: Duration = Duration::from_millis(50);
 /// Remembers a message if it is a pull request that may wait. `holder` is where it does; `None` if it has found no leader.
 pub(super) fn remember(context: &ApiContext, message: &InternalDelivery<'_>, holder: Option<Holder>) {
     let (Some(pull), Some(cluster)) = (read_relayed(context, message, holder), context.cluster()) else { return };
-    PullWatcher::of(message.account).pulls.lock().insert(message.reply, pull, context.clock.mono());
+    let watcher = PullWatcher::of(message.account);
+    watcher.workers.set_context(context);
+    watcher.pulls.lock().insert(message.reply, pull, context.clock.mono());
     // The review for a server that has just gone offline may have run before the insertion.
     if holder.is_none_or(|(server, _)| !cluster.is_live(server)) {
         schedule_review(context);
@@ -200,6 +203,7 @@ struct PullWatcher {
     filter: Arc<ReplyFilter>,
     /// That of the latest request with witnesses. The lock is a leaf.
     cluster: Mutex<Weak<Cluster>>,
+    workers: Arc<SlowWorkers>,
 }
 
 impl PullWatcher {
@@ -211,7 +215,12 @@ impl PullWatcher {
     fn of(account: &AccountState) -> &Self {
         account.response_watcher.get_or_init(|| {
             let pulls = OpenPulls::default();
-            Box::new(Self { filter: pulls.filter(), pulls: Mutex::new(pulls), cluster: Mutex::default() })
+            Box::new(Self {
+                filter: pulls.filter(),
+                pulls: Mutex::new(pulls),
+                cluster: Mutex::default(),
+                workers: Arc::default(),
+            })
         });
         Self::find(account).expect("nothing else watches responses")
     }
@@ -257,9 +266,12 @@ impl PullWatcher {
 }
 
 impl ResponseWatcher for PullWatcher {
-    fn handle_received(&self, inbox: &[u8], message: &Message<'_>) {
+    fn handle_received(&self, account: &Arc<AccountState>, inbox: &[u8], message: &Message<'_>) {
         if self.filter.may_contain(inbox) {
             self.count(inbox, message, EndedBy::ReceivedResponses);
+            if !message.reply.is_empty() {
+                self.workers.handle_delivery(account, inbox, message);
+            }
         }
     }
 

@@ -15,6 +15,9 @@ use crate::environment::StreamContext;
 /// Of the heartbeats that may be older than the answer, one in so many repeats it.
 const REPEATED_EVERY: u64 = 4;
 
+/// A shorter wait for the disk is not reported.
+const HELD_MILLIS_MIN: u128 = 10;
+
 /// A flow control request: answered when everything before it is durable.
 #[derive(Debug)]
 pub(super) struct FlowRequest {
@@ -22,6 +25,7 @@ pub(super) struct FlowRequest {
     pub(super) position: Position,
     pub(super) consumer_seq: u64,
     pub(super) stream_seq: u64,
+    pub(super) arrived_at: Moment,
 }
 
 /// The answers that the consumer waits for.
@@ -63,10 +67,14 @@ impl Flow {
     }
 
     pub(super) fn answer(&mut self, request: FlowRequest, context: &mut StreamContext<'_>) {
-        let FlowRequest { reply, consumer_seq, stream_seq, .. } = request;
+        let FlowRequest { reply, consumer_seq, stream_seq, arrived_at, .. } = request;
         let consumer = headers::LAST_CONSUMER;
         let stream = headers::LAST_STREAM;
-        let headers = format!("NATS/1.0\r\n{consumer}: {consumer_seq}\r\n{stream}: {stream_seq}\r\n\r\n");
+        // The origin would take a slow disk for a full line, and send less and less.
+        let millis = context.now.mono.since(arrived_at).as_millis();
+        let held =
+            if millis < HELD_MILLIS_MIN { String::new() } else { format!("{}: {millis}\r\n", headers::HELD_MILLIS) };
+        let headers = format!("NATS/1.0\r\n{consumer}: {consumer_seq}\r\n{stream}: {stream_seq}\r\n{held}\r\n");
         // The other stream has named the subject. If that is no answer to flow control, it must not become a request of ours.
         if reply.starts_with(FLOW_CONTROL_PREFIX.as_bytes()) {
             context.outputs.request(&reply, b"", headers.as_bytes(), b"");

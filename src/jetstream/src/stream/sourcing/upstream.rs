@@ -609,7 +609,7 @@ impl Upstream {
     /// [`Upstream::answer_flow`]. Returns whether a message was lost on the way.
     pub(super) fn take_control(&mut self, input: &Input<'_>, assigned: Position, now: Moment) -> bool {
         if !input.reply.is_empty() {
-            self.flow.open = Some(self.flow_request(input.reply, assigned));
+            self.flow.open = Some(self.flow_request(input.reply, assigned, now));
             return false;
         }
         let last = header_value(input.headers, headers::LAST_CONSUMER).and_then(|text| std::str::from_utf8(text).ok());
@@ -622,17 +622,17 @@ impl Upstream {
             self.silence.record_pending(0);
             return false;
         };
-        if self.flow.take_stall(self.flow_request(stalled, assigned), now) {
+        if self.flow.take_stall(self.flow_request(stalled, assigned, now), now) {
             self.error = Some(ErrorCode::SourceConsumerFlowControlStalled.error());
         }
         false
     }
 
-    fn flow_request(&self, reply: &[u8], position: Position) -> FlowRequest {
+    fn flow_request(&self, reply: &[u8], position: Position, arrived_at: Moment) -> FlowRequest {
         let Progress { consumer_seq, stream_seq, delivered_seq, .. } = self.progress;
         // Some servers ignore the acknowledgement of a message that they have not sent, and then send no more.
         let stream_seq = if delivered_seq > 0 { delivered_seq } else { stream_seq };
-        FlowRequest { reply: reply.to_vec(), position, consumer_seq, stream_seq }
+        FlowRequest { reply: reply.to_vec(), position, consumer_seq, stream_seq, arrived_at }
     }
 
     /// Whether a flow control request waits for its answer.

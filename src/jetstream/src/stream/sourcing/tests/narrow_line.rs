@@ -26,6 +26,8 @@ struct Line {
     to_origins: VecDeque<(usize, usize, Sent)>,
     now_ms: usize,
     busy_until_ms: usize,
+    /// The longest that any other message would have waited for the line.
+    longest_queue_ms: usize,
     carried_bytes: usize,
     consumers: u64,
     /// Messages to subjects with this prefix are lost.
@@ -81,6 +83,7 @@ impl Line {
                 let bytes = 16 + sent.to.len() + sent.reply.len() + sent.headers.len() + sent.payload.len();
                 self.carried_bytes += bytes;
                 self.busy_until_ms = self.busy_until_ms.max(self.now_ms) + bytes.div_ceil(BYTES_PER_MS);
+                self.longest_queue_ms = self.longest_queue_ms.max(self.busy_until_ms - self.now_ms);
                 self.to_copies.push_back((self.busy_until_ms + DELAY_MS, pair, sent));
             }
             self.to_origins
@@ -132,6 +135,7 @@ fn eight_mirrors_advance_together_without_errors() {
     }
     line.finish(250, 1000);
     assert!(!line.has_shown_error);
+    assert!(line.longest_queue_ms < 7000, "{} ms", line.longest_queue_ms);
 }
 
 #[test]
@@ -142,6 +146,17 @@ fn one_mirror_fills_the_line_and_keeps_its_queue_short() {
         line.pass(60);
         assert!(line.busy_until_ms < line.now_ms + 20_000);
         line.finish(count, size);
+    }
+}
+
+#[test]
+fn a_backlog_delays_other_messages_by_at_most_two_seconds() {
+    for copy in [MIRROR, SOURCE] {
+        let mut line = Line::new(1, "limits", copy);
+        line.publish(4000, 500);
+        line.pass(100);
+        assert!(line.carried_bytes * 10 >= line.now_ms * BYTES_PER_MS * 8, "{} bytes", line.carried_bytes);
+        assert!(line.longest_queue_ms <= 2000, "{} ms", line.longest_queue_ms);
     }
 }
 

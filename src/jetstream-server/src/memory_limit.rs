@@ -4,14 +4,14 @@
 const MACHINE_DEFAULT: u64 = (256 << 20) / 3 * 4;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct MemoryLimit {
-    pub(crate) bytes: u64,
-    pub(crate) source: &'static str,
+pub struct MemoryLimit {
+    pub bytes: u64,
+    pub source: &'static str,
 }
 
 impl MemoryLimit {
     /// The configured limit, or else the lowest that the process has.
-    pub(crate) fn find(configured: Option<u64>) -> Self {
+    pub fn find(configured: Option<u64>) -> Self {
         if let Some(bytes) = configured {
             return Self { bytes, source: "memory_budget" };
         }

@@ -1,0 +1,270 @@
+//! [`MemoryBudget`]: counts what uses the memory of one server, and measures how near that is to its limit.
+//!
+//! Counts are estimates. They are good enough to make senders wait, but not to lose a message or a connection: that needs the
+//! measured memory too.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+
+use clock::Moment;
+use meter::Meter;
+
+use crate::arrivals::Arrivals;
+use crate::plan::Plan;
+use crate::slowed::{Slowed, SlowedStreams};
+
+/// The limits of the buffers follow what cannot be evicted in such steps.
+const REPLAN_BYTES: u64 = 1 << 20;
+
+/// The memory is measured again when the counts have moved by this fraction of the limit: after 2 MiB of 256.
+const SAMPLES_PER_LIMIT: u64 = 128;
+
+/// A stream with fewer message IDs is not the cause of a shortage.
+const FREE_ID_BYTES: u64 = 256 << 10;
+
+/// Returns the anonymous memory of the process, if the system reports it.
+pub type Gauge = fn() -> Option<u64>;
+
+#[derive(Debug)]
+pub struct MemoryBudget {
+    limit: u64,
+    source: &'static str,
+    /// `None` if the server shares its process, whose other memory is not its own. It then goes by its counts.
+    gauge: Option<Gauge>,
+    /// The last result of the gauge; 0 without one.
+    measured: AtomicU64,
+    moved_since_measured: AtomicU64,
+    /// See [`Plan::held`].
+    held: Meter,
+    /// The part of that in indexes.
+    pub(crate) indexes: AtomicU64,
+    /// Messages that are arriving, or wait for a stream, a sync or a quorum.
+    pub(crate) publishes: Meter,
+    /// The streams that have a part of that.
+    pub(crate) busy_streams: AtomicU64,
+    deliveries: Meter,
+    /// The part of that for routes and hubs, which publishers wait for.
+    pub(crate) link_bytes: AtomicU64,
+    replication: Meter,
+    pub(crate) arrivals: Arrivals,
+    pub(crate) slowed: SlowedStreams,
+}
+
+/// The part of one account.
+#[derive(Clone, Debug)]
+pub struct AccountMemory {
+    pub(crate) held: Meter,
+    pub(crate) publishes: Meter,
+}
+
+/// What is counted, in bytes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Uses {
+    pub messages: u64,
+    pub indexes: u64,
+    pub publishes: u64,
+    pub replication: u64,
+    pub deliveries: u64,
+}
+
+impl MemoryBudget {
+    /// `source` names where the limit comes from.
+    pub fn new(limit: u64, source: &'static str, gauge: Option<Gauge>) -> Arc<Self> {
+        let plan = Plan { limit, held: 0 };
+        let budget = Self {
+            limit,
+            source,
+            gauge,
+            measured: AtomicU64::new(0),
+            moved_since_measured: AtomicU64::new(0),
+            held: Meter::new(plan.usable()),
+            indexes: AtomicU64::new(0),
+            publishes: Meter::new(plan.publish_bytes()),
+            busy_streams: AtomicU64::new(0),
+            deliveries: Meter::new(plan.delivery_bytes()),
+            link_bytes: AtomicU64::new(0),
+            replication: Meter::new(plan.replication_bytes()),
+            arrivals: Arrivals::default(),
+            slowed: SlowedStreams::default(),
+        };
+        budget.measure();
+        Arc::new(budget)
+    }
+
+    pub fn new_account(&self) -> AccountMemory {
+        AccountMemory { held: self.held.new_share(), publishes: self.publishes.new_share() }
+    }
+
+    pub fn limit(&self) -> u64 {
+        self.limit
+    }
+
+    pub fn source(&self) -> &'static str {
+        self.source
+    }
+
+    fn plan(&self) -> Plan {
+        Plan { limit: self.limit, held: self.held.used() }
+    }
+
+    /// The part of the limit that is for the [`Uses`] and the caches.
+    pub fn usable(&self) -> u64 {
+        self.held.max()
+    }
+
+    /// What the caches of all stores may have now.
+    pub fn cache_bytes_max(&self) -> u64 {
+        self.plan().cache_bytes()
+    }
+
+    /// Counts Raft entries in memory. Its limit also applies to the transfers to replicas.
+    pub fn replication(&self) -> &Meter {
+        &self.replication
+    }
+
+    /// The room that a stream may keep in a buffer for its next round. Hundreds may be busy at once.
+    #[inline]
+    pub fn kept_bytes(&self) -> usize {
+        (self.limit / 8192).min(1 << 20) as usize
+    }
+
+    pub fn uses(&self) -> Uses {
+        let indexes = self.indexes.load(Relaxed);
+        Uses {
+            messages: self.held.used().saturating_sub(indexes),
+            indexes,
+            publishes: self.publishes.used(),
+            replication: self.replication.used(),
+            deliveries: self.deliveries.used(),
+        }
+    }
+
+    /// Reads the gauge. The shell calls this every second, for the memory that nothing counts.
+    pub fn measure(&self) {
+        self.moved_since_measured.store(0, Relaxed);
+        self.measured.store(self.gauge.and_then(|gauge| gauge()).unwrap_or(0), Relaxed);
+    }
+
+    /// Notes that a count has changed by so much.
+    pub(crate) fn record_movement(&self, bytes: u64) {
+        if self.moved_since_measured.fetch_add(bytes, Relaxed) + bytes >= self.limit / SAMPLES_PER_LIMIT {
+            self.measure();
+        }
+    }
+
+    /// The memory that the server uses: measured, or else counted. A waiting message has a copy in its store or log.
+    pub fn used(&self) -> u64 {
+        match self.measured.load(Relaxed) {
+            0 => self.held.used() + 2 * self.publishes.used() + self.deliveries.used(),
+            measured => measured,
+        }
+    }
+
+    /// Whether the memory is so near the limit that the server must lose something rather than be killed.
+    pub fn is_short(&self) -> bool {
+        self.used() >= self.limit / 10 * 9
+    }
+
+    /// Whether the buffers are so full that one large read of each connection could overrun them.
+    #[inline]
+    pub(crate) fn is_tight(&self) -> bool {
+        self.publishes.used() + self.deliveries.used() > self.publishes.max() / 2
+    }
+
+    /// Whether the rest of a further large message may be read. The mark is above what one stream that hangs can hold.
+    pub(crate) fn has_room_for_arrival(&self) -> bool {
+        self.publishes.used() + self.link_bytes.load(Relaxed) < self.limit / 4
+    }
+
+    /// The same for an account within its share. What waits for a link counts for no account, so it may be this one's.
+    pub(crate) fn has_share_for_arrival(&self, account: &AccountMemory) -> bool {
+        account.publishes.is_within_share() && self.link_bytes.load(Relaxed) < self.limit / 8
+    }
+
+    /// Whether no queue is long enough to be counted.
+    #[inline]
+    pub fn has_no_backlog(&self) -> bool {
+        self.publishes.used() == 0 && self.deliveries.used() == 0
+    }
+
+    /// Counts what a stream cannot evict. Returns whether [`Self::cache_bytes_max`] has changed by a step.
+    pub(crate) fn count_held(&self, account: &AccountMemory, before: u64, after: u64) -> bool {
+        let all_before = account.held.change(before, after);
+        let all = all_before.wrapping_add(after).wrapping_sub(before);
+        let has_stepped = all_before / REPLAN_BYTES != all / REPLAN_BYTES;
+        if has_stepped {
+            let plan = self.plan();
+            self.publishes.set_max(plan.publish_bytes());
+            self.deliveries.set_max(plan.delivery_bytes());
+            self.record_movement(before.abs_diff(after).max(REPLAN_BYTES));
+        }
+        has_stepped
+    }
+
+    /// Whether an account has no room for further messages of streams in memory.
+    #[inline]
+    pub(crate) fn is_exhausted(&self, account: &AccountMemory) -> bool {
+        let usable = self.usable();
+        self.held.used() >= usable
+            && self.used() >= usable
+            && (!account.held.is_within_share() || self.uses().messages >= self.limit / 10 * 9)
+    }
+
+    /// Whether what a backup keeps of a stream in memory may stay. It must go before streams reject messages for its sake.
+    pub(crate) fn has_room_for_hold(&self, bytes: u64) -> bool {
+        let usable = self.usable();
+        self.held.used() <= usable / 10 * 9 || (meter::is_within_share(bytes, 0, usable) && !self.is_short())
+    }
+
+    /// Whether the message IDs of a stream that has `bytes` of them may grow. `is_exempt`: the operator lets streams in memory go
+    /// beyond the budget, and their messages must not fail for their IDs.
+    #[inline]
+    pub(crate) fn has_room_for_ids(&self, account: &AccountMemory, bytes: u64, is_exempt: impl Fn() -> bool) -> bool {
+        // Accounts within their shares can still fill the memory together.
+        let is_full = self.is_exhausted(account) || (self.held.used() >= self.limit && self.is_short());
+        bytes < FREE_ID_BYTES || !is_full || (is_exempt() && !self.is_short())
+    }
+
+    /// Counts that the queue of a connection has `after` bytes instead of `before`.
+    pub fn count_deliveries(&self, before: u64, after: u64) {
+        self.deliveries.change(before, after);
+        self.record_movement(before.abs_diff(after));
+    }
+
+    /// Whether consumers wait for all connections that are behind.
+    #[inline]
+    pub fn holds_deliveries(&self) -> bool {
+        self.deliveries.used() > self.deliveries.max()
+    }
+
+    /// Whether a connection for which `pending` bytes wait has to be closed. What publishers and other servers send to a
+    /// subscriber cannot wait, so nothing else limits these queues together.
+    ///
+    /// Clients go first if their queues are the cause. Other servers go only when the memory is short. One client alone may always
+    /// use its `max_pending`, which is `pending_max`; that is `None` for a server.
+    pub fn closes(&self, pending: u64, pending_max: Option<u64>) -> bool {
+        let allowed = if self.is_short() {
+            self.deliveries.max()
+        } else if pending_max.is_some() && self.used() >= self.limit / 4 * 3 {
+            self.limit / 2
+        } else {
+            return false;
+        };
+        // A link to a server that keeps up can have several megabytes queued.
+        let (allowed, own_min) = pending_max.map_or((allowed, (self.limit / 4).max(32 << 20)), |max| {
+            let allowed = allowed.max(max);
+            (allowed, allowed / 32)
+        });
+        self.deliveries.used() > allowed && pending > own_min
+    }
+
+    /// The streams that were slowed within the last minute, up to a limit for each cause.
+    pub fn slowed(&self, now: Moment) -> Vec<Slowed> {
+        self.slowed.recent(now)
+    }
+
+    /// What the log does not have yet: streams that have begun to be slowed, and the messages that were dropped since the last call.
+    pub fn take_news(&self, now: Moment) -> Vec<Slowed> {
+        self.slowed.take_news(now)
+    }
+}

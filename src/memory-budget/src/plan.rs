@@ -1,0 +1,115 @@
+//! [`Plan`]: how the memory budget is divided, and from which length on a queue is behind.
+
+use std::time::Duration;
+
+const MIB: u64 = 1 << 20;
+
+/// A queue that has made no progress for so long is not waited for, and refuses what it has no room for.
+pub const PATIENCE: Duration = Duration::from_secs(10);
+
+/// How far behind a queue is. See [`Sender`](crate::Sender) for who waits from which level on.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Pressure {
+    #[default]
+    None,
+    /// Clients that send much wait.
+    Behind,
+    /// All clients wait, and so do servers that pass the wait on to their publishers.
+    Full,
+    /// The last level before messages are refused. Everybody waits for as long as there is hope.
+    Critical,
+}
+
+impl Pressure {
+    pub(crate) const ALL: [Self; 4] = [Self::None, Self::Behind, Self::Full, Self::Critical];
+
+    /// The pressure of an inbox that has `len` messages or bytes, and may have `max`.
+    #[inline]
+    pub const fn of_inbox(len: usize, max: usize) -> Self {
+        if len <= max / 2 {
+            Self::None
+        } else if len >= max {
+            Self::Critical
+        } else if len > max / 4 * 3 {
+            Self::Full
+        } else {
+            Self::Behind
+        }
+    }
+
+    /// The pressure of a stream for which `own` bytes wait, while `all` wait for so many `streams`, and may be `max`.
+    ///
+    /// A stream may use what the others leave of each mark, and always an equal part. So a stream that hangs takes at most half of
+    /// the room of a busy one.
+    #[inline]
+    pub(crate) fn of_stream(own: u64, all: u64, streams: u64, max: u64) -> Self {
+        let passes = |mark: u64| all > mark && own > mark / streams.max(1);
+        if !passes(max / 8) {
+            Self::None
+        } else if !passes(max / 4) {
+            Self::Behind
+        } else if !passes(max) {
+            Self::Full
+        } else {
+            Self::Critical
+        }
+    }
+
+    /// The pressure of a link for which so many bytes wait. `is_tight`: the queues of all connections have used their part.
+    ///
+    /// The queue stays short, because the requests of other clients wait behind it: 2 MiB take 0.1 s if the other server stores
+    /// 20 MB/s.
+    pub(crate) const fn of_link(bytes: u64, is_tight: bool) -> Self {
+        if bytes < 2 * MIB {
+            Self::None
+        } else if bytes < 8 * MIB {
+            Self::Behind
+        } else if bytes < 64 * MIB && !is_tight {
+            Self::Full
+        } else {
+            Self::Critical
+        }
+    }
+}
+
+/// Consumers wait for a link from here on: later than floods, which would starve them, and earlier than all clients.
+pub(crate) const LINK_HOLD_BYTES: u64 = 4 * MIB;
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Plan {
+    pub(crate) limit: u64,
+    /// What cannot be evicted: the messages of streams in memory, and all indexes.
+    pub(crate) held: u64,
+}
+
+impl Plan {
+    /// The rest is for the program, connections, subscriptions and consumers.
+    pub(crate) fn usable(self) -> u64 {
+        self.limit / 5 * 4
+    }
+
+    /// What the buffers divide. They get half of it: messages are copied on their way, and the allocator keeps freed memory for
+    /// a while.
+    fn free(self) -> u64 {
+        self.usable().saturating_sub(self.held).max(self.limit / 8)
+    }
+
+    pub(crate) fn cache_bytes(self) -> u64 {
+        self.free() / 6
+    }
+
+    /// Above this, consumers wait for connections that are behind.
+    pub(crate) fn delivery_bytes(self) -> u64 {
+        self.free() / 12
+    }
+
+    /// For Raft entries, and again for the transfers to replicas. It does not change while the server runs.
+    pub(crate) fn replication_bytes(self) -> u64 {
+        (self.limit / 16).clamp(8 * MIB, 512 * MIB)
+    }
+
+    /// For messages that wait for a stream, a sync or a quorum. Publishers begin to wait at an eighth of it.
+    pub(crate) fn publish_bytes(self) -> u64 {
+        (self.free() / 4).max(8 * MIB)
+    }
+}

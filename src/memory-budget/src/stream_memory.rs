@@ -1,0 +1,212 @@
+//! [`StreamMemory`]: what one stream is counted with.
+//!
+//! Streams count after each round, and inboxes in pieces, so a message costs no shared write.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+
+use crate::budget::{AccountMemory, MemoryBudget};
+use crate::plan::Pressure;
+use crate::queue::{Queue, Receiver};
+
+/// Waiting messages count in whole pieces. A stream with less makes nobody wait, whatever the others use.
+const PIECE_BYTES: u64 = 16 << 10;
+
+/// Only the holder of the stream's claim changes the figures.
+#[derive(Debug)]
+pub struct StreamMemory {
+    queue: Arc<Queue>,
+    held: AtomicU64,
+    indexes: AtomicU64,
+    unsynced: AtomicU64,
+    /// The value of `unsynced` at the end of the last round.
+    unsynced_before: AtomicU64,
+}
+
+/// What a stream holds, in bytes.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Held {
+    /// Those of a stream in memory.
+    pub messages: u64,
+    pub indexes: u64,
+    /// Messages that wait for a sync or a quorum.
+    pub unsynced: u64,
+}
+
+/// What a stream has taken from its inbox in one round. It stays counted until the stream has counted it.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Taken {
+    counted: u64,
+    /// The payloads that are to be stored. They count for at least so much among the unsynced messages.
+    payloads: u64,
+}
+
+/// The messages that have left a stream in memory, and that a backup still needs. They count like those of the stream.
+#[derive(Debug)]
+pub struct HoldMemory {
+    budget: Arc<MemoryBudget>,
+    account: AccountMemory,
+    bytes: u64,
+}
+
+impl HoldMemory {
+    /// Counts it with `bytes`. Returns whether it may keep them.
+    pub fn resize(&mut self, bytes: u64) -> bool {
+        self.budget.count_held(&self.account, std::mem::replace(&mut self.bytes, bytes), bytes);
+        self.budget.has_room_for_hold(bytes)
+    }
+}
+
+impl Drop for HoldMemory {
+    fn drop(&mut self) {
+        self.resize(0);
+    }
+}
+
+impl StreamMemory {
+    pub fn new(budget: &Arc<MemoryBudget>, memory: AccountMemory, account: &str, stream: &str) -> Self {
+        let queue = Queue::new(budget, Receiver::Stream { account: account.into(), name: stream.into(), memory });
+        let [held, indexes, unsynced, unsynced_before] = Default::default();
+        Self { queue, held, indexes, unsynced, unsynced_before }
+    }
+
+    #[inline]
+    pub fn queue(&self) -> &Arc<Queue> {
+        &self.queue
+    }
+
+    #[inline]
+    fn account(&self) -> &AccountMemory {
+        match self.queue.receiver() {
+            Receiver::Stream { memory, .. } => memory,
+            Receiver::Route(_) | Receiver::Hub(_) => unreachable!("`new` makes the queue of a stream"),
+        }
+    }
+
+    /// Whether there is no room for further messages of a stream in memory.
+    #[inline]
+    pub fn is_exhausted(&self) -> bool {
+        self.queue.budget.is_exhausted(self.account())
+    }
+
+    /// Whether a stream whose message IDs take `bytes` may keep another one. `is_exempt`: `max_memory_store` is configured.
+    #[inline]
+    pub fn has_room_for_ids(&self, bytes: u64, is_exempt: impl Fn() -> bool) -> bool {
+        self.queue.budget.has_room_for_ids(self.account(), bytes, is_exempt)
+    }
+
+    /// Returns the count of what a backup will keep of the stream's messages.
+    pub fn new_hold(&self) -> HoldMemory {
+        HoldMemory { budget: Arc::clone(&self.queue.budget), account: self.account().clone(), bytes: 0 }
+    }
+
+    /// Counts that the inbox has grown from `before` to `after` bytes. The caller holds the lock of the inbox.
+    #[inline]
+    pub fn count_inbox(&self, before: u64, after: u64, pressure: Pressure) {
+        self.count_pieces(before, after);
+        self.queue.set_inbox_pressure(pressure);
+    }
+
+    /// Notes that the stream takes all `bytes` of the inbox. The caller holds the lock of the inbox.
+    #[inline]
+    pub fn take_inbox(&self, taken: &mut Taken, bytes: u64, payloads: u64) {
+        self.queue.set_inbox_pressure(Pressure::None);
+        // The pieces of each inbox were counted apart.
+        self.count_pieces(in_pieces(taken.counted) + in_pieces(bytes), taken.counted + bytes);
+        taken.counted += bytes;
+        taken.payloads += payloads;
+    }
+
+    /// Counts the stream with what it holds now. Returns whether [`MemoryBudget::cache_bytes_max`] has changed.
+    #[inline]
+    pub fn count(&self, held: Held) -> bool {
+        let budget = &self.queue.budget;
+        if let Some(before) = change(&self.unsynced, held.unsynced) {
+            self.count_pieces(before, held.unsynced);
+        }
+        if let Some(before) = change(&self.indexes, held.indexes) {
+            budget.indexes.fetch_add(held.indexes.wrapping_sub(before), Relaxed);
+        }
+        let after = held.indexes + held.messages;
+        change(&self.held, after).is_some_and(|before| budget.count_held(self.account(), before, after))
+    }
+
+    /// Counts the progress of a round, and wakes those who have waited for it.
+    ///
+    /// A stream whose disk hangs still takes messages and responds to requests. That is no progress, so only what has left the
+    /// unsynced messages counts, or what has not entered them.
+    #[inline]
+    pub fn end_round(&self, taken: Taken) {
+        self.count_pieces(taken.counted, 0);
+        let unsynced = self.unsynced.load(Relaxed);
+        let before = change(&self.unsynced_before, unsynced).unwrap_or(unsynced);
+        let entered = if unsynced == 0 { taken.counted } else { taken.payloads };
+        self.queue.record_done((before + entered).saturating_sub(unsynced));
+    }
+
+    #[inline]
+    fn count_pieces(&self, before: u64, after: u64) {
+        if in_pieces(before) != in_pieces(after) {
+            self.queue.count(in_pieces(before), in_pieces(after));
+        }
+    }
+}
+
+const fn in_pieces(bytes: u64) -> u64 {
+    bytes / PIECE_BYTES * PIECE_BYTES
+}
+
+/// Sets a figure that has one writer. Returns its old value, unless that is the same.
+#[inline]
+fn change(figure: &AtomicU64, new: u64) -> Option<u64> {
+    let old = figure.load(Relaxed);
+    if old == new {
+        return None;
+    }
+    figure.store(new, Relaxed);
+    Some(old)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const MIB: u64 = 1 << 20;
+
+    fn stream(budget: &Arc<MemoryBudget>, account: &AccountMemory, indexes: u64) -> StreamMemory {
+        let stream = StreamMemory::new(budget, account.clone(), "A", "S");
+        stream.count(Held { indexes, ..Held::default() });
+        stream
+    }
+
+    #[test]
+    fn at_the_bound_only_the_ids_of_an_account_above_its_share_are_refused() {
+        let budget = MemoryBudget::new(1000 * MIB, "", None);
+        let [large, small] = [(); 2].map(|()| budget.new_account());
+        let (events, other) = (stream(&budget, &large, 700 * MIB), stream(&budget, &small, 40 * MIB));
+        assert!(events.has_room_for_ids(700 * MIB, || false));
+        events.count(Held { indexes: 770 * MIB, ..Held::default() });
+        assert!(!events.has_room_for_ids(770 * MIB, || false));
+        assert!(other.has_room_for_ids(40 * MIB, || false) && stream(&budget, &large, 0).has_room_for_ids(0, || false));
+    }
+
+    #[test]
+    fn estimates_alone_refuse_nothing() {
+        let budget = MemoryBudget::new(1000 * MIB, "", Some(|| Some(500 * MIB)));
+        let stream = stream(&budget, &budget.new_account(), 2000 * MIB);
+        assert!(!stream.is_exhausted() && stream.has_room_for_ids(2000 * MIB, || false));
+        budget.count_deliveries(0, 2000 * MIB);
+        assert!(!budget.closes(60 * MIB, Some(64 * MIB)));
+    }
+
+    #[test]
+    fn a_hold_takes_free_memory_and_ends_before_its_stream_lacks_any() {
+        let budget = MemoryBudget::new(1000 * MIB, "", None);
+        let stream = stream(&budget, &budget.new_account(), 300 * MIB);
+        let mut hold = stream.new_hold();
+        assert!(hold.resize(300 * MIB));
+        assert!(!hold.resize(450 * MIB) && !stream.is_exhausted());
+        drop(hold);
+        assert_eq!(budget.uses().messages, 0);
+    }
+}

@@ -1,0 +1,218 @@
+//! [`RoomWait`]: for how long one connection is not read, because it feeds queues that are behind.
+//!
+//! | Sender | Waits from | Gives up after this time without progress |
+//! |---|---|---|
+//! | a client that has sent [`ALLOWANCE_BYTES`] to such queues | `Behind` | 10 s for a stream, 1 s for a link |
+//! | any client | `Full` | the same |
+//! | a route or leafnode of nats-rs | `Full` | 0.5 s |
+//! | all of them, and other servers | `Critical` | 10 s |
+//!
+//! A link also carries core NATS for other clients. So it gives up early, and is read on while a disk hangs. But if its messages
+//! then fill the memory for publishes, it waits again: the alternative is to lose them. It is still read twice a second.
+
+use std::sync::Arc;
+use std::task::Waker;
+use std::time::Duration;
+
+use clock::Moment;
+
+use crate::arrivals::{Arrival, LARGE_BYTES};
+use crate::budget::{AccountMemory, MemoryBudget};
+use crate::plan::{PATIENCE, Pressure};
+use crate::queue::{Awaited, Goal, Queue, Receiver};
+use crate::slowed::Cause;
+
+/// A client that sends less to queues that are behind is not their cause. Its requests must not wait for the floods of others.
+const ALLOWANCE_BYTES: usize = 16 << 10;
+
+/// One read of a client while the buffers are nearly full. Each client can get one read past every mark: 16 MB for a thousand.
+const TIGHT_READ_BYTES: usize = 16 << 10;
+
+const LINK_PAUSE_MAX: Duration = Duration::from_millis(500);
+
+/// The other server of a link may be gone. Publishers then continue until the queue is [`Pressure::Critical`].
+const PATIENCE_FOR_LINKS: Duration = Duration::from_secs(1);
+
+/// How often a long wait is reported. It also finds room then that other streams have made.
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Who is at the other end of a connection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Sender {
+    Client,
+    /// A nats-rs of this cluster. Its publishers wait when this server stops reading.
+    Route,
+    /// A nats-rs that is a leafnode of this server. Its publishers wait too.
+    Leafnode,
+    /// A gateway, a hub or a nats-server. It queues what this server does not read, and closes the connection when that is too
+    /// much. So this server fills its own memory first.
+    Unpaced,
+    /// A connection that carries the messages of Raft, which make room.
+    Replication,
+}
+
+impl Sender {
+    /// From which pressure on it waits for a queue.
+    fn threshold(self, receiver: &Receiver, is_cause: bool) -> Option<Pressure> {
+        match (self, receiver) {
+            // Two servers would wait for each other.
+            (Self::Replication, _) | (Self::Route, Receiver::Route(_)) => None,
+            (Self::Client, _) if is_cause => Some(Pressure::Behind),
+            (Self::Client | Self::Route | Self::Leafnode, _) => Some(Pressure::Full),
+            (Self::Unpaced, _) => Some(Pressure::Critical),
+        }
+    }
+
+    /// How long it waits for a queue that makes no progress.
+    fn patience(self, queue: &Queue) -> Duration {
+        match (self, queue.receiver()) {
+            _ if queue.pressure() == Pressure::Critical => PATIENCE,
+            (Self::Client, Receiver::Stream { .. }) => PATIENCE,
+            (Self::Client, Receiver::Route(_) | Receiver::Hub(_)) => PATIENCE_FOR_LINKS,
+            (Self::Route | Self::Leafnode | Self::Unpaced | Self::Replication, _) => LINK_PAUSE_MAX,
+        }
+    }
+}
+
+/// The waits of one connection. The shell reports each read, and reads again only when [`Self::poll`] returns no `check_at`.
+#[derive(Debug, Default)]
+pub struct RoomWait {
+    /// What the last reads have brought for queues that were behind.
+    ahead_bytes: usize,
+    state: Option<Box<State>>,
+}
+
+#[derive(Debug, Default)]
+struct State {
+    queues: Vec<Awaiting>,
+    /// The large message that has begun, and how much of it the connection had after the last read.
+    arrival: Option<(Arrival, usize)>,
+    /// When the present wait began, and up to when it has been reported.
+    span: Option<(Moment, Moment)>,
+}
+
+#[derive(Debug)]
+struct Awaiting {
+    queue: Arc<Queue>,
+    goal: Goal,
+    sender: Sender,
+    connection: u64,
+}
+
+/// The result of [`RoomWait::poll`].
+#[derive(Debug)]
+pub struct Waited {
+    /// When to poll again, unless the waker is called before. `None` if the connection may be read.
+    pub check_at: Option<Moment>,
+    /// The time that it has waited since the last poll.
+    pub more: Duration,
+    /// What it still waits for; `None` for room for a large message.
+    pub queue: Option<Arc<Queue>>,
+}
+
+impl RoomWait {
+    /// Whether the shell must poll before it reads.
+    #[inline]
+    pub fn is_due(&self) -> bool {
+        self.state.as_ref().is_some_and(|state| {
+            !state.queues.is_empty() || state.arrival.as_ref().is_some_and(|(arrival, _)| !arrival.is_admitted())
+        })
+    }
+
+    /// The most that the next read of a client may bring.
+    #[inline]
+    pub fn read_bytes_max(&self, budget: &MemoryBudget) -> usize {
+        if !budget.is_tight() {
+            return usize::MAX;
+        }
+        let arrival = self.state.as_ref().and_then(|state| state.arrival.as_ref());
+        TIGHT_READ_BYTES + arrival.map_or(0, |(arrival, kept)| arrival.bytes.saturating_sub(*kept))
+    }
+
+    /// Takes the queues that a read of `bytes` has fed. `connection` is a number that no other connection of the server has.
+    #[inline]
+    pub fn handle_read(&mut self, awaited: &mut Awaited, bytes: usize, connection: u64, sender: Sender) {
+        if awaited.is_empty() {
+            self.ahead_bytes = 0;
+            return;
+        }
+        self.ahead_bytes = self.ahead_bytes.saturating_add(bytes);
+        for queue in awaited.0.drain(..) {
+            let threshold = sender.threshold(queue.receiver(), self.ahead_bytes >= ALLOWANCE_BYTES);
+            let Some(threshold) = threshold.filter(|threshold| queue.pressure() >= *threshold) else { continue };
+            let queues = &mut self.state.get_or_insert_default().queues;
+            if !queues.iter().any(|known| Arc::ptr_eq(&known.queue, &queue)) {
+                queues.push(Awaiting { goal: queue.goal(threshold), queue, sender, connection });
+            }
+        }
+    }
+
+    /// Takes what a client has left after a read: `kept` of the `bytes` of its next message; 0 if that size is not known.
+    #[inline]
+    pub fn handle_incomplete(
+        &mut self,
+        kept: usize,
+        bytes: usize,
+        budget: &Arc<MemoryBudget>,
+        account: impl FnOnce() -> Option<AccountMemory>,
+    ) {
+        if let Some(state) = &mut self.state {
+            state.arrival.take_if(|(arrival, kept_before)| arrival.bytes != bytes || kept < *kept_before);
+            if let Some((_, kept_before)) = &mut state.arrival {
+                *kept_before = kept;
+                return;
+            }
+            self.state.take_if(|state| state.queues.is_empty() && state.span.is_none());
+        }
+        if bytes >= LARGE_BYTES
+            && let Some(account) = account()
+        {
+            self.state.get_or_insert_default().arrival = Some((Arrival::new(budget, account, bytes), kept));
+        }
+    }
+
+    /// Ends the wait, or has `waker` called when it may end.
+    pub fn poll(&mut self, now: Moment, waker: &Waker) -> Waited {
+        let Some(state) = &mut self.state else { return Waited { check_at: None, more: Duration::ZERO, queue: None } };
+        let (began, reported) = state.span.unwrap_or((now, now));
+        let mut until: Option<Moment> = None;
+        state.queues.retain(|awaiting| {
+            if now > began {
+                let millis = u64::try_from(now.since(began).as_millis()).unwrap_or(u64::MAX);
+                awaiting.queue.record(Cause::PublishersWait, millis, now);
+            }
+            let own = awaiting.poll(began, now, waker);
+            until = until.into_iter().chain(own).min();
+            own.is_some()
+        });
+        let until = until.or_else(|| state.arrival.as_mut()?.0.poll(now, waker));
+        let queue = state.queues.first().map(|awaiting| Arc::clone(&awaiting.queue));
+        state.span = until.map(|_| (began, now));
+        if until.is_none() && now > began {
+            self.ahead_bytes = 0;
+        }
+        self.state.take_if(|state| state.span.is_none() && state.arrival.is_none());
+        Waited { check_at: until.map(|until| until.min(now + CHECK_INTERVAL)), more: now.since(reported), queue }
+    }
+}
+
+impl Awaiting {
+    /// Returns when the wait ends at the latest if the queue makes no progress; `None` if it is over.
+    fn poll(&self, began: Moment, now: Moment, waker: &Waker) -> Option<Moment> {
+        self.queue.add_waiter(self.connection, self.goal, waker);
+        if self.queue.has_reached(self.goal) {
+            return None;
+        }
+        let mut until = now + self.sender.patience(&self.queue).saturating_sub(self.queue.idle_for(now));
+        if self.sender != Sender::Client {
+            until = until.min(began + LINK_PAUSE_MAX);
+        }
+        Some(until).filter(|until| *until > now)
+    }
+}
+
+impl Drop for Awaiting {
+    fn drop(&mut self) {
+        self.queue.remove_waiter(self.connection);
+    }
+}

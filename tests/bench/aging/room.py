@@ -1,0 +1,255 @@
+"""A busy server delays messages, and discards none. It checks no figure, so any build will do.
+
+NATS_RS_BIN=… tests/bench/aging/room.py [PART_OF_A_NAME]
+"""
+
+import json
+import re
+import signal
+import sys
+import threading
+from collections.abc import Callable
+from concurrent.futures import Future, ThreadPoolExecutor
+from pathlib import Path
+
+sys.dont_write_bytecode = True
+sys.path.append(str(Path(__file__).resolve().parents[2]))
+
+from memory_loads import flood
+from rig import ACCOUNTS, MIB, Rig, api, in_threads, store
+
+from support.client import NatsClient
+from support.programs import OURS
+from support.server import HOST, Server
+from support.slow_disk import slow_sync_environment
+from support.wait import wait_until
+
+LIMIT_MIB = 96
+HANG_SECONDS = 1000
+LOGIN = {"user": "a", "pass": "a"}
+
+
+def start(rig: Rig, sync_seconds: float, jetstream: str = "") -> tuple[NatsClient, Path]:
+    """Returns also the file that switches the delay of syncs on."""
+    switch = rig.directory / "slow"
+    return rig.start(LIMIT_MIB, jetstream, **slow_sync_environment(rig.directory, sync_seconds, switch)), switch
+
+
+def aside(work: Callable[[], object]) -> Future:
+    """If the test fails, the end of its servers ends the work."""
+    return ThreadPoolExecutor(1).submit(work)
+
+
+def send(client: NatsClient, subject: str, count: int, size: int) -> None:
+    """Publishes without asking for acknowledgements, and returns when the server has read all."""
+    for _ in range(count):
+        client.publish(subject, b"x" * size)
+    client.flush()
+
+
+def waiting(server: Server) -> set[str]:
+    return {it["waits_for"] for it in server.monitor("/connz")["connections"] if "waits_for" in it}
+
+
+def assert_stored(rig: Rig, client: NatsClient, stream: str, count: int) -> None:
+    def has_dropped() -> bool:
+        return any("Dropping messages" in server.log() for server in rig.servers)
+
+    wait_until(f"{stream} has {count} messages", lambda: client.stored(stream) == count or has_dropped())
+    assert client.stored(stream) == count
+    # The code of an unoptimised build takes most of the limit.
+    peak = rig.memory_mib("VmHWM") - rig.memory_mib("RssFile")
+    assert peak <= LIMIT_MIB, peak
+
+
+def leader_and_follower(rig: Rig, client: NatsClient, stream: str) -> tuple[Server, Server]:
+    name = wait_until("it has a leader", lambda: api(client, f"STREAM.INFO.{stream}")["cluster"].get("leader"))
+    leader, follower, _ = sorted(rig.servers, key=lambda server: server.name != name)
+    return leader, follower
+
+
+def publishers_wait_for_a_disk_that_hangs_and_others_do_not(rig: Rig) -> None:
+    client, switch = start(rig, HANG_SECONDS)
+    other = rig.client("b")
+    rig.stream(client, "S0")
+    rig.stream(other, "M", storage="memory")
+    store(client, [b"S0.x"], 10)
+    switch.touch()
+    sending = aside(lambda: flood(rig, 1, 40, 64_000))
+    wait_until("the publisher waits", lambda: waiting(rig.servers[0]) == {"stream S0"})
+    store(other, [b"M.x"] * 10, 100_000)
+    client.subscribe("echo").publish("echo")
+    client.receive()
+    assert not sending.done()
+    switch.unlink()
+    assert_stored(rig, client, "S0", 1 + sending.result())
+    (slowed,) = rig.budgets()[0]["slowed"]
+    assert (slowed["stream"], slowed["reason"], slowed["dropped"]) == ("S0", "publishers_slowed", 0), slowed
+    assert slowed["longest_wait_ms"] > 0 and not waiting(rig.servers[0])
+    assert [
+        it["room_wait_ms"] > 0 for it in rig.servers[0].monitor("/connz")["connections"] if "room_wait_ms" in it
+    ] == [True]
+
+
+def a_stream_that_stores_nothing_for_long_drops_messages_and_logs_how_many(rig: Rig) -> None:
+    client, switch = start(rig, HANG_SECONDS)
+    rig.stream(client, "S0")
+    store(client, [b"S0.x"], 10)
+    switch.touch()
+    sent = flood(rig, 1, 40, 64_000)
+    switch.unlink()
+    last_seq = wait_until("it stores again", lambda: json.loads(client.request("S0.x").payload).get("seq"))
+    (dropped,) = [it["dropped"] for it in rig.budgets()[0]["slowed"] if it["reason"] == "stream_overloaded"]
+    # The requests for the last sequence may have been dropped too.
+    assert 0 < sent + 2 - last_seq <= dropped < sent, (sent, last_seq, dropped)
+    pattern = r"Dropping messages .* 'A' > 'S0': (\d+) dropped, because the stream has stored nothing"
+    wait_until("the log has the count", lambda: sum(map(int, re.findall(pattern, rig.servers[0].log()))) == dropped)
+
+
+def a_reload_closes_a_publisher_that_waits(rig: Rig) -> None:
+    client, switch = start(rig, HANG_SECONDS)
+    rig.stream(client, "S0")
+    switch.touch()
+    sending = aside(lambda: flood(rig, 1, 40, 64_000))
+    wait_until("the publisher waits", lambda: waiting(rig.servers[0]))
+    config = rig.servers[0].config_file
+    config.write_text(config.read_text().replace("password: a", "password: new"))
+    rig.servers[0].process.send_signal(signal.SIGHUP)
+    assert sending.exception() and "Dropping messages" not in rig.servers[0].log()
+
+
+def many_large_messages_at_once_stay_within_the_limit(rig: Rig) -> None:
+    client, switch = start(rig, 0.2)
+    rig.stream(client, "S")
+    publishers = [rig.client() for _ in range(100)]
+    switch.touch()
+    in_threads(lambda number: store(publishers[number], [b"S.x"], 1_000_000), len(publishers))
+    assert_stored(rig, client, "S", len(publishers))
+
+
+def acknowledgements_do_not_count_against_the_limit_of_publishes(rig: Rig) -> None:
+    client = rig.start(None, "max_buffered_msgs: 10")
+    rig.stream(client, "S", retention="workqueue")
+    rig.consumer(client, "S", "C", max_ack_pending=-1, ack_wait=3600 * 10**9)
+    store(client, [b"S.x"] * 2000, 10)
+    client.publish("$JS.API.CONSUMER.MSG.NEXT.S.C", "2000", client.inbox)
+    replies = [client.wait_for("inbox").reply for _ in range(2000)]
+    client.transport.sendall("".join(f"PUB {reply} 0\r\n\r\n" for reply in replies).encode())
+    assert_stored(rig, client, "S", 0)
+
+
+def a_fetch_of_more_than_max_pending_waits_for_its_worker(rig: Rig) -> None:
+    server = Server(rig, OURS)
+    server.configure('jetstream { store_dir: "$STORE/js" }\nmax_pending: 4MB')
+    server.start()
+    client, worker = server.nats(), server.nats()
+    rig.stream(client, "S", storage="memory")
+    rig.consumer(client, "S", "C")
+    store(client, [b"S.x"] * 60, 500_000)
+    worker.publish("$JS.API.CONSUMER.MSG.NEXT.S.C", "60", worker.inbox)
+    wait_until(
+        "its queue is long",
+        lambda: any(it["pending_bytes"] > 2 * MIB for it in server.monitor("/connz")["connections"]),
+    )
+    assert [len(worker.wait_for("inbox").payload) for _ in range(60)] == [500_000] * 60
+
+
+def a_leader_waits_for_a_worker_on_another_server(rig: Rig) -> None:
+    for number, block in enumerate(rig.cluster_blocks()):
+        Server(rig, OURS, f"S{number}").configure(
+            f'jetstream {{ store_dir: "$STORE/js" }}\nmax_pending: 40MB\n{ACCOUNTS}{block}'
+        )
+    client = rig.start_servers()
+    rig.stream(client, "S", storage="memory", num_replicas=1)
+    rig.consumer(client, "S", "C")
+    leader, follower = leader_and_follower(rig, client, "S")
+    store(leader.nats(**LOGIN), [b"S.x"] * 120, 500_000)
+    worker = follower.nats(**LOGIN)
+    worker.publish("$JS.API.CONSUMER.MSG.NEXT.S.C", "120", worker.inbox)
+    wait_until(
+        "its queue is long",
+        lambda: any(it["pending_bytes"] > 10 * MIB for it in follower.monitor("/connz")["connections"]),
+    )
+    # Each of these requests takes a round of the stream, in which a consumer that is not held delivers.
+    pending = [api(client, "CONSUMER.INFO.S.C")["num_pending"] for _ in range(100)]
+    assert pending[-1] > 0
+    assert [len(worker.wait_for("inbox").payload) for _ in range(120)] == [500_000] * 120
+
+
+def a_flood_from_a_leafnode_waits_at_the_leafnode(rig: Rig) -> None:
+    port, switch = rig.reserve_port(), rig.directory / "slow"
+    hub, edge = Server(rig, OURS, "hub"), Server(rig, OURS, "edge")
+    hub.configure(f'jetstream {{ store_dir: "$STORE/js" }}\nleafnodes {{ listen: "{HOST}:{port}" }}')
+    edge.configure(f'leafnodes {{ remotes: [{{ url: "nats://{HOST}:{port}", compression: off }}] }}')
+    rig.set_environment(LIMIT_MIB, **slow_sync_environment(rig.directory, HANG_SECONDS, switch))
+    hub.start()
+    edge.start()
+    client, publisher = hub.nats(), edge.nats()
+    rig.stream(client, "S")
+    wait_until("the leafnode knows the stream", lambda: publisher.request("S.x").payload)
+    switch.touch()
+    sending = aside(lambda: send(publisher, "S.x", 1500, 64_000))
+    wait_until("the publisher waits", lambda: waiting(edge) == {"leafnode connection to hub"})
+    switch.unlink()
+    sending.result()
+    assert_stored(rig, client, "S", 1 + 1500)
+
+
+def a_flood_that_is_republished_through_a_route_reaches_its_archive(rig: Rig) -> None:
+    client, switch = start(rig, 0.5)
+    rig.stream(client, "ARCHIVE")
+    republish = {"src": "S.>", "dest": "ARCHIVE.>"}
+    rig.stream(client, "S", storage="memory", max_msgs=10, num_replicas=1, republish=republish)
+    home, _ = leader_and_follower(rig, client, "S")
+
+    def lead_elsewhere() -> Server | None:
+        leader, _ = leader_and_follower(rig, client, "ARCHIVE")
+        if leader is home:
+            client.api("STREAM.LEADER.STEPDOWN.ARCHIVE")
+        return None if leader is home else leader
+
+    archive = wait_until("the archive is on another server", lead_elsewhere)
+    publisher = home.nats(**LOGIN)
+    wait_until("its server knows the archive", lambda: publisher.request("ARCHIVE.x").payload)
+    has_waited = threading.Event()
+
+    def publish() -> int:
+        count = 0
+        while not has_waited.is_set():
+            publisher.publish("S.x", b"x" * 64_000)
+            count += 1
+        publisher.flush()
+        return count
+
+    switch.touch()
+    sending = aside(publish)
+    wait_until("the publisher waits", lambda: waiting(home) == {f"route to {archive.name}"})
+    has_waited.set()
+    switch.unlink()
+    assert_stored(rig, client, "ARCHIVE", 1 + sending.result())
+
+
+SINGLE = [
+    publishers_wait_for_a_disk_that_hangs_and_others_do_not,
+    a_stream_that_stores_nothing_for_long_drops_messages_and_logs_how_many,
+    a_reload_closes_a_publisher_that_waits,
+    many_large_messages_at_once_stay_within_the_limit,
+    acknowledgements_do_not_count_against_the_limit_of_publishes,
+    a_fetch_of_more_than_max_pending_waits_for_its_worker,
+    a_flood_from_a_leafnode_waits_at_the_leafnode,
+]
+CLUSTERED = [
+    a_leader_waits_for_a_worker_on_another_server,
+    a_flood_that_is_republished_through_a_route_reaches_its_archive,
+]
+
+for test in SINGLE + CLUSTERED:
+    if "".join(sys.argv[1:]) not in test.__name__:
+        continue
+    print(test.__name__, flush=True)
+    with Rig(OURS, 1 if test in SINGLE else 3, "plain", 1) as site:
+        try:
+            test(site)
+        except BaseException:
+            print(site.last_log_lines())
+            raise
