@@ -7,6 +7,9 @@ use clock::Moment;
 /// The pause after a step that has read a block. Most syncs and commits fit into it.
 pub const STEP_PAUSE: Duration = Duration::from_millis(2);
 
+/// The pause after the store has failed to read or write. It reports why.
+pub(crate) const RETRY_PAUSE: Duration = Duration::from_secs(1);
+
 /// When the next step may begin.
 ///
 /// A turn has one time, that of its beginning, and the step may take longer than the pause. So the pause begins with the first turn

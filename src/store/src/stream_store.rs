@@ -8,8 +8,9 @@ use store_format::sources::{SourceEntry, Sources};
 use store_scan::filter::Filter;
 
 use crate::blocks::catalog::lasts::LastSteps;
+use crate::blocks::enforcement::Enforcer;
 use crate::blocks::held_messages::HeldMessages;
-use crate::blocks::{Backing, BlockStore, CacheState, CountSteps, Enforcer, ScrubStep, Searched, StoreMemory};
+use crate::blocks::{Backing, BlockStore, CacheState, CountSteps, ScrubStep, Searched, StoreMemory};
 use crate::config::{Occupancy, StoreConfig};
 use crate::error::Result;
 use crate::ledger::Position;

@@ -17,9 +17,7 @@ use super::batch::StreamNames;
 use super::in_flight::{Entry, Extra, HeldAck, InFlight, OVERDUE, Outcome};
 use super::message::store_error;
 use crate::environment::StreamContext;
-
-/// The pause after the store has failed to read or write. It reports why.
-pub(super) const RETRY_PAUSE: std::time::Duration = std::time::Duration::from_secs(1);
+use crate::step_pace::RETRY_PAUSE;
 
 /// Scheduled messages that are published in one turn.
 const SCHEDULED_PER_TURN: usize = 256;

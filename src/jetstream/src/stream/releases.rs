@@ -14,10 +14,9 @@ use jetstream_api::request::PurgeRequest;
 use store::Position;
 
 use super::Stream;
-use super::durable::RETRY_PAUSE;
 use super::remove::purge_part;
 use crate::environment::StreamContext;
-use crate::step_pace::STEP_PAUSE;
+use crate::step_pace::{RETRY_PAUSE, STEP_PAUSE};
 
 /// How many messages are checked in one step. Each KiB counts as another message.
 pub(super) const RELEASE_STEP: u64 = 2048;

@@ -162,11 +162,8 @@ fn plan_stream(
                     blocks_done.push(block);
                     let lost = lost_in(block, findings);
                     // What is torn at the end was never written whole.
-                    let cost = if finding.kind == FindingKind::TailTorn {
-                        String::new()
-                    } else {
-                        unindexed.cost(block, false)
-                    };
+                    let is_torn = finding.kind == FindingKind::TailTorn;
+                    let cost = if is_torn { String::new() } else { unindexed.cost(block, false) };
                     let does = format!("rewrites block {block} of {} with its valid records only", entry.name);
                     plan.push(Action::RewriteBlock { asset: asset.clone(), block }, does, loss_text(&lost, &cost));
                 }

@@ -9,7 +9,8 @@ use store_format::record::{
 use store_scan::block_scan::Edge;
 use store_scan::consumer::Durability;
 
-use super::{Backing, BlockStore, Enforcer};
+use super::enforcement::Enforcer;
+use super::{Backing, BlockStore};
 use crate::config::{Limits, Occupancy};
 use crate::error::{Error, Result};
 use crate::ledger::Position;

@@ -4,7 +4,8 @@ use clock::Timestamp;
 use store_scan::block_scan::Edge;
 use store_scan::consumer::Durability;
 
-use super::{Backing, BlockStore, Enforcer};
+use super::enforcement::Enforcer;
+use super::{Backing, BlockStore};
 use crate::error::{Error, Result};
 use crate::ledger::Position;
 use crate::sync_request::{SyncOutcome, SyncRequest};

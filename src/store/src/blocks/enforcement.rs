@@ -7,41 +7,13 @@
 //! No other removal overtakes them. Suppose a key has the values 1 and 2, and 1 is overdue. If 2 were deleted or expired first, the
 //! key would be within its limit, and 1 would be its value again. So the result is the one without the failure, only later.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 
+use super::overdue::Due;
 use super::{Backing, BlockStore};
 use crate::error::{Error, Result};
 use crate::ledger::{InFlight, Messages};
 use crate::state::{Purge, Purged};
-
-/// The store rejects messages once the overdue removals belong to so many bytes of them. It would otherwise outgrow its limits for as
-/// long as a block stays unreadable. With [`QUEUED_LEN`], that is at most a million messages, in about 100 MB of memory.
-const OVERDUE_BYTES_MAX: u64 = 256 << 20;
-
-/// What each entry of the queue counts for, beside the record of its message.
-const QUEUED_LEN: u64 = 256;
-
-/// The removals that have failed, and all later ones.
-#[derive(Debug, Default)]
-pub(super) struct Overdue {
-    queue: VecDeque<Due>,
-    /// See [`OVERDUE_BYTES_MAX`].
-    bytes: u64,
-    /// The block that could not be read at the last attempt.
-    failing_block: Option<u64>,
-    /// A purge may sync, which makes further messages durable. Those only join the queue.
-    is_running: bool,
-}
-
-#[derive(Debug)]
-enum Due {
-    /// What the limits remove for the messages of one sync.
-    Round(Messages),
-    /// What a durable message replaces.
-    Purge(Purge),
-    /// All that is above limits which were lowered.
-    Limits,
-}
 
 /// The messages whose turn has not come. They push no others out.
 #[derive(Debug, Default)]
@@ -146,7 +118,7 @@ impl<'a, B: Backing> Enforcer<'a, B> {
     /// Checks that the queue has room for another message.
     #[inline]
     pub(super) fn check_room(&mut self) -> Result<()> {
-        let is_full = self.0.pending.overdue.as_ref().is_some_and(|overdue| overdue.bytes >= OVERDUE_BYTES_MAX);
+        let is_full = self.0.pending.overdue.as_ref().is_some_and(|overdue| overdue.is_full());
         if is_full { self.check_current() } else { Ok(()) }
     }
 
@@ -216,12 +188,7 @@ impl<'a, B: Backing> Enforcer<'a, B> {
     }
 
     fn queue(&mut self, due: Due) {
-        let overdue = self.0.pending.overdue.get_or_insert_default();
-        overdue.bytes += match &due {
-            Due::Round(round) => round.iter().map(|(message, _)| message.len + QUEUED_LEN).sum(),
-            Due::Purge(_) | Due::Limits => QUEUED_LEN,
-        };
-        overdue.queue.push_back(due);
+        self.0.pending.overdue.get_or_insert_default().push(due);
     }
 
     /// Limits count only durable messages. If a message in flight pushed out an acknowledged one, a crash could lose both.

@@ -18,12 +18,13 @@ mod compaction;
 mod content;
 mod damage;
 mod durable;
-mod enforcement;
+pub(crate) mod enforcement;
 pub(crate) mod held_messages;
 mod high_water;
 mod hold;
 mod losses;
 mod message_hold;
+mod overdue;
 mod purge;
 mod purge_room;
 mod reform;
@@ -67,7 +68,6 @@ pub(crate) use catalog::Catalog;
 pub use catalog::{CacheState, CountSteps, MessageReader, STEP_LEN, Searched, StoreMemory};
 pub(crate) use content::{Content, Parsed, side_counts};
 pub use damage::ScrubStep;
-pub(crate) use enforcement::Enforcer;
 pub use hold::Hold;
 pub(crate) use hold::verify_block;
 pub(crate) use side_state::SideState;
@@ -136,7 +136,7 @@ struct PendingWork {
     removed_by_limits: SequenceSet,
     /// The same of messages that were too old, which stay away until the limits change.
     expired: SequenceSet,
-    overdue: Option<Box<enforcement::Overdue>>,
+    overdue: Option<Box<overdue::Overdue>>,
 }
 
 /// A block that has left the catalog, and whose file is still to be removed.

@@ -7,7 +7,8 @@ use store_scan::block_scan::Edge;
 use store_scan::consumer::Durability;
 use store_scan::filter::Filter;
 
-use super::{Backing, Block, BlockStore, Content, Enforcer, PendingWork};
+use super::enforcement::Enforcer;
+use super::{Backing, Block, BlockStore, Content, PendingWork};
 use crate::config::StoreConfig;
 use crate::error::Result;
 use crate::expiry::lives_for_ever;

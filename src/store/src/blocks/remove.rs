@@ -8,7 +8,8 @@ use store_format::record::{RECORD_LEN_MIN, Record, RecordKind};
 use store_scan::block_scan::Edge;
 
 use super::compaction::{earlier_records, last_placeholder};
-use super::{Backing, Block, BlockStore, Enforcer, RetiredBlock};
+use super::enforcement::Enforcer;
+use super::{Backing, Block, BlockStore, RetiredBlock};
 use crate::error::{Error, Result};
 use crate::ledger::Position;
 use crate::removed_ids::RemovedIds;

@@ -7,8 +7,9 @@ use store_format::SequenceSet;
 use store_scan::consumer::Durability;
 
 use super::compaction::is_mostly_dead;
+use super::enforcement::Enforcer;
 use super::snapshot::Snapshotted;
-use super::{Backing, BlockStore, Enforcer};
+use super::{Backing, BlockStore};
 use crate::blocks::Hold;
 use crate::config::Limits;
 use crate::error::Result;

@@ -6,7 +6,8 @@ use store_format::record::{Record, RecordKind};
 use store_format::stream_state::EncodedState;
 use store_scan::block_scan::Edge;
 
-use super::{Backing, BlockStore, Content, Enforcer};
+use super::enforcement::Enforcer;
+use super::{Backing, BlockStore, Content};
 use crate::error::{Error, Result};
 use crate::ledger::Position;
 use crate::state::Purged;
