@@ -260,7 +260,7 @@ impl Servers {
             server.log.cut_power(&mut self.rng);
         }
         server.log.reopen();
-        store::sync_names(&server.disk, Path::new("/data")).expect("the disk works");
+        store::sync_names(&server.disk, &store::StorePaths::beside(Path::new("/data"))).expect("the disk works");
         (server.log_trust, server.liveness) = start_log_trust(&server.disk, &server.log, now, &mut self.rng);
     }
 
