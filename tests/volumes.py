@@ -170,10 +170,14 @@ def state_beside_the_volume_stays_until_the_command_moves_it() -> None:
         server.call("STREAM.DELETE.GONE")
         assert not (server.volume / STATE).exists()
         assert any(b"kept on the volume" in data for data in contents(server.volume).values())
+        server.tool("stream undelete GONE --yes")
+        server.call("STREAM.DELETE.GONE")
         assert "move-state" in server.tool("doctor --user admin --password admin", status=4)
         assert "in use" in server.tool("store move-state", server.store, status=8)
         server.kill()
 
+        # The host of the volume does not see the state in the container.
+        assert "cannot be seen" in server.tool("store move-state --server-stopped", server.volume, status=8)
         shutil.copytree(beside, workspace.directory / "old")
         assert json.loads(server.tool("store move-state --server-stopped -o json", server.store))["moved"]
         assert "already" in server.tool("store move-state", server.store)

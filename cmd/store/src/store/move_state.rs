@@ -39,6 +39,12 @@ struct Moved {
 pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let is_stopped = args.stopped.server_stopped;
     let (paths, _held) = match StoreRoot::find(Arc::new(RealDisk), &std::path::absolute(&args.dir)?) {
+        // A success would invite the user to replace the container that has the state.
+        Ok((root, _)) if !root.own_dir().try_exists()? => {
+            let text = format!("the state of nats-rs cannot be seen from {}", args.dir.display());
+            let hint = "run this where both 'nats-rs' and 'jetstream' of the server's store_dir are visible; keep its container until then";
+            return Err(CommandError::message(CommandErrorKind::Refused, text).hint(hint));
+        }
         Ok((root, _)) if matches!(root.layout, Layout::Inside(_)) => {
             let state_dir = root.own_dir().display().to_string();
             return Ok(invocation.output.show(&Moved { state_dir, moved: false })?);

@@ -456,7 +456,7 @@ impl StoreDirectory {
         create_dir_durably(&*self.disk, &own)?;
         for part in [OWN_META, STREAM_KEY, OWN_CONSUMERS, MESSAGE_IDS, OLD_MESSAGE_IDS, POSITIONS, LENGTHS, MAPS] {
             if self.disk.exists(&from.join(part))? {
-                self.disk.rename(&from.join(part), &own.join(part))?;
+                self.disk.move_tree(&from.join(part), &own.join(part))?;
             }
         }
         self.disk.sync_dir(&own)?;
