@@ -35,9 +35,13 @@ pub enum HubName {
 
 impl HubLogins {
     /// Records a login, and forgets those of remotes that are no longer `configured`.
+    ///
+    /// One that has shown another name stays until the same hub is asked again. Otherwise a reload that leaves only remotes to other
+    /// servers would hand the clients over to another tenant.
     pub fn record(&self, login: HubLogin, configured: &[RemoteLeafOptions]) {
         let mut logins = self.0.lock();
-        logins.retain(|it| !it.remote.is_same_remote(&login.remote) && it.is_among(configured));
+        let still_warns = |it: &HubLogin| it.is_renamed && !login.is_extended && it.cluster != login.cluster;
+        logins.retain(|it| !it.remote.is_same_remote(&login.remote) && (it.is_among(configured) || still_warns(it)));
         logins.push(login);
     }
 
@@ -65,6 +69,9 @@ impl HubLogins {
             return HubName::Other;
         }
         let is_confirmed = current().any(|login| login.connection.is_some() && is_in_hub(login));
+        if !is_confirmed && logins.iter().any(|login| login.is_renamed && may_be_in_hub(login)) {
+            return HubName::Unknown;
+        }
         let is_settled = |remote: &RemoteLeafOptions| {
             let login = logins.iter().find(|login| login.remote.is_same_remote(remote));
             login.is_some_and(|login| login.connection.is_some() || !may_be_in_hub(login))
@@ -108,6 +115,8 @@ mod tests {
         let mut configured = 0b001;
         let mut open = [None; 3];
         let mut has_logged_in = [false; 3];
+        // What the logins at the hub have shown.
+        let mut hub_names = Vec::new();
         for event in events {
             match *event {
                 Event::Configure(bits) => configured = bits,
@@ -123,6 +132,7 @@ mod tests {
                     logins.record(login, &sets[configured]);
                     open[index] = Some(is_same);
                     has_logged_in[index] = true;
+                    hub_names.extend(IS_HUB[index].then_some(is_same));
                 }
                 Event::Close(index) => {
                     open[index].take()?;
@@ -133,12 +143,13 @@ mod tests {
         let name = logins.name(&sets[configured], |cluster| cluster == "HUB");
         let to_hub: Vec<usize> = (0..3).filter(|index| configured >> index & 1 == 1 && IS_HUB[*index]).collect();
         let is_allowed = match to_hub.as_slice() {
-            [] => has_logged_in[2],
+            [] => has_logged_in[2] && hub_names.last() != Some(&false),
             some => some.iter().any(|index| open[*index] == Some(true)),
         };
         assert!(name != HubName::Same || is_allowed, "{is_granted} {events:?}");
         if let Some(Event::LogIn(index, is_same)) = events.last().filter(|it| matches!(it, Event::LogIn(..)))
             && configured == 1 << index
+            && (IS_HUB[*index] || !hub_names.contains(&false))
         {
             let expected = if *is_same || !IS_HUB[*index] { HubName::Same } else { HubName::Other };
             assert_eq!(name, expected, "{is_granted} {events:?}");
