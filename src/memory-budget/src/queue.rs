@@ -161,7 +161,7 @@ impl Queue {
             return Some(Cause::Stalled);
         }
         // Senders wait at a lower mark, so they seldom get here even if something else has used up the memory.
-        let is_cause = self.pressure_of_budget() >= Pressure::Full && !memory.publishes.is_within_share();
+        let is_cause = self.pressure_of_budget() == Pressure::Critical && !memory.publishes.is_within_share();
         (is_cause && self.budget.is_short()).then_some(Cause::Exhausted)
     }
 

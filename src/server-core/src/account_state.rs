@@ -85,6 +85,11 @@ impl Congestion {
     }
 }
 
+/// Whether a subscription is that of a receiver, unlike `>` or `_INBOX.>`.
+fn is_meant(filter: &str) -> bool {
+    !filter.split('.').take(2).any(|token| token == ">") && !filter.starts_with("*.")
+}
+
 /// An account as it lives in a server; configuration changes leave it in place.
 #[derive(Debug)]
 pub struct AccountState {
@@ -211,16 +216,18 @@ impl AccountState {
     ///
     /// A subscription such as `>` or `_INBOX.>` only looks on, and must not set the pace of workers.
     pub fn pressure(&self, subject: &[u8]) -> u8 {
-        let is_meant = |filter: &str| !filter.split('.').take(2).any(|token| token == ">") && !filter.starts_with("*.");
-        self.highest_of_receivers(subject, is_meant, Outbound::fill_percent, |_| 0)
+        self.highest_of_receivers(subject, is_meant, Outbound::fill_percent, Outbound::fill_percent, |_| 0)
     }
 
     /// Why a consumer must not deliver to `subject` now, if one of those who listen there is behind.
+    ///
+    /// If its receiver is on this server, a subscription on another one only looks on. Its link must not set the pace.
     pub fn congestion(&self, subject: &[u8]) -> Option<Congestion> {
         self.highest_of_receivers(
             subject,
             |_| true,
             Congestion::of,
+            |link| Congestion::of(link).filter(|cause| *cause == Congestion::Budget),
             |it| it.holds_consumers().then_some(Congestion::Receiver),
         )
     }
@@ -230,18 +237,20 @@ impl AccountState {
         subject: &[u8],
         counts: fn(&str) -> bool,
         of_queue: fn(&Outbound) -> T,
+        of_onlooking_link: fn(&Outbound) -> T,
         of_internal: fn(&dyn InternalReceiver) -> T,
     ) -> T {
         let mut matches = Matches::default();
         self.interest.matches(subject, &mut matches);
         let members = matches.queues.iter().flat_map(|group| &group.members);
         let local = matches.plain.iter().chain(members).filter(|subscription| counts(subscription.subject()));
+        let of_link = if local.clone().any(|it| is_meant(it.subject())) { of_onlooking_link } else { of_queue };
         let local = local.map(|subscription| match &subscription.receiver {
             Receiver::Connection(connection) => of_queue(&connection.outbound),
             Receiver::Internal(receiver) => of_internal(receiver.as_ref()),
             Receiver::Service(_) => T::default(),
         });
-        let peers = matches.remote.iter().map(|found| of_queue(&found.destination.peer.connection.outbound));
+        let peers = matches.remote.iter().map(|found| of_link(&found.destination.peer.connection.outbound));
         local.chain(peers).max().unwrap_or_default()
     }
 
