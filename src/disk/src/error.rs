@@ -101,11 +101,6 @@ impl Error {
         self.source.kind() == io::ErrorKind::NotFound
     }
 
-    /// Whether the file is longer than its reader accepts.
-    pub fn is_too_large(&self) -> bool {
-        self.source.kind() == io::ErrorKind::FileTooLarge
-    }
-
     /// Whether space ran out: a full device, an exhausted quota, or as many open files as there may be. Passes by itself once some
     /// is freed.
     pub fn is_disk_full(&self) -> bool {

@@ -21,7 +21,7 @@ use store_scan::paths::{INDEX, META, MSGS, SUM};
 use super::block_notes::BlockNotes;
 use super::chunk_tables::ChunkTables;
 use super::current_block::CurrentBlock;
-use super::evidence::Evidence;
+use super::evidence::{Evidence, is_lasting};
 use super::maps::{MapFiles, UnwrittenMaps};
 use super::sources_copy::before_damage;
 use super::state_files::StateFiles;
@@ -86,7 +86,7 @@ pub struct FileBacking {
     has_unsynced_rewrite: bool,
     /// Whether the stream's directory and metadata may have been created without a sync.
     pub(super) is_creation_unsynced: bool,
-    pub(super) evidence: Evidence,
+    pub(super) evidence: Box<Evidence>,
     /// Where the next frame of `message-ids` belongs.
     pub(super) message_ids_end: Option<u64>,
     /// A block that the written state records as empty, by zeros in place of the last checksum. It must not be filled
@@ -102,7 +102,7 @@ pub struct FileBacking {
 
 impl FileBacking {
     pub(super) fn new(location: StoreLocation, stream: &str, stream_key: Option<AssetKey>) -> Self {
-        let evidence = Evidence::new(&location.layout, &location.dir, stream);
+        let evidence = Box::new(Evidence::new(&location.layout, &location.dir, stream));
         let open_files = location.disk.open_files();
         Self {
             location,
@@ -251,13 +251,13 @@ impl FileBacking {
         self.disk().read_ahead(&self.block_path(number));
     }
 
-    /// The state that was written last, unless it is missing or damaged.
+    /// The state that was written last, unless it is missing, damaged or out of reach for good.
     ///
     /// # Errors
     /// It cannot be read now. Only it records what limits have removed, so the blocks alone could bring messages back.
     pub(super) fn read_index(&self) -> Result<Option<Index>> {
         let file = match self.disk().read_past_damage(&self.msgs_dir().join(INDEX), FILE_LEN_MAX) {
-            Err(error) if error.is_not_found() || error.is_device_fault() || error.is_too_large() => return Ok(None),
+            Err(error) if is_lasting(&error) => return Ok(None),
             read => read?,
         };
         let hasher = Hasher::named(&self.stream);

@@ -152,7 +152,7 @@ impl Evidence {
 }
 
 /// Whether another attempt would not read the file either. The stream then runs without it.
-fn is_lasting(error: &disk::Error) -> bool {
+pub(super) fn is_lasting(error: &disk::Error) -> bool {
     use std::io::ErrorKind::{FileTooLarge, IsADirectory, NotADirectory, NotFound, PermissionDenied};
     error.is_device_fault()
         || matches!(error.source.kind(), NotFound | FileTooLarge | IsADirectory | NotADirectory | PermissionDenied)

@@ -10,7 +10,7 @@ use store_scan::files::{FILE_LEN_MAX, StreamFiles};
 use store_scan::paths::{BLOCK_STAMPS, INDEX};
 
 use super::backing::{EXPIRIES, FileBacking, SCHEDULES, SOURCES};
-use super::evidence::create_place;
+use super::evidence::{create_place, is_lasting};
 use super::sources_copy::keep;
 use crate::blocks::SideFiles;
 use crate::error::{Error, Result};
@@ -140,7 +140,7 @@ pub(super) fn remove_stamp(backing: &mut FileBacking, number: u64, blocks: impl 
     let files = backing.files();
     let Some(place) = files.own_place() else { return Ok(()) };
     let checksum = match files.read_index_checksum() {
-        Err(error) if error.is_not_found() || error.is_device_fault() => None,
+        Err(error) if is_lasting(&error) => None,
         read => read?,
     };
     // No start can use such a state.
