@@ -37,7 +37,7 @@ pub struct Storage {
     pub keeps_deleted: bool,
     /// The length of blocks; `None` lets the limits of each stream decide.
     pub block_len: Option<usize>,
-    pub cache_budget: &'static store::CacheBudget,
+    pub cache_budget: Option<meter::Meter>,
 }
 
 /// What becomes of a stream that ends.
@@ -99,7 +99,7 @@ impl Storage {
             record_len_max: if is_local { MEMORY_RECORD_LEN_MAX } else { usual.record_len_max },
             block_len: self.block_len.unwrap_or(usual.block_len),
             window_len: self.block_len.map_or(usual.window_len, |len| len / 16),
-            cache_budget: self.cache_budget,
+            cache_budget: self.cache_budget.clone(),
             ..usual
         }
     }

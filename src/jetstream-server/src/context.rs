@@ -169,7 +169,7 @@ impl JetStreamContext {
             checkpoint_interval: settings.checkpoint_interval,
             keeps_deleted: !settings.keep_deleted.is_zero(),
             block_len: None,
-            cache_budget: store::CacheBudget::of_process(),
+            cache_budget: Some(self.published.memory.caches().clone()),
         }
     }
 

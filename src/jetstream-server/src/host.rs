@@ -215,7 +215,6 @@ impl JetStream {
         }
         let store = (&*own_dir, settings.keys.as_ref());
         let level = crate::settings::supported_level();
-        crate::memory::limit_caches(budget);
         let node = Node::is_wanted(options)
             .then(|| Node::open(options, store, level, budget.replication().clone(), published, clock));
         let node = node.transpose()?;

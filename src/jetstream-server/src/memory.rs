@@ -1,15 +1,8 @@
-//! The part of JetStream in the memory budget of the server: its caches, and the report.
-//!
-//! The caches count for the whole process: several servers in one process share that part.
+//! The report of the memory budget.
 
 use clock::Moment;
 use memory_budget::{Cause, MemoryBudget, Slowed};
 use monitor_api::{MemoryBudgetVarz, SlowedStream, Symptom};
-use store::CacheBudget;
-
-pub(crate) fn limit_caches(budget: &MemoryBudget) {
-    CacheBudget::of_process().set_len_max(usize::try_from(budget.cache_bytes_max()).unwrap_or(usize::MAX));
-}
 
 pub(crate) fn symptom_of(cause: Cause) -> Symptom {
     match cause {
@@ -37,7 +30,7 @@ pub(crate) fn report(budget: &MemoryBudget, now: Moment) -> MemoryBudgetVarz {
         used: budget.used(),
         messages: uses.messages,
         indexes: uses.indexes,
-        caches: CacheBudget::of_process().used_len() as u64,
+        caches: budget.caches().used(),
         publishes: uses.publishes,
         replication: uses.replication,
         deliveries: uses.deliveries,

@@ -46,6 +46,7 @@ pub struct MemoryBudget {
     /// The part of that for routes and hubs, which publishers wait for.
     pub(crate) link_bytes: AtomicU64,
     replication: Meter,
+    caches: Meter,
     pub(crate) arrivals: Arrivals,
     pub(crate) slowed: SlowedStreams,
 }
@@ -84,6 +85,7 @@ impl MemoryBudget {
             deliveries: Meter::new(plan.delivery_bytes()),
             link_bytes: AtomicU64::new(0),
             replication: Meter::new(plan.replication_bytes()),
+            caches: Meter::new(plan.cache_bytes()),
             arrivals: Arrivals::default(),
             slowed: SlowedStreams::default(),
         };
@@ -112,9 +114,9 @@ impl MemoryBudget {
         self.held.max()
     }
 
-    /// What the caches of all stores may have now.
-    pub fn cache_bytes_max(&self) -> u64 {
-        self.plan().cache_bytes()
+    /// Counts the caches of all stores. Its limit follows what cannot be evicted.
+    pub fn caches(&self) -> &Meter {
+        &self.caches
     }
 
     /// Counts Raft entries in memory. Its limit also applies to the transfers to replicas.
@@ -187,18 +189,17 @@ impl MemoryBudget {
         self.publishes.used() == 0 && self.deliveries.used() == 0
     }
 
-    /// Counts what a stream cannot evict. Returns whether [`Self::cache_bytes_max`] has changed by a step.
-    pub(crate) fn count_held(&self, account: &AccountMemory, before: u64, after: u64) -> bool {
+    /// Counts what a stream cannot evict.
+    pub(crate) fn count_held(&self, account: &AccountMemory, before: u64, after: u64) {
         let all_before = account.held.change(before, after);
         let all = all_before.wrapping_add(after).wrapping_sub(before);
-        let has_stepped = all_before / REPLAN_BYTES != all / REPLAN_BYTES;
-        if has_stepped {
+        if all_before / REPLAN_BYTES != all / REPLAN_BYTES {
             let plan = self.plan();
             self.publishes.set_max(plan.publish_bytes());
             self.deliveries.set_max(plan.delivery_bytes());
+            self.caches.set_max(plan.cache_bytes());
             self.record_movement(before.abs_diff(after).max(REPLAN_BYTES));
         }
-        has_stepped
     }
 
     /// Whether an account has no room for further messages of streams in memory.

@@ -117,9 +117,9 @@ impl StreamMemory {
         taken.payloads += payloads;
     }
 
-    /// Counts the stream with what it holds now. Returns whether [`MemoryBudget::cache_bytes_max`] has changed.
+    /// Counts the stream with what it holds now.
     #[inline]
-    pub fn count(&self, held: Held) -> bool {
+    pub fn count(&self, held: Held) {
         let budget = &self.queue.budget;
         if let Some(before) = change(&self.unsynced, held.unsynced) {
             self.count_pieces(before, held.unsynced);
@@ -128,7 +128,9 @@ impl StreamMemory {
             budget.indexes.fetch_add(held.indexes.wrapping_sub(before), Relaxed);
         }
         let after = held.indexes + held.messages;
-        change(&self.held, after).is_some_and(|before| budget.count_held(self.account(), before, after))
+        if let Some(before) = change(&self.held, after) {
+            budget.count_held(self.account(), before, after);
+        }
     }
 
     /// Counts the progress of a round, and wakes those who have waited for it.

@@ -1,7 +1,7 @@
-//! [`Meter`]: a limit of the server that one account cannot use up for the others.
+//! [`Meter`]: a limit of the server that one holder cannot use up for the others. A holder is an account, or the cache of a store.
 //!
 //! One account may use the whole limit. Once that is reached, each other account still gets a sixteenth of it, until twice the
-//! limit is in use.
+//! limit is in use. What can be given back at any time, like a cache, goes by [`Meter::room`] instead.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
@@ -14,61 +14,84 @@ pub const fn is_within_share(own: u64, used: u64, max: u64) -> bool {
     own <= max / SHARES && used <= max.saturating_mul(2)
 }
 
-/// Whether such an account has more than it may have.
-#[inline]
-pub const fn exceeds(own: u64, used: u64, max: u64) -> bool {
-    used > max && !is_within_share(own, used, max)
-}
-
-/// Counts for one account, and for the server. Clones count for the same account.
+/// Counts for one holder, and for the server. Clones count for the same holder.
 #[derive(Clone, Debug)]
-pub struct Meter {
+pub struct Meter(Arc<Holder>);
+
+#[derive(Debug)]
+struct Holder {
     whole: Arc<Whole>,
-    own: Arc<AtomicU64>,
+    own: AtomicU64,
 }
 
 #[derive(Debug)]
 struct Whole {
     used: AtomicU64,
     max: AtomicU64,
+    /// Those that have a part of `used`.
+    holders: AtomicU64,
 }
 
 impl Meter {
     pub fn new(max: u64) -> Self {
-        Self { whole: Arc::new(Whole { used: AtomicU64::new(0), max: AtomicU64::new(max) }), own: Arc::default() }
+        Self::of(Arc::new(Whole { used: AtomicU64::new(0), max: AtomicU64::new(max), holders: AtomicU64::new(0) }))
     }
 
-    /// Returns the meter of the same limit for another account.
+    fn of(whole: Arc<Whole>) -> Self {
+        Self(Arc::new(Holder { whole, own: AtomicU64::new(0) }))
+    }
+
+    /// Returns the meter of the same limit for another holder.
     #[must_use]
     pub fn new_share(&self) -> Self {
-        Self { whole: Arc::clone(&self.whole), own: Arc::default() }
+        Self::of(Arc::clone(&self.0.whole))
     }
 
     #[inline]
     pub fn max(&self) -> u64 {
-        self.whole.max.load(Relaxed)
+        self.0.whole.max.load(Relaxed)
     }
 
     pub fn set_max(&self, max: u64) {
-        self.whole.max.store(max, Relaxed);
+        self.0.whole.max.store(max, Relaxed);
     }
 
-    /// What all accounts have.
+    /// What all holders have.
     #[inline]
     pub fn used(&self) -> u64 {
-        self.whole.used.load(Relaxed)
+        self.0.whole.used.load(Relaxed)
+    }
+
+    /// What this holder has.
+    #[inline]
+    pub fn own(&self) -> u64 {
+        self.0.own.load(Relaxed)
     }
 
     /// See [`is_within_share`].
     #[inline]
     pub fn is_within_share(&self) -> bool {
-        is_within_share(self.own.load(Relaxed), self.used(), self.max())
+        is_within_share(self.own(), self.used(), self.max())
     }
 
-    /// See [`exceeds`].
+    /// Whether this account has more than it may have.
     #[inline]
     pub fn is_exceeded(&self) -> bool {
-        exceeds(self.own.load(Relaxed), self.used(), self.max())
+        !self.has_room_for(0)
+    }
+
+    /// Whether this account may have so much more.
+    #[inline]
+    pub fn has_room_for(&self, amount: u64) -> bool {
+        let used = self.used().saturating_add(amount);
+        used <= self.max() || is_within_share(self.own().saturating_add(amount), used, self.max())
+    }
+
+    /// The most that this holder may have now: what the others leave, or an equal part.
+    pub fn room(&self) -> u64 {
+        let (own, max) = (self.own(), self.max());
+        let holders = self.0.whole.holders.load(Relaxed).wrapping_add(u64::from(own == 0));
+        max.saturating_sub(self.used().saturating_sub(own)).max(max / holders.max(1))
     }
 
     #[inline]
@@ -81,14 +104,28 @@ impl Meter {
         self.change(amount, 0);
     }
 
-    /// Counts `after` in place of `before`. Returns what all accounts had until now.
+    /// Counts `after` in place of `before`. Returns what all holders had until now.
     #[inline]
     pub fn change(&self, before: u64, after: u64) -> u64 {
+        let Holder { whole, own } = &*self.0;
         let growth = after.wrapping_sub(before);
-        self.own.fetch_add(growth, Relaxed);
-        self.whole.used.fetch_add(growth, Relaxed)
+        let old = own.fetch_add(growth, Relaxed);
+        let [had_any, has_any] = [old, old.wrapping_add(growth)].map(|amount| u64::from(amount > 0));
+        if had_any != has_any {
+            whole.holders.fetch_add(has_any.wrapping_sub(had_any), Relaxed);
+        }
+        whole.used.fetch_add(growth, Relaxed)
     }
 }
+
+/// Meters of the same limit are equal.
+impl PartialEq for Meter {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.0.whole, &other.0.whole)
+    }
+}
+
+impl Eq for Meter {}
 
 #[cfg(test)]
 mod tests {
@@ -106,5 +143,17 @@ mod tests {
         other.release(100);
         stalled.take(1599);
         assert!(other.is_exceeded(), "all together have twice the limit");
+    }
+
+    #[test]
+    fn holders_that_each_return_to_their_room_share_the_limit_equally() {
+        let first = Meter::new(900);
+        let holders = [first.clone(), first.new_share(), first.new_share()];
+        for holder in holders.iter().chain(&holders) {
+            holder.change(holder.own(), holder.room());
+        }
+        assert_eq!(holders.each_ref().map(Meter::own), [300; 3]);
+        holders[1..].iter().for_each(|holder| holder.release(300));
+        assert_eq!(first.room(), 900);
     }
 }

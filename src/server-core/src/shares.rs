@@ -1,25 +1,18 @@
-//! [`Shares`]: a limit of the server that one account cannot use up for the others.
+//! [`Shares`]: the [`Meter`] of each account, for callers that know an account only by its name.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use account::AccountName;
+use meter::Meter;
 use parking_lot::Mutex;
 
 /// What accounts hold of a table, queue or pool.
-///
-/// It has the rule of a [`meter::Meter`], for callers that know an account only by its name.
 #[derive(Debug)]
 pub struct Shares {
-    max: usize,
-    /// The lock is a leaf.
-    held: Mutex<Held>,
-}
-
-#[derive(Debug, Default)]
-struct Held {
-    total: usize,
-    of: BTreeMap<AccountName, usize>,
+    whole: Meter,
+    /// Only the accounts that hold something. The lock is a leaf.
+    held: Mutex<BTreeMap<AccountName, Meter>>,
 }
 
 /// An amount that an account holds until this is dropped.
@@ -33,7 +26,7 @@ pub struct Share {
 impl Shares {
     /// Returns the shares of a limit, of which nothing is held.
     pub fn new(max: usize) -> Arc<Self> {
-        Arc::new(Self { max, held: Mutex::default() })
+        Arc::new(Self { whole: Meter::new(max as u64), held: Mutex::default() })
     }
 
     /// Returns an amount for an account, if it may have that.
@@ -44,24 +37,22 @@ impl Shares {
     /// As [`Self::take`], for a caller that calls [`Self::remove`] itself.
     pub fn add(&self, account: &AccountName, amount: usize) -> bool {
         let mut held = self.held.lock();
-        let [total, own] = [held.total, held.of.get(account).copied().unwrap_or(0)].map(|it| it.saturating_add(amount));
-        let fits = !meter::exceeds(own as u64, total as u64, self.max as u64);
+        let meter = held.get(account).cloned().unwrap_or_else(|| self.whole.new_share());
+        let fits = meter.has_room_for(amount as u64);
         if fits {
-            held.total = total;
-            held.of.insert(account.clone(), own);
+            meter.take(amount as u64);
+            held.insert(account.clone(), meter);
         }
         fits
     }
 
     /// Gives an amount back.
     pub fn remove(&self, account: &AccountName, amount: usize) {
-        let Held { total, of } = &mut *self.held.lock();
-        let Some(own) = of.get_mut(account) else { return };
-        let amount = amount.min(*own);
-        *total -= amount;
-        *own -= amount;
-        if *own == 0 {
-            of.remove(account);
+        let mut held = self.held.lock();
+        let Some(meter) = held.get(account) else { return };
+        meter.release(meter.own().min(amount as u64));
+        if meter.own() == 0 {
+            held.remove(account);
         }
     }
 }
@@ -85,6 +76,6 @@ mod tests {
         assert_eq!([0, 1, 16, 17].map(|account| held[account].len()), [32, 2, 2, 0]);
         drop(held);
         assert_eq!(take_all(17).len(), 32);
-        assert!(shares.held.lock().of.is_empty());
+        assert!(shares.held.lock().is_empty());
     }
 }

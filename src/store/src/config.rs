@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
+use meter::Meter;
 use store_format::record::{RECORD_LEN_MAX, encoded_len};
 use store_scan::consumer::Durability;
 
-use crate::cache_budget::CacheBudget;
 use crate::error::{Refusal, Result};
 use crate::message::{NewMessage, header_value};
 
@@ -37,8 +37,8 @@ pub struct StoreConfig {
     pub record_len_max: usize,
     /// How many bytes of blocks that can be read again may stay in memory.
     pub cache_len_max: usize,
-    /// The same limit for all stores together.
-    pub cache_budget: &'static CacheBudget,
+    /// The same limit for all stores of a server together.
+    pub cache_budget: Option<Meter>,
     /// The most that is read of a block at once, unless all of it is needed.
     pub window_len: usize,
     /// How long after the last time [`crate::BlockStore::maintain`] writes the state, if something has changed; `None`
@@ -151,7 +151,7 @@ impl StoreConfig {
             durability: Durability::Synced,
             record_len_max: RECORD_LEN_MAX,
             cache_len_max: CACHE_LEN_MAX,
-            cache_budget: CacheBudget::of_process(),
+            cache_budget: None,
             window_len: WINDOW_LEN,
             checkpoint_interval: Some(CHECKPOINT_INTERVAL),
             high_water_interval: HIGH_WATER_INTERVAL,

@@ -250,8 +250,7 @@ pub(crate) fn plain() -> StoreConfig {
 
 /// Nothing is cached, blocks end early, and every state is written aside.
 pub(crate) fn without_memory(config: StoreConfig) -> StoreConfig {
-    static NONE: crate::CacheBudget = crate::CacheBudget::new(0);
-    StoreConfig { cache_budget: &NONE, window_len: 31, ..config }
+    StoreConfig { cache_budget: Some(meter::Meter::new(0)), window_len: 31, ..config }
 }
 
 /// Crashes at every operation of one run and checks each outcome.

@@ -25,7 +25,7 @@
 mod agreement_tests;
 mod block_write;
 mod blocks;
-mod cache_budget;
+mod cache_share;
 mod config;
 mod consumer;
 mod consumer_store;
@@ -75,7 +75,6 @@ pub use blocks::{
     Backing, BlockStore, CacheState, CountSteps, Hold, MessageReader, NoBacking, STEP_LEN, ScrubStep, Searched,
     SideFiles, StoreMemory, supersedes,
 };
-pub use cache_budget::CacheBudget;
 pub use config::{Limits, Occupancy, StoreConfig};
 pub use consumer::{ConsumerLocation, FileConsumerStore, MemoryConsumerStore, StateWrite};
 pub use consumer_store::{ConsumerStore, LastActive};

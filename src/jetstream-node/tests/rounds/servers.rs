@@ -16,11 +16,12 @@ use jetstream_node::{
     StreamRunner, SyncTarget,
 };
 use jetstream_replica::{ReplicaSettings, StreamSpec, SyncSettings, Work};
+use meter::Meter;
 use raft_group::{
     Assignment, BootstrapServer, CommittedMembership, GroupId, HostEffect, HostInput, Leaders, Liveness, LogChange,
     LogState, LogTrust, Membership, MemoryLog, RaftLog, ServerChange, ServerId, Settings, Start, StoredLog, StreamId,
 };
-use store::{CacheBudget, Durability, StoreDirectory, SyncRequest};
+use store::{Durability, StoreDirectory, SyncRequest};
 
 const START: Timestamp = Timestamp::from_nanos(1_800_000_000_000_000_000);
 const ACCOUNT: &str = "A";
@@ -43,7 +44,7 @@ pub(crate) struct Server {
     pub(crate) generation: Generation,
     availability: Availability,
     block_len: usize,
-    cache_budget: &'static CacheBudget,
+    cache_budget: Meter,
     log: MemoryLog,
     log_trust: LogTrust,
     liveness: Liveness,
@@ -122,7 +123,7 @@ impl<'a> Host for Shell<'a> {
             checkpoint_interval: Duration::from_secs(7),
             keeps_deleted: false,
             block_len: self.settings.block_len,
-            cache_budget: self.settings.cache_budget,
+            cache_budget: self.settings.cache_budget.clone(),
         }
     }
 
@@ -170,7 +171,7 @@ impl Server {
             generation: Generation::default(),
             availability: Availability::Ended,
             block_len,
-            cache_budget: Box::leak(Box::new(CacheBudget::new(block_len))),
+            cache_budget: Meter::new(block_len as u64),
             log,
             log_trust,
             liveness,
@@ -367,7 +368,7 @@ impl Servers {
             is_encrypted: false,
             domain: None,
             block_len: Some(server.block_len),
-            cache_budget: server.cache_budget,
+            cache_budget: Some(server.cache_budget.clone()),
             snapshot_bytes: Some(20 * server.block_len as u64),
             sync: SyncSettings::default(),
         });

@@ -65,9 +65,8 @@ thread_local! {
 }
 
 /// Either leaves a store the same, whatever the stores of other seeds use.
-pub(crate) fn cache_budget() -> &'static store::CacheBudget {
-    static NONE: store::CacheBudget = store::CacheBudget::new(0);
-    if LACKS_CACHE.get() { &NONE } else { store::CacheBudget::of_process() }
+pub(crate) fn cache_budget() -> Option<meter::Meter> {
+    LACKS_CACHE.get().then(|| meter::Meter::new(0))
 }
 
 pub(crate) fn storage(settings: &ReplicaSettings) -> Storage {
@@ -79,7 +78,7 @@ pub(crate) fn storage(settings: &ReplicaSettings) -> Storage {
         checkpoint_interval: Duration::from_secs(2),
         keeps_deleted: KEEPS_DELETED.get(),
         block_len: settings.block_len,
-        cache_budget: settings.cache_budget,
+        cache_budget: settings.cache_budget.clone(),
     }
 }
 

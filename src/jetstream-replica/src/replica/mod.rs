@@ -78,7 +78,7 @@ pub struct ReplicaSettings {
     pub domain: Option<String>,
     /// The size of blocks; `None` for the one that the stream's configuration calls for.
     pub block_len: Option<usize>,
-    pub cache_budget: &'static store::CacheBudget,
+    pub cache_budget: Option<meter::Meter>,
     /// A snapshot is due after this many bytes of entries, if that is before [`Applied::is_snapshot_due`].
     pub snapshot_bytes: Option<u64>,
     /// The limits of catch-up, comparison and repair.
@@ -153,7 +153,7 @@ impl ReplicaSettings {
         let mut local = store_config(&spec.config, self.is_encrypted, durability);
         local.block_len = self.block_len.unwrap_or(local.block_len);
         local.window_len = self.block_len.map_or(local.window_len, |len| len / 16);
-        local.cache_budget = self.cache_budget;
+        local.cache_budget.clone_from(&self.cache_budget);
         let directory = self.directory.clone();
         let account = spec.account.clone();
         ReplicaFiles { directory, account, created: spec.created, storage: spec.config.storage, local }

@@ -48,9 +48,8 @@ impl Case {
     }
 
     pub(crate) fn local(&self) -> StoreConfig {
-        static NO_MEMORY: store::CacheBudget = store::CacheBudget::new(0);
         let (window_len, cache_budget) =
-            if self.seed % 3 == 1 { (64, &NO_MEMORY) } else { (150, store::CacheBudget::of_process()) };
+            if self.seed % 3 == 1 { (64, Some(meter::Meter::new(0))) } else { (150, None) };
         let cache_len_max = if self.seed.is_multiple_of(2) { 600 } else { 1 << 20 };
         StoreConfig {
             block_len: 450,

@@ -179,7 +179,7 @@ impl Trio {
             directory: StoreDirectory::new(Arc::new(disk.clone()), Path::new("/data"), keys),
             domain: None,
             block_len: Some(2000),
-            cache_budget: store::CacheBudget::of_process(),
+            cache_budget: None,
             snapshot_bytes: Some(3000),
             sync: SyncSettings {
                 chunk_len: CHUNK_LEN,

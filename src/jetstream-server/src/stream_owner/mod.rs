@@ -613,15 +613,8 @@ fn record_slowed(owner: &StreamOwner, cause: Cause) {
     owner.memory.queue().record(cause, u64::from(cause.is_loss()), now);
 }
 
-#[inline]
-fn count_memory(owner: &StreamOwner, held: Held) {
-    if owner.memory.count(held) {
-        crate::memory::limit_caches(&owner.context.published.memory);
-    }
-}
-
 fn uncount_memory(owner: &StreamOwner) {
-    count_memory(owner, Held::default());
+    owner.memory.count(Held::default());
     owner.memory.end_round(Taken::default());
 }
 

@@ -21,7 +21,7 @@ use raft_node::{GroupOwner, LogKind, Node, Registration};
 use server_core::{Batch, Congestion, HandOverMember, Message, Shares, publish_all};
 use threads::fault::{self, Fault};
 
-use super::{StreamOwner, count_memory, record_slowed, uncount_memory};
+use super::{StreamOwner, record_slowed, uncount_memory};
 use crate::inbox::Inbox;
 use crate::pool::{Job, Pool};
 
@@ -380,7 +380,7 @@ impl Host for Shell<'_> {
             Effect::Count(storage, footprint, memory) => {
                 owner.account.usage().count(&owner.usage, storage, footprint);
                 let indexes = memory.index_bytes + footprint.id_bytes + footprint.batch_bytes;
-                count_memory(owner, Held { messages: memory.message_bytes, indexes, unsynced: memory.unsynced_bytes });
+                owner.memory.count(Held { messages: memory.message_bytes, indexes, unsynced: memory.unsynced_bytes });
             }
             Effect::UncountMemory(storage) => {
                 owner.account.usage().uncount_memory(&owner.usage, storage);
@@ -471,7 +471,7 @@ impl Host for Shell<'_> {
                 is_encrypted: server.keys.is_some(),
                 domain: server.domain.clone(),
                 block_len: None,
-                cache_budget: store::CacheBudget::of_process(),
+                cache_budget: Some(context.published.memory.caches().clone()),
                 snapshot_bytes: None,
                 sync: context.transfers.get_or_init(transfers).clone(),
             })

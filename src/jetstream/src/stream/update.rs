@@ -47,7 +47,7 @@ impl Stream {
             if self.config.persist_mode == PersistMode::Async { Durability::Synced } else { before.durability };
         let wanted = StoreConfig {
             cache_len_max: before.cache_len_max,
-            cache_budget: before.cache_budget,
+            cache_budget: before.cache_budget.clone(),
             window_len: before.window_len,
             checkpoint_interval: before.checkpoint_interval,
             block_len: before.block_len,

@@ -7,7 +7,7 @@ use clock::Timestamp;
 use disk::{CrashOutcome, Disk, SimDisk};
 
 use super::unreadable_tests::{block, directory};
-use crate::{CacheBudget, FileStore, Filter, Limits, NewMessage, Removal, StoreConfig, StreamStore};
+use crate::{FileStore, Filter, Limits, NewMessage, Removal, StoreConfig, StreamStore};
 
 const BLOCK_LEN: usize = 1 << 20;
 const OWN: &str = "/data/nats-rs/A/streams/S";
@@ -178,12 +178,12 @@ fn damage_in_a_window_costs_its_message_and_is_reported() {
 
 #[test]
 fn a_quiet_stream_keeps_only_its_newest_messages_and_writes_few_lengths() {
-    static BUDGET: CacheBudget = CacheBudget::new(usize::MAX);
-    let mut site = Site::new(StoreConfig { cache_budget: &BUDGET, ..config() }, false);
+    let budget = meter::Meter::new(u64::MAX);
+    let mut site = Site::new(StoreConfig { cache_budget: Some(budget.clone()), ..config() }, false);
     site.fill(15_000, 69, |_| "s".into());
     site.on("s");
     site.maintain(0);
-    assert!(BUDGET.used_len() > BLOCK_LEN / 4);
+    assert!(used_len(&budget) > BLOCK_LEN / 4);
     site.maintain(5);
     let lengths = |site: &Site| site.disk.contents(&Path::new(OWN).join("lengths/2")).unwrap();
     let before = lengths(&site);
@@ -193,7 +193,7 @@ fn a_quiet_stream_keeps_only_its_newest_messages_and_writes_few_lengths() {
             site.maintain(3);
         }
     });
-    assert_eq!((cost, BUDGET.used_len(), site.store.cache_state().sweep_at), (0, 0, None));
+    assert_eq!((cost, used_len(&budget), site.store.cache_state().sweep_at), (0, 0, None));
     assert_eq!([15_000, 15_001].map(|seq| site.store.memory_end(seq)), [None, Some(u64::MAX)]);
     assert!(lengths(&site) == before);
 
@@ -205,30 +205,30 @@ fn a_quiet_stream_keeps_only_its_newest_messages_and_writes_few_lengths() {
 
 #[test]
 fn a_quiet_replica_frees_its_last_block_although_its_newest_message_is_never_written() {
-    static BUDGET: CacheBudget = CacheBudget::new(usize::MAX);
-    let mut site = Site::new(StoreConfig { cache_budget: &BUDGET, ..config() }, false);
+    let budget = meter::Meter::new(u64::MAX);
+    let mut site = Site::new(StoreConfig { cache_budget: Some(budget.clone()), ..config() }, false);
     site.fill(9000, 69, |_| "s".into());
     crate::ReplicaStore::begin_applying(&mut site.store).unwrap();
     for _ in 0..3 {
         site.store.append(NewMessage { subject: b"s", headers: b"", payload: b"" }, site.now).unwrap();
         site.maintain(5);
     }
-    assert!(BUDGET.used_len() < BLOCK_LEN / 100, "{}", BUDGET.used_len());
+    assert!(used_len(&budget) < BLOCK_LEN / 100, "{}", used_len(&budget));
     assert_eq!(site.on("s").len(), 9003);
 }
 
 #[test]
 fn stores_share_one_budget() {
-    static BUDGET: CacheBudget = CacheBudget::new(BLOCK_LEN);
-    let mut sites = [(); 4].map(|()| Site::new(StoreConfig { cache_budget: &BUDGET, ..config() }, false));
+    let budget = meter::Meter::new(BLOCK_LEN as u64);
+    let mut sites = [(); 4].map(|()| Site::new(StoreConfig { cache_budget: Some(budget.clone()), ..config() }, false));
     for site in &mut sites {
         site.fill(2900, 1000, |_| "s".into());
         assert_eq!(site.on("s").len(), 2900);
     }
     sites.iter_mut().for_each(|site| site.maintain(1));
-    assert!((1..=BLOCK_LEN).contains(&BUDGET.used_len()), "{}", BUDGET.used_len());
+    assert!((1..=BLOCK_LEN).contains(&used_len(&budget)), "{}", used_len(&budget));
     drop(sites);
-    assert_eq!(BUDGET.used_len(), 0);
+    assert_eq!(used_len(&budget), 0);
 }
 
 #[test]
@@ -290,8 +290,8 @@ fn a_block_that_went_with_its_tombstones_after_the_last_state_is_not_lost() {
 
 #[test]
 fn a_busy_stream_ends_its_blocks_early_instead_of_exceeding_the_budget() {
-    static BUDGET: CacheBudget = CacheBudget::new(BLOCK_LEN / 4);
-    let mut site = Site::new(StoreConfig { cache_budget: &BUDGET, ..config() }, false);
+    let budget = meter::Meter::new(BLOCK_LEN as u64 / 4);
+    let mut site = Site::new(StoreConfig { cache_budget: Some(budget.clone()), ..config() }, false);
     for _ in 0..100 {
         site.fill(20, 1000, |_| "s".into());
         assert!(site.store.catalog().tail().unwrap().1.capacity() <= BLOCK_LEN / 4);
@@ -302,13 +302,13 @@ fn a_busy_stream_ends_its_blocks_early_instead_of_exceeding_the_budget() {
 
 #[test]
 fn the_room_that_a_block_takes_over_counts_before_it_is_used() {
-    static BUDGET: CacheBudget = CacheBudget::new(usize::MAX);
-    let mut site = Site::new(StoreConfig { cache_budget: &BUDGET, ..config() }, false);
+    let budget = meter::Meter::new(u64::MAX);
+    let mut site = Site::new(StoreConfig { cache_budget: Some(budget.clone()), ..config() }, false);
     while site.store.catalog().blocks().len() < 2 {
         site.fill(1, 1000, |_| "s".into());
     }
     assert!(site.store.catalog().blocks()[0].content.is_none());
-    assert!(BUDGET.used_len() > BLOCK_LEN / 2, "{}", BUDGET.used_len());
+    assert!(used_len(&budget) > BLOCK_LEN / 2, "{}", used_len(&budget));
 }
 
 #[test]
@@ -360,4 +360,8 @@ fn the_note_of_a_release_survives_a_power_cut() {
     site.disk = site.disk.after_crash(CrashOutcome::Lost);
     site.reopen();
     assert!(site.store.is_releasing() && site.store.set_releasing(false) && !site.store.is_releasing());
+}
+
+fn used_len(budget: &meter::Meter) -> usize {
+    budget.used() as usize
 }

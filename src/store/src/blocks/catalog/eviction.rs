@@ -10,7 +10,7 @@ use clock::Timestamp;
 use super::steps::PurgedPrefixes;
 use super::{Catalog, MessageReader};
 use crate::blocks::{Backing, Block, keep_tail_lengths};
-use crate::cache_budget::{CacheBudget, CacheShare};
+use crate::cache_share::CacheShare;
 
 /// What has not been used for so long may be dropped.
 const SWEEP_INTERVAL: Duration = Duration::from_secs(5);
@@ -66,7 +66,7 @@ pub(super) struct CacheMemory {
 }
 
 impl CacheMemory {
-    pub(super) fn new(budget: &'static CacheBudget) -> Box<Self> {
+    pub(super) fn new(budget: Option<&meter::Meter>) -> Box<Self> {
         let share = CacheShare::new(budget);
         Box::new(Self { len: 0, read_len: 0, overhead_len: 0, taken_len: 0, share, sweep: None })
     }

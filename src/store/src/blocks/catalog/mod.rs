@@ -100,7 +100,7 @@ impl Catalog {
             with_headers,
             subjects,
             tail_hasher,
-            memory: eviction::CacheMemory::new(config.cache_budget),
+            memory: eviction::CacheMemory::new(config.cache_budget.as_ref()),
             cache: Cache { needs_recount, ..Cache::default() },
         }
     }
