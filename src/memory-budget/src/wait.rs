@@ -44,7 +44,7 @@ pub enum Sender {
     Route,
     /// A nats-rs that is a leafnode of this server. Its publishers wait too.
     Leafnode,
-    /// A gateway, a hub or a nats-server. It queues what this server does not read, and closes the connection when that is too
+    /// A gateway, a hub, a nats-server or an earlier release. It queues what this server does not read, and closes the connection when that is too
     /// much. So this server fills its own memory first.
     Unpaced,
     /// A connection that carries the messages of Raft, which make room.

@@ -115,6 +115,8 @@ pub struct PeerInfo {
     pub shares_jetstream: bool,
     /// It knows the mark of messages that a server publishes for a client, and never executes those as requests.
     pub response_mark: bool,
+    /// Its publishers wait while a route or a hub does not read.
+    pub waits_for_room: bool,
 }
 
 /// Allowed and denied subjects; a blank and a queue group may follow each.
@@ -196,6 +198,8 @@ pub struct PeerConnect {
     pub implementation: String,
     /// As in [`PeerInfo`]. Only leafnodes send it.
     pub response_mark: bool,
+    /// The same.
+    pub waits_for_room: bool,
 }
 
 impl std::fmt::Debug for PeerConnect {

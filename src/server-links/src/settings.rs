@@ -329,6 +329,7 @@ fn port_info(kind: PortKind, options: &Options, view: &ServerView, addresses: &O
         domain: options.jetstream.domain.clone().unwrap_or_default(),
         implementation: server.implementation.clone(),
         response_mark: true,
+        waits_for_room: true,
         frames: if options.has_clustered_jetstream() { REPLICATION_VERSION } else { 0 },
         ..PeerInfo::default()
     };

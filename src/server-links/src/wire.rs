@@ -323,6 +323,7 @@ impl Wire {
             // A leafnode does not name its implementation.
             is_nats_server: info.implementation.is_empty() && !info.response_mark,
             has_response_mark: info.response_mark,
+            waits_for_room: info.waits_for_room,
             line_bytes_max: self.line_bytes_max(),
             ..PeerTraits::default()
         }

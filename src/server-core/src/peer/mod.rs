@@ -111,6 +111,8 @@ pub struct PeerTraits {
     pub is_nats_server: bool,
     /// It knows the mark of messages that must not become requests.
     pub has_response_mark: bool,
+    /// Its publishers wait while this server does not read. Those of release 0.5.0 and earlier do not.
+    pub waits_for_room: bool,
     /// It must not learn the interest of other leafnodes.
     pub is_isolated: bool,
     /// What it understands of leafnodes.

@@ -254,6 +254,7 @@ impl Leafnode {
                 && (options.has_clustered_jetstream() || !options.jetstream.is_enabled),
             implementation: if extension::is_system_remote(options, remote) { implementation } else { String::new() },
             response_mark: true,
+            waits_for_room: true,
             ..PeerConnect::default()
         };
         if let Some(credentials) = self.credentials.take() {
@@ -301,6 +302,7 @@ impl Leafnode {
             cluster,
             domain,
             response_mark: connect.response_mark,
+            waits_for_room: connect.waits_for_room,
             ..PeerInfo::default()
         });
         self.unwanted.clone_from(&connect.deny_pub);

@@ -193,7 +193,7 @@ impl PeerSession {
     /// Says how the connection waits for streams and links that are behind.
     pub fn sender(&self) -> Sender {
         let paces =
-            self.wire.exchange.as_ref().map(|exchange| &exchange.peer).filter(|peer| !peer.traits.is_nats_server);
+            self.wire.exchange.as_ref().map(|exchange| &exchange.peer).filter(|peer| peer.traits.waits_for_room);
         match (&self.role, paces.map(|peer| peer.kind)) {
             (Role::ReplicationLink(_), _) => Sender::Replication,
             (Role::Leafnode(leafnode), _) if leafnode.carrier.is_some() => Sender::Replication,
