@@ -211,19 +211,21 @@ impl Consumer {
         }
         let acked = ended.unwrap_or_else(|| self.store.update_acks(consumer_seq, stream_seq));
         let position = self.note(acked)?;
-        if was_sent || self.has_passed(stream_seq, upstream) {
+        if was_sent || self.has_passed(stream_seq, upstream)? {
             upstream.release(stream_seq);
         }
         Some(position)
     }
 
     /// Whether a message that is there, and not out, is one that the consumer will never deliver: it was reset to a later start
-    /// while the message was out.
-    fn has_passed(&mut self, stream_seq: u64, upstream: &mut Upstream<'_>) -> bool {
+    /// while the message was out. `None` if it cannot be read: the acknowledgement then gets no response, so the client repeats it.
+    fn has_passed(&mut self, stream_seq: u64, upstream: &mut Upstream<'_>) -> Option<bool> {
+        if !upstream.asks_consumers() {
+            return Some(false);
+        }
         let mut message = std::mem::take(&mut self.loaded);
-        let is_there =
-            upstream.asks_consumers() && upstream.store.load_seq_into(stream_seq, &mut message).unwrap_or(false);
-        let has_passed = is_there && self.is_done_with(stream_seq, &message.subject);
+        let is_there = upstream.store.load_seq_into(stream_seq, &mut message).ok();
+        let has_passed = is_there.map(|is_there| is_there && self.is_done_with(stream_seq, &message.subject));
         self.loaded = message;
         has_passed
     }
