@@ -12,7 +12,7 @@ use super::{Progress, Reason, Role, StreamRunner, forward_subscriptions, not_lea
 use crate::generation::Generation;
 use crate::host::{Availability, Effect, Event, Host, Sharing};
 use crate::replicated::Replicated;
-use crate::standalone::{MAINTENANCE_DELAY, Standalone};
+use crate::standalone::Standalone;
 use crate::storage::{EndKind, Ending};
 
 impl StreamRunner {
@@ -40,6 +40,12 @@ impl StreamRunner {
             Role::Standalone(standalone) => {
                 if !standalone.drain() {
                     return Progress::Waits;
+                }
+                // A replica stops at a removal that fails. Until the reconciler tries again, the stream serves as it is.
+                if let Some(reason) = &standalone.stream.store().lost().removal_failure {
+                    return Progress::Done(Err(format!(
+                        "it gets replicas when its overdue removals succeed: {reason}"
+                    )));
                 }
                 self.become_replica(spec.clone(), host).map_err(|fault| fault.to_string())
             }
@@ -94,8 +100,8 @@ impl StreamRunner {
         self.generation.end(host);
         host.perform(Effect::Availability(Availability::Serving));
         host.perform(Effect::Event(Event::LeftGroup));
-        let at = host.context().now.wall + MAINTENANCE_DELAY;
-        host.perform(Effect::MaintainAt(at));
+        // Unlike a start, the conversion has opened the files without dropping what has expired.
+        self.handle_deadline(host);
     }
 
     /// Runs a last round and ends the stream. If its files stay, it waits for the syncs and snapshots under way, unless it `is_overdue`.

@@ -17,6 +17,8 @@ use crate::profile::{one_in, pick};
 use crate::run::{CATCH_UP, Run};
 use crate::servers::{STREAM, Sent, TICK};
 
+const NOT_ERASED: &str = "the message is deleted, but its bytes are not erased: block";
+
 /// Publishers.
 impl Run {
     pub(crate) fn publish(&mut self) {
@@ -113,7 +115,7 @@ impl Run {
     }
 
     /// Passes the leader a message with a subject, a reply subject and headers.
-    fn send(&mut self, kind: InputKind, texts: [&str; 3], payload: &[u8]) {
+    pub(crate) fn send(&mut self, kind: InputKind, texts: [&str; 3], payload: &[u8]) {
         let [subject, reply, headers] = texts.map(str::as_bytes);
         let Some(leader) = self.servers.leader() else { return };
         while !self.servers.call(leader, |runner, shell| runner.is_accepting(shell)) {
@@ -276,8 +278,11 @@ impl Run {
             let request = MsgDeleteRequest { seq, no_erase: one_in(&mut self.rng, 2) };
             self.log(format_args!("{request:?}"));
             let existed = self.model.delete(seq);
+            let has_torn_records = self.has_torn_records;
             let is_deleted = self.change(|stream, context| match stream.delete_message(request, context) {
                 Ok(_) => Some(true),
+                // A block that ends in a torn record is not rewritten. The response says that only the erasure has failed.
+                Err(error) if has_torn_records && error.description.contains(NOT_ERASED) => Some(true),
                 Err(error) => (!error.description.contains("open files")).then_some(false),
             });
             assert!(was_failing || is_deleted == existed, "the deletion of {seq} succeeds: {is_deleted}");

@@ -7,6 +7,7 @@ mod clients;
 mod comparison;
 mod profile;
 mod run;
+mod scaling;
 mod servers;
 
 use std::collections::BTreeMap;
@@ -36,6 +37,12 @@ const PATHS: [&str; 17] = [
     "scalings",
     "stored messages",
 ];
+
+/// In the first, a power cut brings back the log of a group that the stream has left. The second erases in a torn block.
+#[test]
+fn rare_seeds_equal_the_model() {
+    [1541, 1807].into_iter().for_each(|seed| Run::new(seed, false).play());
+}
 
 #[test]
 fn the_stream_equals_the_model_after_each_round() {

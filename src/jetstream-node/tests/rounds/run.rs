@@ -31,7 +31,7 @@ pub(crate) struct Run {
     pub(crate) synced: BTreeMap<String, u64>,
     /// What the run has reached.
     pub(crate) counts: BTreeMap<&'static str, u64>,
-    has_torn_records: bool,
+    pub(crate) has_torn_records: bool,
     is_verbose: bool,
 }
 

@@ -294,13 +294,14 @@ impl Servers {
     fn is_complete(&mut self) -> bool {
         let Some(leader) = self.leader() else { return false };
         let version = self.spec.config_version;
+        let server = &mut self.all[leader];
+        let is_alone = server.runner.as_mut().is_some_and(|it| it.standalone().is_some());
+        if is_alone && (server.config_version < version || !self.spec.is_standalone) {
+            self.jobs.push_back((leader, Job::Follow));
+            return false;
+        }
         if self.spec.is_standalone {
-            let server = &mut self.all[leader];
-            let is_alone = server.runner.as_mut().is_some_and(|it| it.standalone().is_some());
-            if is_alone && server.config_version < version {
-                self.jobs.push_back((leader, Job::Follow));
-            }
-            return is_alone && server.config_version == version;
+            return is_alone;
         }
         // Followers learn of the commit of an empty entry only with the next one, so their indexes may differ.
         let applied = |server: &Server| {
