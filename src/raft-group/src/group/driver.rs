@@ -1,6 +1,6 @@
 //! The order in which a `Ready` of the raft crate is processed, and the messages that wait for writes.
 //!
-//! 1. A leader's messages leave at once, so that its followers write while it does.
+//! 1. A leader's messages leave at once, so that its followers write while it does. So do the responses to its heartbeats.
 //! 2. A fetched snapshot is installed before the log is reset to it.
 //! 3. Entries go into the window, and with term, vote and commit index into one write.
 //! 4. All other messages wait until this write and all earlier ones are complete.
@@ -222,7 +222,12 @@ impl Driver {
             // The followers get all entries in one message afterwards.
             drop((ready.take_messages(), ready.take_persisted_messages()));
         }
-        let mut held = self.address(ready.take_messages());
+        // The response to a heartbeat promises nothing about the log. If it waited behind syncs of a few seconds, the leader would
+        // miss its quorum and step down, and the messages that wait for it would be lost.
+        let mut promises = ready.take_persisted_messages();
+        let mut messages = ready.take_messages();
+        messages.extend(promises.extract_if(.., |it| it.get_msg_type() == eraftpb::MessageType::MsgHeartbeatResponse));
+        let mut held = self.address(messages);
         // The raft crate makes a single voter leader before its new term is durable. Hold its messages until then:
         // after a crash it could lead the same term again, and append different entries at the same indexes.
         if !changes_vote && self.pending.iter().all(|write| !write.changes_vote) {
@@ -230,7 +235,7 @@ impl Driver {
         }
         // Votes and acknowledgements always wait for their write. Otherwise a peer that restarts could vote a second time in
         // the term, or lack an entry for which the leader has counted it.
-        held.extend(self.address(ready.take_persisted_messages()));
+        held.extend(self.address(promises));
         if Bug::RespondsBeforeSync.is_on() {
             self.outputs.extend(held.drain(..));
         }

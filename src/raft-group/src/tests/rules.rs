@@ -40,6 +40,18 @@ fn an_idle_group_has_no_deadline_and_keeps_its_leader() {
 }
 
 #[test]
+fn a_busy_group_keeps_its_leader_while_all_syncs_take_longer_than_an_election_timeout() {
+    let mut world = idle_world(1);
+    let (elections, leader) = (world.counts["election"], world.leader());
+    let before = world.oracle.acknowledged.len();
+    world.servers.iter_mut().for_each(|server| server.disk_stall = 9000 * MS);
+    world.set_load(Some(200 * MS));
+    world.run_for(40_000 * MS);
+    assert!(world.oracle.acknowledged.len() > before);
+    assert_eq!((world.counts["election"], world.leader()), (elections, leader));
+}
+
+#[test]
 fn a_new_group_adds_its_voters_without_reading_its_log() {
     let is_new = |world: &World| world.servers.iter().all(|it| it.status(world.now).is_some_and(|it| it.start == 0));
     let worlds = Vec::from_iter((1..10).map(idle_world).filter(is_new));

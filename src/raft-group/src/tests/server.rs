@@ -42,6 +42,8 @@ pub(super) struct Server {
     /// An older copy of the files.
     pub(super) image: Option<Files>,
     pub(super) is_disk_slow: bool,
+    /// What each operation of its disk takes longer.
+    pub(super) disk_stall: u64,
     pub(super) process: Option<Process>,
     /// Nanoseconds of its clock in a true microsecond.
     pace: u64,
@@ -105,7 +107,17 @@ pub(super) fn apply(values: &mut Vec<u64>, mut data: &[u8]) {
 impl Server {
     pub(super) fn new(rng: &mut Rng) -> Self {
         let (files, pace) = (Files::empty(), 980 + rng.below(40));
-        Self { id: ServerId(0), run: 0, machine_boot: 0, files, image: None, is_disk_slow: false, process: None, pace }
+        Self {
+            id: ServerId(0),
+            run: 0,
+            machine_boot: 0,
+            files,
+            image: None,
+            is_disk_slow: false,
+            disk_stall: 0,
+            process: None,
+            pace,
+        }
     }
 
     pub(super) fn is_running(&self) -> bool {
@@ -502,7 +514,8 @@ impl World {
     }
 
     fn disk_delay(&mut self, slot: usize) -> u64 {
-        if self.servers[slot].is_disk_slow { self.between(20 * MS, 400 * MS) } else { self.between(200, 4 * MS) }
+        let Server { is_disk_slow, disk_stall, .. } = self.servers[slot];
+        disk_stall + if is_disk_slow { self.between(20 * MS, 400 * MS) } else { self.between(200, 4 * MS) }
     }
 
     fn queue_write(&mut self, slot: usize, change: LogChange) {
