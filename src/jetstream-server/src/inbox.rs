@@ -149,12 +149,51 @@ impl Inbox {
     }
 
     /// Moves everything but the inputs to an inbox that is clear, and adds it to what the stream has taken in this round.
-    pub(super) fn take_counted(&mut self, taken: &mut Self, memory: &StreamMemory, round: &mut Taken) {
-        memory.take_inbox(round, self.counted_bytes(), self.payload_bytes as u64);
+    ///
+    /// The messages after the first `bytes_max` stay.
+    pub(super) fn take_counted(
+        &mut self,
+        taken: &mut Self,
+        bytes_max: usize,
+        memory: &StreamMemory,
+        round: &mut Taken,
+    ) {
+        let before = self.counted_bytes();
         self.is_held = false;
         self.is_deferred = false;
         std::mem::swap(self, taken);
         std::mem::swap(&mut self.inputs, &mut taken.inputs);
+        if taken.len_bytes() > bytes_max {
+            self.take_back(taken, bytes_max);
+        }
+        memory.take_inbox(round, (before, self.counted_bytes()), taken.payload_bytes as u64);
+    }
+
+    /// Leaves `taken` the messages that begin within `bytes_max`. This inbox has none, and keeps the large buffer.
+    #[cold]
+    fn take_back(&mut self, taken: &mut Self, bytes_max: usize) {
+        let (mut count, mut bytes, mut payload_bytes, mut request_bytes) = (0, 0, 0, 0);
+        for input in taken.iter() {
+            let len = input.subject.len() + input.reply.len() + input.headers.len() + input.payload.len();
+            count += 1;
+            bytes += len;
+            if is_stored(input.kind) {
+                payload_bytes += input.payload.len();
+            } else {
+                request_bytes += len + MESSAGE_BYTES;
+            }
+            if bytes >= bytes_max {
+                break;
+            }
+        }
+        std::mem::swap(&mut self.bytes, &mut taken.bytes);
+        taken.bytes.extend_from_slice(&self.bytes[..bytes]);
+        self.bytes.drain(..bytes);
+        self.messages = taken.messages.split_off(count);
+        self.traced = taken.traced.split_off(taken.traced.partition_point(|it| it.place < count));
+        self.traced.iter_mut().for_each(|it| it.place -= count);
+        self.payload_bytes = std::mem::replace(&mut taken.payload_bytes, payload_bytes) - payload_bytes;
+        self.request_bytes = std::mem::replace(&mut taken.request_bytes, request_bytes) - request_bytes;
     }
 
     /// Adds a message; one whose trace comes with it is to be told of.
@@ -284,10 +323,14 @@ mod tests {
             inbox.push(InputKind::Publish, &message);
         }
         assert_eq!((inbox.len(), inbox.len_bytes()), (3, 19));
-        let taken: Vec<_> =
-            inbox.iter().map(|input| (input.subject.len(), input.reply.len(), input.payload[0])).collect();
-        assert_eq!(taken, [(2, 0, 0), (2, 1, 1), (2, 0, 2)]);
-        inbox.clear(1000);
+        let budget = memory_budget::MemoryBudget::new(1 << 30, "", None);
+        let memory = StreamMemory::new(&budget, budget.new_account(), "A", "S");
+        for expected in [&[(2, 0, 0), (2, 1, 1)][..], &[(2, 0, 2)]] {
+            let mut taken = Inbox::default();
+            inbox.take_counted(&mut taken, 7, &memory, &mut Taken::default());
+            let found = taken.iter().map(|input| (input.subject.len(), input.reply.len(), input.payload[0]));
+            assert_eq!((&Vec::from_iter(found)[..], taken.payload_bytes), (expected, 4 * expected.len()));
+        }
         assert!(inbox.is_empty());
         assert_eq!(Arc::strong_count(&account), 1);
     }

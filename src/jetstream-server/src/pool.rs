@@ -273,7 +273,7 @@ impl Pool {
         let now = clock.mono();
         self.state.lock().shared.end_commit(now);
         if syncs.iter().any(|(_, request)| request.is_done()) {
-            context.sync_latency.record(now, now.since(began));
+            context.record_sync(began, now);
         }
         for (owner, request) in syncs {
             if request.is_done() {
@@ -289,8 +289,7 @@ impl Pool {
             Job::Sync(target, request) => {
                 let began = clock.mono();
                 let outcome = request.run();
-                let now = clock.mono();
-                owner.account().context().sync_latency.record(now, now.since(began));
+                owner.account().context().record_sync(began, clock.mono());
                 RunnerInput::Synced(target, outcome)
             }
             Job::Work(work) => RunnerInput::Done(Box::new(work.run())),

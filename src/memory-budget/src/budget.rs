@@ -5,12 +5,14 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::time::Duration;
 
 use clock::Moment;
 use meter::Meter;
+use parking_lot::Mutex;
 
 use crate::arrivals::Arrivals;
-use crate::plan::Plan;
+use crate::plan::{PATIENCE, Plan};
 use crate::slowed::{Slowed, SlowedStreams};
 
 /// The limits of the buffers follow what cannot be evicted in such steps.
@@ -21,6 +23,16 @@ const SAMPLES_PER_LIMIT: u64 = 128;
 
 /// A stream with fewer message IDs is not the cause of a shortage.
 const FREE_ID_BYTES: u64 = 256 << 10;
+
+/// A disk counts as slow for a period after a sync of this length.
+const SLOW_SYNC: Duration = Duration::from_millis(200);
+const SLOW_PERIOD: Duration = Duration::from_mins(2);
+
+/// The syncs that a message can wait for, one after another: a new file of the Raft log takes five, and a commit needs two servers.
+const SYNCS_IN_SERIES: u32 = 10;
+
+/// The code of the program, which the gauge leaves out, and what arrives until a closed connection has freed its queue.
+const CLOSING_MARGIN_BYTES: u64 = 40 << 20;
 
 /// Returns the anonymous memory of the process, if the system reports it.
 pub type Gauge = fn() -> Option<u64>;
@@ -34,6 +46,8 @@ pub struct MemoryBudget {
     /// The last result of the gauge; 0 without one.
     measured: AtomicU64,
     moved_since_measured: AtomicU64,
+    /// The longest recent sync that was slow, and when it ended.
+    slow_sync: Mutex<(Duration, Moment)>,
     /// See [`Plan::held`].
     held: Meter,
     /// The part of that in indexes.
@@ -78,6 +92,7 @@ impl MemoryBudget {
             gauge,
             measured: AtomicU64::new(0),
             moved_since_measured: AtomicU64::new(0),
+            slow_sync: Mutex::default(),
             held: Meter::new(plan.usable()),
             indexes: AtomicU64::new(0),
             publishes: Meter::new(plan.publish_bytes()),
@@ -141,6 +156,24 @@ impl MemoryBudget {
         }
     }
 
+    /// Notes that a sync has ended after this time.
+    #[inline]
+    pub fn record_sync(&self, took: Duration, now: Moment) {
+        if took >= SLOW_SYNC {
+            let (longest, at) = &mut *self.slow_sync.lock();
+            if took >= *longest || now >= *at + SLOW_PERIOD / 2 {
+                (*longest, *at) = (took, now);
+            }
+        }
+    }
+
+    /// For how long a stream without progress is waited for. A disk that is slow but works must not count as one that hangs.
+    pub(crate) fn patience(&self, now: Moment) -> Duration {
+        let (longest, at) = *self.slow_sync.lock();
+        let more = if now < at + SLOW_PERIOD { longest.saturating_mul(SYNCS_IN_SERIES) } else { Duration::ZERO };
+        PATIENCE + more.min(3 * PATIENCE)
+    }
+
     /// Reads the gauge. The shell calls this every second, for the memory that nothing counts.
     pub fn measure(&self) {
         self.moved_since_measured.store(0, Relaxed);
@@ -157,7 +190,7 @@ impl MemoryBudget {
     /// The memory that the server uses: measured, or else counted. A waiting message has a copy in its store or log.
     pub fn used(&self) -> u64 {
         match self.measured.load(Relaxed) {
-            0 => self.held.used() + 2 * self.publishes.used() + self.deliveries.used(),
+            0 => self.held.used() + 2 * self.publishes.used() + self.deliveries.used() + self.arrivals.slow_bytes(),
             measured => measured,
         }
     }
@@ -165,6 +198,13 @@ impl MemoryBudget {
     /// Whether the memory is so near the limit that the server must lose something rather than be killed.
     pub fn is_short(&self) -> bool {
         self.used() >= self.limit / 10 * 9
+    }
+
+    /// Whether there is memory for the quarter that large messages may reserve, and for their copies in the stores.
+    pub(crate) fn has_memory_to_spare(&self) -> bool {
+        // Without a gauge, the reservations themselves would count as used.
+        let reserved = if self.measured.load(Relaxed) == 0 { 2 * self.publishes.used() } else { 0 };
+        self.used().saturating_sub(reserved) < self.limit / 5 * 2
     }
 
     /// Whether the buffers are so full that one large read of each connection could overrun them.
@@ -246,7 +286,9 @@ impl MemoryBudget {
     pub fn closes(&self, pending: u64, pending_max: Option<u64>) -> bool {
         let allowed = if self.is_short() {
             self.deliveries.max()
-        } else if pending_max.is_some() && self.used() >= self.limit / 4 * 3 {
+        } else if pending_max.is_some()
+            && self.used() >= self.limit.saturating_sub(CLOSING_MARGIN_BYTES.max(self.limit / 4))
+        {
             self.limit / 2
         } else {
             return false;

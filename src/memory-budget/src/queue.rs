@@ -11,7 +11,7 @@ use clock::Moment;
 use parking_lot::Mutex;
 
 use crate::budget::{AccountMemory, MemoryBudget};
-use crate::plan::{LINK_HOLD_BYTES, PATIENCE, Pressure};
+use crate::plan::{LINK_HOLD_BYTES, Pressure};
 use crate::slowed::Cause;
 
 /// Whom the messages of a queue wait for.
@@ -157,7 +157,7 @@ impl Queue {
         if self.pressure() < Pressure::Critical {
             return None;
         }
-        if self.idle_for(now) >= PATIENCE {
+        if self.idle_for(now) >= self.budget.patience(now) {
             return Some(Cause::Stalled);
         }
         // Senders wait at a lower mark, so they seldom get here even if something else has used up the memory.

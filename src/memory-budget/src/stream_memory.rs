@@ -107,13 +107,15 @@ impl StreamMemory {
         self.queue.set_inbox_pressure(pressure);
     }
 
-    /// Notes that the stream takes all `bytes` of the inbox. The caller holds the lock of the inbox.
+    /// Notes that the stream takes so much that the inbox shrinks from `before` to `after` bytes. The caller holds the lock of the
+    /// inbox. What stays has no pressure until the next message.
     #[inline]
-    pub fn take_inbox(&self, taken: &mut Taken, bytes: u64, payloads: u64) {
+    pub fn take_inbox(&self, taken: &mut Taken, (before, after): (u64, u64), payloads: u64) {
         self.queue.set_inbox_pressure(Pressure::None);
+        let counted = taken.counted + before - after;
         // The pieces of each inbox were counted apart.
-        self.count_pieces(in_pieces(taken.counted) + in_pieces(bytes), taken.counted + bytes);
-        taken.counted += bytes;
+        self.count_pieces(in_pieces(taken.counted) + in_pieces(before), in_pieces(counted) + in_pieces(after));
+        taken.counted = counted;
         taken.payloads += payloads;
     }
 
@@ -190,6 +192,21 @@ mod tests {
         events.count(Held { indexes: 770 * MIB, ..Held::default() });
         assert!(!events.has_room_for_ids(770 * MIB, || false));
         assert!(other.has_room_for_ids(40 * MIB, || false) && stream(&budget, &large, 0).has_room_for_ids(0, || false));
+    }
+
+    #[test]
+    fn a_full_stream_on_a_slow_disk_may_pause_for_longer_than_one_whose_disk_hangs() {
+        let at = |seconds| clock::Moment::default() + std::time::Duration::from_secs(seconds);
+        let budget = MemoryBudget::new(1000 * MIB, "", None);
+        let refuses_after = |began: u64| {
+            let stream = stream(&budget, &budget.new_account(), 0);
+            stream.count_inbox(0, MIB, Pressure::Critical);
+            (0..100).find(|seconds| stream.queue().refusal(at(began + seconds)).is_some())
+        };
+        budget.record_sync(std::time::Duration::from_secs(3), at(10));
+        budget.record_sync(std::time::Duration::from_millis(600), at(11));
+        assert!(refuses_after(11) > Some(7 * 3));
+        assert_eq!(refuses_after(1000), Some(10));
     }
 
     #[test]

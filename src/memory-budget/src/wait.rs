@@ -18,7 +18,7 @@ use clock::Moment;
 
 use crate::arrivals::{Arrival, LARGE_BYTES};
 use crate::budget::{AccountMemory, MemoryBudget};
-use crate::plan::{PATIENCE, Pressure};
+use crate::plan::Pressure;
 use crate::queue::{Awaited, Goal, Queue, Receiver};
 use crate::slowed::Cause;
 
@@ -53,21 +53,23 @@ pub enum Sender {
 
 impl Sender {
     /// From which pressure on it waits for a queue.
-    fn threshold(self, receiver: &Receiver, is_cause: bool) -> Option<Pressure> {
-        match (self, receiver) {
-            // Two servers would wait for each other.
-            (Self::Replication, _) | (Self::Route, Receiver::Route(_)) => None,
-            (Self::Client, _) if is_cause => Some(Pressure::Behind),
-            (Self::Client | Self::Route | Self::Leafnode, _) => Some(Pressure::Full),
-            (Self::Unpaced, _) => Some(Pressure::Critical),
+    ///
+    /// A route also waits for another route, to which a stream republishes its messages. So two servers can wait for each other,
+    /// but only for [`LINK_PAUSE_MAX`]. Their own clients wait from a lower mark, so little follows until both queues are short.
+    fn threshold(self, is_cause: bool) -> Option<Pressure> {
+        match self {
+            Self::Replication => None,
+            Self::Client if is_cause => Some(Pressure::Behind),
+            Self::Client | Self::Route | Self::Leafnode => Some(Pressure::Full),
+            Self::Unpaced => Some(Pressure::Critical),
         }
     }
 
     /// How long it waits for a queue that makes no progress.
-    fn patience(self, queue: &Queue) -> Duration {
+    fn patience(self, queue: &Queue, now: Moment) -> Duration {
         match (self, queue.receiver()) {
-            _ if queue.pressure() == Pressure::Critical => PATIENCE,
-            (Self::Client, Receiver::Stream { .. }) => PATIENCE,
+            _ if queue.pressure() == Pressure::Critical => queue.budget.patience(now),
+            (Self::Client, Receiver::Stream { .. }) => queue.budget.patience(now),
             (Self::Client, Receiver::Route(_) | Receiver::Hub(_)) => PATIENCE_FOR_LINKS,
             (Self::Route | Self::Leafnode | Self::Unpaced | Self::Replication, _) => LINK_PAUSE_MAX,
         }
@@ -85,8 +87,8 @@ pub struct RoomWait {
 #[derive(Debug, Default)]
 struct State {
     queues: Vec<Awaiting>,
-    /// The large message that has begun, and how much of it the connection had after the last read.
-    arrival: Option<(Arrival, usize)>,
+    /// The large message that has begun.
+    arrival: Option<Arrival>,
     /// When the present wait began, and up to when it has been reported.
     span: Option<(Moment, Moment)>,
 }
@@ -115,7 +117,7 @@ impl RoomWait {
     #[inline]
     pub fn is_due(&self) -> bool {
         self.state.as_ref().is_some_and(|state| {
-            !state.queues.is_empty() || state.arrival.as_ref().is_some_and(|(arrival, _)| !arrival.is_admitted())
+            !state.queues.is_empty() || state.arrival.as_ref().is_some_and(|arrival| !arrival.is_admitted())
         })
     }
 
@@ -126,7 +128,7 @@ impl RoomWait {
             return usize::MAX;
         }
         let arrival = self.state.as_ref().and_then(|state| state.arrival.as_ref());
-        TIGHT_READ_BYTES + arrival.map_or(0, |(arrival, kept)| arrival.bytes.saturating_sub(*kept))
+        TIGHT_READ_BYTES + arrival.map_or(0, |arrival| arrival.bytes.saturating_sub(arrival.kept))
     }
 
     /// Takes the queues that a read of `bytes` has fed. `connection` is a number that no other connection of the server has.
@@ -138,7 +140,7 @@ impl RoomWait {
         }
         self.ahead_bytes = self.ahead_bytes.saturating_add(bytes);
         for queue in awaited.0.drain(..) {
-            let threshold = sender.threshold(queue.receiver(), self.ahead_bytes >= ALLOWANCE_BYTES);
+            let threshold = sender.threshold(self.ahead_bytes >= ALLOWANCE_BYTES);
             let Some(threshold) = threshold.filter(|threshold| queue.pressure() >= *threshold) else { continue };
             let queues = &mut self.state.get_or_insert_default().queues;
             if !queues.iter().any(|known| Arc::ptr_eq(&known.queue, &queue)) {
@@ -151,15 +153,15 @@ impl RoomWait {
     #[inline]
     pub fn handle_incomplete(
         &mut self,
-        kept: usize,
-        bytes: usize,
+        (kept, bytes): (usize, usize),
+        now: Moment,
         budget: &Arc<MemoryBudget>,
         account: impl FnOnce() -> Option<AccountMemory>,
     ) {
         if let Some(state) = &mut self.state {
-            state.arrival.take_if(|(arrival, kept_before)| arrival.bytes != bytes || kept < *kept_before);
-            if let Some((_, kept_before)) = &mut state.arrival {
-                *kept_before = kept;
+            state.arrival.take_if(|arrival| arrival.bytes != bytes || kept < arrival.kept);
+            if let Some(arrival) = &mut state.arrival {
+                arrival.handle_read(kept, now);
                 return;
             }
             self.state.take_if(|state| state.queues.is_empty() && state.span.is_none());
@@ -167,7 +169,7 @@ impl RoomWait {
         if bytes >= LARGE_BYTES
             && let Some(account) = account()
         {
-            self.state.get_or_insert_default().arrival = Some((Arrival::new(budget, account, bytes), kept));
+            self.state.get_or_insert_default().arrival = Some(Arrival::new(budget, account, kept, bytes));
         }
     }
 
@@ -185,7 +187,7 @@ impl RoomWait {
             until = until.into_iter().chain(own).min();
             own.is_some()
         });
-        let until = until.or_else(|| state.arrival.as_mut()?.0.poll(now, waker));
+        let until = until.or_else(|| state.arrival.as_mut()?.poll(now, waker));
         let queue = state.queues.first().map(|awaiting| Arc::clone(&awaiting.queue));
         state.span = until.map(|_| (began, now));
         if until.is_none() && now > began {
@@ -203,7 +205,7 @@ impl Awaiting {
         if self.queue.has_reached(self.goal) {
             return None;
         }
-        let mut until = now + self.sender.patience(&self.queue).saturating_sub(self.queue.idle_for(now));
+        let mut until = now + self.sender.patience(&self.queue, now).saturating_sub(self.queue.idle_for(now));
         if self.sender != Sender::Client {
             until = until.min(began + LINK_PAUSE_MAX);
         }

@@ -1,4 +1,4 @@
-//! Two servers with streams, clients and a link between them, in virtual time. Every wait must end, and only a stream that hangs
+//! Three servers with streams, clients and links between them, in virtual time. Every wait must end, and only a stream that hangs
 //! may lose messages.
 //!
 //! A connection is polled only when it was woken or its timer is due, as in the server. The model counts the bytes by itself.
@@ -24,9 +24,10 @@ const SOCKET_BYTES: u64 = 4 * MIB;
 const READS_PER_TICK: usize = 16;
 const INBOX_MESSAGES_MAX: usize = 4000;
 
-/// The first two connections are those of the second server to the first.
-const LINK: usize = 0;
-const CARRIER: usize = 1;
+const SERVERS: usize = 3;
+
+/// The first connection brings the second server the confirmations of a replica behind a leafnode connection.
+const CARRIER: usize = 0;
 
 #[derive(Clone, Copy, Debug)]
 enum Message {
@@ -100,37 +101,54 @@ struct Connection {
     socket: Messages,
     /// The bytes of the first message that have been read.
     kept: u64,
+    /// How many more bytes its line brings in a tick, and how many it has brought beyond `kept`.
+    line: Option<(u64, u64)>,
     room: RoomWait,
     woken: Arc<Flag>,
     /// Since when it waits, when its timer is due, and for what.
     wait: Option<(u64, Moment, Option<Arc<Queue>>)>,
 }
 
+/// What one server has queued for another.
+struct Link {
+    from: usize,
+    /// The connection that reads it.
+    connection: usize,
+    outbound: Messages,
+    queue: Arc<Queue>,
+}
+
 struct World {
     rng: Rng,
     now_ms: u64,
-    budgets: [Arc<MemoryBudget>; 2],
+    budgets: [Arc<MemoryBudget>; SERVERS],
     streams: Vec<Stream>,
     connections: Vec<Connection>,
-    /// What the first server has queued for the second.
-    outbound: Messages,
-    link: Arc<Queue>,
+    /// Each server has a route to each other, except that the second may be the hub of the first.
+    links: Vec<Link>,
+    /// What the messages on one server may take. The rest of the limit is for their copies.
+    bytes_max: u64,
     waits: u64,
 }
 
 impl World {
     fn new(seed: u64) -> Self {
         let mut rng = Rng::seeded(seed);
-        let budgets = [(); 2].map(|()| MemoryBudget::new(LIMIT, "", None));
-        let (receiver, sender) = match rng.below(2) {
-            0 => (Receiver::Route("second".into()), Sender::Route),
-            _ => (Receiver::Hub("second".into()), Sender::Leafnode),
-        };
-        let link = Queue::new(&budgets[0], receiver);
-        let (streams, connections, outbound) = Default::default();
-        let mut world = Self { rng, now_ms: 0, budgets, streams, connections, outbound, link, waits: 0 };
-        for sender in [sender, Sender::Replication] {
-            world.connect(1, sender, world.budgets[1].new_account());
+        let budgets = [(); SERVERS].map(|()| MemoryBudget::new(LIMIT, "", None));
+        let has_hub = rng.below(2) == 1;
+        let (streams, connections, links) = Default::default();
+        let mut world =
+            Self { rng, now_ms: 0, budgets, streams, connections, links, bytes_max: LIMIT / 3 * 2, waits: 0 };
+        world.connect(1, Sender::Replication, world.budgets[1].new_account());
+        for (from, to) in [(0, 1), (0, 2), (1, 0), (1, 2), (2, 0), (2, 1)] {
+            let (receiver, sender) = if has_hub && (from, to) == (0, 1) {
+                (Receiver::Hub("hub".into()), Sender::Leafnode)
+            } else {
+                (Receiver::Route("other".into()), Sender::Route)
+            };
+            let connection = world.connect(to, sender, world.budgets[to].new_account());
+            let queue = Queue::new(&world.budgets[from], receiver);
+            world.links.push(Link { from, connection, outbound: Messages::default(), queue });
         }
         world
     }
@@ -156,7 +174,17 @@ impl World {
 
     fn connect(&mut self, server: usize, sender: Sender, account: AccountMemory) -> usize {
         let (socket, room, woken) = Default::default();
-        self.connections.push(Connection { server, sender, account, socket, kept: 0, room, woken, wait: None });
+        self.connections.push(Connection {
+            server,
+            sender,
+            account,
+            socket,
+            kept: 0,
+            line: None,
+            room,
+            woken,
+            wait: None,
+        });
         self.connections.len() - 1
     }
 
@@ -179,10 +207,13 @@ impl World {
                 self.streams[stream].sync.as_mut().expect("a sync has asked for it").1 = now_ms;
             }
             Message::Publish { stream, bytes, .. } if self.streams[stream].server != server => {
-                awaited.note(&self.link);
-                self.outbound.push(message);
-                self.budgets[0].count_deliveries(0, bytes);
-                self.link.count(0, bytes);
+                let ends = (server, self.streams[stream].server);
+                let link = self.links.iter_mut().find(|it| (it.from, self.connections[it.connection].server) == ends);
+                let link = link.expect("all servers are linked");
+                awaited.note(&link.queue);
+                link.outbound.push(message);
+                self.budgets[server].count_deliveries(0, bytes);
+                link.queue.count(0, bytes);
             }
             Message::Publish { stream, .. } => {
                 let stream = &mut self.streams[stream];
@@ -229,11 +260,16 @@ impl World {
     }
 
     fn read(&mut self, number: usize) {
-        let connection = &self.connections[number];
+        let (now, connection) = (self.now(), &mut self.connections[number]);
         let (server, sender) = (connection.server, connection.sender);
         let budget = Arc::clone(&self.budgets[server]);
         let read_max = if sender == Sender::Client { connection.room.read_bytes_max(&budget) as u64 } else { u64::MAX };
-        let bytes = connection.socket.bytes.min(connection.kept + READ_BYTES.min(read_max));
+        let mut more = READ_BYTES.min(read_max);
+        if let Some((_, arrived)) = &mut connection.line {
+            more = more.min(*arrived);
+            *arrived -= more;
+        }
+        let bytes = connection.socket.bytes.min(connection.kept + more);
         let mut awaited = Awaited::default();
         let mut left = bytes;
         while self.connections[number].socket.all.front().is_some_and(|message| message.bytes() <= left) {
@@ -245,7 +281,7 @@ impl World {
         *kept = left;
         room.handle_read(&mut awaited, bytes as usize, number as u64, sender);
         let announced = socket.all.front().filter(|_| left > 0 && sender == Sender::Client).map_or(0, |it| it.bytes());
-        room.handle_incomplete(left as usize, announced as usize, &budget, || Some(account.clone()));
+        room.handle_incomplete((left as usize, announced as usize), now, &budget, || Some(account.clone()));
     }
 
     fn run_stream(&mut self, number: usize) {
@@ -265,7 +301,7 @@ impl World {
         let mut taken = Taken::default();
         // As a Raft group does, it takes no messages while its window is full.
         if stream.unsynced.bytes < 8 * MIB {
-            stream.memory.take_inbox(&mut taken, stream.inbox.bytes, stream.inbox.bytes);
+            stream.memory.take_inbox(&mut taken, (stream.inbox.bytes, 0), stream.inbox.bytes);
             while let Some(message) = stream.inbox.pop() {
                 stream.unsynced.push(message);
             }
@@ -290,32 +326,47 @@ impl World {
         self.now_ms += TICK_MS;
         let count = self.connections.len();
         let first = self.rng.below(count as u64) as usize;
+        for (rate, arrived) in self.connections.iter_mut().filter_map(|it| it.line.as_mut()) {
+            *arrived = (*arrived + *rate).min(READ_BYTES / 4);
+        }
         for _ in 0..READS_PER_TICK {
             let mut has_read = false;
             for number in (first..count).chain(0..first) {
-                if self.poll(number) && self.connections[number].socket.bytes > 0 {
+                let Connection { socket, line, .. } = &self.connections[number];
+                let has_bytes = socket.bytes > 0 && line.is_none_or(|(_, arrived)| arrived > 0);
+                if self.poll(number) && has_bytes {
                     self.read(number);
+                    // The server polls before it turns to another connection.
+                    self.poll(number);
                     has_read = true;
                 }
             }
-            while self.connections[LINK].socket.bytes < SOCKET_BYTES
-                && let Some(message) = self.outbound.pop()
-            {
-                self.connections[LINK].socket.push(message);
-                self.budgets[0].count_deliveries(message.bytes(), 0);
-                self.link.count(message.bytes(), 0);
-                self.link.record_done(message.bytes());
+            for link in &mut self.links {
+                let socket = &mut self.connections[link.connection].socket;
+                while socket.bytes < SOCKET_BYTES
+                    && let Some(message) = link.outbound.pop()
+                {
+                    socket.push(message);
+                    self.budgets[link.from].count_deliveries(message.bytes(), 0);
+                    link.queue.count(message.bytes(), 0);
+                    link.queue.record_done(message.bytes());
+                }
             }
             if !has_read {
                 break;
             }
         }
-        for server in 0..2 {
+        for server in 0..SERVERS {
             let streams =
                 self.streams.iter().filter(|it| it.server == server).map(|it| it.inbox.bytes + it.unsynced.bytes);
             let kept = self.connections.iter().filter(|it| it.server == server).map(|it| it.kept);
-            let bytes = streams.chain(kept).sum::<u64>() + if server == 0 { self.outbound.bytes } else { 0 };
-            assert!(bytes <= LIMIT / 3 * 2, "server {server} holds {} MiB at {} ms", bytes / MIB, self.now_ms);
+            let queued = self.links.iter().filter(|it| it.from == server).map(|it| it.outbound.bytes);
+            let parts: [u64; 3] = [streams.sum(), kept.sum(), queued.sum()];
+            assert!(
+                parts.iter().sum::<u64>() <= self.bytes_max,
+                "server {server} holds {parts:?} at {} ms",
+                self.now_ms
+            );
         }
         (0..self.streams.len()).for_each(|number| self.run_stream(number));
     }
@@ -342,7 +393,7 @@ impl World {
 
 /// The world has one account, which has a part on each server.
 #[expect(clippy::print_stdout, reason = "a failure shows its seed")]
-fn for_each_seed(run: impl Fn(&mut World, &[AccountMemory; 2])) {
+fn for_each_seed(run: impl Fn(&mut World, &[AccountMemory; SERVERS])) {
     for seed in test_size::seeds(12, 300, 3000) {
         println!("TEST_SEED={seed}");
         let mut world = World::new(seed);
@@ -350,7 +401,7 @@ fn for_each_seed(run: impl Fn(&mut World, &[AccountMemory; 2])) {
         run(&mut world, &account);
         let budgets = world.budgets.clone();
         drop(world);
-        assert_eq!(budgets.map(|budget| budget.uses().publishes), [0; 2], "all room is given back");
+        assert_eq!(budgets.map(|budget| budget.uses().publishes), [0; SERVERS], "all room is given back");
     }
 }
 
@@ -378,6 +429,60 @@ fn the_publishers_of_a_stream_wait_for_the_archive_that_it_republishes_to() {
         let count = world.flood(0, &account[0], recent, 200, 1);
         world.finish(&[(recent, count), (archive, count)]);
     });
+}
+
+#[test]
+fn floods_that_are_republished_across_two_links_reach_their_archives_also_in_opposite_directions() {
+    for_each_seed(|world, account| {
+        // One server can have three floods at once: from its clients, into its archive, and through its stream.
+        world.bytes_max = LIMIT / 4 * 3;
+        let mut expected = Vec::new();
+        for home in 0..=world.some_server(2) {
+            let [from, to] = [(); 2].map(|()| (home + 1 + world.some_server(1)) % SERVERS);
+            let disk = world.some_disk();
+            let archive = world.add_stream(to, &account[to], disk);
+            let recent = world.add_stream(home, &account[home], Durability::Disk(0));
+            world.streams[recent].republishes_to = Some(archive);
+            let count = world.flood(from, &account[from], recent, 200, 1);
+            expected.extend([(recent, count), (archive, count)]);
+        }
+        world.finish(&expected);
+    });
+}
+
+/// Starts so many clients that each upload two messages of 1 MB at 50 KB/s, and lets ten seconds pass.
+fn upload_slowly(world: &mut World, account: &AccountMemory, clients: usize) -> usize {
+    let stream = world.add_stream(0, account, Durability::Disk(20));
+    for _ in 0..clients {
+        let client = world.connect(0, Sender::Client, account.clone());
+        world.connections[client].line = Some((1000, 0));
+        (0..2).for_each(|_| {
+            world.connections[client].socket.push(Message::Publish { stream, bytes: 1_000_000, hops: 0 })
+        });
+    }
+    (0..10_000 / TICK_MS).for_each(|_| world.tick());
+    stream
+}
+
+#[test]
+fn slow_uploads_delay_no_quick_one_while_there_is_memory() {
+    let mut world = World::new(1);
+    let account = world.budgets[0].new_account();
+    let slow = upload_slowly(&mut world, &account, 60);
+    let stream = world.add_stream(0, &account, Durability::Disk(20));
+    let client = world.connect(0, Sender::Client, account);
+    (0..20).for_each(|_| world.connections[client].socket.push(Message::Publish { stream, bytes: 500_000, hops: 0 }));
+    (0..10).for_each(|_| world.tick());
+    assert_eq!(world.streams[stream].stored, 20);
+    world.finish(&[(slow, 120)]);
+}
+
+#[test]
+fn slow_uploads_of_more_than_the_memory_take_turns() {
+    let mut world = World::new(1);
+    let account = world.budgets[0].new_account();
+    let slow = upload_slowly(&mut world, &account, 200);
+    world.finish(&[(slow, 400)]);
 }
 
 #[test]
@@ -425,7 +530,7 @@ fn clients_that_never_finish_their_large_messages_delay_others_only_once() {
     let account = budget.new_account();
     let silent = Vec::from_iter((0..500).map(|_| {
         let mut room = RoomWait::default();
-        room.handle_incomplete(20, 1_000_000, &budget, || Some(account.clone()));
+        room.handle_incomplete((20, 1_000_000), Moment::default(), &budget, || Some(account.clone()));
         room
     }));
     for room in silent {

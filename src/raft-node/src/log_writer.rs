@@ -25,8 +25,11 @@ use crate::owners::GroupOwner;
 /// A batch above this size is left to a log thread, and does not wait for the end of the batch that has caused it.
 const SMALL_BYTES_MAX: u64 = 256 << 10;
 
-/// One write ends with the change that reaches this size. The engine rejects batches of 2 GiB.
+/// One write ends with the change that reaches this size.
 const WRITE_BYTES_MAX: u64 = 64 << 20;
+
+/// A write that begins a new file also syncs the old one, the head of the new one, and twice their directory.
+const SYNCS_WITH_NEW_FILE: u32 = 5;
 
 pub(crate) struct LogWriter {
     /// After a stop, a connection may be the last that refers to the node.
@@ -117,6 +120,12 @@ impl LogWriter {
         LogStatus { used_bytes: self.log.used_bytes(), ..status }
     }
 
+    /// Whether changes wait for a write, or for its end.
+    pub(crate) fn is_behind(&self) -> bool {
+        let queue = self.queue.lock();
+        queue.ended < queue.submitted
+    }
+
     pub(crate) fn take_latencies(&self, now: Moment) -> WriteLatencies {
         self.queue.lock().timer.take_latencies(now)
     }
@@ -197,9 +206,7 @@ impl LogWriter {
         debug_assert_eq!(queue.changes.len(), queue.owners.len(), "a write is confirmed to its own group");
         let mut count = 0;
         let mut bytes = 0;
-        // The engine copies all of it, and so does each thread that reads one of its entries.
-        let bytes_max = WRITE_BYTES_MAX.min(node.logs.settings.budget.max() / 4);
-        while count < queue.changes.len() && bytes < bytes_max {
+        while count < queue.changes.len() && bytes < WRITE_BYTES_MAX {
             bytes += queue.changes[count].len_bytes();
             count += 1;
         }
@@ -211,7 +218,8 @@ impl LogWriter {
         queue.must_sync = is_sync && !queue.changes.is_empty();
         queue.is_turn_taken = true;
         let began = node.clock.mono();
-        queue.timer.begin(began);
+        let syncs = if self.log.has_room_for(bytes) { 1 } else { SYNCS_WITH_NEW_FILE };
+        queue.timer.begin(began, syncs);
         queue.gathering.begin(began);
         drop(queue);
 
@@ -226,6 +234,7 @@ impl LogWriter {
         queue.status.writes += 1;
         if is_sync {
             self.sync_latency.record(ended, took);
+            node.published.memory.record_sync(took / syncs, ended);
             queue.status.syncs += 1;
             queue.status.sync_latency = took;
             queue.gathering.end(ended);

@@ -250,6 +250,7 @@ impl Node {
             free_bytes: space.free_bytes,
             room_bytes: space.log_room(writer.log().used_bytes()),
             has_claims: settings.claims.exist(),
+            is_behind: writer.is_behind(),
             may_grow: space.may_keep_log(writer.log().used_bytes(), settings.catch_up_bytes_max),
         };
         purger.review_removed_logs(writer.log(), context, earliest);

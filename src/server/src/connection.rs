@@ -390,7 +390,7 @@ impl Driver {
         } else if batch.has_touched() {
             context.flush_later(&mut batch);
         }
-        self.record_read(&mut batch.awaited, handled_bytes);
+        self.record_read(&mut batch, handled_bytes);
         batch.stall()
     }
 

@@ -4,9 +4,10 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::task::Waker;
 
-use memory_budget::{Awaited, Queue, Receiver, RoomWait, Sender};
+use memory_budget::{Queue, Receiver, RoomWait, Sender};
 use monitor_api::Symptom;
 use protocol::ClosedReason;
+use server_core::Batch;
 
 use crate::connection::{Driver, Event};
 use crate::memory::describe_wait;
@@ -23,12 +24,13 @@ impl Driver {
 
     /// Takes what the session has done with so many `bytes`.
     #[inline]
-    pub(crate) fn record_read(&mut self, awaited: &mut Awaited, bytes: usize) {
+    pub(crate) fn record_read(&mut self, batch: &mut Batch, bytes: usize) {
         let sender = self.session.peer().map_or(Sender::Client, server_links::PeerSession::sender);
-        self.room.handle_read(awaited, bytes, self.connection.id.0, sender);
+        self.room.handle_read(&mut batch.awaited, bytes, self.connection.id.0, sender);
         let budget = &self.context.shared.published.memory;
         let account = || Some(self.connection.account()?.memory(budget));
-        self.room.handle_incomplete(self.session.bytes_kept(), self.session.bytes_announced(), budget, account);
+        let incomplete = (self.session.bytes_kept(), self.session.bytes_announced());
+        self.room.handle_incomplete(incomplete, batch.now.mono, budget, account);
     }
 
     /// Ends the wait, or handles one event. The connection is written to and obeys commands meanwhile.

@@ -52,7 +52,10 @@ def flood(rig: Rig, streams: int, mib: int, size: int) -> int:
     return streams * mib * count
 
 
-def after_flood(rig: Rig, client: NatsClient, streams: int, sent: int) -> Iterator[Figure]:
+def after_flood(rig: Rig, streams: int, sent: int) -> Iterator[Figure]:
+    # One that has been idle during the flood has not responded to PINGs.
+    client = rig.client()
+
     def counts() -> list[int]:
         # The response is empty while a stream has no leader.
         responses = [client.request(f"S{number}.x").payload for number in range(streams)]
@@ -72,7 +75,7 @@ def burst(rig: Rig, streams: int = 10, mib: int = 60, size: int = 16_000) -> Ite
     client = rig.start(LIMIT_MIB)
     for number in range(streams):
         rig.stream(client, f"S{number}")
-    yield from after_flood(rig, client, streams, flood(rig, streams, rig.scaled(mib), size))
+    yield from after_flood(rig, streams, flood(rig, streams, rig.scaled(mib), size))
 
 
 def burst_wide(rig: Rig) -> Iterator[Figure]:
@@ -94,7 +97,7 @@ def slow_syncs(rig: Rig) -> Iterator[Figure]:
     switch.touch()
     sent = flood(rig, 4, rig.scaled(150), 64_000)
     switch.unlink()
-    yield from after_flood(rig, client, 4, sent)
+    yield from after_flood(rig, 4, sent)
 
 
 def stall_pulls(rig: Rig, client: NatsClient, workers: int, count: int) -> list[NatsClient]:

@@ -28,7 +28,7 @@ impl World {
         let process = self.process(slot);
         if process.writing.is_empty() && !process.queued.is_empty() {
             process.writing = std::mem::take(&mut process.queued);
-            process.node.write_timer.begin(now);
+            process.node.write_timer.begin(now, 1);
             let delay = self.disk_delay(slot);
             self.schedule_input(slot, delay, Input::Written);
         }

@@ -44,7 +44,10 @@ impl Api {
         self.requests().park(&queued);
         let parked = Arc::new(Parked { queued: Some(queued), context: self.context() });
         for owner in owners {
-            owner.command(batch, |runner, shell| runner.when_settled(Arc::<Parked>::clone(&parked), is_read, shell));
+            owner.command(batch, |runner, shell| {
+                shell.feed_up_to(runner, usize::MAX);
+                runner.when_settled(Arc::<Parked>::clone(&parked), is_read, shell);
+            });
         }
         None
     }

@@ -189,7 +189,7 @@ impl<'a> Shell<'a> {
             }
             let mut taken = self.workspace.taken.take().unwrap_or_default();
             taken.clear(self.owner.context.published.memory.kept_bytes());
-            inbox.take_counted(&mut taken, &self.owner.memory, &mut self.workspace.round);
+            inbox.take_counted(&mut taken, usize::MAX, &self.owner.memory, &mut self.workspace.round);
             drop(inbox);
             self.end_round();
             self.environment.may_read_files = false;
@@ -202,8 +202,18 @@ impl<'a> Shell<'a> {
         Round::More
     }
 
-    /// Passes the runner what waits in the inbox. Returns whether there was anything.
+    /// Passes the runner what waits in the inbox, or a part of a long one. Returns whether there was anything.
+    ///
+    /// A leader checks its window only between rounds, and each replica copies a round several times. But a hand-over ends when a round
+    /// has left nothing to pass on, so it takes all.
     pub(super) fn feed(&mut self, runner: &mut StreamRunner) -> bool {
+        let takes_part = self.workspace.is_replica() && self.workspace.hand_over.is_none();
+        let part_bytes = || self.owner.context.published.memory.replication().max() as usize / 4;
+        self.feed_up_to(runner, if takes_part { part_bytes() } else { usize::MAX })
+    }
+
+    /// The same with at most about so many bytes of messages.
+    pub(crate) fn feed_up_to(&mut self, runner: &mut StreamRunner, bytes_max: usize) -> bool {
         let mut inbox = self.owner.inbox.lock();
         if inbox.has_nothing() {
             return false;
@@ -217,7 +227,7 @@ impl<'a> Shell<'a> {
             runner.handle_input(input, self);
         }
         if has_messages && runner.is_accepting(self) {
-            self.owner.inbox.lock().take_counted(&mut taken, &self.owner.memory, &mut self.workspace.round);
+            self.owner.inbox.lock().take_counted(&mut taken, bytes_max, &self.owner.memory, &mut self.workspace.round);
             // They may have arrived while this thread waited for the claim. A reader from the time of sending would miss them.
             self.batch.now = self.owner.context.clock.now();
             self.environment.clock_doubt = adjust_time(self.owner, self.workspace, self.batch);

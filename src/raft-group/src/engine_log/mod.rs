@@ -294,6 +294,10 @@ fn settle_spans(shared: &Shared) -> disk::Result<()> {
     if shared.loss.get().is_none() { shared.store_spans() } else { Ok(()) }
 }
 
+/// A longer write is split into batches, which share its sync. The engine copies a whole batch, and so does each thread that reads one
+/// of its entries.
+const BATCH_BYTES: usize = 2 << 20;
+
 impl RaftLog for EngineLog {
     fn write(&self, changes: &[LogChange]) -> Result<()> {
         self.change(|writer| {
@@ -304,6 +308,9 @@ impl RaftLog for EngineLog {
             let is_moving = self.moving.is_locked();
             let Writer { batch, moved_peers, removed_peers } = writer;
             for change in changes {
+                if batch.approximate_size() >= BATCH_BYTES {
+                    self.engine.write(batch, false)?;
+                }
                 match change {
                     LogChange::Remove(peer) => {
                         if is_moving {

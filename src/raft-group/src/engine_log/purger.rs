@@ -83,6 +83,8 @@ pub struct PurgeContext {
     pub has_claims: bool,
     /// Whether the log may exceed its size for them.
     pub may_grow: bool,
+    /// Whether changes wait for the disk. A log that has not grown for that reason is not idle.
+    pub is_behind: bool,
 }
 
 /// Decides when old files of an [`EngineLog`] are dropped, and drops them. A log has one purger.
@@ -283,7 +285,7 @@ impl Purger {
         }
         let bytes = log.used_bytes();
         let (_, bytes_before) = std::mem::replace(&mut self.idle_check, (now + IDLE_PERIOD, bytes));
-        let is_idle = bytes.abs_diff(bytes_before) < IDLE_BYTES && !context.has_claims;
+        let is_idle = bytes.abs_diff(bytes_before) < IDLE_BYTES && !context.has_claims && !context.is_behind;
         if !is_idle || bytes <= kept_bytes || bytes <= kept_bytes + IDLE_BYTES * log.peers().len() as u64 {
             return Ok(None);
         }

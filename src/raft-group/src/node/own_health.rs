@@ -44,7 +44,8 @@ pub struct WriteLatencies {
 /// Measures the writes of the log, of which one is under way at a time.
 #[derive(Debug, Default)]
 pub struct WriteTimer {
-    began: Option<Moment>,
+    /// When the write under way began, and how many syncs it makes one after another.
+    began: Option<(Moment, u32)>,
     longest_write: Duration,
     last_sync: Duration,
     /// When that sync ended.
@@ -52,20 +53,21 @@ pub struct WriteTimer {
 }
 
 impl WriteTimer {
-    pub fn begin(&mut self, now: Moment) {
-        self.began = Some(now);
+    /// The latencies are those of one of its `syncs`. Otherwise the first of several equally slow servers that needs more syncs would
+    /// hand its leaderships to the others, just before those do the same.
+    pub fn begin(&mut self, now: Moment, syncs: u32) {
+        self.began = Some((now, syncs.max(1)));
     }
 
     /// Ends the write, and returns how long it has taken.
     pub fn end(&mut self, now: Moment, is_sync: bool) -> Duration {
-        let took = self.elapsed(now);
-        self.began = None;
-        self.longest_write = self.longest_write.max(took);
+        let each = self.elapsed(now);
+        self.longest_write = self.longest_write.max(each);
         if is_sync {
-            self.last_sync = took;
+            self.last_sync = each;
             self.synced_at = now;
         }
-        took
+        self.began.take().map(|(began, _)| now.since(began)).unwrap_or_default()
     }
 
     /// Returns the latencies for one round of server heartbeats.
@@ -77,7 +79,10 @@ impl WriteTimer {
     }
 
     fn elapsed(&self, now: Moment) -> Duration {
-        self.began.map(|began| now.since(began)).unwrap_or_default()
+        let Some((began, syncs)) = self.began else { return Duration::ZERO };
+        // Until the write ends, it is not known which sync it is in. The first may be as slow as the last one before it.
+        let elapsed = now.since(began);
+        (elapsed / syncs).max(elapsed.min(self.last_sync))
     }
 }
 

@@ -336,7 +336,7 @@ fn a_write_that_has_not_ended_counts_and_an_old_sync_does_not() {
     let at = |millis: u64| Moment::from_nanos(millis * 1_000_000);
     let millis = |it: WriteLatencies| [it.sync.as_millis(), it.longest_write.as_millis()];
     let mut timer = WriteTimer::default();
-    timer.begin(at(0));
+    timer.begin(at(0), 1);
     assert_eq!(millis(timer.take_latencies(at(200))), [200, 200]);
     timer.end(at(300), true);
     assert_eq!(millis(timer.take_latencies(at(400))), [300, 300]);

@@ -11,7 +11,7 @@ use crate::files::{Place, append, change, entry, load};
 
 fn at(second: u64) -> PurgeContext {
     let now = Moment::from_nanos(second * 1_000_000_000);
-    PurgeContext { now, free_bytes: 1 << 40, room_bytes: 1 << 38, has_claims: false, may_grow: true }
+    PurgeContext { now, free_bytes: 1 << 40, room_bytes: 1 << 38, has_claims: false, may_grow: true, is_behind: false }
 }
 
 fn step(purger: &mut Purger, log: &EngineLog, context: PurgeContext) -> Vec<(PeerId, Retention)> {
@@ -213,10 +213,11 @@ fn an_idle_log_shrinks() {
     let log = place.open_with(sizes);
     log.write(&[change(1, 1, 0, 300, (1..=300).map(|index| entry(1, index)).collect())]).unwrap();
     assert_eq!(settle(&mut purger, &log, at(0)), [], "it has just grown");
-    let wanted = settle(&mut purger, &log, at(5));
+    assert_eq!(settle(&mut purger, &log, PurgeContext { is_behind: true, ..at(5) }), [], "its disk is slow");
+    let wanted = settle(&mut purger, &log, at(10));
     assert_eq!(wanted, [(PeerId(1), Retention::ForMembers)]);
     compact(&log, &wanted, 300);
-    settle(&mut purger, &log, at(5));
+    settle(&mut purger, &log, at(10));
     assert!(log.used_bytes() < 1000);
 }
 
