@@ -2,7 +2,7 @@
 
 use crate::error::{Error, ErrorKind};
 use crate::include::Session;
-use crate::limits::{ENVIRONMENT_DEPTH_MAX, NESTING_MAX, VARIABLE_BYTES_MAX};
+use crate::limits::{ENVIRONMENT_DEPTH_MAX, NESTING_MAX};
 use crate::parser;
 use crate::position::Position;
 use crate::syntax::{Element, Include, Item, Node, NodeKind, Scalar, ScalarKind};
@@ -109,8 +109,7 @@ impl Evaluator<'_, '_> {
             if value.source == Source::Place {
                 value.source = Source::Variable;
             }
-            self.session.variable_bytes = self.session.variable_bytes.saturating_add(cost.bytes);
-            if self.session.variable_bytes > VARIABLE_BYTES_MAX {
+            if !self.session.count_variable(cost.bytes) {
                 return Err(Error::new(position.clone(), ErrorKind::TooLarge));
             }
             self.check_depth(cost.depth, position)?;
@@ -133,8 +132,7 @@ impl Evaluator<'_, '_> {
             }
             return fail(ErrorKind::UnknownVariable { name: printable_name(name) });
         };
-        self.session.variable_bytes = self.session.variable_bytes.saturating_add(content.len());
-        if self.session.variable_bytes > VARIABLE_BYTES_MAX {
+        if !self.session.count_variable(content.len()) {
             return fail(ErrorKind::TooLarge);
         }
         self.session.environment_stack.push(name.to_owned());

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use crate::error::{Error, ErrorKind};
 use crate::evaluate::evaluate;
-use crate::limits::{INCLUDE_DEPTH_MAX, INCLUDES_MAX, SOURCE_BYTES_MAX};
+use crate::limits::{INCLUDE_DEPTH_MAX, INCLUDES_MAX, SOURCE_BYTES_MAX, variable_bytes_max};
 use crate::parser;
 use crate::position::Position;
 use crate::value::Map;
@@ -46,7 +46,7 @@ pub(crate) struct Session<'a> {
     files_read: usize,
     source_bytes: usize,
     /// What copies of variables cost so far.
-    pub(crate) variable_bytes: usize,
+    variable_bytes: usize,
     /// The environment variables being looked up, outermost first.
     pub(crate) environment_stack: Vec<String>,
 }
@@ -74,6 +74,15 @@ impl<'a> Session<'a> {
         let is_elsewhere = Path::new(written).is_absolute() && (self.inputs.read_file)(&beside).is_err();
         let path = if is_elsewhere { PathBuf::from(written) } else { beside };
         self.file(&path, position)
+    }
+
+    /// Counts the copy of a variable. Returns whether all copies are within their limit.
+    ///
+    /// One copy may never be larger than the files by much, or a large file would let variables double up to the whole limit.
+    pub(crate) fn count_variable(&mut self, bytes: usize) -> bool {
+        self.variable_bytes = self.variable_bytes.saturating_add(bytes);
+        self.variable_bytes <= variable_bytes_max(self.source_bytes)
+            && bytes <= variable_bytes_max(self.source_bytes / 16)
     }
 
     fn file(&mut self, path: &Path, position: &Position) -> Result<Map, Error> {

@@ -247,6 +247,23 @@ fn variables_cannot_explode() {
 }
 
 #[test]
+fn many_users_share_a_variable() {
+    let subjects = vec![format!("\"{}\"", "x".repeat(1000)); 4].join(", ");
+    let users = "{ user: device, permissions: $DEVICE }\n".repeat(20_000);
+    let map = parse(format!("DEVICE: [{subjects}]\nusers: [{users}]").as_bytes()).expect("it is within the limits");
+    assert!(matches!(&map.get("users").expect("it has them").value.kind, ValueKind::Array(all) if all.len() == 20_000));
+}
+
+#[test]
+fn each_of_many_tenants_has_a_file() {
+    let tenant = |path: &Path| Ok(format!("{} {{ users: [] }}", path.display()).into_bytes());
+    let text: String = (0..5000).map(|number| format!("include t{number}\n")).collect();
+    let inputs = ConfigInputs { read_file: &tenant, environment: &environment };
+    let map = parse_text("f0", text.as_bytes(), inputs).expect("it is within the limits");
+    assert!(map.get("t0").is_some() && map.get("t4999").is_some());
+}
+
+#[test]
 fn includes_are_counted() {
     let forest = |path: &Path| -> io::Result<Vec<u8>> {
         let name = path.to_str().unwrap_or_default();
@@ -258,7 +275,7 @@ fn includes_are_counted() {
     assert!(matches!(error.kind, ErrorKind::IncludesTooDeep), "{error}");
     let wide = |path: &Path| -> io::Result<Vec<u8>> {
         let is_leaf = path.to_str().is_some_and(|name| name.starts_with("leaf"));
-        Ok(if is_leaf { b"a: 1".to_vec() } else { "include leaf\n".repeat(2_000).into_bytes() })
+        Ok(if is_leaf { b"a: 1".to_vec() } else { "include leaf\n".repeat(crate::limits::INCLUDES_MAX).into_bytes() })
     };
     let inputs = ConfigInputs { read_file: &wide, environment: &environment };
     let error = parse_text("f0", b"include f1", inputs).expect_err("it is too much");
