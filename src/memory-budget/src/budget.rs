@@ -61,6 +61,7 @@ pub struct MemoryBudget {
     pub(crate) link_bytes: AtomicU64,
     replication: Meter,
     caches: Meter,
+    tables: Meter,
     pub(crate) arrivals: Arrivals,
     pub(crate) slowed: SlowedStreams,
 }
@@ -70,6 +71,8 @@ pub struct MemoryBudget {
 pub struct AccountMemory {
     pub(crate) held: Meter,
     pub(crate) publishes: Meter,
+    /// Counts the responses that it waits for from other accounts, and those that `allow_responses` permits its users.
+    pub tables: Meter,
 }
 
 /// What is counted, in bytes.
@@ -101,6 +104,7 @@ impl MemoryBudget {
             link_bytes: AtomicU64::new(0),
             replication: Meter::new(plan.replication_bytes()),
             caches: Meter::new(plan.cache_bytes()),
+            tables: Meter::new(plan.table_bytes()),
             arrivals: Arrivals::default(),
             slowed: SlowedStreams::default(),
         };
@@ -109,7 +113,11 @@ impl MemoryBudget {
     }
 
     pub fn new_account(&self) -> AccountMemory {
-        AccountMemory { held: self.held.new_share(), publishes: self.publishes.new_share() }
+        AccountMemory {
+            held: self.held.new_share(),
+            publishes: self.publishes.new_share(),
+            tables: self.tables.new_share(),
+        }
     }
 
     pub fn limit(&self) -> u64 {
@@ -221,6 +229,11 @@ impl MemoryBudget {
     /// The same for an account within its share. What waits for a link counts for no account, so it may be this one's.
     pub(crate) fn has_share_for_arrival(&self, account: &AccountMemory) -> bool {
         account.publishes.is_within_share() && self.link_bytes.load(Relaxed) < self.limit / 8
+    }
+
+    /// Whether half of the room for [`AccountMemory::tables`] is in use.
+    pub fn are_tables_tight(&self) -> bool {
+        self.tables.used() > self.tables.max() / 2
     }
 
     /// Whether no queue is long enough to be counted.

@@ -108,6 +108,11 @@ impl Plan {
         (self.limit / 16).clamp(8 * MIB, 512 * MIB)
     }
 
+    /// For the responses that accounts wait for or owe. Each takes about 250 bytes, so there is always room for 130,000.
+    pub(crate) fn table_bytes(self) -> u64 {
+        (self.limit / 4).max(32 * MIB)
+    }
+
     /// For messages that wait for a stream, a sync or a quorum. Publishers begin to wait at an eighth of it.
     pub(crate) fn publish_bytes(self) -> u64 {
         (self.free() / 4).max(8 * MIB)

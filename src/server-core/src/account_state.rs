@@ -156,6 +156,11 @@ impl AccountState {
         self.memory.get_or_init(|| budget.new_account()).clone()
     }
 
+    /// Returns an empty charge for its part of the tables, see [`AccountMemory::tables`].
+    pub fn table_charge(&self, budget: &MemoryBudget) -> meter::Charge {
+        meter::Charge::new(self.memory.get_or_init(|| budget.new_account()).tables.clone())
+    }
+
     /// Returns what was withheld from other servers since the last call.
     pub fn take_withheld(&self) -> Option<Withheld> {
         self.withheld.lock().take().map(|withheld| *withheld)

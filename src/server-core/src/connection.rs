@@ -320,6 +320,19 @@ impl Connection {
         self.counters.last_activity.store(now.nanos().unsigned_abs(), Ordering::Relaxed);
     }
 
+    /// Lets a user with `allow_responses` respond to a request that it receives.
+    pub fn grant_reply(&self, reply: &[u8], now: clock::Moment) {
+        // A leafnode has rules of its own.
+        let is_allowed = |permissions: &Arc<Permissions>| permissions.client_may_publish(reply);
+        if self.kind.peer_index().is_none() && self.permissions.load().as_ref().is_some_and(is_allowed) {
+            return;
+        }
+        let is_granted = self.reply_permits.lock().as_mut().is_none_or(|permits| permits.grant(reply, now));
+        if !is_granted {
+            self.record(monitor_api::Symptom::TooManyReplies, now, || "it may not respond to a request".to_owned());
+        }
+    }
+
     /// Whether the server does not read the connection for now. Its silence then says nothing about the peer.
     pub fn is_paused(&self) -> bool {
         let counters = &self.counters;

@@ -293,7 +293,7 @@ impl Delivery<'_> {
             return translate(batch, self.from, subscription, connection, std::iter::once(*self.message), Offer::First);
         }
         if !self.message.reply.is_empty() && connection.has_reply_permits.load(Ordering::Relaxed) {
-            grant_reply(connection, self.message.reply, batch.now.mono);
+            connection.grant_reply(self.message.reply, batch.now.mono);
         }
         let appended = self.append(batch, subscription, connection);
         if appended {
@@ -463,12 +463,6 @@ fn to_traced_receiver(
         receiver.receive(batch, delivery);
     }
     !trace.is_only()
-}
-
-pub(crate) fn grant_reply(connection: &Connection, reply: &[u8], now: clock::Moment) {
-    if let Some(permits) = connection.reply_permits.lock().as_mut() {
-        permits.grant(reply, now);
-    }
 }
 
 /// Takes out a subscription once it has got its last message.

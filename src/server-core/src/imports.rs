@@ -14,11 +14,11 @@ use account::{AccountName, ExportedService, ImportedService, ImportedStream, Map
 use arc_swap::ArcSwap;
 use clock::{Moment, Rng};
 use hashbrown::HashMap;
-use hashbrown::hash_map::Entry;
 use jetstream_api::api_subjects::{ACK_PREFIX, AckRoute, AckSubject};
 use jetstream_api::short_hash;
+use meter::Charge;
 use monitor_api::message_trace::TRACE_DESTINATION;
-use monitor_api::{ClientInfo, LatencyStatus};
+use monitor_api::{ClientInfo, LatencyStatus, Symptom};
 use parking_lot::Mutex;
 use protocol::{Word, has_header, set_header};
 
@@ -42,14 +42,11 @@ const REQUEST_INFO: &str = "Nats-Request-Info";
 /// How many imports a message may pass through.
 pub const CROSSINGS_MAX: u8 = 16;
 
-/// Replies that one account may wait for from another at the same time; further requests are refused.
-const REPLY_ROUTES_MAX: usize = 65_536;
+/// What a route takes beside its two subjects, with the free room of its table.
+const ROUTE_BYTES: usize = 192;
 
-/// How many of them it may wait for, however many other accounts do.
-const REPLY_ROUTES_RESERVED: usize = 1024;
-
-/// Up to how many of them answers may ask for replies, so that an exporting account can't use up all of an importer's.
-const REPLIES_TO_ANSWERS_MAX: usize = REPLY_ROUTES_MAX / 2;
+/// A sweep reads a whole shard, so a large one is swept less often: all 16 together read at most 320,000 routes a second.
+const SWEEP_PAUSE_PER_ROUTE: Duration = Duration::from_micros(50);
 
 /// Tables that replies are spread over.
 const SHARDS: usize = 16;
@@ -182,35 +179,9 @@ pub struct OwedReply {
 /// A part of [`ReplyRoutes`].
 #[derive(Debug, Default)]
 struct Shard {
-    routes: HashMap<Box<[u8]>, ReplyRoute>,
-    /// How many of them each importer has, by [`importer_key`].
-    shares: HashMap<usize, usize>,
-}
-
-/// Identifies an account for as long as a route holds it.
-fn importer_key(importer: &Arc<AccountState>) -> usize {
-    Arc::as_ptr(importer).addr()
-}
-
-impl Shard {
-    /// Adds or renews a route. Returns whether it is new.
-    fn insert(&mut self, subject: Box<[u8]>, route: ReplyRoute) -> bool {
-        *self.shares.entry(importer_key(&route.importer)).or_default() += 1;
-        self.routes.insert(subject, route).inspect(|old| self.release(old)).is_none()
-    }
-
-    fn remove(&mut self, subject: &[u8]) -> Option<ReplyRoute> {
-        self.routes.remove(subject).inspect(|route| self.release(route))
-    }
-
-    fn release(&mut self, route: &ReplyRoute) {
-        if let Entry::Occupied(mut share) = self.shares.entry(importer_key(&route.importer)) {
-            *share.get_mut() -= 1;
-            if *share.get() == 0 {
-                share.remove();
-            }
-        }
-    }
+    /// Each counts for its importer, so those whose requests get no responses leave room for the others.
+    routes: HashMap<Box<[u8]>, (ReplyRoute, Charge)>,
+    sweep_at: Moment,
 }
 
 /// The replies that an exporting account owes to others.
@@ -229,36 +200,41 @@ impl ReplyRoutes {
         &self.shards[usize::from(subject.last().copied().unwrap_or_default()) % SHARDS]
     }
 
-    /// Whether an importer may have another route. Alone, it gets up to `max`.
-    ///
-    /// The table has room for twice that, and an importer gets no more than stays free. So those whose requests get no responses
-    /// leave room for the others.
-    fn has_room_for(&self, importer: &Arc<AccountState>, max: usize) -> bool {
-        let total = self.len();
-        if total < max {
+    /// Adds or renews a route. Returns false if its importer has no room for another one.
+    fn store(&self, subject: &[u8], route: ReplyRoute, view: &ServerView) -> bool {
+        let mut charge = route.importer.table_charge(&view.memory);
+        let mut shard = self.shard(subject).lock();
+        if route.is_batch
+            && let Some((known, _)) = shard.routes.get_mut(subject)
+        {
+            *known = route;
             return true;
         }
-        let share = |shard: &Mutex<Shard>| shard.lock().shares.get(&importer_key(importer)).copied();
-        let own: usize = self.shards.iter().filter_map(share).sum();
-        own < REPLY_ROUTES_RESERVED || own + total < 2 * max
-    }
-
-    fn store(&self, subject: &[u8], route: ReplyRoute) {
-        let mut shard = self.shard(subject).lock();
+        if !charge.resize((ROUTE_BYTES + subject.len() + route.reply.len()) as u64) {
+            return false;
+        }
         // Under the lock, so that the route's removal cannot be counted first.
-        self.count.fetch_add(usize::from(shard.insert(subject.into(), route)), Ordering::Relaxed);
+        let is_new = shard.routes.insert(subject.into(), (route, charge)).is_none();
+        self.count.fetch_add(usize::from(is_new), Ordering::Relaxed);
+        true
     }
 
     /// Adds a route under a new subject; `None` if there are too many. `exporter` is the account that owes the answer.
-    fn insert(&self, exporter: &Arc<AccountState>, route: ReplyRoute, suffix: &[u8]) -> Option<Box<[u8]>> {
-        if !self.has_room_for(&route.importer, REPLY_ROUTES_MAX) {
+    fn insert(
+        &self,
+        exporter: &Arc<AccountState>,
+        route: ReplyRoute,
+        suffix: &[u8],
+        view: &ServerView,
+    ) -> Option<Box<[u8]>> {
+        let subject = new_reply_subject(exporter, suffix);
+        let measured = route.measured.as_ref().map(|_| (Arc::clone(&route.importer), Arc::clone(&route.reply)));
+        if !self.store(&subject, route, view) {
             return None;
         }
-        let subject = new_reply_subject(exporter, suffix);
-        if route.measured.is_some() {
-            route.importer.awaited_replies.insert(&route.reply, exporter, &subject);
+        if let Some((importer, reply)) = measured {
+            importer.awaited_replies.insert(&reply, exporter, &subject);
         }
-        self.store(&subject, route);
         Some(subject)
     }
 
@@ -266,28 +242,23 @@ impl ReplyRoutes {
     ///
     /// Most messages of a batch get no response, so a route for each would soon fill the table. The subject ends with the
     /// batch's ID, which the stream reads from it.
-    fn insert_batch(&self, exporter: &AccountState, route: ReplyRoute) -> Option<Box<[u8]>> {
+    fn insert_batch(&self, exporter: &AccountState, route: ReplyRoute, view: &ServerView) -> Option<Box<[u8]>> {
         let [one, two] =
             [1, 2].map(|part| self.batch_secret.hash_one((part, route.importer.name.as_str(), &route.reply)));
         let mut subject = format!("{}{one:016X}{two:016X}.", reply_prefix(exporter)).into_bytes();
         subject.extend_from_slice(route.reply.rsplit(|byte| *byte == b'.').next()?);
-        let is_known = || self.shard(&subject).lock().routes.contains_key(&*subject);
-        if !self.has_room_for(&route.importer, REPLY_ROUTES_MAX) && !is_known() {
-            return None;
-        }
-        self.store(&subject, route);
-        Some(subject.into())
+        self.store(&subject, route, view).then(|| subject.into())
     }
 
     /// The route of a reply; it is taken out if no further reply may follow.
     fn follow(&self, subject: &[u8], is_last: bool, now: Moment) -> Option<Followed> {
         let route = {
             let mut shard = self.shard(subject).lock();
-            let route = shard.routes.get(subject)?.clone();
+            let route = shard.routes.get(subject)?.0.clone();
             if !(is_last || route.until <= now || route.terms.response == ResponseKind::Singleton) {
                 return Some(Followed::Route(route));
             }
-            shard.remove(subject);
+            shard.routes.remove(subject);
             route
         };
         self.count.fetch_sub(1, Ordering::Relaxed);
@@ -297,33 +268,48 @@ impl ReplyRoutes {
 
     /// Lets the threshold of a route count from `now`, unless its response has ended.
     fn renew(&self, subject: &[u8], now: Moment) {
-        if let Some(route) = self.shard(subject).lock().routes.get_mut(subject) {
+        if let Some((route, _)) = self.shard(subject).lock().routes.get_mut(subject) {
             route.until = route.until.max(now + route.terms.threshold);
         }
     }
 
     /// Takes a route out; returns what its request was measured for, if it was.
     fn remove(&self, subject: &[u8]) -> Option<Box<Measured>> {
-        let route = self.shard(subject).lock().remove(subject)?;
+        let (route, _) = self.shard(subject).lock().routes.remove(subject)?;
         self.count.fetch_sub(1, Ordering::Relaxed);
         route.end(subject);
         route.measured
     }
 
     /// Takes out the routes that are overdue; returns the measured requests among them.
-    fn sweep(&self, now: Moment) -> Vec<Measured> {
+    ///
+    /// Where room gets scarce, it also takes out those whose requester has left. Interest in reply subjects does not cross gateways, so
+    /// that is only known without them.
+    fn sweep(&self, now: Moment, view: &ServerView) -> Vec<Measured> {
         let mut overdue = Vec::new();
-        for shard in &self.shards {
+        let seeks_abandoned = view.gateways.is_none() && view.memory.are_tables_tight();
+        for shard in self.shards.iter().filter(|_| !self.is_empty()) {
             let mut shard = shard.lock();
-            let removed: Vec<_> = shard.routes.extract_if(|_, route| route.until <= now).collect();
-            for (_, route) in &removed {
-                shard.release(route);
+            if now < shard.sweep_at {
+                continue;
+            }
+            let removed: Vec<_> = shard.routes.extract_if(|_, (route, _)| route.until <= now).collect();
+            let len = shard.routes.len();
+            shard.sweep_at = now + SWEEP_PAUSE_PER_ROUTE * u32::try_from(len).unwrap_or(u32::MAX);
+            shard.routes.shrink_to(4 * len);
+            let mut suspects = Vec::new();
+            if seeks_abandoned {
+                let plain = shard.routes.iter().filter(|(_, (route, _))| !route.is_batch && route.measured.is_none());
+                suspects.extend(plain.map(|(subject, _)| subject.clone()));
             }
             drop(shard);
             self.count.fetch_sub(removed.len(), Ordering::Relaxed);
-            for (subject, route) in removed {
+            for (subject, (route, _)) in removed {
                 route.end(&subject);
                 overdue.extend(route.measured.map(|measured| *measured));
+            }
+            for subject in suspects.iter().filter(|subject| !self.is_awaited(subject)) {
+                self.remove(subject);
             }
         }
         overdue
@@ -345,14 +331,14 @@ impl ReplyRoutes {
     /// The account and the subject that a reply is passed to.
     fn next_hop(&self, subject: &[u8]) -> Option<(Arc<AccountState>, Arc<[u8]>)> {
         let shard = subject.starts_with(REPLY_PREFIX).then(|| self.shard(subject).lock())?;
-        shard.routes.get(subject).map(|route| (Arc::clone(&route.importer), Arc::clone(&route.reply)))
+        shard.routes.get(subject).map(|(route, _)| (Arc::clone(&route.importer), Arc::clone(&route.reply)))
     }
 
     /// The replies that are waited for: their subjects here, who gets them, and under which subject.
     pub fn list(&self) -> Vec<OwedReply> {
         let mut owed = Vec::new();
         for shard in &self.shards {
-            owed.extend(shard.lock().routes.iter().map(|(subject, route)| OwedReply {
+            owed.extend(shard.lock().routes.iter().map(|(subject, (route, _))| OwedReply {
                 subject: String::from_utf8_lossy(subject).into_owned(),
                 importer: route.importer.name.clone(),
                 reply: String::from_utf8_lossy(&route.reply).into_owned(),
@@ -426,7 +412,13 @@ pub(crate) fn send_request(
         response: export.map(|export| export.response).unwrap_or_default(),
         threshold: export.map_or(THRESHOLD, |export| export.threshold),
     };
-    let Some(reply) = reply_in(batch, from, message, &route.exporter, terms, measured) else { return false };
+    let Some(reply) = reply_in(batch, from, message, &route.exporter, terms, measured) else {
+        if let Some(connection) = from.connection {
+            let detail = || format!("a request to {:?}", String::from_utf8_lossy(message.subject));
+            connection.record(Symptom::TooManyReplies, batch.now.mono, detail);
+        }
+        return false;
+    };
     let mapped = match from.view.accounts.get(&route.exporter.name).map(|entry| entry.view.mappings()) {
         Some(mappings) => mappings.map(&subject, from.view.cluster(), batch.rng.next_u64()),
         None => Mapped::Unchanged,
@@ -477,7 +469,7 @@ fn cross_traced(
     trace.service_import(batch.now.wall, publisher.account, subject, message.subject);
     let (headers, rest) = message.body.split_at(message.header_length.unwrap_or(0));
     let headers = if is_allowed {
-        set_header(headers, TRACE_DESTINATION, &trace_destination(batch, trace, publisher.account))
+        set_header(headers, TRACE_DESTINATION, &trace_destination(batch, trace, publisher))
     } else {
         publisher.trace = None;
         trace::disable(headers)
@@ -487,7 +479,8 @@ fn cross_traced(
 }
 
 /// The subject in an exporting account by which other servers reach the destination of a trace.
-fn trace_destination(batch: &Batch, trace: &trace::Trace, exporter: &Arc<AccountState>) -> Box<[u8]> {
+fn trace_destination(batch: &Batch, trace: &trace::Trace, publisher: &Publisher<'_>) -> Box<[u8]> {
+    let exporter = publisher.account;
     let (importer, destination) = trace.destination();
     let route = exporter.interest.has_remote().then(|| ReplyRoute {
         importer: Arc::clone(importer),
@@ -499,7 +492,7 @@ fn trace_destination(batch: &Batch, trace: &trace::Trace, exporter: &Arc<Account
         is_batch: false,
     });
     route
-        .and_then(|route| exporter.reply_routes.insert(exporter, route, b""))
+        .and_then(|route| exporter.reply_routes.insert(exporter, route, b"", publisher.view))
         .unwrap_or_else(|| new_reply_subject(exporter, b""))
 }
 
@@ -531,8 +524,11 @@ fn reply_in(
     };
     if let Some((shared, place)) = split_batch_reply(message.reply) {
         let terms = ReplyTerms { response: ResponseKind::Stream, threshold: terms.threshold.min(BATCH_THRESHOLD) };
-        let subject =
-            to.reply_routes.insert_batch(to, ReplyRoute { is_batch: true, ..route_to(shared, terms, None) })?;
+        let subject = to.reply_routes.insert_batch(
+            to,
+            ReplyRoute { is_batch: true, ..route_to(shared, terms, None) },
+            from.view,
+        )?;
         return Some([&*subject, place].concat().into());
     }
     let reply_route = route_to(message.reply, terms, measured);
@@ -541,6 +537,7 @@ fn reply_in(
         to,
         reply_route,
         &if is_tracked { remote_latency::tracked_suffix(from.view) } else { Vec::new() },
+        from.view,
     )
 }
 
@@ -637,10 +634,7 @@ pub(crate) fn send_answer(batch: &mut Batch, from: &Publisher<'_>, message: &Mes
     }
     let Some(import_chain) = ImportChain::answer(from) else { return false };
     // An answer may itself ask for one. Where too many are waited for, it arrives all the same.
-    let has_room =
-        !message.reply.is_empty() && route.importer.reply_routes.has_room_for(from.account, REPLIES_TO_ANSWERS_MAX);
-    let reply = has_room.then(|| reply_in(batch, from, message, &route.importer, route.terms, None)).flatten();
-    let reply = reply.unwrap_or_default();
+    let reply = reply_in(batch, from, message, &route.importer, route.terms, None).unwrap_or_default();
     let subject = if place.is_empty() { Cow::Borrowed(&*route.reply) } else { [&*route.reply, place].concat().into() };
     let (Some(subject), Some(reply)) = (Word::required(&*subject), Word::new(&*reply)) else { return false };
     let mut answer = Message { reply, ..message.moved_to(subject) };
@@ -682,7 +676,7 @@ pub(crate) fn send_answer(batch: &mut Batch, from: &Publisher<'_>, message: &Mes
 pub fn sweep_replies(batch: &mut Batch, counters: &ServerCounters, view: &ServerView, account: &Arc<AccountState>) {
     account.interest.gateway_replies.sweep(batch.now.mono);
     remote_latency::sweep(batch, counters, view, account);
-    for measured in account.reply_routes.sweep(batch.now.mono) {
+    for measured in account.reply_routes.sweep(batch.now.mono, view) {
         let outcome = Outcome::Failed(LatencyStatus::ServiceTimeout);
         count_at_once(batch, counters, |batch| latency::report(batch, view, account, &measured, outcome));
     }

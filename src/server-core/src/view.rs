@@ -146,6 +146,8 @@ pub struct ServerView {
     pub system_account: Option<Arc<AccountState>>,
     /// The connections to other clusters, if gateways are configured.
     pub gateways: Option<Arc<Gateways>>,
+    /// The same for as long as the server runs.
+    pub memory: Arc<MemoryBudget>,
 }
 
 impl ServerView {
@@ -219,7 +221,8 @@ pub struct Published {
 
 impl Published {
     /// Publishes the first state.
-    pub fn new(view: ServerView, memory: Arc<MemoryBudget>) -> Self {
+    pub fn new(view: ServerView) -> Self {
+        let memory = Arc::clone(&view.memory);
         Self {
             view: ArcSwap::from_pointee(view),
             generation: AtomicU64::new(1),

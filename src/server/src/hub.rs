@@ -118,7 +118,8 @@ impl Hub {
         let store = AccountStore::open(&options, &clock)?;
         let now = clock.wall();
         let loaded = Arc::new(store.as_ref().map(|store| store.loaded.clone()).unwrap_or_default());
-        let view = build_view(&options, &identity, &told, &mut accounts, &loaded, now)?;
+        let memory = crate::memory::budget(&options, start.owns_process);
+        let view = build_view(&options, &identity, &told, &mut accounts, &loaded, now, memory)?;
         let (account_requests, resolver_inbox) = store.as_ref().map(|_| mpsc::channel(resolver::BATCH_MAX)).unzip();
         let logins =
             Logins { identity: identity.clone(), resolver: account_requests.clone(), issuers: Default::default() };
@@ -137,7 +138,7 @@ impl Hub {
             tracing::info!("Cluster name is {cluster}");
         }
         install_services(&view);
-        let published = Arc::new(Published::new(view, crate::memory::budget(&options, start.owns_process)));
+        let published = Arc::new(Published::new(view));
         let (events, requests) = Events::new(Arc::clone(&published.event_source));
         events.configure(&published.view(), &options);
         if let Some(path) = &options.process.pid_file {

@@ -60,6 +60,7 @@ pub(crate) fn build_view(
     accounts: &mut Accounts,
     loaded: &Arc<TrustedAccounts>,
     now: clock::Timestamp,
+    memory: Arc<memory_budget::MemoryBudget>,
 ) -> Result<ServerView, ViewError> {
     let system = options.system_account();
     let graph = if options.operator.is_enabled() {
@@ -90,6 +91,7 @@ pub(crate) fn build_view(
     let settings = settings(options, address);
     let info = info(options, identity, address, &authenticator, &settings);
     Ok(ServerView {
+        memory,
         info_line: InfoLine::new(&info),
         settings,
         info,

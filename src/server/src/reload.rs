@@ -70,6 +70,7 @@ impl Hub {
             &mut accounts,
             &self.operator.accounts,
             self.shared.clock.wall(),
+            Arc::clone(&self.shared.published.memory),
         )
         .map_err(|error| error.to_string())?;
         let mut view = crate::peers::with_facts(view, self.shared.peering.facts());

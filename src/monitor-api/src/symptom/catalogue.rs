@@ -182,6 +182,9 @@ catalogue! {
     MaxSubscriptions = "max_subscriptions", NEVER, times(1), Connections,
         "subscriptions are refused: clients are at max_subscriptions",
         "Find the subscriptions that they leak, or raise max_subscriptions of the server, account or user.";
+    TooManyReplies = "too_many_replies", NEVER, times(1), Connections,
+        "requests fail: the responses that their account waits for or owes fill a quarter of the memory budget",
+        "Find the service that does not respond. Lower response_threshold of its export or expires of allow_responses, or add memory.";
     InvalidSubject = "invalid_subject", NEVER, times(5), Connections,
         "clients use subjects that are not valid, or exceed max_subscription_tokens",
         "Check them for empty tokens and misplaced wildcards.";

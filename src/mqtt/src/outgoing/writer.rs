@@ -156,11 +156,8 @@ impl Writer {
 
 /// Lets a client with `allow_responses` publish to the response topic that it receives.
 fn permit_response(batch: &Batch, connection: &Connection, response: &[u8]) {
-    if !response.is_empty()
-        && connection.has_reply_permits.load(Ordering::Relaxed)
-        && let Some(permits) = connection.reply_permits.lock().as_mut()
-    {
-        permits.grant(response, batch.now.mono);
+    if !response.is_empty() && connection.has_reply_permits.load(Ordering::Relaxed) {
+        connection.grant_reply(response, batch.now.mono);
     }
 }
 

@@ -15,7 +15,7 @@ use super::hand_over_queue::{self, HAND_OVER_PREFIX};
 use super::mqtt_topics::for_leafnode;
 use super::{Destination, Ingress, OriginSupport, Peer, PeerKind, SERVER_QUEUE, gateway_reply, stored_subject};
 use crate::batch::Batch;
-use crate::deliver::{Delivery, Message, Publisher, grant_reply};
+use crate::deliver::{Delivery, Message, Publisher};
 use crate::interest::RemoteMatch;
 use crate::outbound::Appended;
 use crate::subscription::{Receiver, SubscriptionRef};
@@ -250,7 +250,7 @@ pub(crate) fn to_peer(
         message.header_length = traced.1;
     }
     if !message.reply.is_empty() && connection.has_reply_permits.load(Ordering::Relaxed) {
-        grant_reply(connection, message.reply, batch.now.mono);
+        connection.grant_reply(message.reply, batch.now.mono);
     }
     if let Some(ingress) = from.ingress.filter(|ingress| !ingress.prefixed_reply.is_empty()) {
         message.reply = ingress.prefixed_reply;

@@ -244,9 +244,11 @@ impl ClientSession {
         self.identity.permissions = Some(Arc::clone(permissions));
         self.connection.permissions.store(Some(Arc::clone(permissions)));
         let responses = permissions.config().responses;
+        let account = self.view.accounts.get(&grant.account).map_or(&self.view.global_account, |entry| &entry.state);
+        let new_permits = |responses| Box::new(ReplyPermits::new(responses, account.table_charge(&self.view.memory)));
         match (responses, &mut *self.connection.reply_permits.lock()) {
             (Some(responses), Some(permits)) => permits.set_permission(responses),
-            (responses, permits) => *permits = responses.map(|responses| Box::new(ReplyPermits::new(responses))),
+            (responses, permits) => *permits = responses.map(new_permits),
         }
         self.connection.has_reply_permits.store(responses.is_some(), Ordering::Relaxed);
         self.identity.grant = Some(Box::new(grant));

@@ -323,8 +323,9 @@ impl Leafnode {
         let connection = &wire.connection;
         let permissions = grant.permissions.config();
         connection.permissions.store(Some(Arc::clone(&grant.permissions)));
-        *connection.reply_permits.lock() =
-            permissions.responses.map(|responses| Box::new(ReplyPermits::new(responses)));
+        *connection.reply_permits.lock() = permissions
+            .responses
+            .map(|responses| Box::new(ReplyPermits::new(responses, account.table_charge(&wire.view.memory))));
         connection.has_reply_permits.store(permissions.responses.is_some(), Ordering::Relaxed);
         connection
             .update_details(|details| grant.login.authorized_user().unwrap_or_default().clone_into(&mut details.user));

@@ -111,8 +111,7 @@ impl Network {
             PeerSettings::new(&options, &view, OwnAddresses { listeners, routes, ..OwnAddresses::default() })
                 .expect("the settings are valid");
         let peering = Arc::new(Peering::new(settings, directory, Rng::seeded(self.rng.next_u64()), || {}));
-        let (published, to_client) =
-            (Arc::new(Published::new(view, memory_budget::MemoryBudget::new(1 << 40, "", None))), Pipe::default());
+        let (published, to_client) = (Arc::new(Published::new(view)), Pipe::default());
         let connection = connection(0, ConnectionKind::Client, 1, Box::new(to_client.clone()));
         let client = ClientSession::new(Arc::clone(&published), connection, String::new(), self.now);
         self.servers.push(Server { published, peering, client, to_client });
@@ -294,6 +293,7 @@ fn view(options: &options::Options, directory: &AccountDirectory, id: String) ->
     let server_name = options.server.name.clone().unwrap_or_else(|| id.clone());
     let info = Info { server_name, server_id: id, implementation: "nats-rs".to_owned(), ..Info::default() };
     ServerView {
+        memory: memory_budget::MemoryBudget::new(1 << 40, "", None),
         settings: Settings::default(),
         info_line: InfoLine::new(&info),
         accounts: entries.collect(),

@@ -57,11 +57,13 @@ pub(crate) fn reports(text: &str) -> (Arc<Reports>, watch::Sender<Readiness>) {
     let clock = Clock::real();
     let identity = Identity::new(Some("unit"), clock.wall(), "");
     let address = ClientAddress { host: "127.0.0.1".to_owned(), port: 4222, websocket_port: 0, mqtt_port: 0 };
-    let view = build_view(&options, &identity, &address, &mut Accounts::default(), &Arc::default(), clock.wall())
-        .expect("accounts that fit together");
+    let memory = memory_budget::MemoryBudget::new(1 << 40, "", None);
+    let view =
+        build_view(&options, &identity, &address, &mut Accounts::default(), &Arc::default(), clock.wall(), memory)
+            .expect("accounts that fit together");
     install_services(&view);
     let settings = server_links::PeerSettings::new(&options, &view, Default::default()).expect("valid settings");
-    let published = Arc::new(Published::new(view, memory_budget::MemoryBudget::new(1 << 40, "", None)));
+    let published = Arc::new(Published::new(view));
     let shared = Arc::new(Shared {
         mqtt: Arc::new(mqtt::Mqtt::new(Arc::clone(&published), Arc::clone(&options), mqtt::ClusterFacts::default)),
         peering: Arc::new(server_links::Peering::new(settings, Arc::default(), clock::Rng::seeded(1), || {})),
