@@ -621,6 +621,11 @@ impl Driver {
                 SessionOutput::AuthenticationFailed(reason, denied) => {
                     self.tell(ClientEvent::Refused(reason, denied));
                 }
+                SessionOutput::FinishLogin(_) | SessionOutput::CheckPassword(_)
+                    if !self.context.shared.newcomers.begin_judging(self.connection.id) =>
+                {
+                    return Some(ClosedReason::AuthenticationTimeout);
+                }
                 SessionOutput::FinishLogin(decision) => {
                     // Boxed, so that the task of every other connection stays small.
                     let decision = Box::pin(crate::login::finish(self, *decision)).await;

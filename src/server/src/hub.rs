@@ -146,7 +146,7 @@ impl Hub {
             process_files::check_pid_file(path).map_err(failed)?;
         }
         let proxy_protocol = options.server.proxy_protocol;
-        let newcomers = Newcomers::default();
+        let newcomers = Newcomers::new(published.memory.limit());
         let jetstream =
             Arc::new(JetStreamSwitch::new(move |account| request_account(account_requests.as_ref(), account)));
         let switch = Arc::downgrade(&jetstream);

@@ -1,6 +1,10 @@
 //! Connections that have not logged in yet: together they may take only so much.
 //!
 //! Whoever means well logs in at once, so that the oldest of them are the ones to close when there are too many.
+//!
+//! That does not hold for logins that are being judged, as by a callout. Those are served in order, so the oldest is the next to
+//! succeed. If it gave way, none would ever succeed in a storm. So they stay, and those that come after them are closed. Strangers can
+//! get there too, so they never take more than half of the room of the others: logins that need no judge still succeed.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,14 +12,14 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use clock::Moment;
 use monitor_api::Symptom;
-use parking_lot::Mutex;
+use parking_lot::{Mutex, MutexGuard};
 use protocol::{ClosedReason, ServerError};
 use server_core::{Connection, ConnectionCommand, ConnectionId, ConnectionKind, Symptoms};
 
 /// What one is reckoned at, beside what it has sent.
 const EACH_BYTES: usize = 16 * 1024;
 
-/// What all may take together.
+/// What all may take together. Logins that are being judged may take half of it, or an eighth of the memory budget if that is more.
 const TOTAL_BYTES_MAX: usize = 256 * 1024 * 1024;
 
 /// A connection that has not logged in yet.
@@ -25,18 +29,45 @@ struct Newcomer {
     bytes: usize,
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Stage {
+    Connected,
+    /// It has sent its credentials, and waits for the server.
+    Judged,
+}
+
 #[derive(Debug, Default)]
 struct Waiting {
-    /// By number, so that the oldest comes first.
-    newcomers: BTreeMap<ConnectionId, Newcomer>,
+    newcomers: BTreeMap<(Stage, ConnectionId), Newcomer>,
     bytes: usize,
+    /// The part of that in [`Stage::Judged`].
+    judged_bytes: usize,
 }
 
 impl Waiting {
-    fn remove(&mut self, id: ConnectionId) {
-        if let Some(newcomer) = self.newcomers.remove(&id) {
+    fn remove(&mut self, id: ConnectionId) -> Option<(Stage, Newcomer)> {
+        let removed = [Stage::Connected, Stage::Judged]
+            .into_iter()
+            .find_map(|stage| Some((stage, self.newcomers.remove(&(stage, id))?)));
+        removed.inspect(|(stage, newcomer)| {
             self.bytes -= newcomer.bytes;
+            self.judged_bytes -= newcomer.bytes * usize::from(*stage == Stage::Judged);
+        })
+    }
+
+    fn insert(&mut self, stage: Stage, newcomer: Newcomer) {
+        self.bytes += newcomer.bytes;
+        self.judged_bytes += newcomer.bytes * usize::from(stage == Stage::Judged);
+        self.newcomers.insert((stage, newcomer.connection.id), newcomer);
+    }
+
+    /// Returns the one that must give way, if any.
+    fn excess(&self, bytes_max: usize, judged_bytes_max: usize) -> Option<ConnectionId> {
+        let mut ids = self.newcomers.keys().map(|(_, id)| *id);
+        if self.judged_bytes > judged_bytes_max {
+            return ids.next_back();
         }
+        ids.next().filter(|_| self.bytes - self.judged_bytes.saturating_sub(bytes_max / 2) > bytes_max)
     }
 }
 
@@ -45,34 +76,50 @@ impl Waiting {
 pub(crate) struct Newcomers {
     waiting: Mutex<Waiting>,
     bytes_max: usize,
+    judged_bytes_max: usize,
     closed_total: AtomicU64,
     closed_told: AtomicU64,
 }
 
-impl Default for Newcomers {
-    fn default() -> Self {
-        Self::with_bytes_max(TOTAL_BYTES_MAX)
-    }
-}
-
 impl Newcomers {
+    pub(crate) fn new(memory_limit: u64) -> Self {
+        let usual = Self::with_bytes_max(TOTAL_BYTES_MAX);
+        let of_budget = usize::try_from(memory_limit / 8).unwrap_or(usize::MAX);
+        Self { judged_bytes_max: usual.judged_bytes_max.max(of_budget), ..usual }
+    }
+
     fn with_bytes_max(bytes_max: usize) -> Self {
-        Self { waiting: Mutex::default(), bytes_max, closed_total: AtomicU64::new(0), closed_told: AtomicU64::new(0) }
+        let (waiting, closed_total, closed_told) = Default::default();
+        Self { waiting, bytes_max, judged_bytes_max: bytes_max / 2, closed_total, closed_told }
     }
 
     /// Notes a connection that has to log in, and how many bytes it has sent that are kept; again whenever these change.
     pub(crate) fn note(&self, connection: &Arc<Connection>, kept: usize) {
         let mut waiting = self.waiting.lock();
-        waiting.remove(connection.id);
-        let bytes = EACH_BYTES + kept;
-        waiting.bytes += bytes;
-        waiting.newcomers.insert(connection.id, Newcomer { connection: Arc::clone(connection), bytes });
+        let stage = waiting.remove(connection.id).map_or(Stage::Connected, |(stage, _)| stage);
+        waiting.insert(stage, Newcomer { connection: Arc::clone(connection), bytes: EACH_BYTES + kept });
+        self.close_excess(waiting);
+    }
+
+    /// Notes that the connection waits for the verdict on its credentials. Returns false if there is no room for that.
+    pub(crate) fn begin_judging(&self, id: ConnectionId) -> bool {
+        let mut waiting = self.waiting.lock();
+        // A client that has logged in is judged again after a reload.
+        let Some((_, newcomer)) = waiting.remove(id) else { return true };
+        if waiting.judged_bytes + newcomer.bytes > self.judged_bytes_max {
+            self.closed_total.fetch_add(1, Ordering::Relaxed);
+            return false;
+        }
+        waiting.insert(Stage::Judged, newcomer);
+        true
+    }
+
+    fn close_excess(&self, mut waiting: MutexGuard<'_, Waiting>) {
         let mut closed = Vec::new();
-        while waiting.bytes > self.bytes_max
-            && let Some((_, oldest)) = waiting.newcomers.pop_first()
+        while let Some((_, newcomer)) =
+            waiting.excess(self.bytes_max, self.judged_bytes_max).and_then(|id| waiting.remove(id))
         {
-            waiting.bytes -= oldest.bytes;
-            closed.push(oldest.connection);
+            closed.push(newcomer.connection);
         }
         drop(waiting);
         for connection in &closed {
@@ -85,15 +132,19 @@ impl Newcomers {
         self.waiting.lock().remove(id);
     }
 
-    /// Makes room for `newest` by closing the one that has waited longest; `false` if nobody has waited longer.
+    /// Makes room for `newest` by closing the one that has been silent longest, or else the last that is being judged; `false` if there
+    /// is neither.
     pub(crate) fn give_way(&self, newest: ConnectionId) -> bool {
         let mut waiting = self.waiting.lock();
-        // Other connections do not count towards the limit, so closing one makes no room.
-        let is_client = |_: &ConnectionId, waiting: &mut Newcomer| waiting.connection.kind == ConnectionKind::Client;
-        let Some((_, oldest)) = waiting.newcomers.extract_if(..newest, is_client).next() else { return false };
-        waiting.bytes -= oldest.bytes;
+        let of = |stage| {
+            // Other connections do not count towards the limit, so closing one makes no room.
+            let earlier = waiting.newcomers.range((stage, ConnectionId(0))..(stage, newest));
+            earlier.filter(|(_, it)| it.connection.kind == ConnectionKind::Client).map(|((_, id), _)| *id)
+        };
+        let chosen = of(Stage::Connected).next().or_else(|| of(Stage::Judged).next_back());
+        let Some((_, chosen)) = chosen.and_then(|id| waiting.remove(id)) else { return false };
         drop(waiting);
-        self.close(&oldest.connection);
+        self.close(&chosen.connection);
         true
     }
 
@@ -156,7 +207,7 @@ mod tests {
     }
 
     fn waiting(newcomers: &Newcomers) -> Vec<u64> {
-        newcomers.waiting.lock().newcomers.keys().map(|id| id.0).collect()
+        newcomers.waiting.lock().newcomers.keys().map(|(_, id)| id.0).collect()
     }
 
     #[test]
@@ -175,8 +226,21 @@ mod tests {
     }
 
     #[test]
+    fn logins_that_are_being_judged_outlast_a_storm() {
+        let newcomers = Newcomers::with_bytes_max(6 * EACH_BYTES);
+        for id in 1..=100 {
+            newcomers.note(&connection(id), 0);
+            assert_eq!(newcomers.begin_judging(ConnectionId(id)), id <= 3);
+        }
+        (101..=110).for_each(|id| newcomers.note(&connection(id), 0));
+        assert_eq!(waiting(&newcomers), [108, 109, 110, 1, 2, 3], "logins that need no judge have room");
+        assert!((0..4).all(|_| newcomers.give_way(ConnectionId(111))));
+        assert_eq!(waiting(&newcomers), [1, 2]);
+    }
+
+    #[test]
     fn only_who_has_waited_longer_gives_way() {
-        let newcomers = Newcomers::default();
+        let newcomers = Newcomers::new(0);
         newcomers.note(&connection(7), 0);
         assert!(!newcomers.give_way(ConnectionId(7)) && !newcomers.give_way(ConnectionId(6)));
         assert!(newcomers.give_way(ConnectionId(8)) && !newcomers.give_way(ConnectionId(8)));

@@ -69,7 +69,7 @@ pub(crate) fn reports(text: &str) -> (Arc<Reports>, watch::Sender<Readiness>) {
         peering: Arc::new(server_links::Peering::new(settings, Arc::default(), clock::Rng::seeded(1), || {})),
         published,
         registry: Registry::new(10),
-        newcomers: crate::newcomers::Newcomers::default(),
+        newcomers: crate::newcomers::Newcomers::new(0),
         clock,
         tls: crate::tls::PublishedTls::default(),
         proxy_protocol: false,
