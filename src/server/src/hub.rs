@@ -139,7 +139,7 @@ impl Hub {
         }
         install_services(&view);
         let published = Arc::new(Published::new(view));
-        let (events, requests) = Events::new(Arc::clone(&published.event_source));
+        let (events, requests) = Events::new(&published);
         events.configure(&published.view(), &options);
         if let Some(path) = &options.process.pid_file {
             let failed = |source| StartError::PidFile { path: path.clone(), source };

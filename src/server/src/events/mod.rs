@@ -66,12 +66,12 @@ pub(crate) struct Events {
 
 impl Events {
     /// Nothing is said and nothing subscribed before [`Events::configure`].
-    pub(crate) fn new(source: Arc<EventSource>) -> (Self, Requests) {
-        let (queue, requests) = RequestQueue::new();
+    pub(crate) fn new(published: &Published) -> (Self, Requests) {
+        let (queue, requests) = RequestQueue::new(published.memory.limit());
         let events = Self {
-            source,
+            source: Arc::clone(&published.event_source),
             is_silent: AtomicBool::new(false),
-            queue: Arc::new(queue),
+            queue,
             installed: Mutex::default(),
             other_servers: Mutex::default(),
         };

@@ -1,20 +1,20 @@
 //! Requests on their way from the connections that send them to the one thread that answers.
 
+use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use account::AccountName;
+use parking_lot::Mutex;
 use protocol::HeaderBlock;
 use server_core::{Batch, InternalDelivery, InternalMessage, InternalReceiver, Share, Shares};
-use tokio::sync::mpsc;
+use tokio::sync::Notify;
 
 use super::service::Service;
 
-/// Requests that may wait, beside the shares of other accounts; further ones are dropped, and their senders time out.
-const REQUESTS_MAX: usize = 1024;
-/// Events of other servers that may wait beside them; a server reports all its accounts at once.
-const PEER_EVENTS_MAX: usize = 16 * 1024;
+/// What a request takes beside its message, also while it waits for another thread.
+const REQUEST_BYTES: usize = 1024;
 
 /// Bytes of a request's headers and payload; what servers are asked fits into far less.
 const REQUEST_BYTES_MAX: usize = 64 * 1024;
@@ -24,21 +24,24 @@ const REQUEST_BYTES_MAX: usize = 64 * 1024;
 pub(crate) struct Request {
     pub(crate) service: Service,
     pub(crate) message: InternalMessage,
-    _share: Option<Share>,
+    /// It counts until this is dropped.
+    pub(crate) share: Share,
 }
 
 /// The end of the queue where requests come out.
 #[derive(Debug)]
-pub(crate) struct Requests {
-    of_clients: mpsc::Receiver<Request>,
-    of_peers: mpsc::Receiver<Request>,
-}
+pub(crate) struct Requests(Arc<RequestQueue>);
 
 impl Requests {
-    pub(crate) async fn recv(&mut self) -> Option<Request> {
-        tokio::select! {
-            request = self.of_clients.recv() => request,
-            event = self.of_peers.recv() => event,
+    /// Accounts take turns, so the backlog of one delays no other. The events of other servers count as one account.
+    pub(crate) async fn recv(&mut self) -> Request {
+        // A backlog must not keep the other tasks of this thread from running.
+        tokio::task::coop::consume_budget().await;
+        loop {
+            if let Some(request) = self.0.pop() {
+                return request;
+            }
+            self.0.arrived.notified().await;
         }
     }
 }
@@ -46,32 +49,52 @@ impl Requests {
 /// The end of the queue where requests go in.
 #[derive(Debug)]
 pub(super) struct RequestQueue {
-    sender: mpsc::Sender<Request>,
-    of_peers: mpsc::Sender<Request>,
+    /// The lock is a leaf.
+    waiting: Mutex<Waiting>,
+    arrived: Notify,
+    /// In bytes. Further requests are dropped, and their senders time out.
     shares: Arc<Shares>,
+    /// The same for the events of other servers, which clients must not crowd out.
+    peer_shares: Arc<Shares>,
     dropped: AtomicU64,
     dropped_taken: AtomicU64,
 }
 
+#[derive(Debug, Default)]
+struct Waiting {
+    of: BTreeMap<AccountName, VecDeque<Request>>,
+    /// The keys of `of`.
+    turns: VecDeque<AccountName>,
+    len: u64,
+}
+
 impl RequestQueue {
-    pub(super) fn new() -> (Self, Requests) {
-        let (sender, requests) = mpsc::channel(2 * REQUESTS_MAX);
-        let (of_peers, events) = mpsc::channel(PEER_EVENTS_MAX);
-        (
-            Self {
-                sender,
-                of_peers,
-                shares: Shares::new(REQUESTS_MAX),
-                dropped: AtomicU64::new(0),
-                dropped_taken: AtomicU64::new(0),
-            },
-            Requests { of_clients: requests, of_peers: events },
-        )
+    /// The requests get a sixteenth of the memory: at least 14,000 ordinary ones, and at most what takes a minute to serve.
+    pub(super) fn new(memory_limit: u64) -> (Arc<Self>, Requests) {
+        let bytes_max = (memory_limit / 16).clamp(16 << 20, 256 << 20) as usize;
+        let (shares, peer_shares) = (Shares::new(bytes_max), Shares::new(2 * bytes_max));
+        let (waiting, arrived, dropped, dropped_taken) = Default::default();
+        let queue = Arc::new(Self { waiting, arrived, shares, peer_shares, dropped, dropped_taken });
+        (Arc::clone(&queue), Requests(queue))
     }
 
     /// Requests that wait.
     pub(super) fn pending(&self) -> u64 {
-        (self.sender.max_capacity() - self.sender.capacity()) as u64
+        self.waiting.lock().len
+    }
+
+    fn pop(&self) -> Option<Request> {
+        let Waiting { of, turns, len } = &mut *self.waiting.lock();
+        let account = turns.pop_front()?;
+        let requests = of.get_mut(&account).expect("an account has a turn while it has requests");
+        let request = requests.pop_front();
+        *len -= 1;
+        if requests.is_empty() {
+            of.remove(&account);
+        } else {
+            turns.push_back(account);
+        }
+        request
     }
 
     /// Returns how many were dropped since the last call. Only the hub calls it.
@@ -84,11 +107,23 @@ impl RequestQueue {
         let size = message.headers.len() + message.payload.len();
         let push = || {
             let message = message.to_message();
-            if matches!(service, Service::Peer(_)) {
-                return self.of_peers.try_send(Request { service, message, _share: None }).is_ok();
+            let (shares, asker) = if matches!(service, Service::Peer(_)) {
+                (&self.peer_shares, None)
+            } else {
+                (&self.shares, asking_account(&message))
+            };
+            let account = AccountName::new(&asker.unwrap_or_default());
+            let bytes = REQUEST_BYTES + size + message.subject.len() + message.reply.len();
+            let Some(share) = shares.take(&account, bytes) else { return false };
+            let Waiting { of, turns, len } = &mut *self.waiting.lock();
+            let requests = of.entry(account.clone()).or_default();
+            if requests.is_empty() {
+                turns.push_back(account);
             }
-            let _share = self.shares.take(&AccountName::new(&asking_account(&message).unwrap_or_default()), 1);
-            _share.is_some() && self.sender.try_send(Request { service, message, _share }).is_ok()
+            requests.push_back(Request { service, message, share });
+            *len += 1;
+            self.arrived.notify_one();
+            true
         };
         if size > REQUEST_BYTES_MAX || !push() {
             let dropped = self.dropped.fetch_add(1, Ordering::Relaxed) + 1;
@@ -145,7 +180,7 @@ pub(crate) fn asking_account(message: &InternalMessage) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::{REQUEST_BYTES_MAX, REQUESTS_MAX, RequestQueue, ServiceReceiver};
+    use super::{REQUEST_BYTES_MAX, RequestQueue, ServiceReceiver};
     use crate::events::service::Service;
     use account::AccountName;
     use clock::Rng;
@@ -154,9 +189,8 @@ mod tests {
     use std::sync::atomic::Ordering;
 
     #[test]
-    fn what_is_too_much_is_dropped_and_counted() {
-        let (queue, mut requests) = RequestQueue::new();
-        let queue = Arc::new(queue);
+    fn a_burst_waits_and_only_its_excess_is_dropped() {
+        let (queue, _) = RequestQueue::new(256 << 20);
         let receiver = ServiceReceiver::new(Service::Reload, Arc::clone(&queue));
         let account = AccountState::new(AccountName::new("$SYS"));
         let mut batch = Batch::new(0, Rng::seeded(1));
@@ -183,9 +217,10 @@ mod tests {
             );
         };
         receive(REQUEST_BYTES_MAX + 1);
-        assert!(requests.of_clients.try_recv().is_err());
-        (0..=REQUESTS_MAX).for_each(|_| receive(0));
-        assert_eq!(queue.dropped.load(Ordering::Relaxed), 2);
-        assert_eq!(requests.of_clients.try_recv().expect("the first one").service, Service::Reload);
+        assert!(queue.pop().is_none());
+        (0..20_000).for_each(|_| receive(0));
+        let served = std::iter::from_fn(|| queue.pop()).count() as u64;
+        assert!((14_000..20_000).contains(&served), "{served}");
+        assert_eq!(queue.dropped.load(Ordering::Relaxed), 1 + 20_000 - served);
     }
 }

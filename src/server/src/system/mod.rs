@@ -43,9 +43,6 @@ pub(crate) use peer_events::request_connections;
 /// How often the connections of accounts are told where nothing changes.
 const ACCOUNT_CONNECTIONS_INTERVAL: Duration = Duration::from_secs(30);
 
-/// Requests that may wait for other threads; further ones are dropped, and their senders time out.
-const UNFINISHED_MAX: usize = 1024;
-
 /// Sends the response to a request that has waited for another thread.
 type Completion = Box<dyn FnOnce(&mut SystemTask)>;
 
@@ -58,6 +55,8 @@ pub(crate) struct SystemTask {
     statsz: StatszTimer,
     counts: OpenCounts,
     unfinished: JoinSet<Completion>,
+    /// What the request that is being answered counts for in its queue. If it waits for another thread, it takes that along.
+    share: Option<server_core::Share>,
 }
 
 impl SystemTask {
@@ -71,6 +70,7 @@ impl SystemTask {
             statsz,
             counts: OpenCounts::default(),
             unfinished: JoinSet::new(),
+            share: None,
         }
     }
 
@@ -92,26 +92,23 @@ impl SystemTask {
                 let turn = pin!(self.serve_next(&mut requests, &mut connections));
                 fault::contain(turn).await
             };
-            match ended {
-                Ok(true) => {}
-                Ok(false) => return,
-                Err(fault) => {
-                    fault.report("a request or an event of the system account is left out");
-                    self.batch.recover();
-                }
+            if let Err(fault) = ended {
+                fault.report("a request or an event of the system account is left out");
+                self.batch.recover();
             }
         }
     }
 
-    /// Answers or tells one thing; false when nobody can ask any more.
-    async fn serve_next(&mut self, requests: &mut Requests, connections: &mut Interval) -> bool {
+    /// Answers or tells one thing.
+    async fn serve_next(&mut self, requests: &mut Requests, connections: &mut Interval) {
         let due = self.counts.due().into_iter().fold(self.statsz.due(), Ord::min);
         let due = self.shared.clock.instant(due).map_or_else(Instant::now, Instant::from_std);
         tokio::select! {
-            request = requests.recv() => {
-                let Some(request) = request else { return false };
+            Request { service, message, share } = requests.recv() => {
                 self.batch.begin(self.shared.clock.now());
-                self.answer(&request);
+                self.share = Some(share);
+                self.answer(service, &message);
+                self.share = None;
             }
             Some(finished) = self.unfinished.join_next() => {
                 self.batch.begin(self.shared.clock.now());
@@ -133,18 +130,14 @@ impl SystemTask {
             self.send(&asked, &sum);
         }
         self.batch.flush();
-        true
     }
 
-    fn answer(&mut self, request: &Request) {
-        let message = &request.message;
+    fn answer(&mut self, service: Service, message: &InternalMessage) {
         // Only the heartbeat may be asked for without a reply subject.
-        if message.reply.is_empty()
-            && !matches!(request.service, Service::Server(ServerRequest::Statsz) | Service::Peer(_))
-        {
+        if message.reply.is_empty() && !matches!(service, Service::Server(ServerRequest::Statsz) | Service::Peer(_)) {
             return;
         }
-        match request.service {
+        match service {
             Service::Peer(event) => self.handle_peer_event(event, message).unwrap_or_default(),
             Service::SubscriptionCount => self.answer_subscription_count(message),
             Service::Drain(is_drained) => self.answer_drain(message, is_drained),
@@ -297,14 +290,15 @@ impl SystemTask {
         T: Serialize + Send + 'static,
     {
         let options = match ServerRequestBody::<O>::parse(&message.payload) {
-            Ok(body) if !self.is_meant(&body.filter) || self.unfinished.len() >= UNFINISHED_MAX => return,
+            Ok(body) if !self.is_meant(&body.filter) => return,
             Ok(body) => body.options,
             Err(error) => return self.send_report::<T>(message, Err(error)),
         };
         let reports = Arc::clone(&self.reports);
-        let message = message.clone();
+        let (message, share) = (message.clone(), self.share.take());
         self.unfinished.spawn_local(async move {
             let made = reports.make_aside(kind, |reports| make(reports, options)).await;
+            drop(share);
             Box::new(move |task: &mut Self| task.send_report(&message, made.unwrap_or(Ok(None)))) as Completion
         });
     }
