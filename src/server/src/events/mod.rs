@@ -34,7 +34,7 @@ use crate::records::feature_flags;
 
 pub(crate) use client_event::ClientEvent;
 pub(crate) use queue::{Request, Requests, asking_account};
-pub(crate) use service::{PeerEvent, Service, inbox_of};
+pub(crate) use service::{PeerEvent, Service, inbox_of, inbox_of_server};
 
 /// What a server with JetStream is capable of.
 const JETSTREAM_FLAGS: u64 = ServerInfo::JETSTREAM | ServerInfo::BINARY_STREAM_SNAPSHOT | ServerInfo::ACCOUNT_NRG;

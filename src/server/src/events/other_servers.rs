@@ -69,6 +69,11 @@ impl OtherServers {
         self.active().count()
     }
 
+    /// Whether only one server has sent a heartbeat. Others may have reported connections before their first one.
+    pub(crate) fn have_one_heard(&self) -> bool {
+        self.active().filter(|server| server.heartbeats > 0).take(2).count() == 1
+    }
+
     pub(super) fn have_jetstream(&self) -> bool {
         self.active().any(|server| server.has_jetstream)
     }

@@ -77,7 +77,11 @@ pub(super) fn peer_events(info: &protocol::Info) -> [(String, PeerEvent); 6] {
 }
 
 pub(crate) fn inbox_of(info: &protocol::Info) -> String {
-    format!("$SYS._INBOX_.{}", info.server_id)
+    inbox_of_server(&info.server_id)
+}
+
+pub(crate) fn inbox_of_server(id: &str) -> String {
+    format!("$SYS._INBOX_.{id}")
 }
 
 #[cfg(test)]

@@ -5,7 +5,8 @@ use monitor_api::{AccountConnectionsEvent, ServerInfo, SubscriptionCountRequest}
 use server_core::{InternalMessage, Message, join_remote_latency, publish_all};
 
 use super::SystemTask;
-use crate::events::{HUB_BATCH, PeerEvent, inbox_of};
+use crate::events::{HUB_BATCH, PeerEvent, inbox_of, inbox_of_server, publish_event};
+use crate::shared::Shared;
 
 /// The part of a heartbeat that is read.
 #[derive(serde::Deserialize)]
@@ -17,7 +18,7 @@ struct Heartbeat {
 ///
 /// The request makes JetStream servers load the account, so it is also sent for accounts that use their JetStream.
 pub(crate) fn request_connections(
-    shared: &crate::shared::Shared,
+    shared: &Shared,
     accounts: &[&account::AccountName],
     uses_remote_jetstream: impl Fn(&account::AccountName) -> bool,
 ) {
@@ -44,7 +45,7 @@ impl SystemTask {
             PeerEvent::Heartbeat => {
                 let Heartbeat { server } = serde_json::from_slice(&message.payload)?;
                 if server.id != view.info.server_id && servers.lock().record_heartbeat(&server, self.batch.now) {
-                    self.greet_server();
+                    self.greet_server(&server.id);
                 }
             }
             PeerEvent::Subscribers => {
@@ -101,20 +102,30 @@ impl SystemTask {
         true
     }
 
-    /// Lets a new server learn of this one soon, and exchanges the connections of the accounts that have limits.
-    fn greet_server(&mut self) {
+    /// Lets a new server learn of this one soon, and of its connections in accounts that have limits.
+    ///
+    /// Only the new server gets these figures. If all servers did, one restart would cost accounts times servers squared.
+    ///
+    /// A nats-server sends its own only on request, or every 30 s. So this server asks once, when it no longer is alone.
+    fn greet_server(&mut self, id: &str) {
         self.statsz.hurry(self.batch.now.mono);
-        let published = &self.shared.published;
-        let view = self.shared.published.view();
+        let Shared { published, events, .. } = &*self.shared;
+        let view = published.view();
         let Some(system) = &view.system_account else { return };
-        let inbox = inbox_of(&view.info);
+        let was_alone = events.other_servers.lock().have_one_heard();
+        let (own_inbox, its_inbox) = (inbox_of(&view.info), inbox_of_server(id));
         for entry in
             view.accounts.values().filter(|entry| entry.limits.connections_max.or(entry.limits.leafnodes_max).is_some())
         {
-            self.shared.events.report_account_connections(&mut self.batch, published, &view, &entry.state);
-            let subject = AccountRequest::Conns.subject(entry.state.name.as_str());
-            let request = Message::checked(subject.as_bytes(), inbox.as_bytes(), None, b"\r\n");
-            publish_all(&mut self.batch, &published.counters, &view, system, request.into_iter().zip([true]));
+            if entry.state.counters.local_connections() > 0 {
+                let event = events.account_connections_event(&mut self.batch, &view, entry);
+                publish_event(&mut self.batch, published, &view, system, &its_inbox, &event);
+            }
+            if was_alone {
+                let subject = AccountRequest::Conns.subject(entry.state.name.as_str());
+                let request = Message::checked(subject.as_bytes(), own_inbox.as_bytes(), None, b"\r\n");
+                publish_all(&mut self.batch, &published.counters, &view, system, request.into_iter().zip([true]));
+            }
         }
     }
 }
