@@ -41,9 +41,9 @@ pub(crate) struct Api {
 impl Api {
     pub(super) fn new(context: Arc<ApiContext>, accounts: Arc<RwLock<JsAccounts>>) -> Arc<Self> {
         Arc::new(Self {
+            transfers: Transfers::new(context.streams().published.memory.limit()),
             context,
             accounts,
-            transfers: Transfers::default(),
             submitted: server_core::Shares::new(32_768),
             surveys: Surveys::default(),
         })

@@ -1,5 +1,6 @@
 //! [`Transfers`]: backups and restores under way, each on a thread of its own.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use account::AccountName;
@@ -7,41 +8,41 @@ use clock::{Clock, Rng};
 use parking_lot::Mutex;
 use server_core::{AccountState, Batch, InternalReceiver, Receiver, Shares, Subscription, SubscriptionRef};
 
-/// Backups and restores at a time; beyond that, only an account that has none gets one.
-const TRANSFERS_MAX: u16 = 16;
+/// Backups and restores at a time: one for each of so many bytes of the memory budget, within these bounds. Beyond that, an
+/// account only gets its share.
+const TRANSFER_BYTES: u64 = 8 << 20;
+const TRANSFERS_MIN: u64 = 16;
+const TRANSFERS_MAX: u64 = 512;
 
 /// The number of the first transfer's batch; the others are numbered downwards.
-const FIRST_BATCH: u16 = u16::MAX - 64;
+const FIRST_BATCH: u16 = u16::MAX - 8192;
 
-/// The places of transfers, one bit for each.
+/// The numbers of the places that are taken.
 #[derive(Debug)]
-pub(super) struct Transfers(Arc<Mutex<u32>>, Arc<Shares>);
-
-impl Default for Transfers {
-    fn default() -> Self {
-        Self(Arc::default(), Shares::new(TRANSFERS_MAX.into()))
-    }
-}
+pub(super) struct Transfers(Arc<Mutex<BTreeSet<u16>>>, Arc<Shares>);
 
 /// The place of one transfer, given back at its end.
 struct Place {
-    taken: Arc<Mutex<u32>>,
+    taken: Arc<Mutex<BTreeSet<u16>>>,
     number: u16,
     _share: server_core::Share,
 }
 
 impl Drop for Place {
     fn drop(&mut self) {
-        *self.taken.lock() &= !(1 << self.number);
+        self.taken.lock().remove(&self.number);
     }
 }
 
 impl Transfers {
+    pub(super) fn new(memory_limit: u64) -> Self {
+        Self(Arc::default(), Shares::new((memory_limit / TRANSFER_BYTES).clamp(TRANSFERS_MIN, TRANSFERS_MAX) as usize))
+    }
+
     fn take_place(&self, account: &AccountName) -> Option<Place> {
         let _share = self.1.take(account, 1)?;
         let mut taken = self.0.lock();
-        let number = (0..2 * TRANSFERS_MAX).find(|number| *taken & (1 << number) == 0)?;
-        *taken |= 1 << number;
+        let number = (0..FIRST_BATCH).find(|number| taken.insert(*number))?;
         Some(Place { taken: Arc::clone(&self.0), number, _share })
     }
 
@@ -91,5 +92,19 @@ impl Drop for Listening {
         if self.subscription.close() {
             self.account.interest.remove(&self.subscription);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_small_server_runs_the_nightly_backups_of_two_dozen_streams_and_keeps_a_place_for_another_account() {
+        let transfers = Transfers::new(256 << 20);
+        let places = Vec::from_iter(std::iter::from_fn(|| transfers.take_place(&AccountName::new("A"))));
+        let numbers = BTreeSet::from_iter(places.iter().map(|place| place.number));
+        assert!(places.len() >= 24 && numbers.len() == places.len());
+        assert!(transfers.take_place(&AccountName::new("B")).is_some());
     }
 }
