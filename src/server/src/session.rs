@@ -18,7 +18,7 @@ use crate::shared::Shared;
 use crate::socket_link::{ConnectionLink, SocketLink};
 use crate::websocket::{UpgradeSession, WebsocketPort};
 
-/// Bytes that may wait for another server; above that, its connection is closed.
+/// Bytes that may wait for another server, unless `max_pending` is higher; above that, its connection is closed.
 const PEER_PENDING_MAX: usize = 256 * 1024 * 1024;
 
 /// Which session a new connection gets. Its port says so, or the path of its WebSocket upgrade.
@@ -109,7 +109,7 @@ impl Session {
                 } else {
                     compressor.wrap(socket_side)
                 };
-                let connection = connect(link, PEER_PENDING_MAX);
+                let connection = connect(link, PEER_PENDING_MAX.max(view.settings.pending_max));
                 let session =
                     PeerSession::new(published, peering, Arc::clone(&connection), setup, compressor, new_nonce());
                 (Self::Peer(Box::new(session)), connection)
