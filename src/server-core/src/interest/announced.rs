@@ -3,6 +3,7 @@
 //! Nothing records what a peer has received. That follows from the sources of a key, the peer's rules and its cursor, so
 //! each change sends exactly the difference. nats-server counts a repeated `RS+` twice and never forgets it.
 
+use std::cell::OnceCell;
 use std::hash::BuildHasher;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -22,10 +23,13 @@ use crate::wire_trace;
 
 /// Keys that a new peer receives at a time.
 const PAGE_KEYS: usize = 1024;
-/// The highest weight that leafnodes are sent. With thousands of them in one queue group, further members cost no lines.
-const LEAFNODE_WEIGHT_MAX: u64 = 256;
-/// The highest weight that routes are sent; nats-server allocates memory in proportion to it.
-const ROUTE_WEIGHT_MAX: u64 = 1_000_000;
+/// Up to this, leafnodes are sent exact weights. Higher ones are rounded by at most 3 %, so that with thousands of leafnodes in one
+/// queue group, most further members cost no lines.
+const EXACT_WEIGHT_MAX: u64 = 256;
+/// A leafnode's weight leaves out its own members. With so many other sources, it gets the sum of all, which is the same for each.
+const SOURCES_COUNTED_MAX: usize = 64;
+/// The highest weight that is sent; nats-server allocates memory in proportion to it.
+const WEIGHT_MAX: u64 = 1_000_000;
 
 /// What a line has besides its words: verb, blanks, weight and line end.
 const LINE_REST_BYTES_MAX: usize = 20;
@@ -142,21 +146,31 @@ impl Audience {
     fn weight_max(&self, key: InterestKey<'_>) -> u64 {
         match (key.queue, self.peer.kind) {
             (None, _) | (_, PeerKind::Gateway) => 1,
-            (Some(_), PeerKind::Route) => ROUTE_WEIGHT_MAX,
-            (Some(_), PeerKind::Spoke | PeerKind::Hub) => LEAFNODE_WEIGHT_MAX,
+            (Some(_), PeerKind::Route | PeerKind::Spoke | PeerKind::Hub) => WEIGHT_MAX,
         }
     }
 
-    /// The weight that `sources` have for the peer under one leafnode cluster.
-    fn weight(&self, key: InterestKey<'_>, origin: &str, sources: &[(Source, u32)]) -> u64 {
+    /// The weight that the peer is sent for so many members.
+    fn shown(&self, key: InterestKey<'_>, members: u64) -> u64 {
+        let weight = members.min(self.weight_max(key));
+        if weight <= EXACT_WEIGHT_MAX || !self.peer.kind.is_leafnode() {
+            return weight;
+        }
+        weight - weight % (1 << (weight.ilog2() - 5))
+    }
+
+    /// The weight that `sources` have for the peer under one leafnode cluster. `total` keeps the sum of all of them.
+    fn weight(&self, key: InterestKey<'_>, origin: &str, sources: &[(Source, u32)], total: &OnceCell<u64>) -> u64 {
         let max = self.weight_max(key);
+        let announced = sources.iter().filter(|(source, _)| self.should_announce(source, key.subject) == Some(origin));
         let mut sum = 0;
-        for (source, weight) in sources {
-            if self.should_announce(source, key.subject) == Some(origin) {
-                sum += u64::from(*weight);
-                if sum >= max {
-                    return max;
-                }
+        for (count, (_, weight)) in announced.enumerate() {
+            sum += u64::from(*weight);
+            if sum >= max {
+                return max;
+            }
+            if count >= SOURCES_COUNTED_MAX && sum > EXACT_WEIGHT_MAX && self.peer.kind.is_leafnode() {
+                return *total.get_or_init(|| sources.iter().map(|(_, weight)| u64::from(*weight)).sum());
             }
         }
         sum
@@ -172,7 +186,7 @@ impl Audience {
         parts.sort_unstable();
         for of_origin in parts.chunk_by(|one, other| one.0 == other.0) {
             let weight: u64 = of_origin.iter().map(|(_, weight)| u64::from(*weight)).sum();
-            self.write(key, &of_origin[0].0, if is_added { weight.min(self.weight_max(key)) } else { 0 }, text);
+            self.write(key, &of_origin[0].0, if is_added { self.shown(key, weight) } else { 0 }, text);
         }
     }
 
@@ -245,10 +259,11 @@ impl AnnouncedInterest {
         let sources = &mut self.entries[slot].sources;
         let old = sources.iter().position(|(known, _)| known == source).map_or(0, |at| sources.swap_remove(at).1);
         let new = u32::try_from(i64::from(old) + difference).unwrap_or_default();
+        let total = OnceCell::new();
         for audience in self.audiences.iter().filter(|audience| slot < audience.cursor) {
             let Some(origin) = audience.should_announce(source, key.subject) else { continue };
-            let others = audience.weight(key, origin, sources);
-            let [before, after] = [old, new].map(|own| (others + u64::from(own)).min(audience.weight_max(key)));
+            let others = audience.weight(key, origin, sources, &total);
+            let [before, after] = [old, new].map(|own| audience.shown(key, others + u64::from(own)));
             if before != after && audience.allows(&audience.rules, key) {
                 self.line.clear();
                 audience.write(key, origin, after, &mut self.line);
