@@ -305,6 +305,13 @@ fn admit(
         if subject.starts_with(RESERVED.as_bytes()) {
             return Ok(false);
         }
+        // A leafnode that may respond cannot tell responses from other messages.
+        let connection = &context.peer.connection;
+        if connection.has_reply_permits.load(std::sync::atomic::Ordering::Relaxed) {
+            let detail = || format!("{:?}, which is not a response", String::from_utf8_lossy(subject));
+            connection.record(monitor_api::Symptom::PublishDenied, batch.now.mono, detail);
+            return Ok(false);
+        }
         return Err(PublishDenied(String::from_utf8_lossy(sent_to).into_owned()));
     }
     let mut queues = std::iter::once(None).chain(queue_names(queues).map(Some));

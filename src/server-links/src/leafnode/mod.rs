@@ -347,7 +347,7 @@ impl Leafnode {
             remote_account: account.name.to_string(),
             acc_is_sys: is_system,
             import: permissions.subscribe.as_ref().map(to_wire),
-            export: permissions.publish.as_ref().map(to_wire),
+            export: sendable(permissions).as_ref().map(to_wire),
             ..wire.own_info()
         };
         // The leafnode sends larger responses of the JetStream API on the link between the servers.
@@ -503,12 +503,7 @@ impl Leafnode {
                     .of_user(&own)
             }
         };
-        // A user who may respond needs the interest in reply subjects, which no allow list names.
-        let published = user
-            .publish
-            .clone()
-            .map(|all| SubjectPermission { allow: all.allow.filter(|_| user.responses.is_none()), deny: all.deny });
-        let announced = rules.from_peer.clone().and(published.as_ref())?;
+        let announced = rules.from_peer.clone().and(sendable(user).as_ref())?;
         Ok((rules, announced))
     }
 
@@ -626,6 +621,13 @@ fn greeting(wire: &Wire) -> PeerInfo {
         info.frames = 0;
     }
     info
+}
+
+/// What a leafnode may send its hub. A user who may respond needs reply subjects, which no allow list names. Only the hub knows the
+/// requests that it has sent, so it drops what else arrives.
+fn sendable(user: &PermissionsConfig) -> Option<SubjectPermission> {
+    let publish = user.publish.clone()?;
+    Some(SubjectPermission { allow: publish.allow.filter(|_| user.responses.is_none()), deny: publish.deny })
 }
 
 fn check_connect(wire: &Wire, connect: &PeerConnect) -> Handled {
