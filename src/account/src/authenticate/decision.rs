@@ -221,6 +221,11 @@ pub struct PasswordCheck {
 }
 
 impl PasswordCheck {
+    /// Returns the reason if the check only takes its time, and denies in any case.
+    pub fn certain_denial(&self) -> Option<DenyReason> {
+        (self.grant.is_none() && self.callout.is_none()).then_some(self.reason)
+    }
+
     /// Compares and decides; takes milliseconds to seconds of CPU, depending on the hash.
     ///
     /// A damaged hash, which no password matches, denies.

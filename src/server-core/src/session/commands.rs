@@ -112,6 +112,14 @@ impl ClientSession {
             && !grant.has_claims()
             && let Some(decision) = self.judge_anew()
         {
+            // Observed: nats-server 2.15.1 closes the connections of a removed user without an error. After one, clients give up for
+            // good, although the next reload may bring the user back.
+            let is_unknown = matches!(decision, Decision::Denied(DenyReason::UserUnknown))
+                || matches!(&decision, Decision::NeedsPasswordCheck(check) if check.certain_denial() == Some(DenyReason::UserUnknown));
+            if is_unknown && matches!(renewal, Renewal::Moved) {
+                self.log(LogLine::Error("authentication error: a reload has removed the user".to_owned()));
+                return self.close(ClosedReason::AuthenticationFailure);
+            }
             self.judged_anew(batch, decision);
             return;
         }
