@@ -23,6 +23,7 @@ const EXPIRIES_PER_SWEEP: usize = 256;
 pub(crate) struct AccountSessions {
     pub(crate) server: Arc<Server>,
     pub(crate) state: Arc<AccountState>,
+    pub(crate) login_turns: Arc<crate::login_turns::LoginTurns>,
     pub(crate) directory: Arc<Directory>,
     pub(crate) location: Location,
     /// Whether the streams may be on another server, so that a request or a delivery can be lost with it.
@@ -66,6 +67,7 @@ impl AccountSessions {
             location,
             server,
             state,
+            login_turns: Arc::default(),
             directory,
             has_streams: AtomicBool::new(false),
             is_surveyed: AtomicBool::new(false),

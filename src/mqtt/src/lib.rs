@@ -18,6 +18,7 @@ mod directory;
 mod election;
 mod importers;
 mod location;
+mod login_turns;
 mod mailbox;
 mod names;
 mod offline;

@@ -16,10 +16,12 @@ use monitor_api::{Symptom, without_quoted};
 use protocol::ClosedReason;
 use server_core::{Batch, ClientSession, Connection, LogLine, SessionOutput, SubscriptionRef, Throttle, wire_trace};
 
+use crate::account_sessions::AccountSessions;
 use crate::codec::{self, Packet, Reason, Version, encode};
+use crate::login_turns::{Admission, Turn};
 use crate::service::Mqtt;
 use crate::stored::Failure;
-use attached::{Attached, Taken};
+use attached::{Attached, Taken, Task};
 pub(crate) use connect::is_valid_client_id;
 use connect::{Hello, announced_size};
 use publish::Workspace;
@@ -70,7 +72,7 @@ impl From<codec::Error> for Refusal {
 /// | From | Event | To |
 /// |---|---|---|
 /// | `AwaitingConnect` | a valid CONNECT | `LoggingIn` |
-/// | `LoggingIn` | the login succeeds | `Attached` |
+/// | `LoggingIn` | the login succeeds, and has its [`Turn`] | `Attached` |
 /// | any | the connection ends | `Closed` |
 #[derive(Debug)]
 enum Phase {
@@ -95,6 +97,8 @@ pub struct MqttSession {
     /// No deadline is earlier. It only moves back when it has come, so that few reads set the timer.
     check_at: Option<Moment>,
     refusal: Option<Box<Refusal>>,
+    /// From the check of the credentials until CONNACK.
+    turn: Option<Box<Turn>>,
 }
 
 impl MqttSession {
@@ -110,12 +114,21 @@ impl MqttSession {
             rest: Vec::new(),
             check_at: None,
             refusal: None,
+            turn: None,
         }
     }
 
     /// Whether the session takes bytes now; while it waits for JetStream or a login, they stay in the socket.
     #[inline]
     pub fn takes_bytes(&self) -> bool {
+        // A login that waits for its turn is read, to notice that its client has given up. It would otherwise take the client ID from
+        // the client's next connection.
+        let awaits_turn = || self.turn.is_some() && matches!(self.phase, Phase::LoggingIn(_)) && self.rest.is_empty();
+        self.takes_packets() || (awaits_turn() && self.client.takes_bytes())
+    }
+
+    #[inline]
+    fn takes_packets(&self) -> bool {
         self.client.takes_bytes()
             && match &self.phase {
                 Phase::AwaitingConnect => true,
@@ -242,6 +255,7 @@ impl MqttSession {
             attached.detach(batch, &mut self.client, closed);
         }
         self.rest = Vec::new();
+        self.turn = None;
         let (reason, text) = match self.refusal.as_deref() {
             Some(Refusal { reason: Reason::ServerUnavailable, .. }) => (Some(Reason::ServerUnavailable), String::new()),
             Some(refusal) => (Some(refusal.reason), refusal.text.clone()),
@@ -273,6 +287,7 @@ impl MqttSession {
         while !self.client.is_closed() {
             if matches!(self.phase, Phase::LoggingIn(_))
                 && let Some(account) = self.client.account().map(|state| self.service.server.account(state))
+                && self.has_turn(&account, batch.now.mono)
                 && let Phase::LoggingIn(hello) = std::mem::replace(&mut self.phase, Phase::Closed)
             {
                 if !account.has_had_client.swap(true, Ordering::Relaxed) {
@@ -286,9 +301,14 @@ impl MqttSession {
             if let Phase::Attached(attached) = &mut self.phase {
                 let result = attached.advance(batch, &mut self.client);
                 self.check_at = self.check_at.into_iter().chain(attached.next_deadline()).min();
+                // A client that is flapping only pauses.
+                let is_over = |_: &mut _| attached.is_connected() || matches!(attached.task, Task::Flapping(_));
+                if let Some(turn) = self.turn.take_if(is_over) {
+                    turn.finish(batch.now.mono);
+                }
                 self.check(batch, result);
             }
-            if self.rest.is_empty() || !self.takes_bytes() {
+            if self.rest.is_empty() || !self.takes_packets() {
                 break;
             }
             let rest = std::mem::take(&mut self.rest);
@@ -296,7 +316,7 @@ impl MqttSession {
                 0 => {
                     self.rest = rest;
                     // A packet that has to wait changes what the session waits for.
-                    if self.takes_bytes() {
+                    if self.takes_packets() {
                         break;
                     }
                 }
@@ -305,11 +325,21 @@ impl MqttSession {
         }
     }
 
+    fn has_turn(&mut self, account: &AccountSessions, now: Moment) -> bool {
+        let (Phase::LoggingIn(hello), connection) = (&self.phase, self.client.connection()) else { return false };
+        let new_turn = || Box::new(Turn::new(&account.login_turns, connection.id, &hello.client_id));
+        let admission = self.turn.get_or_insert_with(new_turn).ask(Arc::downgrade(connection), now);
+        if admission == Admission::Superseded {
+            self.client.close(ClosedReason::DuplicateClientId);
+        }
+        admission == Admission::Begins
+    }
+
     /// Handles the packets at the front of `input`; returns how many bytes they took.
     fn decode(&mut self, batch: &mut Batch, input: &[u8]) -> usize {
         let mut workspace = Workspace::new(batch);
         let mut taken = 0;
-        while self.takes_bytes() {
+        while self.takes_packets() {
             match self.decode_one(batch, &mut workspace, &input[taken..]) {
                 Ok(0) => break,
                 Ok(length) => taken += length,
