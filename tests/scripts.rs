@@ -208,14 +208,40 @@ mod repeated {
     }
 
     fn keep_goals(loads: &str, replicas: &[&str]) {
+        keep_goals_at(&["0.1", "1"], loads, replicas);
+    }
+
+    fn keep_goals_at(scales: &[&str], loads: &str, replicas: &[&str]) {
         let mut command = script("bench/aging/run.py");
-        command.args(["--strict", "--scales", "0.1", "1", "--only"]).args(loads.split(' '));
+        command.args(["--strict", "--scales"]).args(scales).arg("--only").args(loads.split(' '));
         succeed(command.arg("--replicas").args(replicas));
     }
 
     #[test]
     fn memory_does_not_grow_with_the_load() {
         keep_goals("quiet quiet_unlimited burst burst_wide burst_small slow_syncs stalled_pulls", &["1", "3"]);
+    }
+
+    #[test]
+    fn bursts_on_other_paths_are_stored_whole() {
+        let loads = "burst_websocket burst_imported burst_batches burst_dead_letters";
+        keep_goals(&format!("{loads} burst_from_hub burst_from_nats_server burst_gateway"), &["1"]);
+    }
+
+    /// It needs 35 GB of disk.
+    #[test]
+    fn bursts_of_ten_times_the_size_are_stored_whole() {
+        keep_goals_at(&["10"], "burst burst_wide burst_small", &["1", "3"]);
+    }
+
+    #[test]
+    fn bursts_of_ten_times_the_size_wait_for_the_slow_syncs_of_one_server() {
+        keep_goals_at(&["10"], "slow_syncs", &["1"]);
+    }
+
+    #[test]
+    fn bursts_of_ten_times_the_size_wait_for_the_slow_syncs_of_a_cluster() {
+        keep_goals_at(&["10"], "slow_syncs", &["3"]);
     }
 
     #[test]

@@ -13,12 +13,13 @@ sys.path.append(str(Path(__file__).resolve().parents[2]))
 
 import disk_loads
 import memory_loads
+import path_loads
 from rig import Rig
 from sizing import in_use, sizing
 
 from support.programs import GO, OURS
 
-USUAL = {load.__name__: load for load in memory_loads.LOADS + disk_loads.LOADS}
+USUAL = {load.__name__: load for load in memory_loads.LOADS + path_loads.LOADS + disk_loads.LOADS}
 LOADS = USUAL | {"in_use": in_use, "sizing": sizing}
 
 
