@@ -11,6 +11,7 @@ mod client;
 mod closing;
 mod consumers;
 mod endings;
+mod fleets;
 mod reloads;
 mod reply_routes;
 

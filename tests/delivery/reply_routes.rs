@@ -1,6 +1,8 @@
 //! The replies that a service owes: to the accounts that import it, and under `allow_responses`.
 
-use support::{Client, Implementation, Launch, PATIENCE, Server, wait_until};
+use support::{Client, Implementation, Launch, Server, wait_until};
+
+use super::PATIENCE;
 
 const ACCOUNTS: &str = r#"accounts {
   X {
@@ -13,7 +15,7 @@ const ACCOUNTS: &str = r#"accounts {
 max_control_line: 64KB"#;
 
 fn start(memory: &str) -> Server {
-    Launch::new(Implementation::NatsRs).config(ACCOUNTS).env("GOMEMLIMIT", memory).start().unwrap()
+    Launch::new(Implementation::NatsRs).config(ACCOUNTS).environment("GOMEMLIMIT", memory).start().unwrap()
 }
 
 /// Sends requests that `service` takes and does not respond to. Returns the reply subjects that it has received.
@@ -61,7 +63,7 @@ fn an_importer_whose_requests_get_no_responses_leaves_room_for_the_others_and_ha
     let mut next = Client::connect(server.address(), "b").unwrap();
     next.subscribe("inbox.>").unwrap();
     wait_until("all its requests arrive", PATIENCE, || {
-        (ask(&mut next, &mut service, ["svc.b", "inbox"], 500).len() == 500).then_some(())
+        Ok((ask(&mut next, &mut service, ["svc.b", "inbox"], 500).len() == 500).then_some(()))
     })
     .unwrap();
 }

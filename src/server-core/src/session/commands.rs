@@ -4,6 +4,7 @@ use account::{Decision, DenyReason, Grant, Renewal, SubscribeVerdict};
 use protocol::{ClosedReason, ServerError};
 
 use super::{ClientSession, Phase, SessionOutput};
+use crate::LogLine;
 use crate::batch::Batch;
 use crate::connection::ConnectionCommand;
 

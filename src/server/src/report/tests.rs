@@ -65,6 +65,7 @@ pub(crate) fn reports(text: &str) -> (Arc<Reports>, watch::Sender<Readiness>) {
     let settings = server_links::PeerSettings::new(&options, &view, Default::default()).expect("valid settings");
     let published = Arc::new(Published::new(view));
     let shared = Arc::new(Shared {
+        events: crate::events::Events::new(&published).0,
         mqtt: Arc::new(mqtt::Mqtt::new(Arc::clone(&published), Arc::clone(&options), mqtt::ClusterFacts::default)),
         peering: Arc::new(server_links::Peering::new(settings, Arc::default(), clock::Rng::seeded(1), || {})),
         published,
@@ -74,7 +75,6 @@ pub(crate) fn reports(text: &str) -> (Arc<Reports>, watch::Sender<Readiness>) {
         tls: crate::tls::PublishedTls::default(),
         proxy_protocol: false,
         logins: crate::shared::Logins { identity: identity.clone(), resolver: None, issuers: Default::default() },
-        events: crate::events::Events::new(Arc::default()).0,
     });
     let readiness = watch::Sender::new(Readiness::Accepting);
     (
