@@ -69,6 +69,7 @@ podTemplate:
         prometheus.io/scrape: "true"
         prometheus.io/port: "8222"
         prometheus.io/param_prefix: nats
+        prometheus.io/param_detail: consumers
     spec:
       # For the whole pod, because the reloader must have the server's user to signal it.
       securityContext:

@@ -95,3 +95,26 @@ fn metrics_have_the_names_of_the_helm_chart_on_request() {
         assert_eq!(server.monitor(&format!("/metrics?prefix={prefix}")).expect("answered").status, 400, "{prefix}");
     }
 }
+
+#[test]
+fn the_detail_selects_the_consumers_that_have_series() {
+    let config = "http: \"127.0.0.1:@HTTP_PORT@\"\njetstream { store_dir: \"@DIR@\" }";
+    let server = Launch::new(Implementation::NatsRs).config(config).start().expect("started");
+    let mut client = support::Client::connect_with(server.address(), "").expect("connected");
+    let consumers = [("S", "worker"), ("$MQTT_msgs", "device")];
+    for (stream, name) in consumers {
+        client.expect_api(&format!("STREAM.CREATE.{stream}"), &serde_json::json!({"name": stream}));
+        let consumer = serde_json::json!({"stream_name": stream, "config": {"durable_name": name}});
+        client.expect_api(&format!("CONSUMER.CREATE.{stream}.{name}"), &consumer);
+    }
+    for (detail, expected) in [("", [true, true]), ("consumers", [true, false]), ("streams", [false, false])] {
+        let text = server.monitor(&format!("/metrics?detail={detail}")).expect("answered").text();
+        assert_eq!(
+            consumers.map(|(_, name)| text.contains(&format!("consumer_name=\"{name}\""))),
+            expected,
+            "{detail}"
+        );
+        assert!(text.contains("stream_name=\"$MQTT_msgs\""), "{text}");
+    }
+    assert_eq!(server.monitor("/metrics?detail=some").expect("answered").status, 400);
+}

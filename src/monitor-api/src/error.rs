@@ -40,6 +40,8 @@ pub enum Error {
     /// A prefix with which metrics would have invalid names.
     #[error("invalid prefix: use a letter and at most 63 more letters, digits or underscores")]
     MetricPrefix,
+    #[error("invalid detail: use streams, consumers or all")]
+    MetricDetail,
     /// Sorting by stop time while open connections are listed.
     #[error("sort by stop only valid on closed connections")]
     SortByStop,
@@ -113,6 +115,7 @@ impl Error {
             | Self::ConnectionState { .. }
             | Self::SortKey { .. }
             | Self::MetricPrefix
+            | Self::MetricDetail
             | Self::SortByStop
             | Self::SortByReason
             | Self::FilterNeedsAccount

@@ -6,6 +6,7 @@
 //! Source: nats-io/prometheus-nats-exporter, README and metric names.
 
 mod accounts;
+mod detail;
 mod exposition;
 mod jetstream;
 mod latency;
@@ -13,6 +14,7 @@ mod peers;
 mod prefix;
 mod server;
 
+pub use detail::MetricDetail;
 pub use exposition::{CONTENT_TYPE, Exposition, Labels, MetricKind};
 pub use prefix::MetricPrefix;
 

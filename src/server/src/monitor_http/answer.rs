@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use monitor_api::metrics::{DEFAULT_ASSET_SERIES_MAX, MetricPrefix};
+use monitor_api::metrics::{DEFAULT_ASSET_SERIES_MAX, MetricDetail, MetricPrefix};
 use monitor_api::{
     AccountzOptions, AccstatzOptions, BodyKind, ConnzOptions, Endpoint, Error, GatewayzOptions, HealthScope,
     HealthzOptions, IpqueueszOptions, JszOptions, LeafzOptions, NO_GROUPS_REGISTERED, NOT_FOUND, Probe, Query,
@@ -107,7 +107,11 @@ fn answer_endpoint(reports: &Reports, base_path: &str, endpoint: Endpoint, query
         },
         Endpoint::Metrics => {
             let series_max = reports.options().monitoring.asset_series_max.unwrap_or(DEFAULT_ASSET_SERIES_MAX);
-            let text = reports.metrics(MetricPrefix::from_query(query)?.as_ref(), series_max);
+            let text = reports.metrics(
+                MetricPrefix::from_query(query)?.as_ref(),
+                MetricDetail::from_query(query)?,
+                series_max,
+            );
             Answer::ok(BodyKind::Metrics, text.into_bytes())
         }
     })

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use monitor_api::metrics::{Exposition, MetricKind, MetricPrefix, MetricsSource, exposition};
+use monitor_api::metrics::{Exposition, MetricDetail, MetricKind, MetricPrefix, MetricsSource, exposition};
 use monitor_api::{AccstatzOptions, ConnzOptions, HealthzOptions, Jsz, JszOptions, OrderedJson, SubszOptions};
 
 use super::Reports;
@@ -10,8 +10,8 @@ use jetstream_server::ScrubCounts;
 
 impl Reports {
     /// The text for a scraper; series of single accounts, streams and consumers are capped.
-    pub(crate) fn metrics(&self, prefix: Option<&MetricPrefix>, series_max: usize) -> String {
-        let mut metrics = self.exposition(series_max);
+    pub(crate) fn metrics(&self, prefix: Option<&MetricPrefix>, detail: MetricDetail, series_max: usize) -> String {
+        let mut metrics = self.exposition(detail, series_max);
         let dropped = metrics.dropped();
         if !self.drops_series.swap(dropped > 0, Ordering::Relaxed) && dropped > 0 {
             tracing::warn!(
@@ -24,18 +24,18 @@ impl Reports {
         metrics.into_text()
     }
 
-    pub(super) fn exposition(&self, series_max: usize) -> Exposition {
+    pub(super) fn exposition(&self, detail: MetricDetail, series_max: usize) -> Exposition {
         let mut varz = self.varz();
         // The names that start with `gnatsd_` are those of the official exporter.
         let budget = varz.jetstream.memory_budget.take();
         // Sums over all connections, hence all of them on one page.
         let connz = self.connz(&ConnzOptions { limit: i64::MAX, ..ConnzOptions::default() }).ok();
         let subsz = self.subsz(&SubszOptions::default()).ok();
-        let jsz = self
+        let mut jsz = self
             .jsz(&JszOptions {
                 accounts: true,
                 streams: true,
-                consumer: true,
+                consumer: detail != MetricDetail::Streams,
                 config: true,
                 raft_groups: true,
                 disk: true,
@@ -45,6 +45,7 @@ impl Reports {
                 ..JszOptions::default()
             })
             .ok();
+        jsz.iter_mut().for_each(|jsz| detail.select(jsz));
         let routez = self.routez(Default::default());
         let gatewayz = self.gatewayz(&Default::default());
         let leafz = self.leafz(&Default::default());

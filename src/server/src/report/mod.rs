@@ -324,7 +324,9 @@ impl Reports {
     /// The same with what only the system account can request.
     pub(crate) fn expvarz_with(&self, options: ExpvarzOptions) -> Expvarz {
         Expvarz {
-            metrics: options.metrics.then(|| self.exposition(ExpvarzOptions::ASSET_SERIES_MAX).into_text()),
+            metrics: options.metrics.then(|| {
+                self.exposition(monitor_api::metrics::MetricDetail::All, ExpvarzOptions::ASSET_SERIES_MAX).into_text()
+            }),
             config: options.config.then(|| self.configured.load().file.redacted.clone()),
             inventory: options.inventory.then(|| self.inventory()),
             ..self.expvarz()
