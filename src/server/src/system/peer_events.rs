@@ -112,7 +112,7 @@ impl SystemTask {
         let Shared { published, events, .. } = &*self.shared;
         let view = published.view();
         let Some(system) = &view.system_account else { return };
-        let was_alone = events.active_servers() == 2;
+        let was_alone = events.other_servers.lock().have_one_heard();
         let (own_inbox, its_inbox) = (inbox_of(&view.info), inbox_of_server(id));
         for entry in
             view.accounts.values().filter(|entry| entry.limits.connections_max.or(entry.limits.leafnodes_max).is_some())
