@@ -55,7 +55,8 @@ fn large_queue_groups_behind_leafnodes_get_work_by_their_size() {
     let (hub, address) = start_hub("");
     let mut publisher = Client::connect(hub.address(), "").unwrap();
     let mut sites = [1200, 300].map(|members| {
-        let edge = start(&format!("leafnodes {{ remotes: [{{ url: \"nats://{address}\" }}] }}"));
+        let edge =
+            start(&format!("server_name: E{members}\nleafnodes {{ remotes: [{{ url: \"nats://{address}\" }}] }}"));
         let mut workers = Client::connect(edge.address(), "").unwrap();
         workers.send(String::from_iter((0..members).map(|member| format!("SUB jobs workers w{member}\r\n")))).unwrap();
         await_way(&mut publisher, &mut workers, &format!("ready.{members}"));
@@ -84,7 +85,7 @@ fn a_further_leafnode_in_the_system_account_costs_no_message_for_each_idle_accou
     let mut edges = Vec::new();
     let mut messages = 0;
     for count in 1..=3 {
-        edges.push(start(&format!("{system} }}\nleafnodes {{ remotes: [{remote}] }}")));
+        edges.push(start(&format!("server_name: E{count}\n{system} }}\nleafnodes {{ remotes: [{remote}] }}")));
         let id = watcher.info()["server_id"].as_str().unwrap().to_owned();
         wait_until("the hub knows the leafnode", PATIENCE, || {
             let response = watcher.ask(&format!("$SYS.REQ.SERVER.{id}.STATSZ"), b"")?;

@@ -275,7 +275,11 @@ fn includes_are_counted() {
     assert!(matches!(error.kind, ErrorKind::IncludesTooDeep), "{error}");
     let wide = |path: &Path| -> io::Result<Vec<u8>> {
         let is_leaf = path.to_str().is_some_and(|name| name.starts_with("leaf"));
-        Ok(if is_leaf { b"a: 1".to_vec() } else { "include leaf\n".repeat(crate::limits::INCLUDES_MAX).into_bytes() })
+        Ok(if is_leaf {
+            b"a: 1".to_vec()
+        } else {
+            "include leaf\n".repeat(crate::limits::INCLUDES_MAX + 1).into_bytes()
+        })
     };
     let inputs = ConfigInputs { read_file: &wide, environment: &environment };
     let error = parse_text("f0", b"include f1", inputs).expect_err("it is too much");

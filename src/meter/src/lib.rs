@@ -3,8 +3,12 @@
 //! One account may use the whole limit. Once that is reached, each other account still gets a sixteenth of it, until twice the
 //! limit is in use. What can be given back at any time, like a cache, goes by [`Meter::room`] instead.
 
+mod charge;
+
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+
+pub use charge::Charge;
 
 const SHARES: u64 = 16;
 
@@ -115,43 +119,6 @@ impl Meter {
             whole.holders.fetch_add(has_any.wrapping_sub(had_any), Relaxed);
         }
         whole.used.fetch_add(growth, Relaxed)
-    }
-}
-
-/// An amount that a holder has until this is dropped.
-#[derive(Debug)]
-pub struct Charge {
-    meter: Meter,
-    amount: u64,
-}
-
-impl Charge {
-    /// Begins with nothing.
-    pub fn new(meter: Meter) -> Self {
-        Self { meter, amount: 0 }
-    }
-
-    /// Whether all holders together have half of the limit.
-    pub fn is_tight(&self) -> bool {
-        self.meter.used() > self.meter.max() / 2
-    }
-
-    /// Changes the amount, unless it would grow beyond what the holder may have. Returns whether it did.
-    #[inline]
-    pub fn resize(&mut self, amount: u64) -> bool {
-        if amount > self.amount && !self.meter.has_room_for(amount - self.amount) {
-            return false;
-        }
-        if amount != self.amount {
-            self.meter.change(std::mem::replace(&mut self.amount, amount), amount);
-        }
-        true
-    }
-}
-
-impl Drop for Charge {
-    fn drop(&mut self) {
-        self.resize(0);
     }
 }
 
