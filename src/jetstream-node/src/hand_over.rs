@@ -412,6 +412,12 @@ impl HandOver {
                     replica.label()
                 );
             }
+            if let count @ 1.. = self.backlog.messages.len() {
+                tracing::warn!(
+                    "Dropping messages on '{}': {count} dropped, because the change of leader has ended before them",
+                    replica.label()
+                );
+            }
         }
         host.perform(Effect::Share(Sharing::End));
         self.send_to_members(replica, HandOverStep::End, host);

@@ -580,6 +580,7 @@ impl Hub {
         self.shared.peering.stop();
         wait_for_grace(|| self.shared.peering.connections().is_empty()).await;
         let ended = self.end_threads();
+        crate::memory::log_news(&self.shared.published.memory, self.shared.clock.mono());
         tracing::info!("Server Exiting..");
         ended
     }

@@ -261,9 +261,13 @@ impl<'a> Shell<'a> {
             runner.handle_interest(consumer, self);
         }
         // A follower turns publishes away, unless it passes them on in a hand-over. Only those with a reply subject learn of that.
-        if matches!(owner.status.availability(), Availability::Current | Availability::Behind)
-            && self.workspace.hand_over.is_none()
-        {
+        // So does a stream that has ended with its server.
+        let turns_away = match owner.status.availability() {
+            Availability::Current | Availability::Behind => self.workspace.hand_over.is_none(),
+            Availability::Ended => owner.context.is_stopping(),
+            Availability::Serving | Availability::HandingOver => false,
+        };
+        if turns_away {
             for _ in taken.iter().filter(|input| input.kind == InputKind::Publish && input.reply.is_empty()) {
                 record_slowed(owner, Cause::LostLeadership);
             }
