@@ -314,7 +314,7 @@ impl MemoryBudget {
         self.deliveries.used() > allowed && pending > own_min
     }
 
-    /// The streams that were slowed within the last minute, up to a limit for each cause.
+    /// The streams that were slowed within the last minute, or have lost messages within ten, up to a limit for each cause.
     pub fn slowed(&self, now: Moment) -> Vec<Slowed> {
         self.slowed.recent(now)
     }

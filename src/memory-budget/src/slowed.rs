@@ -7,8 +7,9 @@ use std::time::Duration;
 use clock::Moment;
 use parking_lot::Mutex;
 
-/// How long a stream stays listed.
+/// How long a stream stays listed. A check that runs every few minutes must not miss a loss.
 const SPAN: Duration = Duration::from_secs(60);
+const LOSS_SPAN: Duration = Duration::from_mins(10);
 /// The streams that a report and one call for the log name, for each cause. Every loss is logged.
 const LISTED_MAX: usize = 16;
 
@@ -25,6 +26,10 @@ pub enum Cause {
 }
 
 impl Cause {
+    fn span(self) -> Duration {
+        if self.is_loss() { LOSS_SPAN } else { SPAN }
+    }
+
     pub fn is_loss(self) -> bool {
         matches!(self, Self::Stalled | Self::Exhausted | Self::LostLeadership)
     }
@@ -64,7 +69,7 @@ impl SlowedStreams {
 
     pub(crate) fn recent(&self, now: Moment) -> Vec<Slowed> {
         let mut listed = Vec::new();
-        for (key, entry) in self.0.lock().iter().filter(|(_, entry)| now < entry.last + SPAN) {
+        for (key, entry) in self.0.lock().iter().filter(|(key, entry)| now < entry.last + key.0.span()) {
             if has_room(&listed, key.0) {
                 listed.push(slowed(key, entry.amount));
             }
@@ -81,7 +86,7 @@ impl SlowedStreams {
             } else if logged.is_none() && has_room(&news, key.0) {
                 news.push(slowed(key, entry.amount));
             }
-            now < entry.last + SPAN
+            now < entry.last + key.0.span()
         });
         news
     }
@@ -120,6 +125,7 @@ mod tests {
         record(Cause::PublishersWait, 50, 3);
         assert_eq!(sums(streams.recent(at(4))), [16 * 5, 16 * 100]);
         assert_eq!(sums(streams.take_news(at(70))), [20 * 2, 0]);
-        assert!(streams.take_news(at(71)).is_empty() && streams.0.lock().is_empty());
+        assert_eq!(sums(streams.recent(at(300))), [16 * 5, 0]);
+        assert!(streams.take_news(at(700)).is_empty() && streams.0.lock().is_empty());
     }
 }

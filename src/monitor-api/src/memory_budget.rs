@@ -24,7 +24,7 @@ pub struct MemoryBudgetVarz {
     pub replication: u64,
     /// Messages that wait for a connection.
     pub deliveries: u64,
-    /// The streams that were slowed within the last minute, up to a limit.
+    /// The streams that were slowed within the last minute, or have lost messages within ten, up to a limit.
     pub slowed: Vec<SlowedStream>,
 }
 

@@ -47,7 +47,7 @@ pub(super) fn find(now: &Observation, _earlier: Option<&Observation>, found: &mu
                 };
                 format!("{} > {} ({}{amount})", now.account_name(&it.account), it.stream, it.reason)
             });
-            facts.push(format!("slowed within the last minute: {}", listed(streams)));
+            facts.push(format!("slowed recently: {}", listed(streams)));
         }
         let finding = Finding::new(severity, Rule::StorageLimit, summary).on_server(name).with_cause("memory_budget");
         found.push(
