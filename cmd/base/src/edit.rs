@@ -107,7 +107,8 @@ impl EditFlags {
     }
 
     /// Settles what is wanted, shows the differences, and lets `change` make them unless the user says no. In a dry run, `check`
-    /// finds out whether the server would accept them, and returns its warnings and what it could not check.
+    /// finds out whether the server would accept them, and returns its warnings and what it could not check. `removals` describes
+    /// the messages that a change from one configuration to the other removes.
     ///
     /// # Errors
     /// The status [`DIFFERENT`] of a dry run; `Refused` when the user does not agree; what `check` or `change` fails with.
@@ -115,6 +116,7 @@ impl EditFlags {
         self,
         mut edit: Edit<C, V>,
         invocation: &mut Invocation,
+        removals: impl AsyncFnOnce(&C, &C) -> Option<String>,
         check: impl AsyncFnOnce(&C) -> Result<Option<String>, client::Error>,
         change: impl AsyncFnOnce(C) -> Result<V, CommandError>,
     ) -> Result<(), CommandError> {
@@ -125,6 +127,9 @@ impl EditFlags {
             edit.wanted = decode_config(text, "the edited text", Personality::Own)?;
         }
         let changes = changes(&edit.old, &edit.wanted)?;
+        if let Some(text) = removals(&edit.old, &edit.wanted).await {
+            invocation.remark(&format!("warning: this change of {} {text}", edit.name));
+        }
         if self.dry_run {
             invocation.output.show_list(&changes, change_blocks)?;
             if changes.is_empty() {

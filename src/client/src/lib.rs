@@ -46,6 +46,7 @@ mod pending;
 pub mod quantity;
 mod raw;
 mod reading;
+mod removals;
 mod report;
 mod second_stream;
 pub mod secret;

@@ -188,7 +188,7 @@ fn blocks<'a>(rows: impl Iterator<Item = Row<'a>>, title: &str) -> Vec<Block> {
         .text("Action", |row| row.step.action.word())
         .lines("Settings", |row| {
             let failed = row.error.map(|error| format!("failed: {error}"));
-            row.step.changes.iter().map(Change::to_text).chain(failed).collect()
+            row.step.changes.iter().map(Change::to_text).chain(row.step.removals.clone()).chain(failed).collect()
         })
         .titled(title);
     vec![table]

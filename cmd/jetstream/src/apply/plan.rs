@@ -43,6 +43,9 @@ pub(super) struct Step {
     pub(super) action: Action,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) changes: Vec<Change>,
+    /// What an update does to the stored messages.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) removals: Option<String>,
     #[serde(skip)]
     target: Target,
 }
@@ -162,6 +165,7 @@ pub(super) async fn plan(
             name: info.config.name.clone(),
             action: Action::Delete,
             changes: Vec::new(),
+            removals: None,
             target: Target::Stream(Box::new(info.config)),
         }));
     }
@@ -233,8 +237,9 @@ async fn stream_step(
         None => Vec::new(),
     };
     let action = action(old.is_some(), &changes);
+    let removals = if let Some(old) = old { jetstream.describe_removals(old, &config).await } else { None };
     let target = Target::Stream(Box::new(config));
-    Ok(Step { kind: wanted.kind, name: name.to_owned(), action, changes, target })
+    Ok(Step { kind: wanted.kind, name: name.to_owned(), action, changes, removals, target })
 }
 
 /// A configuration as servers store it, so that a setting in another spelling, such as a limit of 0 for none, is no difference.
@@ -322,14 +327,28 @@ async fn consumer_steps(
         name_removed(&mut config.metadata, old_metadata);
         let action = action(old.is_some(), &changes);
         let target = Target::Consumer { stream: stream.to_owned(), config: Box::new(config) };
-        steps.push(Step { kind: "consumer", name: format!("{stream} > {name}"), action, changes, target });
+        steps.push(Step {
+            kind: "consumer",
+            name: format!("{stream} > {name}"),
+            action,
+            changes,
+            removals: None,
+            target,
+        });
     }
     let declarable = there.into_iter().filter(|info| info.config.as_ref().is_some_and(is_declarable));
     for info in declarable.filter(|info| is_pruning && !names.contains(&info.name)) {
         let config = ConsumerConfig { name: info.name.clone(), ..ConsumerConfig::default() };
         let target = Target::Consumer { stream: stream.to_owned(), config: Box::new(config) };
         let name = format!("{stream} > {}", info.name);
-        steps.push(Step { kind: "consumer", name, action: Action::Delete, changes: Vec::new(), target });
+        steps.push(Step {
+            kind: "consumer",
+            name,
+            action: Action::Delete,
+            changes: Vec::new(),
+            removals: None,
+            target,
+        });
     }
     Ok(steps)
 }

@@ -76,7 +76,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         jetstream.dry_run_update_consumer(&args.stream, wanted).await?;
         args.target.dry_run(&args.stream, &args.name, wanted, &jetstream).await
     };
-    args.edit.run(edit, invocation, check, change).await?;
+    args.edit.run(edit, invocation, async |_, _| None, check, change).await?;
     if args.edit.is_dry() {
         return Ok(());
     }
