@@ -17,6 +17,8 @@ use serde::Serialize;
 const INTERVAL: Duration = Duration::from_millis(200);
 /// Under load, a follower is often behind for a moment. So a group is an obstacle only if it is one in this many queries in a row.
 const QUERIES: usize = 3;
+/// The time between two lines about what `--wait` waits for.
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 /// The obstacles that people are shown.
 const SHOWN_MAX: usize = 20;
 
@@ -70,6 +72,7 @@ pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let stopped: Vec<&str> = args.servers.iter().map(String::as_str).collect();
     let blocks = |obstacle: &Obstacle| obstacle.kind != ObstacleKind::OnlyReplica || !args.allow_single_replicas;
     let mut queries = 0;
+    let mut shown_at: Option<Instant> = None;
     let mut lasting = BTreeSet::new();
     let (obstacles, warnings) = loop {
         let roll_call = RollCall::take(&connection, RollCall::PATIENCE).await.map_err(system_error)?;
@@ -97,6 +100,15 @@ pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         }
         if is_final {
             queries = 0;
+            if let Some(first) = obstacles
+                .iter()
+                .find(|it| blocks(it))
+                .filter(|_| shown_at.is_none_or(|at| at.elapsed() >= PROGRESS_INTERVAL))
+            {
+                let groups = counted(obstacles.iter().filter(|it| blocks(it)).count() as u64, "group");
+                invocation.remark(&format!("Waiting for {groups}, such as {}: {}", first.group, first.reason));
+                shown_at = Some(Instant::now());
+            }
         }
         tokio::time::sleep(INTERVAL).await;
     };
