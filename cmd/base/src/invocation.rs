@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use client::secret::Environment;
+use client::{AccountNames, ServerSource};
 use client::{Connection, ConnectionSettings, Context, ContextFiles, JetStream, TraceSink};
 
 use crate::connection_flags::ConnectionFlags;
@@ -254,6 +255,40 @@ impl Invocation {
             Some(kept) => Ok(kept.get_or_try_init(|| self.connect_with(settings)).await?.clone()),
             None => self.connect_with(settings).await,
         }
+    }
+
+    /// Takes the names of the accounts, for the output and for [`Invocation::account_key`]. Only the first call counts.
+    pub fn learn_account_names(&self, find: impl FnOnce() -> AccountNames) {
+        self.output.account_names.get_or_init(find);
+    }
+
+    /// Returns the key of the account that a flag names, if that is known, and otherwise the flag.
+    ///
+    /// # Errors
+    /// Several accounts have the name.
+    pub fn account_key(&self, account: Option<&str>) -> Result<Option<String>, CommandError> {
+        let none = AccountNames::default();
+        let names = self.output.account_names.get().unwrap_or(&none);
+        Ok(account.map(|account| names.key_of(account)).transpose()?)
+    }
+
+    /// As [`Invocation::account_key`], with the names that the servers know.
+    pub async fn find_account(
+        &self,
+        source: &ServerSource,
+        account: Option<&str>,
+    ) -> Result<Option<String>, CommandError> {
+        if let (ServerSource::Connection(connection), None) = (source, self.output.account_names.get()) {
+            let names = AccountNames::of_servers(connection).await;
+            self.learn_account_names(|| names);
+        }
+        self.account_key(account)
+    }
+
+    /// Returns the name of an account for people.
+    pub fn account_name(&self, key: &str) -> String {
+        let names = self.output.account_names.get().map(AccountNames::by_key).unwrap_or_default();
+        names.get(key).copied().unwrap_or(key).to_owned()
     }
 
     /// Connects with settings of one's own.

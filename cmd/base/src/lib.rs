@@ -44,7 +44,7 @@ pub mod wait;
 pub mod words;
 mod yaml_slips;
 
-pub use client::{local_file, quantity, shell};
+pub use client::{AccountNames, local_file, quantity, shell};
 
 /// Runs the one of several commands that was chosen: each variant is named with its function.
 ///

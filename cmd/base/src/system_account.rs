@@ -59,6 +59,8 @@ impl Cluster {
         if survey.is_empty() {
             return Err(no_answer());
         }
+        let accounts = survey.servers().iter().flat_map(|(_, jsz)| &jsz.account_details);
+        invocation.learn_account_names(|| accounts.map(|it| (it.id.as_str(), it.name.as_str())).collect());
         let own = jetstream.connection().client().server_info().server_id;
         let connected = survey.servers().iter().find(|(server, _)| server.id == own);
         let domain = named.or_else(|| connected.map(|(_, jsz)| jsz.config.domain.clone()));

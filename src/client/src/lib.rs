@@ -7,6 +7,7 @@
 //!
 //! **Invariant:** the crate works with any NATS server, and does not depend on `server`.
 
+mod account_names;
 mod ack_window;
 mod archive;
 mod backup;
@@ -62,6 +63,7 @@ mod unfinished;
 mod upload;
 mod user_info;
 
+pub use account_names::AccountNames;
 pub use ack_window::{AckWindow, NumberedAck};
 pub use archive::{Archive, ArchiveWriter, Tags as ArchiveTags, artifact};
 pub use backup::{SnapshotHead, SnapshotOptions};

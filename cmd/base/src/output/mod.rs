@@ -65,6 +65,8 @@ pub struct Output {
     style: Style,
     list: ListState,
     personality: Personality,
+    /// People see these instead of the keys of accounts. Programs get the keys.
+    pub(crate) account_names: std::sync::OnceLock<client::AccountNames>,
 }
 
 /// What the terminal allows.
@@ -105,6 +107,7 @@ impl Output {
             style,
             list: ListState::Closed,
             personality: Personality::Own,
+            account_names: std::sync::OnceLock::new(),
         }
     }
 
@@ -201,11 +204,13 @@ impl Output {
 
     /// Prints blocks for people, an empty line between them.
     pub fn blocks(&mut self, blocks: &[Block]) -> io::Result<()> {
+        let names = self.account_names.get().map(client::AccountNames::by_key).unwrap_or_default();
         for (index, block) in blocks.iter().enumerate() {
             if index > 0 {
                 self.out.write_all(b"\n")?;
             }
-            self.out.write_all(block.render(self.style).as_bytes())?;
+            let named = (!names.is_empty()).then(|| block.clone().with_account_names(&names));
+            self.out.write_all(named.as_ref().unwrap_or(block).render(self.style).as_bytes())?;
         }
         Ok(())
     }
@@ -332,6 +337,7 @@ mod tests {
             style: Style::default(),
             list: ListState::Closed,
             personality: Personality::Own,
+            account_names: std::sync::OnceLock::new(),
         };
         print(&mut output).expect("the sink takes everything");
         output.finish().expect("the sink takes everything");

@@ -234,6 +234,37 @@ fn arrange(columns: &[Span], room: usize) -> Option<Vec<usize>> {
 }
 
 impl Block {
+    /// Replaces the keys of accounts with their `names`, where a key is a word of its own. In a path, it stays.
+    pub(super) fn with_account_names(mut self, names: &std::collections::BTreeMap<&str, &str>) -> Self {
+        let replace = |text: &mut String| {
+            let word = |word: &str| {
+                let key = word.trim_end_matches([' ', '\n', ',']);
+                names.get(key).map_or_else(|| word.to_owned(), |name| word.replacen(key, name, 1))
+            };
+            // Some tables show both.
+            if !text.split_once(" (").is_some_and(|(key, _)| names.contains_key(key)) {
+                *text = text.split_inclusive([' ', '\n']).map(word).collect();
+            }
+        };
+        let add_name = |text: &mut String| {
+            if let Some(name) = text.rsplit(' ').next().and_then(|last| names.get(last)) {
+                *text = format!("{text} ({name})");
+            }
+        };
+        match &mut self {
+            Self::Text(text) => replace(text),
+            Self::Data(_) => {}
+            Self::Fields(fields) => {
+                fields.title.iter_mut().for_each(add_name);
+                for (_, value) in &mut fields.rows {
+                    add_name(value);
+                }
+            }
+            Self::Table(table) => table.rows.iter_mut().flatten().for_each(replace),
+        }
+        self
+    }
+
     /// One line of text. Line breaks in it are shown as escapes.
     pub fn sentence(text: impl Into<String>) -> Self {
         Self::lines(escaped_line(&text.into()))

@@ -36,7 +36,8 @@ struct OrphanRow<'a> {
 pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let cluster = Cluster::survey(invocation, Survey::stream_options()).await?;
     let meta = cluster.meta()?;
-    let is_account = |name: &str| args.account.as_deref().is_none_or(|wanted| wanted == name);
+    let account = invocation.account_key(args.account.as_deref())?;
+    let is_account = |name: &str| account.as_deref().is_none_or(|wanted| wanted == name);
     let mut streams = cluster.streams(&meta);
     streams.retain(|it| is_account(&it.account) && args.host.as_ref().is_none_or(|host| it.replica(host).is_some()));
     let servers = || cluster.survey.servers().iter().filter(|(_, jsz)| jsz.config.domain == meta.domain);

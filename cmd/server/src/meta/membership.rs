@@ -166,6 +166,7 @@ pub(super) async fn evacuate(args: &Args, invocation: &mut Invocation) -> Result
 pub(super) async fn cancel_move(args: &CancelArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
     let CancelArgs { account, moving, guard } = args;
     let cluster = Cluster::survey(invocation, Survey::stream_options()).await?;
+    let account = &invocation.account_key(Some(account))?.unwrap_or_default();
     let streams = cluster.streams(&cluster.led_meta()?);
     let stream =
         streams.iter().find(|stream| stream.account == *account && stream.name == *moving).ok_or_else(|| {

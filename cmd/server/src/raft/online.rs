@@ -93,7 +93,8 @@ pub(crate) async fn query(
 ) -> Result<(Cluster, Vec<RaftGroup>), CommandError> {
     let cluster = Cluster::survey(invocation, Survey::group_options()).await?;
     cluster.meta_groups()?;
-    let groups = cluster.survey.query_groups(&cluster.source, account).await.map_err(system_error)?;
+    let account = invocation.find_account(&cluster.source, account).await?;
+    let groups = cluster.survey.query_groups(&cluster.source, account.as_deref()).await.map_err(system_error)?;
     Ok((cluster, groups))
 }
 

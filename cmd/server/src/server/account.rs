@@ -57,7 +57,8 @@ pub(super) async fn run(command: Command, invocation: &mut Invocation) -> Result
 async fn info(args: &InfoArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
     let source = args.source.open(invocation).await?;
     let servers = args.host.clone().map_or(ServerSelection::All, ServerSelection::One);
-    let account = find(&args.account, &source, &servers).await?;
+    let key = invocation.find_account(&source, Some(&args.account)).await?.unwrap_or_default();
+    let account = find(&key, &source, &servers).await?;
     Ok(invocation.output.show(&AccountView(account))?)
 }
 
@@ -65,8 +66,14 @@ async fn info(args: &InfoArgs, invocation: &mut Invocation) -> Result<(), Comman
 async fn find(name: &str, source: &ServerSource, servers: &ServerSelection) -> Result<AccountInfo, CommandError> {
     let options = AccountzOptions { account: name.to_owned() };
     let answers: Vec<ServerAnswer<Accountz>> =
-        source.ask(ServerRequest::Accountz, &options, servers, Some(1)).await.map_err(system_error)?;
-    let answer = answers.into_iter().next().ok_or_else(no_answer)?;
+        source.ask(ServerRequest::Accountz, &options, servers, None).await.map_err(system_error)?;
+    // A leafnode may be first to respond, and have other accounts.
+    let connected = match source {
+        ServerSource::Connection(connection) => connection.client().server_info().server_id,
+        ServerSource::Archive(_) => String::new(),
+    };
+    let rank = |answer: &ServerAnswer<Accountz>| (answer.report.is_err(), answer.server.id != connected);
+    let answer = answers.into_iter().min_by_key(rank).ok_or_else(no_answer)?;
     let unknown = |reason: &str| {
         CommandError::message(CommandErrorKind::NotFound, format!("no account {name:?}: {reason}"))
             .look_up(Lookup::Account(name.to_owned()))
@@ -85,10 +92,11 @@ async fn purge(args: &PurgeArgs, invocation: &mut Invocation) -> Result<(), Comm
     let jetstream = invocation.jetstream().await?;
     let source = ServerSource::Connection(jetstream.connection().clone());
     // Servers confirm the end of accounts that never were.
-    find(&args.account, &source, &ServerSelection::All).await?;
+    let key = invocation.find_account(&source, Some(&args.account)).await?.unwrap_or_default();
+    find(&key, &source, &ServerSelection::All).await?;
     let question = format!("Delete all streams of the account {} with their messages, for good?", args.account);
     if args.guard.allows(invocation, &question).await? {
-        jetstream.purge_account(&args.account).await?;
+        jetstream.purge_account(&key).await?;
     }
     let sentence = format!("deleted all streams of the account {}", args.account);
     let report = ChangeReport::new("purge_account", args.guard.is_dry(), sentence);

@@ -51,7 +51,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     if servers.is_empty() {
         return Err(no_answer());
     }
-    let account = args.account.clone().unwrap_or_default();
+    let account = invocation.find_account(&source, args.account.as_deref()).await?.unwrap_or_default();
     let filter_subject = args.subject.clone().unwrap_or_default();
     let options = ConnzOptions { account, filter_subject, ..ConnzOptions::default() };
     let mut rows = connection_rows(&source, &options, &all).await.map_err(system_error)?;

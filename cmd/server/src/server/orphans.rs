@@ -138,7 +138,10 @@ async fn find(cluster: &Cluster, selection: &Selection) -> Result<(Vec<Leftover>
             Err(error) => unread.push(format!("{server} ({error})")),
         }
     }
-    found.retain(|it| selection.account.as_ref().is_none_or(|account| *account == it.account));
+    let accounts = cluster.survey.servers().iter().flat_map(|(_, jsz)| &jsz.account_details);
+    let names: client::AccountNames = accounts.map(|it| (it.id.as_str(), it.name.as_str())).collect();
+    let account = selection.account.as_deref().map(|account| names.key_of(account)).transpose()?;
+    found.retain(|it| account.as_ref().is_none_or(|account| *account == it.account));
     found.retain(|it| selection.names.is_empty() || selection.names.iter().any(|name| is_named(it, name)));
     Ok((found, unread))
 }

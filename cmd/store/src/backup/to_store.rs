@@ -8,7 +8,7 @@ use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, View};
 use cmd_base::quantity;
-use disk::RealDisk;
+use disk::{Disk, RealDisk};
 use jetstream_api::{StreamName, read_stored_stream};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -110,11 +110,13 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
     let is_encrypted = keys.is_some();
     let paths = store::StorePaths::find(&RealDisk, &store_dir).map_err(|error| inspect_error(error.into()))?;
     let directory = StoreDirectory::of(Arc::new(RealDisk), paths, keys);
-    check_subjects(&directory, &args.account, &config)?;
+    let accounts = RealDisk.list_dirs(&store_dir.join("jetstream")).unwrap_or_default();
+    let account = cmd_base::AccountNames::of_files(&accounts, &store_dir).key_of(&args.account)?;
+    check_subjects(&directory, &account, &config)?;
     let mut placed = Placed {
         encrypted: is_encrypted,
         stream: name.clone(),
-        account: args.account.clone(),
+        account: account.clone(),
         store_dir: store_dir.display().to_string(),
         dry_run: args.dry_run,
         messages: summary.messages,
@@ -130,7 +132,7 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
         let allows_ttl = config.get("allow_msg_ttl") == Some(&Value::Bool(true));
         let restore = Restore {
             directory: &directory,
-            account: &args.account,
+            account: &account,
             meta: &meta,
             config: StoreConfig { allows_ttl, ..StoreConfig::new(&name) },
             now: now(),
@@ -143,7 +145,7 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
                 item.map_or(Ok(ControlFlow::Continue(())), &mut *visit)
             })
         };
-        let staged = directory.stage(&args.account, &name);
+        let staged = directory.stage(&account, &name);
         let restored = staged.and_then(|staged| restore.prepare_in(staged, &mut items)?.place()).map_err(failed)?;
         warn(invocation, &name, absence_warning(&config, &contents).filter(|_| !backup.is_partial()).as_slice());
         placed.messages = restored.msgs;

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use clock::{Clock, Timestamp};
+use cmd_base::AccountNames;
 use cmd_base::document::read_text;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
@@ -101,8 +102,8 @@ impl StoreArgs {
     pub(crate) fn find(&self) -> Result<Place, CommandError> {
         let dir = std::path::absolute(&self.dir)?;
         let (root, mut scope) = StoreRoot::find(Arc::new(RealDisk), &dir).map_err(inspect_error)?;
-        if self.account.is_some() {
-            scope.account.clone_from(&self.account);
+        if let Some(account) = &self.account {
+            scope.account = Some(account_names(&root).key_of(account)?);
         }
         Ok(Place { root, scope, keys: self.keys.ring()? })
     }
@@ -131,6 +132,7 @@ impl Place {
 
     /// The same, but what is wrong with the journal is returned instead of printed.
     pub(super) fn into_view_and_findings(mut self, invocation: &Invocation) -> (Self, Vec<Finding>) {
+        invocation.learn_account_names(|| account_names(&self.root));
         let mut findings = Vec::new();
         if let Some(holder) = in_use::survey(&self.root).holders.first() {
             invocation.remark(&format!("warning: the store is in use: {holder}; the data read may be inconsistent"));
@@ -212,6 +214,11 @@ impl Place {
         let hint = cmd_base::lookup::did_you_mean(name, &known);
         inspect_error(error).first_hints(hint)
     }
+}
+
+/// Returns the names of the accounts of a store in operator mode, as far as files on this machine have them.
+fn account_names(root: &StoreRoot) -> AccountNames {
+    AccountNames::of_files(&root.disk.list_dirs(&root.jetstream).unwrap_or_default(), &root.store_dir)
 }
 
 /// The present time.

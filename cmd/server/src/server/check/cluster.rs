@@ -103,9 +103,9 @@ async fn check_replicas(args: &ReplicaArgs, invocation: &Invocation, check: &mut
         let status = if meta.waiting_for.is_empty() { Warning } else { Critical };
         check.add(status, leaderless(&meta).summary());
     }
+    let wanted = invocation.account_key(args.account.as_deref())?;
     let is_wanted = |account: &str, name: &str| {
-        args.account.as_deref().is_none_or(|it| it == account)
-            && args.only_stream.as_deref().is_none_or(|it| it == name)
+        wanted.as_deref().is_none_or(|it| it == account) && args.only_stream.as_deref().is_none_or(|it| it == name)
     };
     let wanted = |cluster: &Cluster| -> Vec<PlacedStream> {
         cluster.streams(&meta).into_iter().filter(|stream| is_wanted(&stream.account, &stream.name)).collect()

@@ -50,12 +50,19 @@ pub(crate) enum Order {
 }
 
 pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Invocation) -> Result<(), CommandError> {
+    if args.account.is_some() {
+        invocation.find_account(source, None).await?;
+    }
     if invocation.output.is_official_document() {
         return by_connections(args, source, invocation).await;
     }
     let mut rows = match source {
-        ServerSource::Connection(connection) => statistics(args, connection, source).await?,
-        ServerSource::Archive(_) => from_connections(&connections(args, source).await?),
+        ServerSource::Connection(connection) => {
+            statistics(args, invocation.account_key(args.account.as_deref())?, connection, source).await?
+        }
+        ServerSource::Archive(_) => {
+            from_connections(&connections(args, invocation.account_key(args.account.as_deref())?, source).await?)
+        }
     };
     columns(&rows).order(args.sort).apply(&mut rows);
     args.common.arrange(&mut rows, args.top);
@@ -65,13 +72,12 @@ pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Inv
 /// What servers say about accounts.
 async fn statistics(
     args: &Args,
+    account: Option<String>,
     connection: &Connection,
     source: &ServerSource,
 ) -> Result<Vec<AccountRow>, CommandError> {
-    let options = AccstatzOptions {
-        accounts: args.account.iter().cloned().collect(),
-        include_unused: args.unused || args.account.is_some(),
-    };
+    let options =
+        AccstatzOptions { accounts: Vec::from_iter(account), include_unused: args.unused || args.account.is_some() };
     let mut answers = ask_about_accounts(connection, ACCOUNT_PING_STATZ, &options).await.map_err(system_error)?;
     if args.common.host.is_some() || args.common.cluster.is_some() || !args.common.tags.is_empty() {
         // This request has no filter of its own, so the servers that are meant are asked for first.
@@ -85,11 +91,15 @@ async fn statistics(
 }
 
 /// The connections of all accounts, or of the one asked for.
-async fn connections(args: &Args, source: &ServerSource) -> Result<Vec<ConnectionRow>, CommandError> {
+async fn connections(
+    args: &Args,
+    account: Option<String>,
+    source: &ServerSource,
+) -> Result<Vec<ConnectionRow>, CommandError> {
     let options = ConnzOptions {
         auth: true,
         subscriptions: true,
-        account: args.account.clone().unwrap_or_default(),
+        account: account.unwrap_or_default(),
         ..ConnzOptions::default()
     };
     connection_rows(source, &options, &args.common.selection()).await.map_err(system_error)
@@ -113,7 +123,7 @@ fn from_connections(connections: &[ConnectionRow]) -> Vec<AccountRow> {
 
 /// Reports as the official tool does, which sums up connections: smallest first, or one account alone.
 async fn by_connections(args: &Args, source: &ServerSource, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let rows = connections(args, source).await?;
+    let rows = connections(args, invocation.account_key(args.account.as_deref())?, source).await?;
     let mut accounts = official::server::accounts(&rows);
     if let Some(name) = &args.account {
         let account = accounts.pop().ok_or_else(|| {

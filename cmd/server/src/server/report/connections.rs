@@ -21,7 +21,8 @@ pub struct Args {
 }
 
 pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let mut options = args.flags.options(args.account.as_deref());
+    let account = invocation.find_account(source, args.account.as_deref()).await?;
+    let mut options = args.flags.options(account.as_deref());
     options.subscriptions = invocation.output.is_official_document();
     let rows = connection_rows(source, &options, &args.common.selection()).await.map_err(system_error)?;
     show_connections(rows, &args.flags, args.common.reverse, invocation)

@@ -58,6 +58,7 @@ struct ConsumerRow {
 }
 
 pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Invocation) -> Result<(), CommandError> {
+    invocation.find_account(source, None).await?;
     let mut found = Downgrade::default();
     let page = |offset| JszOptions {
         accounts: true,

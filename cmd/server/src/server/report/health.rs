@@ -36,7 +36,7 @@ pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Inv
     let options = HealthzOptions {
         js_enabled_only: args.js_enabled,
         js_server_only: args.server_only,
-        account: args.account.clone().unwrap_or_default(),
+        account: invocation.find_account(source, args.account.as_deref()).await?.unwrap_or_default(),
         stream: args.stream.clone().unwrap_or_default(),
         consumer: args.consumer.clone().unwrap_or_default(),
         details: true,

@@ -40,7 +40,8 @@ pub struct Args {
 
 pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Invocation) -> Result<(), CommandError> {
     let servers = args.common.selection();
-    let options = match &args.account {
+    let account = invocation.find_account(source, args.account.as_deref()).await?;
+    let options = match &account {
         Some(account) => {
             JszOptions { account: account.clone(), streams: true, limit: STREAMS_MAX, ..JszOptions::default() }
         }

@@ -27,7 +27,10 @@ pub struct Args {
 }
 
 pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let options = LeafzOptions { account: args.account.clone().unwrap_or_default(), ..LeafzOptions::default() };
+    let options = LeafzOptions {
+        account: invocation.find_account(source, args.account.as_deref()).await?.unwrap_or_default(),
+        ..LeafzOptions::default()
+    };
     let servers = args.common.selection();
     let answers = source.ask(ServerRequest::Leafz, &options, &servers, None).await;
     let mut rows = leaf_rows(answers.map_err(system_error)?);

@@ -24,6 +24,7 @@ pub struct Args {
 }
 
 pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Invocation) -> Result<(), CommandError> {
+    invocation.find_account(source, None).await?;
     let servers = args.common.selection();
     let answers = source.ask(ServerRequest::Routez, &RoutezOptions::default(), &servers, None).await;
     let mut rows = route_rows(answers.map_err(system_error)?);

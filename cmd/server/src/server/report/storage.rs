@@ -60,10 +60,14 @@ pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Inv
     if now.servers().is_empty() {
         return Err(CommandError::message(CommandErrorKind::Unavailable, "no server that responded runs JetStream"));
     }
+    let accounts = now.servers().iter().flat_map(|(_, jsz)| &jsz.account_details);
+    invocation.learn_account_names(|| accounts.map(|it| (it.id.as_str(), it.name.as_str())).collect());
     let mut storage = Storage::new(&now, earlier.as_ref());
     if let Some(account) = &args.account {
-        storage.accounts.retain(|it| it.account == *account);
-        storage.streams.retain(|it| it.account == *account);
+        let key = invocation.account_key(Some(account))?.unwrap_or_default();
+        let names = [account.clone(), invocation.account_name(&key), key];
+        storage.accounts.retain(|it| names.contains(&it.account));
+        storage.streams.retain(|it| names.contains(&it.account));
         if storage.accounts.is_empty() {
             return Err(CommandError::message(
                 CommandErrorKind::NotFound,

@@ -99,6 +99,12 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         options.insert("offset".to_owned(), args.offset.into());
     }
     let source = args.source.open(invocation).await?;
+    for (_, value) in options.iter_mut().filter(|(name, _)| ["account", "acc", "account_name"].contains(&name.as_str()))
+    {
+        if let Some(account) = value.as_str() {
+            *value = invocation.find_account(&source, Some(account)).await?.into();
+        }
+    }
     let servers = args.selection.selection();
     let answers = source.ask(question.request, &options, &servers, question.expected).await;
     let is_bare = question.request == ServerRequest::Idz;
