@@ -25,6 +25,7 @@ mod redrive;
 mod replica_hashes;
 mod replicas;
 pub(super) mod report;
+mod rescue;
 mod rm;
 mod rmm;
 mod seal;

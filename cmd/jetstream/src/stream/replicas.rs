@@ -9,14 +9,15 @@ use cmd_base::account_flag::{AccountFlag, with_account};
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::plan::{Plan, require_nats_rs};
+use cmd_base::plan::Plan;
 use cmd_base::question::Question;
 use cmd_base::shell;
 use cmd_base::stream_move::{cancelling, not_cancellable, not_moving};
-use cmd_base::wait::{ELECTION_MAX, Progress, WaitFlag, is_passing, until};
+use cmd_base::wait::{Progress, WaitFlag, is_passing, until};
 use cmd_base::{quantity, run_chosen};
 use jetstream_api::{ClusterInfo, ErrorCode};
 
+use super::rescue;
 use crate::leaders::{self, Asset};
 
 /// Subcommands about the replicas of one stream.
@@ -35,7 +36,7 @@ pub enum Command {
     /// Continue a stream that has lost its quorum for good, with the replicas that remain
     ///
     /// Messages that only the missing servers have are lost. Start these servers instead if their disks still exist.
-    Rescue(RescueArgs),
+    Rescue(rescue::Args),
 }
 
 /// Arguments of `step-down`.
@@ -80,22 +81,11 @@ pub struct CancelArgs {
     account: AccountFlag,
 }
 
-/// Arguments of `rescue`.
-#[derive(Debug, clap::Args)]
-pub struct RescueArgs {
-    /// Name of the stream
-    stream: String,
-    #[command(flatten)]
-    guard: Guard,
-    #[command(flatten)]
-    account: AccountFlag,
-}
-
 /// Runs one of them.
 pub(super) async fn run(command: &Command, invocation: &mut Invocation) -> Result<(), CommandError> {
     run_chosen!(command, invocation, {
         StepDown => step_down, PeerRemove => remove_peer, Evacuate => evacuate, CancelMove => cancel_move,
-        Rescue => rescue,
+        Rescue => rescue::run,
     })
 }
 
@@ -182,44 +172,6 @@ async fn cancel_move(args: &CancelArgs, invocation: &mut Invocation) -> Result<(
         sentence += &follow(&jetstream, stream, None, wait.wait, invocation).await?;
     }
     plan.report(ChangeReport::new("cancel_move", guard.is_dry(), sentence).with("stream", stream.as_str()), invocation)
-}
-
-async fn rescue(args: &RescueArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let RescueArgs { stream, guard, account } = args;
-    let jetstream = account.jetstream_to_change(invocation).await?;
-    jetstream.check_is_cluster()?;
-    require_nats_rs(&jetstream, "rescue a stream")?;
-    let found = jetstream.rescue_stream(stream, true).await.map_err(|error| {
-        let error = CommandError::from(error);
-        if is_passing(&error) { error.hint("this needs a meta leader; check with 'nats-rs meta info'") } else { error }
-    })?;
-    let missing = found.missing.join(", ");
-    let remaining = found.remaining.join(", ");
-    let mut plan = Plan::default();
-    plan.step(format!("the replicas of {stream} on {missing} are given up"));
-    if found.remaining.is_empty() {
-        plan.warn("no replica remains: all messages and consumers of the stream are lost");
-    } else {
-        plan.step(format!("the stream continues from the most up-to-date replica on {remaining}"));
-        plan.warn(format!("what only {missing} stored is lost: the last messages, deletions and acknowledgements"));
-        plan.warn("the sequences of lost messages are used again");
-    }
-    let mut sentence = format!("rescued the stream {stream}");
-    if plan.is_approved(*guard, &format!("Give up the replicas on {missing}?"), invocation).await? {
-        jetstream.rescue_stream(stream, false).await?;
-        sentence += &until(ELECTION_MAX, invocation, async || {
-            let info = jetstream.stream(stream).await?;
-            Ok(match info.cluster.unwrap_or_default().leader {
-                leader if leader.is_empty() => Progress::Waiting("the stream has no leader".to_owned()),
-                leader => {
-                    Progress::Done(format!("; {leader} leads it, and its last sequence is {}", info.state.last_seq))
-                }
-            })
-        })
-        .await?;
-    }
-    let change = ChangeReport::new("rescue", guard.is_dry(), sentence).with("stream", stream.as_str());
-    plan.report(change.with("missing", found.missing).with("remaining", found.remaining), invocation)
 }
 
 /// Returns the replicas of a stream if one of them is on `peer`.

@@ -61,9 +61,7 @@ fn offline_servers(now: &Observation, earlier: Option<&Observation>, found: &mut
                 "does not respond, although its routes are open",
                 "Check whether its process is paused, or its machine is overloaded or cut off.",
             ),
-            (None, None) => {
-                ("is offline", "Start it. If it is lost for good, remove it with 'nats-rs meta peer-remove'.")
-            }
+            (None, None) => ("is offline", offline_advice(now, name)),
         };
         let streams = now.placed.iter().filter(|stream| stream.replica(name).is_some());
         let streams: Vec<String> = streams.map(|stream| now.title(&stream.account, &stream.name)).collect();
@@ -76,6 +74,23 @@ fn offline_servers(now: &Observation, earlier: Option<&Observation>, found: &mut
         let meta = now.metas.iter().find(|meta| meta.peer(name).is_some());
         let next = if now.metas.is_empty() { ["server", "ls"] } else { ["meta", "info"] };
         found.push(finding.run(next).in_domain(now, meta.map_or("", |meta| meta.domain.as_str())));
+    }
+}
+
+/// A removal needs a meta leader, and cannot move the replicas of a stream without a quorum. So a rescue comes first.
+fn offline_advice(now: &Observation, server: &str) -> &'static str {
+    let lacks_quorum =
+        |meta: &MetaGroup| meta.leader.is_empty() && (meta.names(false).len() as u64) < meta.quorum_needed;
+    let needs_rescue = |stream: &PlacedStream| {
+        let offline = stream.replicas.iter().filter(|replica| replica.state == PeerState::Offline).count();
+        stream.leader.is_empty() && offline * 2 >= stream.replicas.len() && offline < stream.replicas.len()
+    };
+    if now.metas.iter().any(|meta| meta.peer(server).is_some() && lacks_quorum(meta)) {
+        "Start it. Only if it is lost for good, run 'nats-rs meta rescue', then 'nats-rs stream cluster rescue --all', and remove no server before that."
+    } else if now.placed.iter().any(|stream| stream.replica(server).is_some() && needs_rescue(stream)) {
+        "Start it. Only if it is lost for good, run 'nats-rs stream cluster rescue --all', and then remove it with 'nats-rs meta peer-remove'."
+    } else {
+        "Start it. If it is lost for good, remove it with 'nats-rs meta peer-remove'."
     }
 }
 
@@ -194,8 +209,12 @@ fn leaderless_streams(now: &Observation, earlier: Option<&Observation>, found: &
         let (subject, list) = subject(&streams.iter().map(|it| now.title(&it.account, &it.name)).collect::<Vec<_>>());
         let verb = if streams.len() == 1 { "has" } else { "have" };
         let servers = listed(&offline);
-        let rescue =
-            Command::new(["stream", "cluster", "rescue"]).name(&first.name).option("--account", &first.account);
+        let rescue = match streams[..] {
+            [_] => Command::new(["stream", "cluster", "rescue"])
+                .name(&first.name)
+                .option("--account", now.account_name(&first.account)),
+            _ => Command::new(["stream", "cluster", "rescue", "--all"]),
+        };
         let rescue = now.directed(&rescue.to_string(), &first.domain);
         let (what, advice) = if offline.is_empty() {
             let advice = "An election takes a few seconds. If this lasts, read the logs of the replicas.";
@@ -289,7 +308,8 @@ fn replicas(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Fi
         let advice = format!(
             "Stop no other server meanwhile. If the lag does not shrink, check the disk and network of {server}."
         );
-        let next = Command::new(["raft", "info"]).name(&first.name).option("--account", &first.account);
+        let next =
+            Command::new(["raft", "info"]).name(&first.name).option("--account", now.account_name(&first.account));
         found.push(
             Finding::new(severity, Rule::Replica, summary)
                 .on_server(server)
@@ -347,7 +367,11 @@ fn placements(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<
             found.push(
                 finding
                     .advise(advice)
-                    .run(Command::new(["raft", "info"]).name(&stream.name).option("--account", &stream.account))
+                    .run(
+                        Command::new(["raft", "info"])
+                            .name(&stream.name)
+                            .option("--account", now.account_name(&stream.account)),
+                    )
                     .in_domain(now, &stream.domain),
             );
         }
