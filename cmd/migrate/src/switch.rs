@@ -7,11 +7,14 @@ use std::path::Path;
 use std::time::Duration;
 
 use client::{Connection, ask_about_accounts, order_server};
+use client::{ServerSelection, ask_servers};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use jetstream_api::{StreamConfig, StreamInfo};
 use monitor_api::ConnectionRequest;
+use monitor_api::server_subject::ServerRequest;
 use monitor_api::server_subject::{ACCOUNT_PING_CONNZ, kick_request};
+use monitor_api::{NoOptions, ServerStats};
 use serde_json::{Value, json};
 
 use crate::backup::Backups;
@@ -165,8 +168,14 @@ pub(crate) async fn run_switch(command: &str, invocation: &Invocation) -> Result
 /// Closes the connections of the account's clients to the source. Returns how many there were.
 pub(crate) async fn kick_clients(source: &Side, system: &Connection) -> Result<usize, CommandError> {
     let answers = ask_about_accounts::<Value>(source.jetstream.connection(), ACCOUNT_PING_CONNZ, &json!({})).await?;
+    // Leafnodes respond too. Their clients follow them to the target, and must stay connected.
+    let own_id = source.jetstream.connection().client().server_info().server_id;
+    let own = ServerSelection::One(own_id.clone());
+    let own = ask_servers::<ServerStats>(system, ServerRequest::Statsz, &NoOptions {}, &own, Some(1)).await?;
+    let gateways = own.iter().flat_map(|it| &it.report).flat_map(|stats| &stats.topology.gateways).map(|it| &it.name);
+    let clusters: BTreeSet<&String> = gateways.chain(&source.facts.cluster).collect();
     let mut clients = Vec::new();
-    for answer in &answers {
+    for answer in answers.iter().filter(|it| it.server.id == own_id || clusters.contains(&it.server.cluster)) {
         let listed = answer.report.iter().filter_map(|report| report["connections"].as_array()).flatten();
         let others = listed.filter(|it| it["kind"] == "Client" && it["name"] != CONNECTION_NAME);
         clients.extend(others.filter_map(|it| Some((&answer.server.id, it["cid"].as_u64()?))));
