@@ -35,6 +35,8 @@ pub struct Metadata {
     pub is_dir: bool,
     /// When its bytes last changed.
     pub modified: Timestamp,
+    /// When it was last written, renamed or given other attributes. Unlike `modified`, a copy cannot preserve it.
+    pub changed: Timestamp,
     /// The number by which the file system knows it; another file under the same name has another one.
     pub inode: u64,
 }

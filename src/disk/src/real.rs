@@ -131,9 +131,12 @@ impl Disk for RealDisk {
 
     fn metadata(&self, path: &Path) -> Result<Metadata> {
         let found = wait_for(|| fs::metadata(path)).map_err(|source| Error::new(Operation::Metadata, path, source))?;
-        let nanos = found.mtime().saturating_mul(1_000_000_000).saturating_add(found.mtime_nsec());
+        let time =
+            |seconds: i64, nanos| Timestamp::from_nanos(seconds.saturating_mul(1_000_000_000).saturating_add(nanos));
+        let modified = time(found.mtime(), found.mtime_nsec());
+        let changed = time(found.ctime(), found.ctime_nsec());
         let len = if found.is_dir() { 0 } else { found.len() };
-        Ok(Metadata { len, is_dir: found.is_dir(), modified: Timestamp::from_nanos(nanos), inode: found.ino() })
+        Ok(Metadata { len, is_dir: found.is_dir(), modified, changed, inode: found.ino() })
     }
 }
 

@@ -20,6 +20,7 @@ pub(crate) struct LoggedLosses {
     misplaced: u64,
     /// Blocks of which was told that they got their names back.
     renamed_blocks: u64,
+    has_logged_put_back: bool,
     /// The block of which was told that it cannot be read.
     failing_block: Option<u64>,
     /// Whether it was told that the disk is full.
@@ -49,6 +50,9 @@ impl LoggedLosses {
         if self.misplaced != lost.misplaced.len() {
             self.misplaced = lost.misplaced.len();
             tracing::warn!("JetStream stream '{account} > {name}' {}", describe_misplaced(&lost.misplaced));
+        }
+        if !lost.put_back.is_empty() && !std::mem::replace(&mut self.has_logged_put_back, true) {
+            tracing::warn!("JetStream stream '{account} > {name}' {}", lost.describe_put_back().unwrap_or_default());
         }
         if self.renamed_blocks != lost.renamed_blocks {
             self.renamed_blocks = lost.renamed_blocks;

@@ -7,7 +7,8 @@ use clock::Timestamp;
 use sha2::{Digest, Sha256};
 
 use super::contents::StreamContents;
-use super::messages::{Selection, for_each};
+use super::messages::{Selection, salvage};
+use super::shortfall::DamageWatch;
 use super::stream::StreamReader;
 use super::{InspectError, Result};
 
@@ -33,16 +34,16 @@ pub struct RangeDigest {
 /// length (8 bytes).
 ///
 /// # Errors
-/// The disk fails, or the stream is locked.
-pub fn digest(
-    reader: &StreamReader,
-    contents: &StreamContents,
+/// The stream is locked.
+pub fn digest<'a>(
+    reader: &'a StreamReader,
+    contents: &'a StreamContents,
     selection: &Selection,
     range_len: u64,
     hashed: &mut dyn FnMut(),
-) -> Result<Vec<RangeDigest>> {
+) -> Result<(Vec<RangeDigest>, DamageWatch<'a>)> {
     let mut hasher = RangeHasher::new(range_len);
-    for_each(reader, contents, selection, |message| {
+    let watch = salvage(reader, contents, selection, |message| {
         let record = message.record;
         hasher.add(&MessageParts {
             seq: record.seq,
@@ -54,7 +55,7 @@ pub fn digest(
         hashed();
         Ok::<_, InspectError>(ControlFlow::Continue(()))
     })?;
-    Ok(hasher.finish())
+    Ok((hasher.finish(), watch))
 }
 
 /// What of a message goes into the hash.

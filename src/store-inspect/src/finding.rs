@@ -48,8 +48,10 @@ pub enum FindingKind {
     BlockCopied,
     /// A block cannot be read.
     BlockUnreadable,
-    /// A damaged block that a server has set aside holds messages that the stream has lost.
+    /// A block that was set aside or put back has messages that the stream has lost.
     BlockKept,
+    /// The same, but it is unknown whether the stream would still have them.
+    BlockNotRevived,
     /// A stream's directory is missing.
     StreamMissing,
     /// A consumer's directory is missing.

@@ -76,11 +76,24 @@ impl BlockBytes {
         scan
     }
 
+    /// Visits every valid record in order. A fault of the whole block counts as damage.
+    pub(crate) fn scan_whole<'a>(&'a self, hasher: &Hasher, visit: impl FnMut(Step<'a>)) -> BlockScan {
+        let mut scan = self.scan(hasher, visit);
+        if self.is_incomplete() {
+            scan.set_incomplete(usize::try_from(self.file_len).unwrap_or(usize::MAX));
+        }
+        scan
+    }
+
+    fn is_incomplete(&self) -> bool {
+        self.fault.is_some_and(|fault| fault != BlockFault::Length)
+    }
+
     /// Scans the block, and takes a `detail` of each message.
     pub(crate) fn scan_messages<T>(&self, hasher: &Hasher, detail: impl Fn(&Record<'_>) -> T) -> ScannedBlock<T> {
         let mut messages = Vec::new();
         let short = |len: usize| u32::try_from(len).unwrap_or(u32::MAX);
-        let mut scan = self.scan(hasher, |step| {
+        let scan = self.scan_whole(hasher, |step| {
             if let Step::Message { offset, len, record } = step {
                 let detail = detail(&record);
                 messages.push(ScannedMessage {
@@ -92,11 +105,7 @@ impl BlockBytes {
                 });
             }
         });
-        let is_incomplete = self.fault.is_some_and(|fault| fault != BlockFault::Length);
-        if is_incomplete {
-            scan.set_incomplete(usize::try_from(self.file_len).unwrap_or(usize::MAX));
-        }
-        let is_undecodable = is_incomplete && self.plain.is_empty();
+        let is_undecodable = self.is_incomplete() && self.plain.is_empty();
         ScannedBlock { file_len: self.file_len, fault: self.fault, is_undecodable, scan, messages }
     }
 }

@@ -9,9 +9,11 @@ use store_format::SequenceSet;
 use store_format::index::{Index, IndexBlock};
 
 use crate::block::{BlockBytes, ScannedBlock};
+use crate::block_scan::BlockScan;
 use crate::error::{InspectError, Result};
 use crate::index_status::{IndexStatus, Stale};
 use crate::loss::Loss;
+use crate::lost_record::LostRecord;
 use crate::messages::{Selection, for_each};
 use crate::stream::{IndexFile, StreamReader};
 use crate::stream_scan::StreamScan;
@@ -81,7 +83,19 @@ impl StreamContents {
     pub fn load(reader: &StreamReader) -> Result<Self> {
         let mut contents = Self::of_index(reader)?;
         if !contents.index_fits() {
-            contents.read_blocks(reader)?;
+            contents.read_blocks(reader, disk::Error::is_not_found)?;
+        }
+        Ok(contents)
+    }
+
+    /// As [`StreamContents::load`], but without the blocks that cannot be read. A [`crate::shortfall::DamageWatch`] names them.
+    ///
+    /// # Errors
+    /// The directory or the index cannot be read, or the stream is locked.
+    pub fn load_readable(reader: &StreamReader) -> Result<Self> {
+        let mut contents = Self::of_index(reader)?;
+        if !contents.index_fits() {
+            contents.read_blocks(reader, |_| true)?;
         }
         Ok(contents)
     }
@@ -90,7 +104,7 @@ impl StreamContents {
     pub fn load_reviving(reader: &StreamReader, revived: SequenceSet) -> Result<Self> {
         let mut contents = Self { revived, ..Self::of_index(reader)? };
         contents.scan.status = IndexStatus::Stale(Stale::BlockChanged);
-        contents.read_blocks(reader)?;
+        contents.read_blocks(reader, disk::Error::is_not_found)?;
         Ok(contents)
     }
 
@@ -132,7 +146,8 @@ impl StreamContents {
         Ok(contents)
     }
 
-    fn read_blocks(&mut self, reader: &StreamReader) -> Result<()> {
+    /// A server that has the store open may remove a block meanwhile, so `is_skipped` accepts at least that error.
+    fn read_blocks(&mut self, reader: &StreamReader, is_skipped: fn(&disk::Error) -> bool) -> Result<()> {
         let descending: Vec<(u64, u64)> = self.numbers().iter().rev().map(|number| (*number, *number)).collect();
         let last_indexed_block = self.scan.last_indexed_block();
         reader.scan_blocks(
@@ -141,8 +156,7 @@ impl StreamContents {
             |_| (),
             |number, _, scanned| {
                 match scanned {
-                    // A server that has the store open may have removed the block meanwhile.
-                    Err(InspectError::Disk(error)) if error.is_not_found() => {}
+                    Err(InspectError::Disk(error)) if is_skipped(&error) => {}
                     scanned => self.add_block(number, &scanned?),
                 }
                 Ok(())
@@ -191,6 +205,26 @@ impl StreamContents {
             }
         }
         conclusion.losses
+    }
+
+    /// Returns the losses, after these blocks were read as well. They ascend.
+    pub(crate) fn losses(&self, read_since: &[(u64, BlockScan)]) -> Vec<Loss> {
+        if read_since.is_empty() {
+            return self.scan.conclude(&self.witnesses).losses;
+        }
+        let mut scan = self.scan.clone();
+        for (number, block) in read_since.iter().rev() {
+            scan.add_block(*number, block);
+        }
+        scan.conclude(&self.witnesses).losses
+    }
+
+    /// Returns the messages that the stream has given up earlier, and would still have; `None` if it has no record of that.
+    pub fn lost_record(&self, reader: &StreamReader) -> Option<LostRecord> {
+        let mut record = LostRecord::read(reader.files())?;
+        record.check(&self.totals, reader.files().stamps_of_index().is_some());
+        record.advance_to(&self.totals);
+        Some(record)
     }
 
     pub const fn scan(&self) -> &StreamScan {

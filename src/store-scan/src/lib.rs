@@ -11,6 +11,8 @@
 //! | [`index_status`] | whether `index.db` is current |
 //! | [`stream_scan`] | which messages are live, and which are deleted |
 //! | [`loss`], [`witness`] | which are lost, and the last sequence |
+//! | [`lost_record`] | which were given up earlier |
+//! | [`shortfall`] | for the tools: what a reader did not get |
 //! | [`block_names`] | the right number of a misnamed block |
 //! | [`store_paths`] | where a store has our state |
 //! | [`paths`], [`files`], [`meta_files`], [`key_copy`] | where the files are, and reading our notes and second copies |
@@ -32,12 +34,14 @@ pub mod key_copy;
 pub mod key_ring;
 pub mod layout;
 pub mod loss;
+pub mod lost_record;
 pub mod messages;
 pub mod meta_files;
 pub mod own_name;
 pub mod paths;
 pub mod quarantine;
 pub mod runs;
+pub mod shortfall;
 pub mod store_paths;
 pub mod stream;
 pub mod stream_scan;

@@ -17,6 +17,7 @@
 use std::time::Duration;
 
 use clock::Timestamp;
+use serde_json::Value;
 use store_format::SequenceSet;
 use store_format::high_water::HighWater;
 use store_format::index::IndexBlock;
@@ -189,6 +190,18 @@ impl StreamScan {
         rules.missing_end(high_water.as_ref(), if self.index_fits() { &[] } else { witnesses });
         Conclusion { last: rules.last, losses: rules.losses, reserved: rules.reserved, high_water }
     }
+}
+
+/// Whether a stream's configuration lets messages go from its beginning only.
+pub fn loses_only_its_head(config: &Value) -> bool {
+    limits_take_only_its_head(config) && config["deny_delete"] == true && config["deny_purge"] == true
+}
+
+/// Whether only a request can remove messages from the middle of a stream.
+pub fn limits_take_only_its_head(config: &Value) -> bool {
+    let is_on = |name: &str| config[name] == true;
+    let is_unlimited = config["max_msgs_per_subject"].as_i64().is_none_or(|max| max <= 0);
+    config["retention"] == "limits" && is_unlimited && !is_on("allow_msg_ttl") && !is_on("allow_rollup_hdrs")
 }
 
 /// What the other blocks say about the sequences of one block.

@@ -9,6 +9,7 @@ use crate::block_scan::Step;
 use crate::contents::{BlockView, StreamContents};
 use crate::error::InspectError;
 use crate::filter::Filter;
+use crate::shortfall::DamageWatch;
 use crate::stream::StreamReader;
 
 /// Which messages are wanted.
@@ -63,7 +64,7 @@ pub struct FoundMessage<'a> {
 }
 
 /// Visits the selected messages, ascending by sequence, until `visit` breaks. Damage is stepped over, and so is a block that
-/// cannot be read, or that a server at work has removed meanwhile.
+/// cannot be read, or that a server at work has removed meanwhile. A command that hands out the messages uses [`salvage`].
 ///
 /// # Errors
 /// The disk fails, after everything else was visited if that goes for blocks only; or `visit` does.
@@ -71,30 +72,39 @@ pub fn for_each<E: From<InspectError>>(
     reader: &StreamReader,
     contents: &StreamContents,
     selection: &Selection,
-    mut visit: impl FnMut(FoundMessage<'_>) -> Result<ControlFlow<()>, E>,
+    visit: impl FnMut(FoundMessage<'_>) -> Result<ControlFlow<()>, E>,
 ) -> Result<(), E> {
+    salvage(reader, contents, selection, visit)?.into_failure().map_or(Ok(()), |error| Err(error.into()))
+}
+
+/// Visits every selected message that can be read, and returns what knows the missing ones. If `visit` breaks, the wanted range ends
+/// with that message.
+///
+/// # Errors
+/// The stream is locked, or `visit` fails.
+pub fn salvage<'a, E: From<InspectError>>(
+    reader: &'a StreamReader,
+    contents: &'a StreamContents,
+    selection: &Selection,
+    mut visit: impl FnMut(FoundMessage<'_>) -> Result<ControlFlow<()>, E>,
+) -> Result<DamageWatch<'a>, E> {
+    let mut watch = DamageWatch::new(reader, contents);
     let mut last_seq = 0;
-    let mut unread = None;
+    let mut last_wanted = selection.last_seq.unwrap_or(u64::MAX);
+    let mut window = TimeWindow::default();
     for number in contents.numbers().iter().copied() {
         let view = contents.block(number);
         if !selection.may_be_in(view) {
             continue;
         }
-        let block = match reader.read_block(number) {
-            Ok(block) => block,
-            Err(InspectError::Disk(error)) if error.is_not_found() => continue,
-            Err(error @ InspectError::Disk(_)) => {
-                unread.get_or_insert(error);
-                continue;
-            }
-            Err(error) => return Err(error.into()),
-        };
+        let Some(block) = watch.read(number)? else { continue };
         let mut outcome = Ok(ControlFlow::Continue(()));
-        block.walk(&reader.hasher(number), |step| {
+        watch.walk(&block, |step| {
             let Step::Message { offset, len, record } = step else { return };
             if record.seq <= last_seq || !matches!(outcome, Ok(ControlFlow::Continue(()))) {
                 return;
             }
+            window.add(selection, &record);
             let is_live = view.is_live(record.seq);
             if (is_live || selection.with_deleted) && selection.admits(&record) {
                 last_seq = record.seq;
@@ -102,12 +112,35 @@ pub fn for_each<E: From<InspectError>>(
             }
         });
         if outcome?.is_break() {
-            break;
+            last_wanted = last_seq;
         }
         // Sequences ascend over blocks.
-        if selection.last_seq.is_some_and(|last| last_seq >= last) {
+        if last_seq >= last_wanted {
             break;
         }
     }
-    unread.map_or(Ok(()), |error| Err(error.into()))
+    let before_late = window.first_late.map_or(u64::MAX, |seq| seq.saturating_sub(1));
+    watch.range = (selection.first_seq.max(window.last_early.saturating_add(1)), last_wanted.min(before_late));
+    Ok(watch)
+}
+
+/// The sequences that the times of a selection stand for. The time of a lost message is between those of its neighbours.
+#[derive(Default)]
+struct TimeWindow {
+    /// The last of the messages at the beginning that are too early.
+    last_early: u64,
+    has_begun: bool,
+    /// The first of the messages at the end that are too late.
+    first_late: Option<u64>,
+}
+
+impl TimeWindow {
+    fn add(&mut self, selection: &Selection, record: &Record<'_>) {
+        self.has_begun |= selection.since.is_none_or(|since| record.timestamp >= since);
+        if !self.has_begun {
+            self.last_early = record.seq;
+        }
+        let is_late = selection.until.is_some_and(|until| record.timestamp >= until);
+        self.first_late = is_late.then(|| self.first_late.unwrap_or(record.seq));
+    }
 }

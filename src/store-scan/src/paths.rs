@@ -16,6 +16,8 @@ pub const CONSUMER_META: &str = ".meta";
 pub const HIGH_WATER: &str = "high-water";
 /// An empty file. It exists while a stream removes the messages of a deleted consumer.
 pub const RELEASING: &str = "releasing";
+/// See [`crate::lost_record`].
+pub const LOST: &str = "lost";
 pub const BLOCK_STAMPS: &str = "block-stamps";
 /// The directory of the second copies of lengths, in that of ours for the stream.
 pub const LENGTHS: &str = "lengths";
@@ -23,3 +25,5 @@ pub const LENGTHS: &str = "lengths";
 pub const MAPS: &str = "maps";
 /// The directory of damaged blocks, in that of ours for the stream.
 pub const QUARANTINE: &str = "quarantine";
+/// What follows the number in the name of a copy there, if an operator has put the block back.
+pub const PUT_BACK: &str = "put-back";

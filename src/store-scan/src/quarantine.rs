@@ -1,7 +1,6 @@
-//! Damaged blocks that a server has set aside, and what can be had from them.
+//! Files that have messages which a stream has lost: blocks that a server has set aside, and those that an operator has put back.
 //!
-//! The note beside a copy lists what the stream had lost then. A later version may read more of the block than the one that gave
-//! it up.
+//! The [`LostRecord`] says which messages are lost. Before 0.6.0, only the note beside a copy listed them.
 
 use std::path::PathBuf;
 
@@ -10,28 +9,31 @@ use store_format::SequenceSet;
 
 use crate::block::BlockBytes;
 use crate::block_scan::Step;
-use crate::error::Result;
+use crate::contents::StreamContents;
+use crate::error::{InspectError, Result};
 use crate::layout::{list_or_none, read_key_file, read_or_none};
+use crate::lost_record::LostRecord;
 use crate::paths::QUARANTINE;
+use crate::runs::Runs;
 use crate::stream::StreamReader;
 
 /// Longer notes are none.
 const NOTE_LEN_MAX: u64 = 64 << 20;
 
-/// A block that was set aside, with messages that the stream lacks.
+/// A file with messages that the stream lacks.
 #[derive(Debug)]
 pub struct KeptBlock {
-    /// The name of its files, without their endings.
+    pub number: u64,
+    /// The name of its files in the quarantine, without their endings; empty if it is the block in its place.
     pub name: String,
-    pub block: BlockBytes,
-    /// The messages that were lost with it and can be read.
-    pub readable: SequenceSet,
+    /// The lost messages that can be read from it, and from no earlier file of the list.
+    pub readable: Runs,
 }
 
 #[derive(Deserialize)]
 struct Note {
     #[serde(default)]
-    lost_in_stream: Vec<(u64, u64)>,
+    lost_in_stream: Runs,
 }
 
 impl StreamReader {
@@ -40,47 +42,57 @@ impl StreamReader {
         Some(self.files().own_place()?.join(QUARANTINE))
     }
 
-    /// The blocks that were set aside and hold messages that the stream has lost. Blocks before all others are left out:
-    /// it is not known whether their messages were purged since.
-    pub fn kept_blocks(&self) -> Result<Vec<KeptBlock>> {
-        let Some(place) = self.quarantine() else { return Ok(Vec::new()) };
-        let numbers = self.block_numbers()?;
-        let mut kept = Vec::<KeptBlock>::new();
+    /// Returns the files that have lost messages. `dead` are the blocks in their places, with those of their messages that are not live
+    /// and that `record` lists.
+    ///
+    /// Without a record, copies of blocks before all others are left out: it is not known whether their messages were purged since.
+    pub fn kept_blocks(
+        &self,
+        contents: &StreamContents,
+        record: Option<&LostRecord>,
+        dead: Vec<(u64, Runs)>,
+    ) -> Result<Vec<KeptBlock>> {
+        let mut kept: Vec<KeptBlock> =
+            dead.into_iter().map(|(number, readable)| KeptBlock { number, name: String::new(), readable }).collect();
+        let Some(place) = self.quarantine() else { return Ok(kept) };
+        let numbers = contents.numbers();
         for entry in list_or_none(self.disk(), &place)? {
             let Some(name) = entry.name.strip_suffix(".json") else { continue };
-            let number = name.split_once('-').and_then(|(number, _)| number.parse::<u64>().ok());
-            let Some(number) = number.filter(|number| numbers.first().is_some_and(|first| first <= number)) else {
-                continue;
-            };
-            let note = read_or_none(self.disk(), &place.join(&entry.name), NOTE_LEN_MAX)?.unwrap_or_default();
-            let Ok(note) = serde_json::from_slice::<Note>(&note) else { continue };
-            let mut lost = SequenceSet::new();
-            for (first, last) in note.lost_in_stream.iter() {
-                lost.insert_range(*first, *last);
-            }
-            for earlier in &kept {
-                for seq in earlier.readable.iter() {
-                    lost.remove(seq);
+            let Some(number) = name.split_once('-').and_then(|(number, _)| number.parse().ok()) else { continue };
+            let lost = match record {
+                Some(record) => record.sequences.clone(),
+                None if numbers.first().is_none_or(|first| number < *first) => continue,
+                None => {
+                    let note = read_or_none(self.disk(), &place.join(&entry.name), NOTE_LEN_MAX)?.unwrap_or_default();
+                    serde_json::from_slice::<Note>(&note).map(|note| note.lost_in_stream).unwrap_or_default()
                 }
-            }
+            };
+            let lost = kept.iter().fold(lost, |lost, earlier| lost.except(&earlier.readable));
             if lost.is_empty() {
                 continue;
             }
-            if numbers.binary_search(&number).is_ok() {
-                self.each_message(&self.read_block(number)?, |seq| _ = lost.remove(seq));
-            }
             let Some(block) = self.read_kept(name, number)? else { continue };
-            let mut readable = SequenceSet::new();
-            self.each_message(&block, |seq| {
-                if lost.contains(seq) {
-                    readable.insert(seq);
-                }
-            });
+            let mut readable = self.messages_among(&block, &lost);
+            if !readable.is_empty() && numbers.binary_search(&number).is_ok() {
+                readable = readable.except(&self.messages_among(&self.read_block(number)?, &readable));
+            }
             if !readable.is_empty() {
-                kept.push(KeptBlock { name: name.to_owned(), block, readable });
+                kept.push(KeptBlock { number, name: name.to_owned(), readable });
             }
         }
         Ok(kept)
+    }
+
+    /// Reads the file of a [`KeptBlock`].
+    ///
+    /// # Errors
+    /// It is missing, or the disk fails.
+    pub fn read_kept_block(&self, number: u64, name: &str) -> Result<BlockBytes> {
+        if name.is_empty() {
+            return self.read_block(number);
+        }
+        self.read_kept(name, number)?
+            .ok_or_else(|| InspectError::NotFound { what: "copy of a block", name: name.to_owned() })
     }
 
     /// The key file of a block that was set aside.
@@ -89,11 +101,15 @@ impl StreamReader {
         read_key_file(self.disk(), &place.join(format!("{name}.key")))
     }
 
-    fn each_message(&self, block: &BlockBytes, mut visit: impl FnMut(u64)) {
+    fn messages_among(&self, block: &BlockBytes, wanted: &Runs) -> Runs {
+        let mut found = SequenceSet::new();
         block.walk(&self.hasher(block.number), |step| {
-            if let Step::Message { record, .. } = step {
-                visit(record.seq);
+            if let Step::Message { record, .. } = step
+                && wanted.contains(record.seq)
+            {
+                found.insert(record.seq);
             }
         });
+        found.ranges().collect()
     }
 }

@@ -1,9 +1,11 @@
 //! [`Runs`]: sequences as ascending ranges, for arithmetic whose cost must not depend on how long a range is.
 
+use serde::{Deserialize, Serialize};
 use store_format::SequenceSet;
 
 /// Ascending ranges `(first, last)` that do not touch.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "Vec<(u64, u64)>")]
 pub struct Runs(Vec<(u64, u64)>);
 
 impl Runs {
@@ -27,6 +29,10 @@ impl Runs {
         self.0.last().map(|(_, last)| *last)
     }
 
+    pub fn contains(&self, seq: u64) -> bool {
+        self.0.get(self.0.partition_point(|(_, last)| *last < seq)).is_some_and(|(first, _)| *first <= seq)
+    }
+
     pub fn iter(&self) -> impl Iterator<Item = (u64, u64)> + '_ {
         self.0.iter().copied()
     }
@@ -47,9 +53,7 @@ impl Runs {
     }
 
     pub fn union(&self, other: &Self) -> Self {
-        let mut both: Vec<(u64, u64)> = self.iter().chain(other.iter()).collect();
-        both.sort_unstable();
-        both.into_iter().collect()
+        self.iter().chain(other.iter()).collect::<Vec<_>>().into()
     }
 
     /// The part in `first..=last`.
@@ -59,9 +63,17 @@ impl Runs {
 
     /// The part that is not in `set`.
     pub fn without(&self, set: &SequenceSet) -> Self {
+        self.0.first().map_or_else(Self::default, |(lowest, _)| self.outside(set.ranges_from(*lowest)))
+    }
+
+    /// The part that is not in `other`.
+    pub fn except(&self, other: &Self) -> Self {
+        self.outside(other.iter())
+    }
+
+    fn outside(&self, holes: impl Iterator<Item = (u64, u64)>) -> Self {
         let mut kept = Self::default();
-        let Some((lowest, _)) = self.0.first() else { return kept };
-        let mut holes = set.ranges_from(*lowest).peekable();
+        let mut holes = holes.peekable();
         for (first, last) in self.iter() {
             let mut next = first;
             while let Some((hole_first, hole_last)) = holes.peek().copied().filter(|(start, _)| *start <= last) {
@@ -85,6 +97,14 @@ impl Runs {
         for (first, last) in self.iter() {
             set.insert_range(first, last);
         }
+    }
+}
+
+/// From ranges in any order.
+impl From<Vec<(u64, u64)>> for Runs {
+    fn from(mut ranges: Vec<(u64, u64)>) -> Self {
+        ranges.sort_unstable();
+        ranges.into_iter().collect()
     }
 }
 

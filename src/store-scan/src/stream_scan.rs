@@ -23,7 +23,7 @@ use crate::index_status::IndexStatus;
 use crate::runs::Runs;
 
 /// What the files of a stream say, as far as they have been read.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct StreamScan {
     pub(crate) status: IndexStatus,
     pub(crate) index: Option<Arc<Index>>,

@@ -84,7 +84,9 @@ pub use directory::{
 };
 pub use error::{Error, Refusal, Result};
 pub use expiry::{is_listed_expiry_right, message_ttl, own_expiry};
-pub use file::{CATCH_UP, Evidence, FileBacking, FileStore, SOURCE_TIME_PREFIX, SOURCES_SINCE, before_damage};
+pub use file::{
+    CATCH_UP, Evidence, FileBacking, FileStore, PREDECESSOR, SOURCE_TIME_PREFIX, SOURCES_SINCE, before_damage,
+};
 pub use held_snapshot::HeldSnapshot;
 pub use ledger::Position;
 pub use location::{StoreKeys, StoreLocation};

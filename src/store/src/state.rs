@@ -40,6 +40,8 @@ pub struct Lost {
     /// Messages that are there, but on another subject than they were stored on: its length was damaged, and has no second
     /// copy. The scrub finds them.
     pub misplaced: SequenceSet,
+    /// Messages that were lost earlier, and whose blocks an operator has put back. Only a repair revives them.
+    pub put_back: SequenceSet,
     /// Damaged blocks that were rewritten without the damage; their old files are kept beside the store.
     pub mended_blocks: u64,
     /// Files of blocks that had the numbers of others, and got their own back. No message is lost by that.
@@ -71,7 +73,16 @@ impl Lost {
         let stamp = self.stamp_failure.iter().map(|reason| format!("cannot remove an empty block: {reason}"));
         let removal =
             self.removal_failure.iter().map(|reason| format!("cannot remove replaced messages yet: {reason}"));
-        failure.chain(removal).chain(mark).chain(stamp).chain(self.other_damage.iter().cloned()).collect()
+        let others = self.describe_put_back().into_iter().chain(self.other_damage.iter().cloned());
+        failure.chain(removal).chain(mark).chain(stamp).chain(others).collect()
+    }
+
+    /// Returns the fault that [`Lost::put_back`] stands for.
+    pub fn describe_put_back(&self) -> Option<String> {
+        let (first, last) = self.put_back.first().zip(self.put_back.last())?;
+        Some(format!(
+            "does not serve the lost messages from {first} to {last}, whose blocks are back: stop the server and run 'nats-rs store repair plan'"
+        ))
     }
 
     pub(crate) fn record_place(&mut self, block: u64, offset: usize, len: usize) {

@@ -115,7 +115,7 @@ fn one_flipped_byte_costs_one_message_is_repaired_and_taken_back() {
 
     let plan = store.tool.folder().join("plan.json");
     let plan = plan.to_str().expect("text");
-    store.run("store repair plan DIR --plan-file {}", &[plan]).fails(4, "2 changes planned");
+    store.run("store repair plan DIR --plan-file {}", &[plan]).fails(4, "3 changes planned");
     let applied = store.run("store repair apply DIR {} --server-stopped -o json", &[plan]).ok_json();
     let id = applied["undo_id"].as_str().expect("a name");
     store.run("store verify DIR", &[]).succeeds();

@@ -10,13 +10,15 @@ use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::quantity::counted;
 use disk::RealDisk;
 use jetstream_api::StreamConfig;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use store_backup::{BackupItem, Contents, Sourcing};
 use store_inspect::InspectError;
 use store_inspect::backup::{Backup, BackupFormat, BackupSummary, examine};
 use store_inspect::digest::sha256_of;
-use store_inspect::finding::{Finding, FindingKind, FindingPlace, Severity};
+use store_inspect::finding::{Finding, FindingKind, FindingPlace, Severity, messages_text};
+use store_inspect::runs::Runs;
+use store_inspect::shortfall::Shortfall;
 
 use super::directory::{HEAD_FILE, MANIFEST_FILE, StreamManifest, data_file, has_backup, is_file_name, read_json};
 use super::installation;
@@ -109,7 +111,8 @@ impl Checked {
         let mixed = self.is_of_another_run.then(|| {
             "it is from another run than the manifest, so messages that moved between streams can be missing".to_owned()
         });
-        damage.into_iter().chain(absence_warning(&self.config, &self.contents)).chain(mixed).collect()
+        let salvaged = Salvaged::of_state(&self.contents.state).warning();
+        damage.into_iter().chain(salvaged).chain(absence_warning(&self.config, &self.contents)).chain(mixed).collect()
     }
 
     /// Returns the figures of a backup that can be restored.
@@ -144,6 +147,52 @@ impl Checked {
             }
             Expected::Config | Expected::Listed(_) => None,
         }
+    }
+}
+
+/// What the store lacked from which a backup was made. It is in the state at the head of the backup, where servers ignore it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Salvaged {
+    lost: Runs,
+    /// Whether the store had damage, which may have taken other messages too.
+    is_damaged: bool,
+}
+
+impl Salvaged {
+    const FIELD: &str = "nats_rs_salvaged";
+
+    pub(super) fn of(shortfall: &Shortfall) -> Self {
+        Self { lost: shortfall.lost.union(&shortfall.recorded), is_damaged: shortfall.has_damage() }
+    }
+
+    /// The caller reads the backup next, and reports what prevents that.
+    pub(super) fn of_backup(backup: &Backup) -> Self {
+        let mut state = Value::Null;
+        let _ = backup.items(&mut |item| {
+            if let BackupItem::State(json) = item {
+                state = serde_json::from_slice(&json).unwrap_or_default();
+            }
+            Ok(std::ops::ControlFlow::Break(()))
+        });
+        Self::of_state(&state)
+    }
+
+    fn of_state(state: &Value) -> Self {
+        Self::deserialize(&state[Self::FIELD]).unwrap_or_default()
+    }
+
+    pub(super) fn add_to(&self, state: &mut Value) {
+        if *self != Self::default() {
+            state[Self::FIELD] = serde_json::json!(self);
+        }
+    }
+
+    fn warning(&self) -> Option<String> {
+        if self.lost.is_empty() {
+            return self.is_damaged.then(|| "it was made from a damaged store, and may lack messages".to_owned());
+        }
+        Some(format!("it was made from a damaged store, and lacks {}", messages_text(&self.lost.to_vec())))
     }
 }
 

@@ -20,13 +20,14 @@ use store_format::record::Record;
 use store_inspect::backup::{Backup, archive_state, consumer_value};
 use store_inspect::consumer::ConsumerReader;
 use store_inspect::contents::{StreamContents, Totals};
-use store_inspect::messages::{Selection, for_each};
+use store_inspect::messages::{Selection, salvage};
 use store_inspect::stream::StreamReader;
 use store_inspect::{InspectError, store_error};
 
+use super::check::Salvaged;
 use super::{PartialArgs, known_config, read};
 use crate::cluster::{Replayed, replay};
-use crate::store::{ReadError, StoreArgs, inspect_error, now};
+use crate::store::{ReadError, Shortfalls, StoreArgs, inspect_error, now};
 
 const ARCHIVE: &str = "stream.tar.s2";
 /// Where a stream is made before it is packed.
@@ -87,8 +88,8 @@ impl View for Written {
     }
 }
 
-/// Gives every message in order to what it is called with.
-type Source<'a> = dyn Fn(&mut dyn FnMut(&Record<'_>) -> Result<(), ReadError>) -> Result<(), ReadError> + 'a;
+/// Gives every message in order to what it is called with, and returns which are known to be missing.
+type Source<'a> = dyn FnMut(&mut dyn FnMut(&Record<'_>) -> Result<(), ReadError>) -> Result<Salvaged, ReadError> + 'a;
 
 /// Writes a backup in the newer form.
 pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
@@ -109,8 +110,11 @@ fn write_newer(target: &Path, backup: &Backup) -> Result<Written, CommandError> 
     let consumers: Vec<(String, Value)> = backup.consumers().map_err(inspect_error)?.into_iter().collect();
     // The figures of the whole stream are none of what is left of it.
     let totals = if backup.is_partial() { None } else { backup.totals().map_err(inspect_error)? };
-    let source = |give: &mut dyn FnMut(&Record<'_>) -> Result<(), ReadError>| of_backup(backup, give);
-    write(target, backup.config(), totals, &consumers, &source)
+    let is_newer = backup.format() == store_inspect::backup::BackupFormat::V2;
+    let salvaged = if is_newer { Salvaged::of_backup(backup) } else { Salvaged::default() };
+    let mut source =
+        |give: &mut dyn FnMut(&Record<'_>) -> Result<(), ReadError>| of_backup(backup, give).map(|()| salvaged.clone());
+    write(target, backup.config(), totals, &consumers, &mut source)
 }
 
 fn of_backup(backup: &Backup, give: &mut dyn FnMut(&Record<'_>) -> Result<(), ReadError>) -> Result<(), ReadError> {
@@ -126,7 +130,7 @@ pub fn to_backup(args: &ToBackupArgs, invocation: &mut Invocation) -> Result<(),
         replay(&args.store.open(invocation)?, std::slice::from_ref(&args.stream), invocation)?;
     let entry = place.stream(Some(&args.stream))?;
     let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;
-    let contents = StreamContents::load(&reader).map_err(inspect_error)?;
+    let contents = StreamContents::load_readable(&reader).map_err(inspect_error)?;
     let mut consumers = Vec::new();
     let mut unknown = Vec::new();
     for name in entry.consumers.iter().filter(|_| !args.no_consumers) {
@@ -137,11 +141,15 @@ pub fn to_backup(args: &ToBackupArgs, invocation: &mut Invocation) -> Result<(),
         }
         consumers.push((name.clone(), consumer_value(&consumer).map_err(inspect_error)?));
     }
-    let source = |give: &mut dyn FnMut(&Record<'_>) -> Result<(), ReadError>| {
-        for_each(&reader, &contents, &Selection::default(), |found| {
+    let mut shortfalls = Shortfalls::default();
+    let mut source = |give: &mut dyn FnMut(&Record<'_>) -> Result<(), ReadError>| {
+        let watch = salvage::<ReadError>(&reader, &contents, &Selection::default(), |found| {
             give(&found.record)?;
             Ok(ControlFlow::Continue(()))
-        })
+        })?;
+        // The last reading is the one that is written.
+        shortfalls = Shortfalls::default();
+        Ok(Salvaged::of(&shortfalls.watch(&place, &entry.name, watch)))
     };
     let mut config = reader.meta().json().cloned();
     if let Some(fields) = config.as_mut().and_then(Value::as_object_mut) {
@@ -153,11 +161,13 @@ pub fn to_backup(args: &ToBackupArgs, invocation: &mut Invocation) -> Result<(),
     if is_incomplete {
         unknown.push("what only the Raft log has".to_owned());
     }
-    let written = write(&args.target, config, Some(contents.totals), &consumers, &source)?;
+    let written = write(&args.target, config, Some(contents.totals), &consumers, &mut source)?;
     invocation.output.show(&written)?;
+    let outcome = shortfalls.finish(invocation);
     if unknown.is_empty() {
-        return Ok(());
+        return outcome;
     }
+    unknown.extend(outcome.err().map(|error| format!("and {}", error.summary())));
     let text = format!("not in the backup, because it cannot be read: {}", unknown.join(", "));
     Err(CommandError::message(CommandErrorKind::Findings, text).hint(if is_incomplete {
         "'nats-rs store verify' shows the damage; back up the replica of another server"
@@ -172,11 +182,11 @@ fn write(
     config: Option<Value>,
     totals: Option<Totals>,
     consumers: &[(String, Value)],
-    source: &Source<'_>,
+    source: &mut Source<'_>,
 ) -> Result<Written, CommandError> {
     let mut counted = Totals::default();
     let mut subjects = BTreeSet::new();
-    source(&mut |record| {
+    let salvaged = source(&mut |record| {
         if counted.msgs == 0 {
             counted.first_seq = record.seq;
             counted.first_time = record.timestamp;
@@ -188,8 +198,11 @@ fn write(
         subjects.insert(record.subject.to_vec());
         Ok(())
     })?;
-    let totals = totals.unwrap_or(counted);
-    let state = archive_state(&totals, subjects.len() as u64, consumers.len() as u64);
+    // An index still counts the messages of a damaged block.
+    let totals = Totals { msgs: counted.msgs, bytes: counted.bytes, ..totals.unwrap_or(counted) };
+    let mut state = archive_state(&totals, subjects.len() as u64, consumers.len() as u64);
+    let plain_state = state.clone();
+    salvaged.add_to(&mut state);
     create_target(target)?;
     let file = File::create_new(target.join(ARCHIVE))?;
     let text = target.join(ARCHIVE).display().to_string();
@@ -203,7 +216,8 @@ fn write(
     let mut file = writer.finish().map_err(failed()).map_err(inspect_error)?;
     file.flush()?;
     file.sync_all()?;
-    write_sidecar(target, config.as_ref(), &state)?;
+    // Servers reject fields that they do not know in the request that other tools make of this file.
+    write_sidecar(target, config.as_ref(), &plain_state)?;
     Ok(Written {
         backup: target.display().to_string(),
         messages: counted.msgs,

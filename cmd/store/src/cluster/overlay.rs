@@ -87,7 +87,8 @@ fn failure(operation: Operation, path: &Path, kind: ErrorKind) -> Error {
 }
 
 fn new_metadata(is_dir: bool) -> Metadata {
-    Metadata { len: 0, is_dir, modified: crate::store::now(), inode: NEXT_INODE.fetch_sub(1, Ordering::Relaxed) }
+    let now = crate::store::now();
+    Metadata { len: 0, is_dir, modified: now, changed: now, inode: NEXT_INODE.fetch_sub(1, Ordering::Relaxed) }
 }
 
 impl Names {

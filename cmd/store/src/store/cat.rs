@@ -15,12 +15,13 @@ use serde::Serialize;
 use store::Filter;
 use store_inspect::InspectError;
 use store_inspect::contents::StreamContents;
-use store_inspect::messages::{FoundMessage, Selection, for_each};
+use store_inspect::messages::{FoundMessage, Selection, salvage};
 use store_inspect::stream::StreamReader;
 
 use super::journal;
 use super::place::{StoreArgs, inspect_error};
 use super::set_aside::{SetAsideRecords, remove_stored};
+use super::shortfalls::Shortfalls;
 
 /// Which messages.
 #[derive(Clone, Debug, clap::Args)]
@@ -182,17 +183,16 @@ pub(super) fn cat(args: &CatArgs, invocation: &mut Invocation) -> Result<(), Com
     let place = args.store.open_replayed(args.stream.as_slice(), invocation)?;
     let entry = place.stream(args.stream.as_ref())?;
     let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;
-    let contents = StreamContents::load(&reader).map_err(inspect_error)?;
-    let mut left = args.selection.count_max();
+    let contents = StreamContents::load_readable(&reader).map_err(inspect_error)?;
+    let count_max = args.selection.count_max();
     let mut shown = 0;
     if !args.raw {
         invocation.output.expect_records();
     }
-    let outcome: Result<(), ReadError> = for_each(&reader, &contents, &args.selection.selection(), |found| {
-        if left == 0 {
-            return Ok(ControlFlow::Break(()));
-        }
-        left -= 1;
+    if count_max == 0 {
+        return Ok(());
+    }
+    let watch = salvage::<ReadError>(&reader, &contents, &args.selection.selection(), |found| {
         shown += 1;
         if args.raw {
             invocation.output.bytes(found.record.payload)?;
@@ -201,14 +201,21 @@ pub(super) fn cat(args: &CatArgs, invocation: &mut Invocation) -> Result<(), Com
             let message = Message::of(&found);
             invocation.output.record(&message, |style| cmd_base::output::harmless(&message.text(), style))?;
         }
-        Ok(ControlFlow::Continue(()))
-    });
-    outcome?;
+        Ok(until(shown, count_max))
+    })?;
+    let mut shortfalls = Shortfalls::default();
+    shortfalls.watch(&place, &entry.name, watch);
+    shortfalls.finish(invocation)?;
     if let (0, Some(seq)) = (shown, args.selection.seq) {
         let error = CommandError::message(CommandErrorKind::NotFound, format!("message {seq} does not exist"));
         return Err(error.hint("show deleted messages with --deleted, lost ones with 'nats-rs store verify'"));
     }
     Ok(())
+}
+
+/// Breaks with the last wanted message, so that a loss after it is not reported.
+const fn until(count: u64, count_max: u64) -> ControlFlow<()> {
+    if count < count_max { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
 }
 
 /// What an export came to.
@@ -242,10 +249,13 @@ pub(super) fn export(args: &ExportArgs, invocation: &mut Invocation) -> Result<(
     let place = args.store.open_replayed(args.stream.as_slice(), invocation)?;
     let entry = place.stream(args.stream.as_ref())?;
     let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;
-    let contents = StreamContents::load(&reader).map_err(inspect_error)?;
+    let contents = StreamContents::load_readable(&reader).map_err(inspect_error)?;
+    let mut shortfalls = Shortfalls::default();
     write_export(args, contents.totals.msgs, invocation, |write| {
-        for_each(&reader, &contents, &args.selection.selection(), write)
-    })
+        shortfalls.watch(&place, &entry.name, salvage(&reader, &contents, &args.selection.selection(), write)?);
+        Ok(())
+    })?;
+    shortfalls.finish(invocation)
 }
 
 fn export_set_aside(args: &ExportArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
@@ -299,23 +309,21 @@ fn write_export(
         Some(file) => Box::new(file),
     };
     let mut out = BufWriter::with_capacity(1 << 20, target);
-    let mut left = args.selection.count_max();
+    let count_max = args.selection.count_max();
     let mut messages = 0;
     let mut last_seq = 0;
-    let outcome = read(&mut |found| {
-        if left == 0 {
-            return Ok(ControlFlow::Break(()));
-        }
-        left -= 1;
+    let mut write = |found: FoundMessage<'_>| {
         let text = serde_json::to_vec(&Message::of(&found)).map_err(std::io::Error::other)?;
         out.write_all(&text)?;
         out.write_all(b"\n")?;
         messages += 1;
         last_seq = found.record.seq;
         bar.inc(1);
-        Ok(ControlFlow::Continue(()))
-    });
-    outcome?;
+        Ok(until(messages, count_max))
+    };
+    if count_max > 0 {
+        read(&mut write)?;
+    }
     out.flush()?;
     progress.clear();
     drop(out);

@@ -7,6 +7,9 @@ use store_inspect::change::plan_compaction;
 use super::changing::{ChangeArgs, propose};
 use super::place::{StoreArgs, inspect_error, now};
 
+/// By default, every block with a deleted message is rewritten. `store du` reports what that reclaims.
+pub(super) const LIVE_BELOW: u64 = 100;
+
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
 pub struct Args {
@@ -15,7 +18,7 @@ pub struct Args {
     /// Streams to compact; default: all
     streams: Vec<String>,
     /// Only rewrite blocks in which less than this percentage is live
-    #[arg(long, value_name = "PERCENT", default_value_t = 50, value_parser = clap::value_parser!(u64).range(1..=100))]
+    #[arg(long, value_name = "PERCENT", default_value_t = LIVE_BELOW, value_parser = clap::value_parser!(u64).range(1..=100))]
     live_below: u64,
     #[command(flatten)]
     change: ChangeArgs,

@@ -10,7 +10,6 @@ use disk::{Disk, RealDisk};
 use serde::Serialize;
 use store_inspect::digest::sha256_text;
 
-use super::in_use;
 use super::place::{StoreArgs, inspect_error, now};
 
 const MANIFEST: &str = "nats-rs-manifest.json";
@@ -35,6 +34,9 @@ struct Manifest {
     bytes: u64,
     /// Whether a server had the store open: then files may not fit each other.
     in_use: bool,
+    /// The files that could not be read, or only in part, each with the reason.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    unreadable: Vec<String>,
 }
 
 #[derive(Debug, Serialize)]
@@ -70,7 +72,8 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
         created: now().to_string(),
         files: Vec::new(),
         bytes: 0,
-        in_use: !in_use::survey(&place.root).holders.is_empty(),
+        in_use: place.is_in_use(),
+        unreadable: Vec::new(),
     };
     let failed = |error: disk::Error| CommandError::new(CommandErrorKind::Failed, error);
     for (path, _) in files {
@@ -79,7 +82,11 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
             Ok(bytes) => bytes,
             // A server at work may have removed it meanwhile.
             Err(error) if error.is_not_found() && manifest.in_use => continue,
-            Err(error) => return Err(failed(error)),
+            Err(error) => {
+                manifest.unreadable.push(error.to_string());
+                let Ok(readable) = place.root.disk.read_past_damage(&path, FILE_LEN_MAX) else { continue };
+                readable
+            }
         };
         let copy = target.join(&file);
         RealDisk.create_dir_all(copy.parent().unwrap_or(&target)).map_err(failed)?;
@@ -95,7 +102,13 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
     disk::sync_tree(&RealDisk, &target, 0).map_err(failed)?;
     RealDisk.replace(&target.join(MANIFEST), &text).map_err(failed)?;
     disk::sync_path(&RealDisk, &target).map_err(failed)?;
-    Ok(invocation.output.show(&manifest)?)
+    invocation.output.show(&manifest)?;
+    if manifest.unreadable.is_empty() {
+        return Ok(());
+    }
+    let message = format!("the copy is not complete: {}", manifest.unreadable.join("; "));
+    Err(CommandError::message(CommandErrorKind::Findings, message)
+        .hint("it has all that could be read; keep the store"))
 }
 
 impl View for Manifest {

@@ -12,8 +12,10 @@ use store_inspect::change::reclaimable;
 use store_inspect::contents::StreamContents;
 use store_inspect::stream::StreamReader;
 
+use super::compact::LIVE_BELOW;
 use super::list::index_text;
 use super::place::{StoreArgs, inspect_error};
+use super::shortfalls::Shortfalls;
 use crate::cluster::replay;
 
 /// Arguments of `du`.
@@ -48,6 +50,7 @@ pub(super) fn du(args: &DuArgs, invocation: &mut Invocation) -> Result<(), Comma
     let stored = args.store.open(invocation)?;
     let place = replay(&stored, &args.streams, invocation)?.place;
     let mut rows = Vec::new();
+    let mut shortfalls = Shortfalls::default();
     for entry in place.streams(&args.streams)? {
         let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;
         let mut row = Row {
@@ -74,18 +77,18 @@ pub(super) fn du(args: &DuArgs, invocation: &mut Invocation) -> Result<(), Comma
             *share += len;
         }
         if !matches!(reader.meta().lock, Lock::Locked) {
-            let contents = StreamContents::load(&reader).map_err(inspect_error)?;
-            let blocks = reclaimable(&reader, &contents).map_err(inspect_error)?;
+            let contents = StreamContents::load_readable(&reader).map_err(inspect_error)?;
+            let (blocks, shortfall) =
+                reclaimable(&reader, &contents, LIVE_BELOW, || place.is_in_use()).map_err(inspect_error)?;
+            shortfalls.add(&place, &entry.name, &shortfall);
             row.live_bytes = Some(contents.totals.bytes);
-            let is_whole = |block: &&store_inspect::change::Reclaimable| !block.is_damaged;
-            row.reclaimable_bytes =
-                Some(blocks.iter().filter(is_whole).map(|block| block.bytes - block.live_bytes).sum());
+            row.reclaimable_bytes = Some(blocks.iter().map(|block| block.bytes - block.live_bytes).sum());
         }
         rows.push(row);
     }
     let log = stored.root.files_below(&stored.root.resolve(store::CLUSTER_DIRECTORIES[0]));
     let log_bytes: u64 = log.map_err(inspect_error)?.iter().map(|(_, len)| len).sum();
-    Ok(invocation.output.show_list(&rows, |rows| {
+    invocation.output.show_list(&rows, |rows| {
         let table = Columns::of(rows)
             .text("Account", |row| &row.account)
             .minor()
@@ -102,7 +105,8 @@ pub(super) fn du(args: &DuArgs, invocation: &mut Invocation) -> Result<(), Comma
             .untitled();
         let log = format!("The Raft log of all streams takes another {}.", quantity::bytes(log_bytes));
         [table].into_iter().chain((log_bytes > 0).then(|| Block::sentence(log))).collect()
-    })?)
+    })?;
+    shortfalls.finish(invocation)
 }
 
 /// Arguments of `recovery-estimate`.

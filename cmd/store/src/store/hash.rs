@@ -17,10 +17,13 @@ use store_inspect::InspectError;
 use store_inspect::contents::StreamContents;
 use store_inspect::digest::{digest, sha256_text};
 use store_inspect::layout::{Scope, StoreRoot, StreamEntry};
-use store_inspect::messages::{Selection, for_each};
+use store_inspect::messages::{Selection, salvage};
+use store_inspect::runs::Runs;
+use store_inspect::shortfall::DamageWatch;
 use store_inspect::stream::StreamReader;
 
 use super::place::{Place, StoreArgs, inspect_error};
+use super::shortfalls::Shortfalls;
 use crate::cluster::replay;
 
 /// Arguments of `hash`.
@@ -49,12 +52,14 @@ struct HashRow {
 pub(super) fn hash(args: &HashArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
     let place = args.store.open_replayed(&args.streams, invocation)?;
     let mut rows = Vec::new();
+    let mut shortfalls = Shortfalls::default();
     let progress = invocation.progress(true);
     for entry in place.streams(&args.streams)? {
         let (reader, contents) = load(&place, &entry)?;
         let bar = progress.bar(&entry.name, contents.totals.msgs);
         let digests = digest(&reader, &contents, &Selection::default(), args.ranges, &mut || bar.inc(1));
-        let digests = digests.map_err(inspect_error)?;
+        let (digests, watch) = digests.map_err(inspect_error)?;
+        shortfalls.watch(&place, &entry.name, watch);
         bar.finish_and_clear();
         if digests.is_empty() {
             let first_seq = contents.totals.first_seq;
@@ -78,7 +83,7 @@ pub(super) fn hash(args: &HashArgs, invocation: &mut Invocation) -> Result<(), C
             sha256: digest.sha256,
         }));
     }
-    Ok(invocation.output.show_list(&rows, |rows| {
+    invocation.output.show_list(&rows, |rows| {
         let table = Columns::of(rows)
             .text("Account", |row| &row.account)
             .minor()
@@ -89,12 +94,13 @@ pub(super) fn hash(args: &HashArgs, invocation: &mut Invocation) -> Result<(), C
             .text("SHA-256", |row| &row.sha256)
             .untitled();
         vec![table]
-    })?)
+    })?;
+    shortfalls.finish(invocation)
 }
 
 fn load(place: &Place, entry: &StreamEntry) -> Result<(StreamReader, StreamContents), CommandError> {
     let reader = StreamReader::open(&place.root, entry, &place.keys).map_err(inspect_error)?;
-    let contents = StreamContents::load(&reader).map_err(inspect_error)?;
+    let contents = StreamContents::load_readable(&reader).map_err(inspect_error)?;
     Ok((reader, contents))
 }
 
@@ -140,21 +146,27 @@ pub(super) fn diff(args: &DiffArgs, invocation: &mut Invocation) -> Result<(), C
     };
     let progress = invocation.progress(true);
     let mut found = Vec::new();
+    let mut shortfalls = Shortfalls::default();
     for (key, entry) in &ours {
         match theirs.get(key) {
             None => found.push(missing(key, "the other store does not have this stream")),
-            Some(their) => compare(&place, entry, &other, their, &progress, &mut found)?,
+            Some(their) => found.extend(compare(&place, entry, &other, their, &progress, &mut shortfalls)?),
         }
     }
     found.extend(
         theirs.keys().filter(|key| !ours.contains_key(*key)).map(|key| missing(key, "only the other store has it")),
     );
-    report(&found, invocation)
+    report(&found, shortfalls, invocation)
 }
 
 /// Prints differences; any ends with the status of findings.
-pub(super) fn report(found: &[Difference], invocation: &mut Invocation) -> Result<(), CommandError> {
+pub(super) fn report(
+    found: &[Difference],
+    shortfalls: Shortfalls,
+    invocation: &mut Invocation,
+) -> Result<(), CommandError> {
     invocation.output.show_list(found, view)?;
+    shortfalls.finish(invocation)?;
     if found.is_empty() {
         return Ok(());
     }
@@ -172,15 +184,16 @@ fn missing((account, stream): &(String, String), detail: &str) -> Difference {
     Difference { account, stream, what: "state", sequences: Vec::new(), detail: detail.to_owned() }
 }
 
-/// Adds the differences between two streams to `found`.
+/// Returns the differences between the readable messages of two streams.
 pub(super) fn compare(
     a: &Place,
     entry: &StreamEntry,
     b: &Place,
     their: &StreamEntry,
     progress: &Progress,
-    found: &mut Vec<Difference>,
-) -> Result<(), CommandError> {
+    shortfalls: &mut Shortfalls,
+) -> Result<Vec<Difference>, CommandError> {
+    let mut found = Vec::new();
     let difference = |what, sequences, detail| Difference {
         account: entry.account.clone(),
         stream: entry.name.clone(),
@@ -199,19 +212,36 @@ pub(super) fn compare(
         found.push(difference("state", Vec::new(), detail));
     }
     let bar = progress.bar(&entry.name, contents_a.totals.msgs + contents_b.totals.msgs);
-    let hashes_a = message_hashes(&reader_a, &contents_a, &|| bar.inc(1))?;
-    let hashes_b = message_hashes(&reader_b, &contents_b, &|| bar.inc(1))?;
+    let mut hashes = Vec::new();
+    let watch = hash_messages(&reader_a, &contents_a, |seq, hash| {
+        hashes.push((seq, hash));
+        bar.inc(1);
+    })?;
+    shortfalls.watch(a, &entry.name, watch);
+    let mut ours = hashes.into_iter().peekable();
+    let [mut missing, mut extra, mut different] = [Runs::default(), Runs::default(), Runs::default()];
+    let watch = hash_messages(&reader_b, &contents_b, |seq, hash| {
+        while let Some((earlier, _)) = ours.next_if(|(own, _)| *own < seq) {
+            missing.push(earlier, earlier);
+        }
+        match ours.next_if(|(own, _)| *own == seq) {
+            None => extra.push(seq, seq),
+            Some((_, own)) if own != hash => different.push(seq, seq),
+            Some(_) => {}
+        }
+        bar.inc(1);
+    })?;
+    shortfalls.watch(b, &format!("{} of the other store", their.name), watch);
     bar.finish_and_clear();
-    let missing: Vec<u64> = hashes_a.keys().filter(|seq| !hashes_b.contains_key(seq)).copied().collect();
-    let extra: Vec<u64> = hashes_b.keys().filter(|seq| !hashes_a.contains_key(seq)).copied().collect();
-    let differs = |(seq, hash): &(&u64, &[u8; 16])| hashes_b.get(seq).is_some_and(|other| other != *hash);
-    let different: Vec<u64> = hashes_a.iter().filter(differs).map(|(seq, _)| *seq).collect();
+    for (seq, _) in ours {
+        missing.push(seq, seq);
+    }
     for (what, seqs) in [("missing", missing), ("extra", extra), ("different", different)] {
         if !seqs.is_empty() {
-            found.push(difference(what, runs(&seqs), String::new()));
+            found.push(difference(what, seqs.to_vec(), String::new()));
         }
     }
-    Ok(())
+    Ok(found)
 }
 
 /// Fields of a configuration that two replicas have with different values; when it was made is told by each for itself.
@@ -221,26 +251,23 @@ fn differing_fields(a: Option<&Value>, b: Option<&Value>) -> Vec<String> {
     names.into_iter().filter(|name| name.as_str() != "Created" && a.get(*name) != b.get(*name)).cloned().collect()
 }
 
-/// Half a SHA-256 of each message by its sequence.
-fn message_hashes(
-    reader: &StreamReader,
-    contents: &StreamContents,
-    hashed: &dyn Fn(),
-) -> Result<BTreeMap<u64, [u8; 16]>, CommandError> {
-    let mut hashes = BTreeMap::new();
-    for_each(reader, contents, &Selection::default(), |message| {
+/// Gives the sequence of each message to `take`, ascending, with a part of its SHA-256.
+fn hash_messages<'a>(
+    reader: &'a StreamReader,
+    contents: &'a StreamContents,
+    mut take: impl FnMut(u64, [u8; 16]),
+) -> Result<DamageWatch<'a>, CommandError> {
+    salvage(reader, contents, &Selection::default(), |message| {
         let record = message.record;
         let nanos = record.timestamp.nanos().to_le_bytes();
         let text = [record.subject, b"\0", record.headers, b"\0", record.payload, &nanos].concat();
         let hash = sha256_text(&text);
         if let Some(half) = hash.as_bytes().first_chunk::<16>() {
-            hashes.insert(record.seq, *half);
+            take(record.seq, *half);
         }
-        hashed();
         Ok::<_, InspectError>(ControlFlow::Continue(()))
     })
-    .map_err(inspect_error)?;
-    Ok(hashes)
+    .map_err(inspect_error)
 }
 
 /// Ascending sequences as runs of first and last.

@@ -100,7 +100,7 @@ pub(super) async fn run(command: Command, invocation: &mut Invocation) -> Result
                 }
                 invocation.remark(&format!("warning: skipped: {reason}"));
             }
-            let plan = plan_index(&place.root, &streams, now()).map_err(inspect_error)?;
+            let plan = plan_index(&place.root, &streams, &place.keys, now()).map_err(inspect_error)?;
             propose(&plan, &place, &args.change, None, invocation).await
         }
     }

@@ -27,6 +27,7 @@ mod own_settings;
 mod place;
 mod repair;
 mod set_aside;
+mod shortfalls;
 mod verify;
 mod watch;
 
@@ -39,6 +40,7 @@ pub(super) use self::cat::{Message, ReadError, SelectionArgs};
 pub(super) use self::hash::runs;
 pub(super) use self::in_use::hold_dir;
 pub(super) use self::place::{KEYS, KeyArgs, Place, StoreArgs, inspect_error, now};
+pub(super) use self::shortfalls::Shortfalls;
 pub(super) use self::verify::{FindingsView, fail_on_findings, verdict};
 
 /// Store subcommands.

@@ -169,12 +169,13 @@ fn diff(args: &DiffArgs, invocation: &mut Invocation) -> Result<(), CommandError
     let scope = Scope { account: Some(entry.account.clone()), stream: Some(entry.name.clone()) };
     let other = replay(&Place { root: other, scope, keys: place.keys.clone() }, &[], invocation)?.place;
     let assigned = other.stream(None)?;
-    let mut found = Vec::new();
-    compare(&Place { root, ..place }, &entry, &other, &assigned, &invocation.progress(true), &mut found)?;
+    let mut shortfalls = super::Shortfalls::default();
+    let found =
+        compare(&Place { root, ..place }, &entry, &other, &assigned, &invocation.progress(true), &mut shortfalls)?;
     if !found.is_empty() {
         invocation.remark(&format!("missing: only in {}; extra: only in the assigned stream", row.dir));
     }
-    report(&found, invocation)
+    report(&found, shortfalls, invocation)
 }
 
 async fn rm(args: &RmArgs, invocation: &mut Invocation) -> Result<(), CommandError> {

@@ -273,11 +273,14 @@ impl Disk for SimDisk {
         state.check(Operation::Metadata, path)?;
         let node = state.node(path, Operation::Metadata)?;
         Ok(match node {
-            Node::Dir => Metadata { len: 0, is_dir: true, modified: Timestamp::EPOCH, inode: 0 },
+            Node::Dir => {
+                Metadata { len: 0, is_dir: true, modified: Timestamp::EPOCH, changed: Timestamp::EPOCH, inode: 0 }
+            }
             Node::File(inode) => {
                 let (len, modified) =
                     state.inode(inode).map_or((0, 0), |found| (found.seen().len() as u64, found.stamp()));
-                Metadata { len, is_dir: false, modified: Timestamp::from_nanos(modified), inode }
+                let modified = Timestamp::from_nanos(modified);
+                Metadata { len, is_dir: false, modified, changed: modified, inode }
             }
         })
     }

@@ -87,7 +87,7 @@ impl Disk for ArchiveDisk {
         if len.is_none() && !is_dir {
             return Err(missing(Operation::Metadata, path));
         }
-        Ok(Metadata { len: len.unwrap_or(0), is_dir, modified: Timestamp::from_nanos(0), inode: 0 })
+        Ok(Metadata { len: len.unwrap_or(0), is_dir, modified: Timestamp::EPOCH, changed: Timestamp::EPOCH, inode: 0 })
     }
 }
 

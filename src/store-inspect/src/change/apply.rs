@@ -12,19 +12,17 @@ use store_format::cipher::{AssetKey, ServerKey};
 use store_format::consumer::{ConsumerState, SequencePair};
 use store_format::cursor::Cursor;
 use store_format::high_water::HighWater;
-use store_format::record::RecordKind;
-use store_format::{SequenceSet, meta};
+use store_format::meta;
+use store_scan::paths::LOST;
 
 use super::journal::{Journal, invalid};
 use super::metadata::{sealing_key, second_copies};
-use super::plan::{Action, AssetRef, Plan};
+use super::plan::{Action, AssetRef, Plan, PlannedAction};
 use super::rewrite::{
-    append_records, block_path, file_of, is_last, key_path, live_records, rename_blocks, restore_messages,
-    valid_records,
+    append_records, block_path, file_of, is_last, key_path, rename_blocks, restore_messages, valid_records,
 };
-use super::{index_build, keys};
+use super::{compaction, index_build, keys};
 use crate::asset::{AssetMeta, AssetNames, Lock};
-use crate::block_scan::Step;
 use crate::consumer::{ConsumerReader, StateFile};
 use crate::contents::StreamContents;
 use crate::key_ring::KeyRing;
@@ -77,8 +75,9 @@ pub fn apply(changer: &Changer, plan: &Plan) -> Result<Applied> {
         .filter_map(|(account, stream)| HighWaterMark::read(&changer.root, account, stream))
         .collect();
     let mut journal = Journal::begin(&changer.root, plan, changer.now)?;
-    for planned in &plan.actions {
-        changer.act(&planned.action, &mut journal)?;
+    for together in plan.actions.chunk_by(|planned, next| is_one_pass(&planned.action, &next.action)) {
+        let Some(planned) = together.first() else { continue };
+        changer.act(&planned.action, together, &mut journal)?;
         if let Action::RestoreMeta { asset: AssetRef { account, stream, consumer: None } } = &planned.action
             && !marks.iter().any(|mark| (mark.account, mark.stream) == (account, stream))
         {
@@ -91,6 +90,16 @@ pub fn apply(changer: &Changer, plan: &Plan) -> Result<Applied> {
     }
     journal.finish()?;
     Ok(Applied { undo_id: journal.id().to_owned(), steps: journal.steps() })
+}
+
+/// Whether two actions are done in one pass over their stream. One by one, each would read all of it.
+fn is_one_pass(action: &Action, next: &Action) -> bool {
+    action.asset() == next.asset()
+        && matches!(
+            (action, next),
+            (Action::CompactBlock { .. }, Action::CompactBlock { .. } | Action::RebuildIndex { .. })
+                | (Action::RestoreMessages { .. }, Action::RestoreMessages { .. })
+        )
 }
 
 /// How far a stream had come, as its server has noted. Without this the note would mean nothing once blocks are other files.
@@ -127,18 +136,38 @@ impl<'a> HighWaterMark<'a> {
 }
 
 impl Changer {
-    fn act(&self, action: &Action, journal: &mut Journal) -> Result<()> {
+    /// Does an action, which is the first of those that are done `together`.
+    fn act(&self, action: &Action, together: &[PlannedAction], journal: &mut Journal) -> Result<()> {
         match action {
             Action::RewriteBlock { asset, block } => self.rewrite(&self.reader(asset)?.1, *block, journal),
-            Action::CompactBlock { asset, block } => self.compact(&self.reader(asset)?.1, *block, journal),
+            Action::CompactBlock { asset, .. } => {
+                let numbers = together.iter().filter_map(|planned| {
+                    if let Action::CompactBlock { block, .. } = planned.action { Some(block) } else { None }
+                });
+                compaction::compact(&self.reader(asset)?.1, &numbers.collect(), journal)
+            }
             Action::RenameBlocks { asset, numbers } => rename_blocks(&self.reader(asset)?.1, numbers, journal),
             Action::RemoveBlock { asset, block } => {
                 let reader = self.reader(asset)?.1;
                 journal.remove(&block_path(&reader, *block))?;
                 journal.remove(&key_path(&reader, *block))
             }
-            Action::RestoreMessages { asset, block, copy } => {
-                restore_messages(&self.reader(asset)?.1, *block, copy, journal)
+            Action::RestoreMessages { asset, .. } => {
+                let (entry, reader) = self.reader(asset)?;
+                crate::replica::refuse_if_replica(&self.root, &entry, &self.keys)?;
+                let parts = together.iter().filter_map(|planned| {
+                    let Action::RestoreMessages { block, copy, sequences, .. } = &planned.action else { return None };
+                    Some((*block, copy.as_str(), sequences))
+                });
+                restore_messages(&reader, &parts.collect::<Vec<_>>(), journal)
+            }
+            Action::RecordLosses { asset, record } => {
+                let reader = self.reader(asset)?.1;
+                let mut record = record.clone();
+                record.advance_to(&StreamContents::load(&reader)?.totals);
+                let path = self.root.own_stream_dir(&asset.account, &asset.stream).join(LOST);
+                self.create_dirs_above(&path)?;
+                journal.write(&path, record.encode(reader.name()).as_bytes())
             }
             Action::AppendRecords { asset, records } => {
                 append_records(&self.reader(asset)?.1, &asset.account, records, journal)
@@ -210,19 +239,6 @@ impl Changer {
         }
         journal.write(&block_path(reader, number), &file_of(&block, content, is_last))?;
         before.map_or(Ok(()), |contents| index_build::pin_last(reader, &contents, journal))
-    }
-
-    fn compact(&self, reader: &StreamReader, number: u64, journal: &mut Journal) -> Result<()> {
-        let contents = StreamContents::load(reader)?;
-        let elsewhere = records_elsewhere(reader, &contents, number)?;
-        let block = reader.read_block(number)?;
-        let content = live_records(reader, &contents, &block, |seq| elsewhere.contains(seq));
-        let is_last = is_last(reader, number)?;
-        if content.is_empty() && !is_last {
-            journal.remove(&block_path(reader, number))?;
-            return journal.remove(&key_path(reader, number));
-        }
-        journal.write(&block_path(reader, number), &file_of(&block, content, is_last))
     }
 
     fn asset_dir(&self, asset: &AssetRef) -> (std::path::PathBuf, AssetNames) {
@@ -391,29 +407,4 @@ impl Changer {
         }
         Ok(())
     }
-}
-
-/// Of the sequences that this block has tombstones for, those of messages whose records are in other blocks.
-fn records_elsewhere(reader: &StreamReader, contents: &StreamContents, number: u64) -> Result<SequenceSet> {
-    let mut found = SequenceSet::new();
-    let mut targets = SequenceSet::new();
-    reader.read_block(number)?.walk(&reader.hasher(number), |step| {
-        if step.record().kind == RecordKind::Tombstone {
-            targets.insert(step.record().seq);
-        }
-    });
-    if targets.is_empty() {
-        return Ok(found);
-    }
-    for other in contents.numbers().iter().copied().filter(|other| *other != number) {
-        let block = reader.read_block(other)?;
-        block.walk(&reader.hasher(other), |step| {
-            if let Step::Message { record, .. } = step
-                && targets.contains(record.seq)
-            {
-                found.insert(record.seq);
-            }
-        });
-    }
-    Ok(found)
 }

@@ -30,26 +30,36 @@ struct Gathered {
 
 /// Writes the index of a stream after messages were put back into a block.
 pub(super) fn rebuild_reviving(reader: &StreamReader, revived: SequenceSet, journal: &mut Journal) -> Result<()> {
-    write(reader, StreamContents::load_reviving(reader, revived)?, journal)
+    write(reader, &StreamContents::load_reviving(reader, revived)?, journal, &mut |block, _| Ok(Some(block)))
 }
 
 /// Writes the index of a stream; first a record that pins the last sequence, if none in the blocks does.
 pub(super) fn rebuild(reader: &StreamReader, journal: &mut Journal) -> Result<()> {
-    write(reader, StreamContents::load(reader)?, journal)
-}
-
-fn write(reader: &StreamReader, mut contents: StreamContents, journal: &mut Journal) -> Result<()> {
+    let mut contents = StreamContents::load(reader)?;
     if contents.numbers().is_empty() && contents.totals.last_seq > 0 {
         pin_alone(reader, &contents, journal)?;
         contents = StreamContents::load(reader)?;
     }
+    write(reader, &contents, journal, &mut |block, _| Ok(Some(block)))
+}
+
+/// Gets each block in turn, and returns what it has afterwards; `None` if it is gone.
+type Rewrite<'a> = dyn FnMut(BlockBytes, &mut Journal) -> Result<Option<BlockBytes>> + 'a;
+
+/// Writes the index of the blocks as `rewrite` leaves them, which must keep their live messages.
+pub(super) fn write(
+    reader: &StreamReader,
+    contents: &StreamContents,
+    journal: &mut Journal,
+    rewrite: &mut Rewrite<'_>,
+) -> Result<()> {
     // Without the stream's key no index can be sealed; a server makes it when it has the key again.
     if contents.numbers().is_empty() || reader.state_key().is_err() {
         return journal.remove(&reader.path("msgs/index.db"));
     }
-    cut_filling(reader, &contents, journal)?;
-    pin_last(reader, &contents, journal)?;
-    let index = build(reader, &contents)?;
+    cut_filling(reader, contents, journal)?;
+    pin_last(reader, contents, journal)?;
+    let index = build(reader, contents, |block| rewrite(block, journal))?;
     let path = reader.path("msgs/index.db");
     match index {
         Some(index) => {
@@ -76,11 +86,15 @@ fn cut_filling(reader: &StreamReader, contents: &StreamContents, journal: &mut J
 }
 
 /// The index of a stream; `None` if it would be too large.
-pub(super) fn build(reader: &StreamReader, contents: &StreamContents) -> Result<Option<Index>> {
+pub(super) fn build(
+    reader: &StreamReader,
+    contents: &StreamContents,
+    mut rewrite: impl FnMut(BlockBytes) -> Result<Option<BlockBytes>>,
+) -> Result<Option<Index>> {
     let mut gathered = Gathered::default();
     let mut last_checksum = Checksum::default();
     for number in contents.numbers().iter().copied() {
-        let block = reader.read_block(number)?;
+        let Some(block) = rewrite(reader.read_block(number)?)? else { continue };
         gathered.add_block(reader, contents, &block);
         last_checksum = block.plain.last_chunk::<CHECKSUM_LEN>().copied().unwrap_or_default();
     }

@@ -80,7 +80,7 @@ fn messages_that_a_server_has_given_up_come_back_from_its_copy() {
             (told.map(|finding| (finding.kind, finding.sequences)).collect::<Vec<_>>(), msgs)
         };
         let left = 59 - lost.len() as u64;
-        let kept = vec![(FindingKind::BlockKept, vec![(lost[0], lost[lost.len() - 1])])];
+        let kept = vec![(FindingKind::BlockKept, vec![(lost[0], 16), (18, lost[lost.len() - 1])])];
         assert_eq!(found(&disk), (kept.clone(), left));
         let undo_id = repair(&disk);
         assert_eq!(found(&disk), (Vec::new(), 59));

@@ -83,7 +83,7 @@ fn a_damaged_last_message_is_told_from_a_torn_one_and_no_sequence_is_given_twice
             let plan = if repairs {
                 plan_repair(&root, &streams, &keys, Extent::ForGo, NOW, &mut |_| {})
             } else {
-                plan_index(&root, &streams, NOW)
+                plan_index(&root, &streams, &keys, NOW)
             };
             apply(&changer(&root, &keys), &plan.expect("plans")).expect("applies");
             assert_eq!(verified(&root).totals.map(|totals| totals.last_seq), Some(last), "{what}");
@@ -148,15 +148,15 @@ fn a_gap_in_blocks_and_sequences_is_noted_and_an_error_where_nothing_can_be_dele
         let entry = root.stream(&Scope { account: None, stream: Some("PLAIN".to_owned()) }).expect("it is there");
         let seen = verify_stream(root, &entry, &keys, Depth::Full, &mut |_| {}).expect("reads");
         let found = seen.findings.into_iter().find(|finding| finding.kind == FindingKind::BlockGap).expect("a gap");
-        (found.severity, found.sequences, found.message)
+        (found.severity, found.lost, found.sequences, found.message)
     };
     let message = "there are no blocks between 4 and 6, and no messages 255-312";
-    assert_eq!(gap(&root), (Severity::Note, Vec::new(), message.to_owned()));
+    assert_eq!(gap(&root), (Severity::Note, 0, vec![(255, 312)], message.to_owned()));
     let meta = root.disk.read(&dir.join("meta.inf"), 1 << 20).expect("it is there");
     let mut config: serde_json::Value = serde_json::from_slice(&meta).expect("JSON");
     (config["deny_delete"], config["deny_purge"]) = (true.into(), true.into());
     fixture.disk.insert(&dir.join("meta.inf"), config.to_string().as_bytes());
-    assert_eq!(gap(&root), (Severity::Error, vec![(255, 312)], message.to_owned()));
+    assert_eq!(gap(&root), (Severity::Error, 58, vec![(255, 312)], message.to_owned()));
 }
 
 #[test]

@@ -7,6 +7,8 @@ use clock::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use store::check_name;
+use store_scan::lost_record::LostRecord;
+use store_scan::runs::Runs;
 
 use crate::finding::Finding;
 use crate::layout::StoreRoot;
@@ -76,13 +78,22 @@ pub enum Action {
         asset: AssetRef,
         block: u64,
     },
-    /// Puts messages back into a block, from a copy that a server has set aside, and writes `index.db` with them.
+    /// Revives lost messages of a block, and writes `index.db` with them.
     RestoreMessages {
         /// The stream.
         asset: AssetRef,
         block: u64,
-        /// The name of the copy, without its ending.
+        /// The name of the copy in the quarantine, without its ending; empty if the block itself has them.
         copy: String,
+        /// Plans of releases before 0.6.0 do not list them.
+        #[serde(default)]
+        sequences: Runs,
+    },
+    /// Writes the list of the lost messages, for the stream as it is by then.
+    RecordLosses {
+        /// The stream.
+        asset: AssetRef,
+        record: LostRecord,
     },
     /// Appends messages and tombstones to the last block, and writes `index.db` with them.
     AppendRecords {
@@ -195,6 +206,7 @@ impl Action {
             | Self::RenameBlocks { asset, .. }
             | Self::RemoveBlock { asset, .. }
             | Self::RestoreMessages { asset, .. }
+            | Self::RecordLosses { asset, .. }
             | Self::AppendRecords { asset, .. }
             | Self::RebuildIndex { asset }
             | Self::WriteMetaSum { asset }

@@ -6,6 +6,7 @@ use std::ops::ControlFlow;
 use clock::Timestamp;
 use store::Filter;
 use store_format::SequenceSet;
+use store_scan::runs::Runs;
 
 use super::journal::cut_short;
 use super::metadata::plan_restored;
@@ -17,7 +18,7 @@ use crate::key_ring::KeyRing;
 use crate::layout::{Scope, StoreRoot, StreamEntry};
 use crate::messages::{Selection, for_each};
 use crate::stream::{StreamReader, block_number};
-use crate::verify::{Depth, runs_of, verify_stream};
+use crate::verify::{Depth, VerifiedStream, runs_of, verify_stream};
 use crate::{InspectError, Result, missing_consumers, missing_streams};
 
 /// How much a repair does.
@@ -48,18 +49,17 @@ pub fn plan_repair(
         plan_missing(&mut plan, root)?;
     }
     for entry in streams {
-        let seen = verify_stream(root, entry, keys, Depth::Full, on_bytes)?;
+        let mut seen = verify_stream(root, entry, keys, Depth::Full, on_bytes)?;
         let before = plan.actions.len();
         let unindexed = UnindexedState::of(root, entry, keys);
         let restored = plan_metadata(&mut plan, root, &seen.findings, keys)?;
-        let mut findings = seen.findings;
         if extent == Extent::All && crate::replica::is_replicated(root, entry, keys)? {
-            let left = findings.extract_if(.., |finding| finding.is_repaired_by_cluster());
+            let left = seen.findings.extract_if(.., |finding| finding.is_repaired_by_cluster());
             for finding in left.filter(|finding| finding.severity != Severity::Note) {
                 plan.leave(&finding);
             }
         }
-        plan_stream(&mut plan, entry, &findings, extent, &restored, unindexed);
+        plan_stream(&mut plan, entry, &seen, extent, &restored, unindexed);
         if extent == Extent::ForGo {
             plan_logs(&mut plan, root, entry, keys)?;
         }
@@ -137,11 +137,12 @@ impl UnindexedState {
 fn plan_stream(
     plan: &mut Plan,
     entry: &StreamEntry,
-    findings: &[Finding],
+    seen: &VerifiedStream,
     extent: Extent,
     restored: &BTreeSet<Option<String>>,
     unindexed: UnindexedState,
 ) {
+    let findings = seen.findings.as_slice();
     let asset = AssetRef::stream(&entry.account, &entry.name);
     let mut wants_index = false;
     let mut blocks_done = Vec::new();
@@ -170,8 +171,9 @@ fn plan_stream(
             }
             FindingKind::BlockKey => {
                 wants_index = true;
+                blocks_done.push(block);
                 let does = format!("sets block {block} of {} aside, which cannot be decrypted", entry.name);
-                let loses = loss_text(&finding.sequences, &unindexed.cost(block, true));
+                let loses = loss_text(&lost_in(block, findings), &unindexed.cost(block, true));
                 plan.push(Action::RemoveBlock { asset: asset.clone(), block }, does, loses);
             }
             FindingKind::BlockMisnamed
@@ -223,6 +225,7 @@ fn plan_stream(
             | FindingKind::SubjectSurplus
             | FindingKind::BlockGap
             | FindingKind::BlockUnlisted
+            | FindingKind::BlockNotRevived
             | FindingKind::BlockUnreadable
             | FindingKind::MetaMissing
             | FindingKind::MetaDamaged
@@ -239,11 +242,18 @@ fn plan_stream(
             | FindingKind::Backup => plan.leave(finding),
         }
     }
-    if wants_index {
-        plan_rebuilding(plan, entry, findings);
+    plan_ending(plan, entry, seen, wants_index.then_some(&blocks_done), extent == Extent::All && !is_renamed);
+}
+
+/// Adds the steps that follow those for single files. `repaired` asks for an index, and has the blocks whose steps name their losses.
+fn plan_ending(plan: &mut Plan, entry: &StreamEntry, seen: &VerifiedStream, repaired: Option<&[u64]>, revives: bool) {
+    if let Some(repaired) = repaired {
+        let others = seen.findings.iter().filter(|it| it.block.is_none_or(|block| !repaired.contains(&block)));
+        plan_rebuilding(plan, entry, others);
     }
-    if extent == Extent::All {
-        plan_restoring(plan, entry, findings);
+    let revived = if revives { plan_restoring(plan, entry, &seen.findings) } else { Runs::default() };
+    if repaired.is_some() || !revived.is_empty() {
+        plan_recording(plan, entry, seen, &revived);
     }
 }
 
@@ -253,26 +263,54 @@ fn lost_in(block: u64, findings: &[Finding]) -> Vec<(u64, u64)> {
     losses.flat_map(|found| found.sequences.clone()).collect()
 }
 
-/// Plans a new index, which gives up the messages of missing blocks.
-fn plan_rebuilding(plan: &mut Plan, entry: &StreamEntry, findings: &[Finding]) {
+/// Plans a new index, which gives up the messages that these findings name. Afterwards, no file shows that they existed.
+fn plan_rebuilding<'a>(plan: &mut Plan, entry: &StreamEntry, findings: impl Iterator<Item = &'a Finding>) {
     let asset = AssetRef::stream(&entry.account, &entry.name);
     let does = format!("rebuilds index.db of {} from the blocks", entry.name);
-    let gone = findings.iter().filter(|found| found.kind == FindingKind::BlockMissing && found.is_exact);
-    let lost: Vec<(u64, u64)> = gone.flat_map(|found| found.sequences.clone()).collect();
-    plan.push(Action::RebuildIndex { asset }, does, loss_text(&lost, ""));
+    let losses = findings.filter(|found| found.lost > 0 || found.kind == FindingKind::BlockGap);
+    let (sure, others): (Vec<_>, Vec<_>) = losses.partition(|found| found.is_exact);
+    let others = sequences_of(others);
+    let cost = (!others.is_empty())
+        .then(|| format!("{}, which cannot be read, unless deleted before", messages_text(&others.to_vec())));
+    plan.push(Action::RebuildIndex { asset }, does, loss_text(&sequences_of(sure).to_vec(), &cost.unwrap_or_default()));
 }
 
-/// Plans to put back the messages that the kept copies of blocks still have.
-fn plan_restoring(plan: &mut Plan, entry: &StreamEntry, findings: &[Finding]) {
+fn sequences_of<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> Runs {
+    findings.into_iter().flat_map(|found| found.sequences.iter().copied()).collect::<Vec<_>>().into()
+}
+
+/// Plans to revive the lost messages that files still have, and returns them.
+fn plan_restoring(plan: &mut Plan, entry: &StreamEntry, findings: &[Finding]) -> Runs {
     let asset = AssetRef::stream(&entry.account, &entry.name);
     let kept = findings.iter().filter(|found| found.kind == FindingKind::BlockKept);
-    for finding in kept {
+    for finding in kept.clone() {
         let block = finding.block.unwrap_or_default();
         let messages = messages_text(&finding.sequences);
-        let copy = finding.file.rsplit('/').next().and_then(|name| name.strip_suffix(".blk")).unwrap_or_default();
-        let does = format!("puts {messages} back into {}, from {}", entry.name, finding.file);
-        plan.push(Action::RestoreMessages { asset: asset.clone(), block, copy: copy.to_owned() }, does, "");
+        let name = finding.file.rsplit('/').next().filter(|name| block_number(name).is_none());
+        let copy = name.and_then(|name| name.strip_suffix(".blk")).unwrap_or_default().to_owned();
+        let does = format!(
+            "puts {messages} back into {}, from {}; consumers that have passed them do not deliver them",
+            entry.name, finding.file
+        );
+        let sequences = finding.sequences.clone().into();
+        plan.push(Action::RestoreMessages { asset: asset.clone(), block, copy, sequences }, does, "");
     }
+    sequences_of(kept)
+}
+
+/// Plans to record what a new index gives up, which would otherwise look deleted.
+fn plan_recording(plan: &mut Plan, entry: &StreamEntry, seen: &VerifiedStream, revived: &Runs) {
+    let losses =
+        || seen.findings.iter().filter(|it| it.lost > 0 && it.severity != Severity::Note && it.consumer.is_none());
+    let lost = sequences_of(losses());
+    let mut record = seen.lost_record.clone().unwrap_or_default();
+    if lost.is_empty() && record.sequences.is_empty() {
+        return;
+    }
+    record.add(&lost, &sequences_of(losses().filter(|found| !found.is_exact)), &seen.totals.unwrap_or_default());
+    record.remove(revived);
+    let does = format!("records which messages of {} are lost", entry.name);
+    plan.push(Action::RecordLosses { asset: AssetRef::stream(&entry.account, &entry.name), record }, does, "");
 }
 
 /// Forgets streams and consumers of which nothing is left but the copy of their configuration.
@@ -316,11 +354,12 @@ pub(super) fn loss_text(lost: &[(u64, u64)], cost: &str) -> String {
 }
 
 /// Plans to rewrite the indexes of streams.
-pub fn plan_index(root: &StoreRoot, streams: &[StreamEntry], now: Timestamp) -> Result<Plan> {
+pub fn plan_index(root: &StoreRoot, streams: &[StreamEntry], keys: &KeyRing, now: Timestamp) -> Result<Plan> {
     let mut plan = Plan::new("index-rebuild", root, now);
     for entry in streams {
-        let asset = AssetRef::stream(&entry.account, &entry.name);
-        plan.push(Action::RebuildIndex { asset }, format!("rebuilds index.db of {} from the blocks", entry.name), "");
+        let seen = verify_stream(root, entry, keys, Depth::Full, &mut |_| {})?;
+        plan_rebuilding(&mut plan, entry, seen.findings.iter());
+        plan_recording(&mut plan, entry, &seen, &Runs::default());
         plan.record_stream(root, &entry.account, &entry.name)?;
     }
     Ok(plan)

@@ -1,11 +1,12 @@
-//! Rewrites blocks with only the valid records, or only the live messages.
+//! Rewrites blocks with only the valid records, or with further ones.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use store_format::cipher::AssetKey;
-use store_format::compression;
 use store_format::record::{Record, RecordKind};
+use store_format::{SequenceSet, compression};
+use store_scan::runs::Runs;
 
 use super::index_build;
 use super::journal::{Journal, invalid};
@@ -59,42 +60,35 @@ pub(super) fn valid_records(reader: &StreamReader, block: &BlockBytes) -> Vec<u8
     kept
 }
 
-/// The live messages of a block, and the tombstones that are still needed.
-///
-/// A tombstone is needed while the record that it deletes is somewhere; `is_needed` says so. What was deleted here
-/// leaves a jump in the sequences, which says the same.
-pub(super) fn live_records(
+/// Revives lost messages, and writes the index with them. Each part has a block, the name of its copy, and the sequences.
+pub(super) fn restore_messages(
     reader: &StreamReader,
-    contents: &StreamContents,
-    block: &BlockBytes,
-    is_needed: impl Fn(u64) -> bool,
-) -> Vec<u8> {
-    let view = contents.block(block.number);
-    let last_seq = contents.totals.last_seq;
-    let mut kept = Vec::with_capacity(block.plain.len());
-    block.walk(&reader.hasher(block.number), |step| {
-        let record = step.record();
-        let (offset, len, is_kept) = match step {
-            Step::Message { offset, len, record } => (offset, len, view.is_live(record.seq) || record.seq == last_seq),
-            Step::Other { offset, len, .. } => {
-                (offset, len, record.seq == last_seq || record.kind == RecordKind::Tombstone && is_needed(record.seq))
-            }
-        };
-        if is_kept {
-            kept.extend_from_slice(block.plain.get(offset..offset.saturating_add(len)).unwrap_or_default());
+    parts: &[(u64, &str, &Runs)],
+    journal: &mut Journal,
+) -> Result<()> {
+    let mut revived = SequenceSet::new();
+    for (number, copy, sequences) in parts.iter().copied() {
+        let mut sequences = sequences.clone();
+        if sequences.is_empty() {
+            let mut kept = reader.kept_blocks(&StreamContents::of_index(reader)?, None, Vec::new())?.into_iter();
+            let not_found = || InspectError::NotFound { what: "copy of a block", name: copy.to_owned() };
+            sequences = kept.find(|kept| kept.name == copy).ok_or_else(not_found)?.readable;
         }
-    });
-    kept
+        if !copy.is_empty() {
+            merge_copy(reader, number, copy, &sequences, journal)?;
+        }
+        sequences.add_to(&mut revived);
+    }
+    // It lacks their times to live. A server rebuilds it from the messages.
+    journal.remove(&reader.path("msgs/thw.db"))?;
+    index_build::rebuild_reviving(reader, revived, journal)
 }
 
-/// Writes a block with the messages that only a copy of it has, which a server has set aside, and the index with them.
-pub(super) fn restore_messages(reader: &StreamReader, number: u64, copy: &str, journal: &mut Journal) -> Result<()> {
-    let not_found = || InspectError::NotFound { what: "copy of a block", name: copy.to_owned() };
-    let kept = reader.kept_blocks()?.into_iter().find(|kept| kept.name == copy && kept.block.number == number);
-    let kept = kept.ok_or_else(not_found)?;
+/// Writes a block with messages that only a copy of it has.
+fn merge_copy(reader: &StreamReader, number: u64, copy: &str, sequences: &Runs, journal: &mut Journal) -> Result<()> {
+    let kept = reader.read_kept_block(number, copy)?;
     let is_there = reader.block_numbers()?.binary_search(&number).is_ok();
-    let block =
-        if is_there { reader.read_block(number)? } else { BlockBytes { plain: Vec::new(), ..kept.block.clone() } };
+    let block = if is_there { reader.read_block(number)? } else { BlockBytes { plain: Vec::new(), ..kept.clone() } };
     // Messages ascend; what deletes some may follow in any order.
     let mut messages = BTreeMap::new();
     let mut others = Vec::new();
@@ -109,11 +103,11 @@ pub(super) fn restore_messages(reader: &StreamReader, number: u64, copy: &str, j
         }
         Step::Other { offset, len, .. } => others.extend(bytes(&block, offset, len)),
     });
-    kept.block.walk(&reader.hasher(number), |step| {
+    kept.walk(&reader.hasher(number), |step| {
         if let Step::Message { offset, len, record } = step
-            && kept.readable.contains(record.seq)
+            && sequences.contains(record.seq)
         {
-            messages.insert(record.seq, bytes(&kept.block, offset, len));
+            messages.insert(record.seq, bytes(&kept, offset, len));
         }
     });
     let content = messages.into_values().flatten().chain(others).collect();
@@ -121,8 +115,7 @@ pub(super) fn restore_messages(reader: &StreamReader, number: u64, copy: &str, j
     if !is_there && let Some(key) = reader.kept_key(copy)? {
         journal.write(&key_path(reader, number), &key)?;
     }
-    journal.write(&block_path(reader, number), &file_of(&block, content, is_last))?;
-    index_build::rebuild_reviving(reader, kept.readable, journal)
+    journal.write(&block_path(reader, number), &file_of(&block, content, is_last))
 }
 
 /// Appends records to the valid ones of the last block, and writes the index with them.

@@ -87,7 +87,7 @@ fn an_index_made_from_the_blocks_says_what_the_server_wrote() {
             let contents = StreamContents::load(&reader).expect("reads");
             assert_eq!(contents.status(), &IndexStatus::Fits);
             let written = contents.index().expect("it fits").clone();
-            let built = index_build::build(&reader, &contents).expect("reads").expect("small");
+            let built = index_build::build(&reader, &contents, |block| Ok(Some(block))).expect("reads").expect("small");
             let totals = |index: &Index| {
                 let last = (index.last_seq, index.last_time, index.last_block, index.last_checksum);
                 (index.msgs, index.bytes, index.first_seq, last)
@@ -109,7 +109,8 @@ fn an_index_made_from_the_blocks_says_what_the_server_wrote() {
 
             root.disk.remove_file(&reader.path("msgs/index.db")).expect("it is there");
             let from_blocks = StreamContents::load(&reader).expect("reads");
-            let built = index_build::build(&reader, &from_blocks).expect("reads").expect("small");
+            let built =
+                index_build::build(&reader, &from_blocks, |block| Ok(Some(block))).expect("reads").expect("small");
             for last in [(built.last_seq, built.last_time), (from_blocks.totals.last_seq, from_blocks.totals.last_time)]
             {
                 assert_eq!(last, (written.last_seq, written.last_time), "{name} {}", entry.name);
@@ -125,7 +126,7 @@ fn every_change_is_taken_back_byte_for_byte() {
         let (root, keys) = (root(&fixture, "/"), key_ring(&fixture));
         let streams = root.streams(&Scope::default()).expect("reads");
         let plans: Vec<Plan> = vec![
-            plan_index(&root, &streams, NOW).expect("plans"),
+            plan_index(&root, &streams, &keys, NOW).expect("plans"),
             plan_compaction(&root, &streams, &keys, 100, NOW).expect("plans"),
             plan_rotate(&root, &streams, &[], &keys, NOW).expect("plans"),
             plan_decrypt(&root, &streams, &keys, NOW).expect("plans"),
@@ -205,7 +206,7 @@ fn a_plan_is_refused_when_a_file_has_changed_since() {
     let fixture = Fixture::unpack("go-store-plain");
     let (root, keys) = (root(&fixture, "/"), key_ring(&fixture));
     let streams = root.streams(&Scope::default()).expect("reads");
-    let plan = plan_index(&root, &streams, NOW).expect("plans");
+    let plan = plan_index(&root, &streams, &keys, NOW).expect("plans");
     let path = root.stream_dir("$G", "PLAIN").join("meta.sum");
     let bytes = root.disk.read(&path, 100).expect("reads");
     root.disk.replace(&path, &bytes).expect("writes");
@@ -220,7 +221,8 @@ fn a_change_is_not_undone_over_newer_files() {
     let fixture = Fixture::unpack("go-store-plain");
     let (root, keys) = (root(&fixture, "/"), key_ring(&fixture));
     let streams = root.streams(&Scope::default()).expect("reads");
-    let applied = apply(&changer(&root, &keys), &plan_index(&root, &streams, NOW).expect("plans")).expect("applies");
+    let applied =
+        apply(&changer(&root, &keys), &plan_index(&root, &streams, &keys, NOW).expect("plans")).expect("applies");
     let path = root.stream_dir("$G", "PLAIN").join("msgs/index.db");
     root.disk.replace(&path, b"newer").expect("writes");
     assert!(matches!(undo(&root, &applied.undo_id), Err(InspectError::Refused { .. })));
@@ -363,7 +365,7 @@ fn a_stream_without_its_blocks_keeps_its_last_sequence_through_a_repair() {
             let path = root.stream_dir(&entry.account, &entry.name).join(format!("msgs/{number}.blk"));
             root.disk.remove_file(&path).expect("it is there");
         }
-        let plan = plan_index(&root, std::slice::from_ref(&entry), NOW).expect("plans");
+        let plan = plan_index(&root, std::slice::from_ref(&entry), &keys, NOW).expect("plans");
         apply(&changer(&root, &keys), &plan).expect("applies");
         let (after, numbers) = last_seq(&entry);
         assert_eq!((after, numbers.len()), (before, 1), "{name} {}", entry.name);
@@ -681,7 +683,7 @@ fn a_change_that_was_stopped_half_way_is_told_until_it_is_taken_back() {
     let (whole, ..) = killed_stream(0);
     let rebuild = |disk: &SimDisk| {
         let (root, scope) = StoreRoot::find(Arc::new(disk.clone()), Path::new("/js"))?;
-        let plan = plan_index(&root, &root.streams(&scope)?, NOW)?;
+        let plan = plan_index(&root, &root.streams(&scope)?, &KeyRing::default(), NOW)?;
         apply(&changer(&root, &KeyRing::default()), &plan).map(|applied| (root, applied.undo_id))
     };
     let take_back = |disk: &SimDisk| rebuild(disk).and_then(|(root, id)| undo(&root, &id));

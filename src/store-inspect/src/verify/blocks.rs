@@ -10,6 +10,7 @@ use store_format::record::Record;
 use store_scan::block::{BlockFault, ScannedBlock};
 use store_scan::contents::{StreamContents, Totals};
 use store_scan::index_status::IndexStatus;
+use store_scan::runs::Runs;
 
 use super::{Check, Depth, SubjectCheck, Surplus};
 use crate::finding::{Finding, FindingKind, Severity};
@@ -45,6 +46,8 @@ pub(super) struct BlockSeen {
     records: u64,
     live_msgs: u64,
     live_bytes: u64,
+    /// Its messages that are recorded as lost, and not live.
+    given_up: Runs,
 }
 
 impl Check<'_> {
@@ -85,6 +88,8 @@ impl Check<'_> {
         let losses = contents.conclude();
         self.report_losses(&contents, &blocks, losses);
         self.subjects(&contents)?;
+        let dead = blocks.into_iter().filter(|block| !block.given_up.is_empty() && block.number == block.file);
+        self.kept_blocks(&contents, dead.map(|block| (block.number, block.given_up)).collect())?;
         Ok(Some(contents.totals))
     }
 
@@ -178,6 +183,9 @@ impl Check<'_> {
                 self.wrong_expiries.insert(message.seq);
             }
         }
+        let seqs = scanned.messages.iter().map(|message| message.seq);
+        seen.given_up =
+            seqs.filter(|seq| self.given_up.contains(*seq) && !view.is_live(*seq)).map(|seq| (seq, seq)).collect();
         for range in &scanned.scan.damage {
             let count = live().filter(|message| message.offset as usize > range.offset).count();
             seen.live_after.insert(range.offset, count as u64);

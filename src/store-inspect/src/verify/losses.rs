@@ -1,11 +1,10 @@
 //! Puts the losses that `store-scan` has decided into words.
 
-use serde_json::Value;
 use store_format::SequenceSet;
 use store_scan::block::BlockFault;
 use store_scan::block_scan::DamagedRange;
 use store_scan::contents::StreamContents;
-use store_scan::loss::{Cause, Certainty, Loss};
+use store_scan::loss::{Cause, Certainty, Loss, limits_take_only_its_head, loses_only_its_head};
 use store_scan::runs::Runs;
 
 use super::Check;
@@ -214,10 +213,14 @@ impl Check<'_> {
                 Vec::new(),
             )
         };
-        Finding::new(severity, FindingKind::BlockGap, &self.place(&format!("msgs/{}.blk", loss.block)), message)
-            .effect(effect)
-            .next("restore the file if there is a copy; a replica or a backup shows what it contained")
-            .losing(lost, false)
+        let finding =
+            Finding::new(severity, FindingKind::BlockGap, &self.place(&format!("msgs/{}.blk", loss.block)), message)
+                .effect(effect)
+                .next("restore the file if there is a copy; a replica or a backup shows what it contained")
+                .losing(lost, false);
+        // They do not count as lost, but a plan names them.
+        let is_suspect = self.reader.meta().json().is_some_and(limits_take_only_its_head);
+        if is_suspect { Finding { sequences: loss.seqs.to_vec(), ..finding } } else { finding }
     }
 
     fn missing_end(&self, contents: &StreamContents, files_end: u64, reached: u64, loss: &Loss) -> Finding {
@@ -275,18 +278,6 @@ fn all_seqs(losses: &[Loss]) -> Vec<(u64, u64)> {
 
 fn listed_msgs(contents: &StreamContents, number: u64) -> u64 {
     contents.scan().listed(number).map_or(0, |listed| listed.msgs())
-}
-
-/// Whether a stream's configuration lets messages go from its beginning only.
-fn loses_only_its_head(config: &Value) -> bool {
-    let is_on = |name: &str| config[name] == Value::Bool(true);
-    let is_unlimited = config["max_msgs_per_subject"].as_i64().is_none_or(|max| max <= 0);
-    config["retention"] == "limits"
-        && is_unlimited
-        && is_on("deny_delete")
-        && is_on("deny_purge")
-        && !is_on("allow_msg_ttl")
-        && !is_on("allow_rollup_hdrs")
 }
 
 /// A set as runs that do not touch.

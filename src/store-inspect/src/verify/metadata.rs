@@ -96,26 +96,6 @@ impl Check<'_> {
         Ok(())
     }
 
-    /// Looks into the damaged blocks that a server has set aside.
-    pub(super) fn kept_blocks(&mut self) -> Result<()> {
-        if self.depth == Depth::Fast {
-            return Ok(());
-        }
-        for kept in self.reader.kept_blocks()? {
-            let number = kept.block.number;
-            let sequences = runs_of(&kept.readable);
-            let messages = messages_text(&sequences);
-            let file = self.reader.own_name(&format!("quarantine/{}.blk", kept.name));
-            let place = FindingPlace { file, ..self.place("") };
-            let message = format!("{messages} were lost with block {number}, and can be read from this copy");
-            let finding = Finding::new(Severity::Warning, FindingKind::BlockKept, &place, message)
-                .effect("the stream lacks them")
-                .next("put them back with 'store repair plan', also those that were purged since");
-            self.add(Finding { block: Some(number), sequences, ..finding });
-        }
-        Ok(())
-    }
-
     fn are_sources_damaged(&self, file: &[u8]) -> bool {
         before_damage(self.reader.files(), file).is_some()
     }

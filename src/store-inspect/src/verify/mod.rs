@@ -6,6 +6,7 @@
 
 mod blocks;
 mod consumer;
+mod kept;
 mod losses;
 mod metadata;
 mod subjects;
@@ -16,6 +17,8 @@ use std::collections::BTreeMap;
 
 use clock::Timestamp;
 use store_format::SequenceSet;
+use store_scan::lost_record::LostRecord;
+use store_scan::runs::Runs;
 use subjects::SubjectCheck;
 use surplus::Surplus;
 
@@ -47,6 +50,8 @@ pub struct VerifiedStream {
     pub records: u64,
     /// The stream in figures; `None` if it is locked, or `Fast` and without an index that fits.
     pub totals: Option<Totals>,
+    /// What it has given up earlier. `Fast` does not read that.
+    pub lost_record: Option<LostRecord>,
 }
 
 /// A stream being verified.
@@ -54,6 +59,9 @@ struct Check<'a> {
     entry: &'a StreamEntry,
     reader: StreamReader,
     depth: Depth,
+    is_replica: bool,
+    /// The messages that its record lists as lost.
+    given_up: Runs,
     seen: VerifiedStream,
     /// When messages expire by `thw.db`, and those of them that say otherwise themselves.
     listed_expiries: BTreeMap<u64, Timestamp>,
@@ -89,9 +97,13 @@ pub fn verify_stream(
     on_bytes: &mut dyn FnMut(u64),
 ) -> Result<VerifiedStream> {
     let reader = StreamReader::open(root, entry, keys)?;
-    let seen = VerifiedStream { findings: Vec::new(), blocks: 0, bytes_read: 0, records: 0, totals: None };
+    let seen =
+        VerifiedStream { findings: Vec::new(), blocks: 0, bytes_read: 0, records: 0, totals: None, lost_record: None };
+    let is_replica = crate::replica::is_replicated(root, entry, keys)?;
     let mut check = Check {
         entry,
+        is_replica,
+        given_up: LostRecord::read(reader.files()).unwrap_or_default().sequences,
         reader,
         depth,
         seen,
@@ -110,14 +122,13 @@ pub fn verify_stream(
         let totals = check.blocks(contents, on_bytes)?;
         check.surplus();
         check.small_files(totals.as_ref())?;
-        check.kept_blocks()?;
         check.seen.totals = totals;
     }
     for name in &entry.consumers {
         check.consumer(root, name)?;
     }
     let mut seen = check.seen;
-    if crate::replica::is_replicated(root, entry, keys)? {
+    if is_replica {
         // Its server reads the snapshot instead.
         seen.findings.retain(|finding| finding.kind != FindingKind::IndexMissing);
         for finding in seen.findings.iter_mut().filter(|finding| finding.is_repaired_by_cluster()) {

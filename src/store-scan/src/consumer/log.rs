@@ -296,6 +296,12 @@ impl Replayed {
         earlier.contains(&file)
     }
 
+    /// Whether the log names an `o.dat`, and a later one that has taken its place.
+    pub fn has_replaced(&self, file: FileStamp) -> bool {
+        let latest = self.state_files.iter().rfind(|known| known.modified != FileStamp::NOT_THERE);
+        self.state_files.contains(&file) && latest.is_some_and(|latest| latest.checksum != file.checksum)
+    }
+
     /// Whether the state differs from that of an `o.dat` that the log continues from.
     pub fn is_ahead_of(&self, file: FileStamp) -> bool {
         self.is_ahead || self.state_files.last().is_none_or(|latest| latest.checksum != file.checksum)

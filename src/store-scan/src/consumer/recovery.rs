@@ -113,7 +113,9 @@ pub fn recover(
     let is_newer = |log: &Replayed| {
         read.as_ref().is_err_and(FormatError::is_newer) && stamp.is_some_and(|stamp| !log.is_untouched(stamp))
     };
-    match replayed.filter(|log| !is_newer(log)) {
+    let is_older = stamp.zip(replayed.as_ref()).is_some_and(|(stamp, log)| log.has_replaced(stamp));
+    let is_restored = is_older && is_put_back(location)?;
+    match replayed.filter(|log| !is_newer(log) && !is_restored) {
         Some(mut log) if continues(&log, stamp, meta) => {
             let is_corrected = !log.head.has_wall_times && correct_times(location, &mut log.state)?;
             // The head of a log can have a later state than the file that it names.
@@ -172,6 +174,19 @@ pub fn recover(
             })
         }
     }
+}
+
+/// Whether `o.dat` has got its place after the last write to the log, which nothing has touched since.
+///
+/// A power cut can leave an `o.dat` that the log has replaced, and the log must continue that one. An operator who restores `jetstream`
+/// leaves the same bytes, but wants that state: with the log, the consumer would skip the restored messages, and a work queue would
+/// delete them. A copy of the whole store changes both files.
+fn is_put_back(location: &ConsumerFiles<'_>) -> Result<bool> {
+    /// A new log is renamed to its place after it was written.
+    const RENAME_TIME: std::time::Duration = std::time::Duration::from_secs(1);
+    let log = location.disk.metadata(&location.log_path())?;
+    let state = location.disk.metadata(&location.dir.join(STATE))?;
+    Ok(state.changed > log.changed && state.changed > state.modified && log.changed.since(log.modified) < RENAME_TIME)
 }
 
 /// Corrects delivery times that ran ahead of the wall clock: no message was delivered after the log was written. Returns whether

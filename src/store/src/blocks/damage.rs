@@ -51,6 +51,7 @@ impl<B: Backing> BlockStore<B> {
         // What damage has taken makes room under the limits for what they took.
         self.write_limit_tombstones()?;
         self.sync_now()?;
+        self.record_new_losses();
         let note = self.damage_note(number);
         if !self.backing.quarantine(number, &note)? {
             return Ok(false);

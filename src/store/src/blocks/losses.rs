@@ -3,19 +3,64 @@
 use std::ops::{Deref, DerefMut};
 use std::sync::LazyLock;
 
+use store_scan::runs::Runs;
+
 use crate::state::Lost;
 
 /// A [`Lost`] that is allocated by its first change.
 #[derive(Debug, Default)]
-pub(super) struct Losses(Option<Box<Lost>>);
+pub(super) struct Losses(Option<Box<Known>>);
+
+#[derive(Debug, Default)]
+struct Known {
+    lost: Lost,
+    /// The lost messages that may have been deleted before.
+    doubtful: Runs,
+    /// Those that the [`LostRecord`](store_scan::lost_record::LostRecord) has been given.
+    recorded: Runs,
+    /// Whether that record has messages that a repair could revive.
+    has_record: bool,
+}
 
 static NONE: LazyLock<Lost> = LazyLock::new(Lost::default);
 
 impl Losses {
+    pub(super) fn add_doubtful(&mut self, seqs: &Runs) {
+        let known = self.0.get_or_insert_default();
+        known.doubtful = known.doubtful.union(seqs);
+    }
+
+    pub(super) fn has_unrecorded(&self) -> bool {
+        self.0.as_ref().is_some_and(|known| known.lost.seqs.len() != known.recorded.count())
+    }
+
+    /// Returns the lost messages that are not recorded yet, and the doubtful ones among them.
+    pub(super) fn unrecorded(&self) -> (Runs, Runs) {
+        let Some(known) = &self.0 else { return Default::default() };
+        let seqs = known.lost.seqs.ranges().collect::<Runs>().except(&known.recorded);
+        let doubtful = seqs.except(&seqs.except(&known.doubtful));
+        (seqs, doubtful)
+    }
+
+    pub(super) fn has_record(&self) -> bool {
+        self.0.as_ref().is_some_and(|known| known.has_record)
+    }
+
+    pub(super) fn set_has_record(&mut self) {
+        self.0.get_or_insert_default().has_record = true;
+    }
+
+    /// Notes that all lost messages are recorded, and whether a repair could still revive any.
+    pub(super) fn set_recorded(&mut self, has_record: bool) {
+        let known = self.0.get_or_insert_default();
+        known.recorded = known.lost.seqs.ranges().collect();
+        known.has_record = has_record;
+    }
+
     /// Forgets that a block could not be read, if `is_over` accepts its number.
     pub(super) fn forget_read_failure(&mut self, is_over: impl Fn(u64) -> bool) {
-        if let Some(lost) = &mut self.0 {
-            lost.read_failure.take_if(|(number, _)| is_over(*number));
+        if let Some(known) = &mut self.0 {
+            known.lost.read_failure.take_if(|(number, _)| is_over(*number));
         }
     }
 
@@ -32,12 +77,12 @@ impl Deref for Losses {
     type Target = Lost;
 
     fn deref(&self) -> &Lost {
-        self.0.as_deref().unwrap_or_else(|| &NONE)
+        self.0.as_deref().map_or_else(|| &*NONE, |known| &known.lost)
     }
 }
 
 impl DerefMut for Losses {
     fn deref_mut(&mut self) -> &mut Lost {
-        self.0.get_or_insert_default()
+        &mut self.0.get_or_insert_default().lost
     }
 }

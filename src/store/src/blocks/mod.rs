@@ -23,6 +23,7 @@ pub(crate) mod held_messages;
 mod high_water;
 mod hold;
 mod losses;
+mod lost_record;
 mod message_hold;
 mod overdue;
 mod purge;
@@ -49,7 +50,7 @@ use store_format::schedule::Schedules;
 use store_format::sources::Sources;
 use store_scan::block_scan::Edge;
 use store_scan::filter::Filter;
-use store_scan::loss::{Cause, Loss};
+use store_scan::loss::{Cause, Certainty, Loss};
 use store_scan::runs::Runs;
 
 use crate::config::{Occupancy, StoreConfig};
@@ -232,6 +233,9 @@ impl<B: Backing> BlockStore<B> {
         if !seqs.is_empty() {
             seqs.add_to(&mut self.lost.seqs);
             self.lost.is_upper_bound |= loss.is_upper_bound;
+            if loss.is_upper_bound || loss.certainty != Certainty::Certain {
+                self.lost.add_doubtful(seqs);
+            }
         }
     }
 

@@ -30,6 +30,7 @@ impl<B: Backing> BlockStore<B> {
         if !is_all {
             Enforcer::of(self).check_current()?;
         }
+        self.record_purge_of_lost(what)?;
         let before = self.catalog.msgs();
         let purged = match what {
             Purge::Below(seq) if !is_all => self.purge_below(*seq),
@@ -92,7 +93,9 @@ impl<B: Backing> BlockStore<B> {
         for index in 0..self.catalog.blocks().len() {
             self.message_holds.keep(self.catalog.blocks(), index, &self.backing);
         }
-        let replaced = match self.backing.replace_all(number, &bytes) {
+        let replaced = self.backing.replace_all(number, &bytes);
+        let is_replaced_at_once = replaced.is_ok();
+        let replaced = match replaced {
             Err(error) if error.is_disk_full() => self.replace_one_by_one(number, &mut bytes, last),
             replaced => replaced,
         };
@@ -114,6 +117,8 @@ impl<B: Backing> BlockStore<B> {
         self.pending = PendingWork { revoked: self.pending.revoked.take(), ..PendingWork::default() };
         if bytes.is_empty() && last.seq > 0 && !B::IS_VOLATILE {
             self.pending.tombstones.push((last.seq, last.time));
+        } else if is_replaced_at_once {
+            self.end_purge();
         }
         Ok(())
     }
@@ -224,8 +229,11 @@ impl<B: Backing> BlockStore<B> {
         }
         // Later marks are not synced, and a power cut may tear both slots. By then the files must be gone for good.
         if !B::IS_VOLATILE && !self.is_applying() {
+            // Other files may have messages below `seq` without tombstones, or another sync may have this directory.
+            let has_others = !self.pending.retired.is_empty() || self.ledger.is_syncing();
             match self.sync_now() {
                 Err(error) if !error.is_disk_full() => return Err(error),
+                Ok(_) if !has_others => self.end_purge(),
                 Ok(_) | Err(_) => {}
             }
         }

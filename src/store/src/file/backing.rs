@@ -134,7 +134,7 @@ impl FileBacking {
         &self.stream
     }
 
-    pub(super) fn files(&self) -> StreamFiles<'_> {
+    pub(crate) fn files(&self) -> StreamFiles<'_> {
         StreamFiles { disk: self.disk(), dir: &self.location.dir, layout: &self.location.layout, name: &self.stream }
     }
 

@@ -38,7 +38,7 @@ pub(crate) use maps::MapFiles;
 pub(crate) use message_ids::{MESSAGE_IDS, OLD_MESSAGE_IDS};
 pub(crate) use open_block::OpenBlock;
 pub(crate) use positions::{POSITIONS, PositionsFile};
-pub use positions::{SOURCE_TIME_PREFIX, SOURCES_SINCE};
+pub use positions::{PREDECESSOR, SOURCE_TIME_PREFIX, SOURCES_SINCE};
 pub use sources_copy::before_damage;
 pub use staged_files::CATCH_UP;
 pub(crate) use staged_files::StagedFiles;

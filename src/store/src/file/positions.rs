@@ -31,6 +31,9 @@ pub(crate) const POSITIONS: &str = "positions";
 /// identity is that of the stream itself. nats-server and earlier releases drop the entry when they change the list.
 pub const SOURCES_SINCE: &[u8] = b"since";
 
+/// The name of an entry with the identity of a stream that this one replaces, and the sequence up to which both have the same messages.
+pub const PREDECESSOR: &[u8] = b"predecessor";
+
 /// Begins the name of an entry that has the time of a source's position, in place of an identity. It counts only while its sequence
 /// is that of the position, because nats-server moves positions without it.
 pub const SOURCE_TIME_PREFIX: &[u8] = b"time\t";

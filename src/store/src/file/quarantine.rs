@@ -5,7 +5,7 @@ use std::path::Path;
 use disk::Disk;
 use store_format::cipher::AssetKey;
 use store_scan::files::FILE_LEN_MAX;
-use store_scan::paths::{MSGS, QUARANTINE};
+use store_scan::paths::{MSGS, PUT_BACK, QUARANTINE};
 
 use super::backing::FileBacking;
 use crate::error::{Error, Result};
@@ -35,6 +35,23 @@ impl FileBacking {
         }
         self.disk().replace(&place.join(format!("{number}-{copy}.json")), note.as_bytes())?;
         Ok(true)
+    }
+
+    /// Copies a block that an operator has put back, unless an earlier start has. Only a secure erase removes such a copy.
+    pub(crate) fn keep_put_back(&self, number: u64) -> Result<()> {
+        let Some(place) = self.location.own_place().map(|own| own.join(QUARANTINE)) else { return Ok(()) };
+        let bytes = self.disk().read_past_damage(&self.block_path(number), FILE_LEN_MAX)?;
+        let checksum = store_format::meta::sum_text(&store_format::checksum::Hasher::named(self.stream()), &bytes);
+        let path = |kind: &str| place.join(format!("{number}-{PUT_BACK}-{checksum}.{kind}"));
+        if self.disk().exists(&path("json"))? {
+            return Ok(());
+        }
+        self.disk().create_dir_all(&place)?;
+        disk::sync_path(self.disk(), &place)?;
+        keep_file(self.disk(), &self.key_path(number), &path("key"))?;
+        self.disk().replace(&path("blk"), &bytes)?;
+        self.disk().replace(&path("json"), format!("{{\"block\":{number}}}\n").as_bytes())?;
+        Ok(self.disk().sync_dir(&place)?)
     }
 
     /// Removes the copies of all blocks; durable on return.
@@ -101,7 +118,7 @@ fn keep_file(disk: &dyn Disk, from: &Path, to: &Path) -> disk::Result<()> {
 fn make_room(disk: &dyn Disk, place: &Path, len: u64) -> Result<()> {
     let mut copies = Vec::new();
     for entry in disk.list(place)? {
-        if let Some(name) = entry.name.strip_suffix(".blk") {
+        if let Some(name) = entry.name.strip_suffix(".blk").filter(|name| len == u64::MAX || !name.contains(PUT_BACK)) {
             let found = match disk.metadata(&place.join(&entry.name)) {
                 // Operators remove copies while the stream runs.
                 Err(error) if error.is_not_found() => continue,

@@ -47,7 +47,7 @@ impl FileBacking {
     }
 
     /// The plain bytes of a block, whichever is the current one.
-    pub(super) fn read_whole_block(&self, number: u64) -> Result<BlockFile> {
+    pub(crate) fn read_whole_block(&self, number: u64) -> Result<BlockFile> {
         Ok(self.unpack(number, self.read_decrypted(number)?))
     }
 

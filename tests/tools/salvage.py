@@ -1,0 +1,299 @@
+"""Each kind of damage against each offline command, and what becomes of files that an operator puts back.
+
+NATS_RS_BIN=… tests/tools/salvage.py [PART_OF_A_NAME]
+"""
+
+import base64
+import dataclasses
+import functools
+import json
+import shutil
+import struct
+import subprocess
+import sys
+from collections.abc import Callable
+from pathlib import Path
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+
+from backups.scene import Scene
+from support.busy.connection import NO_MESSAGE_FOUND
+from support.busy.site import Run
+from support.programs import program
+from support.size import is_long, size
+
+COUNT = 110
+# With this limit, a block has 32 kB.
+SMALL_BLOCKS = {"max_bytes": 127_000}
+FINDINGS = 4
+# A purge by subject and a crash leave the same files.
+UNPROVEN = "a missing block and no index"
+
+
+def text_of(sequence: int) -> str:
+    return f"{sequence:04}".ljust(1000, "x")
+
+
+def blocks_of(store: Path, stream: str = "ORDERS") -> Path:
+    return store / "jetstream/APP/streams" / stream / "msgs"
+
+
+def records_in(block: Path) -> dict[int, range]:
+    """Returns the bytes that each sequence has."""
+    content, found, offset = block.read_bytes(), {}, 0
+    while offset < len(content):
+        length, sequence = struct.unpack_from("<IQ", content, offset)
+        found[sequence] = range(offset, offset + length)
+        offset += length
+    return found
+
+
+def overwrite(block: Path, offset: int, content: bytes) -> set[int]:
+    """Returns the sequences that this destroys, as the other kinds of damage do."""
+    hit = {seq for seq, it in records_in(block).items() if it.start < offset + len(content) and offset < it.stop}
+    with block.open("r+b") as file:
+        file.seek(offset)
+        file.write(content)
+    return hit
+
+
+def remove(block: Path) -> set[int]:
+    lost = set(records_in(block))
+    block.unlink()
+    return lost
+
+
+def cut(block: Path, length: int) -> set[int]:
+    lost = {seq for seq, it in records_in(block).items() if it.stop > length}
+    block.write_bytes(block.read_bytes()[:length])
+    return lost
+
+
+def drop_index(blocks: Path) -> set[int]:
+    (blocks / "index.db").unlink()
+    return set()
+
+
+def tear_end(blocks: Path) -> set[int]:
+    last = blocks / "4.blk"
+    last.write_bytes(last.read_bytes() + struct.pack("<IQ", 1036, COUNT + 1) + b"x" * 300)
+    return set()
+
+
+DAMAGE: dict[str, Callable[[Path], set[int]]] = {
+    "none": lambda _: set(),
+    "no index": drop_index,
+    "a torn end": tear_end,
+    "a wrong byte": lambda blocks: overwrite(blocks / "2.blk", 5500, b"!"),
+    "a wrong byte and no index": lambda blocks: overwrite(blocks / "2.blk", 5500, b"!") | drop_index(blocks),
+    "a page of zeros": lambda blocks: overwrite(blocks / "1.blk", 8192, bytes(4096)),
+    "a short block": lambda blocks: cut(blocks / "2.blk", 20_000),
+    "an empty block": lambda blocks: cut(blocks / "2.blk", 0),
+    "a missing block": lambda blocks: remove(blocks / "2.blk"),
+    UNPROVEN: lambda blocks: remove(blocks / "2.blk") | drop_index(blocks),
+    "a missing first block": lambda blocks: remove(blocks / "1.blk"),
+    "zeros and a missing block": lambda it: overwrite(it / "1.blk", 8192, bytes(4096)) | remove(it / "3.blk"),
+}
+SAMPLE = ["a torn end", "a short block", UNPROVEN, "zeros and a missing block"]
+
+
+def ranges_of(sequences: set[int]) -> list[str]:
+    firsts = sorted(each for each in sequences if each - 1 not in sequences)
+    lasts = sorted(each for each in sequences if each + 1 not in sequences)
+    return [str(first) if first == last else f"{first}-{last}" for first, last in zip(firsts, lasts, strict=True)]
+
+
+def sequences_in(lines: str) -> list[int]:
+    messages = [json.loads(line) for line in lines.splitlines()]
+    for message in messages:
+        text = message.get("data") or base64.b64decode(message["data_base64"]).decode()
+        assert text == text_of(message["seq"]), message
+    return [message["seq"] for message in messages]
+
+
+@dataclasses.dataclass
+class Row:
+    """A store with one kind of damage. `status` is that of a command that reads all of it."""
+
+    scene: Scene
+    store: Path
+    lost: set[int]
+    status: int
+
+    def run(self, *words: str | Path, status: int | None = None, names_losses: bool = True) -> Run:
+        run = self.scene.run(*words)
+        assert run.status == (self.status if status is None else status), str(run)
+        text = run.stderr if words[1] in ("cat", "export") else run.stdout + run.stderr
+        assert not names_losses or all(each in text for each in ranges_of(self.lost)), f"{self.lost}: {run}"
+        return run
+
+    def check_readers(self) -> None:
+        store, beside = self.store, self.store.with_name(f"{self.store.name}, {self.status}")
+        beside.mkdir()
+        readable = [each for each in range(1, COUNT + 1) if each not in self.lost]
+        assert sequences_in(self.run("store", "cat", store, "ORDERS", "-o", "jsonl").stdout) == readable
+        self.run("store", "export", store, "ORDERS", "--to-file", beside / "export")
+        assert sequences_in((beside / "export").read_text()) == readable
+        end = self.run("store", "cat", store, "ORDERS", "-o", "jsonl", "--from", "100", status=0, names_losses=False)
+        assert sequences_in(end.stdout) == list(range(100, COUNT + 1)) and "lost" not in end.stderr, str(end)
+        self.run("store", "hash", store, "ORDERS")
+        self.run("store", "diff", store, store, "ORDERS")
+        self.run("store", "du", store)
+        self.run("store", "to-backup", store, "ORDERS", beside / "backup")
+        self.run("backup", "validate", beside / "backup", status=0)
+        saved = self.run("backup", "cat", beside / "backup", "-o", "jsonl", status=0, names_losses=False)
+        assert sequences_in(saved.stdout) == readable
+
+    def check_repair(self) -> None:
+        plan = self.store.with_suffix(".plan")
+        self.run("store", "verify", self.store)
+        self.run("store", "repair", "plan", self.store, "--plan-file", plan)
+        self.run("store", "repair", "apply", self.store, plan, "--yes", status=0, names_losses=False)
+
+
+def fill(scene: Scene, **config: object) -> Path:
+    """Returns the store of a stopped server."""
+    scene.stream("ORDERS", **SMALL_BLOCKS, **config)
+    scene.publish("ORDERS", *map(text_of, range(1, COUNT + 1)))
+    scene.members[0].stop()
+    return scene.members[0].directory / "store"
+
+
+def all_that_is_readable_comes_out_and_the_rest_is_named() -> None:
+    with Scene() as scene:
+        intact = fill(scene)
+        for name in DAMAGE if is_long() else SAMPLE:
+            store = shutil.copytree(intact, scene.work / name)
+            lost = DAMAGE[name](blocks_of(store))
+            row = Row(scene, store, lost, FINDINGS if lost else 0)
+            row.check_readers()
+            if name == UNPROVEN:
+                row.run("store", "verify", store, "--notes", status=0)
+                row.run("store", "index", "rebuild", store, "--yes", status=0)
+                row.run("store", "hash", store, "ORDERS", status=0, names_losses=False)
+            elif lost:
+                row.check_repair()
+                dataclasses.replace(row, status=0).check_readers()
+
+
+def missing_messages(scene: Scene) -> set[int]:
+    gets = {seq: scene.api("STREAM.MSG.GET.ORDERS", {"seq": seq}, [NO_MESSAGE_FOUND]) for seq in range(1, COUNT + 1)}
+    return {seq for seq, response in gets.items() if "error" in response}
+
+
+def lose_and_put_back(scene: Scene, store: Path, meanwhile: Callable[[], object]) -> set[int]:
+    """The server finds damage in a block, and the operator replaces that. Returns what the server has lost."""
+    block = blocks_of(store) / "2.blk"
+    snapshot = block.read_bytes()
+    lost = overwrite(block, 8192, bytes(4096))
+    scene.start_servers()
+    assert missing_messages(scene) >= lost
+    meanwhile()
+    scene.members[0].stop()
+    block.write_bytes(snapshot)
+    return lost
+
+
+def only_a_repair_revives_lost_messages_and_no_deleted_ones() -> None:
+    for starts_first in False, True:
+        with Scene() as scene:
+            store = fill(scene)
+            [server] = scene.members
+            deletion = {"seq": 55, "no_erase": True}
+            lost = lose_and_put_back(scene, store, functools.partial(scene.api, "STREAM.MSG.DELETE.ORDERS", deletion))
+            if starts_first:
+                scene.start_servers()
+                assert missing_messages(scene) == lost | {55}
+                assert "store repair" in server.log(), server.log()
+                server.stop()
+            scene.fails(f"store verify {store}", FINDINGS, f"it has the lost messages {ranges_of(lost)[0]}")
+            scene.fails(f"store repair plan {store} --plan-file plan.json", FINDINGS)
+            scene.ok(f"store repair apply {store} plan.json --yes")
+            scene.ok(f"store verify {store}")
+            scene.start_servers()
+            assert missing_messages(scene) == {55}
+            assert scene.state("ORDERS")["messages"] == COUNT - 1
+
+
+def a_block_is_kept_and_explained_if_its_messages_may_have_been_purged() -> None:
+    with Scene() as scene:
+        scene.stream("ORDERS", **SMALL_BLOCKS, subjects=["ORDERS", "OTHER"])
+        scene.publish("ORDERS", *map(text_of, range(1, COUNT + 1)))
+        scene.publish("OTHER", "purged")
+        scene.members[0].stop()
+        store = scene.members[0].directory / "store"
+        lost = lose_and_put_back(scene, store, lambda: scene.api("STREAM.PURGE.ORDERS", {"filter": "OTHER"}))
+        put_back = (blocks_of(store) / "2.blk").read_bytes()
+        scene.start_servers()
+        scene.members[0].stop()
+        scene.fails(f"store verify {store}", FINDINGS, "no repair revives them")
+        scene.fails(f"store repair plan {store} --plan-file plan.json", FINDINGS, "Cannot be repaired")
+        scene.fails(f"store repair apply {store} plan.json --yes", FINDINGS, "repair manually")
+        scene.start_servers()
+        assert missing_messages(scene) == lost
+        assert any(file.read_bytes() == put_back for file in store.glob("nats-rs/**/quarantine/*.blk"))
+
+
+def a_copy_of_the_jetstream_directory_undoes_a_purge() -> None:
+    for is_killed in True, False:
+        with Scene() as scene:
+            scene.stream("ORDERS")
+            scene.consumer("ORDERS", "billing")
+            scene.publish("ORDERS", *"12345")
+            scene.take("ORDERS", "billing", 2)
+            [server] = scene.members
+            server.stop()
+            directory = server.directory / "store/jetstream"
+            copy = shutil.copytree(directory, scene.work / "copy")
+            scene.start_servers()
+            scene.publish("ORDERS", "6")
+            scene.api("STREAM.PURGE.ORDERS")
+            (server.kill if is_killed else server.stop)()
+            shutil.rmtree(directory)
+            shutil.copytree(copy, directory)
+            scene.start_servers()
+            assert scene.texts("ORDERS") == list("12345")
+            # After a kill, the copy has the current `o.dat`, which nothing tells from one that was left in place.
+            assert is_killed or scene.api("CONSUMER.INFO.ORDERS.billing")["num_pending"] == 3
+
+
+def compaction_reads_a_stream_about_twice_and_reclaims_what_du_reports() -> None:
+    with Scene() as scene:
+        scene.stream("DOCS", subjects=["docs.*"], max_msgs_per_subject=1)
+        # Each block loses a quarter of its messages, which is too little for the server to compact it.
+        keys = [key for number in range(size(750, 6000, 6000)) for key in [number] * (1 + (number % 3 == 0))]
+        scene.fill((f"docs.{key}" for key in keys), 30_000)
+        scene.members[0].stop()
+        store = scene.members[0].directory / "store"
+        before = scene.json(f"store hash {store} DOCS")
+
+        def block_bytes() -> int:
+            return sum(block.stat().st_size for block in blocks_of(store, "DOCS").glob("*.blk"))
+
+        stored, reclaimable = block_bytes(), scene.json(f"store du {store}")[0]["reclaimable_bytes"]
+        assert reclaimable > stored // 5, (reclaimable, stored)
+        # The shell's count includes that of its child.
+        counting = ["sh", "-c", '"$@" >&2 && cat /proc/$$/io', "sh", program("NATS_RS_BIN")]
+        counts = subprocess.check_output([*counting, "store", "compact", store, "--yes"], env=scene.environment)
+        # The third reading is that of the files which an undo would put back.
+        assert int(counts.split()[1]) < 3.5 * stored, (counts, stored)
+        assert stored - block_bytes() >= 0.99 * reclaimable, (stored, block_bytes(), reclaimable)
+        assert scene.json(f"store hash {store} DOCS") == before
+
+
+def main() -> None:
+    for test in [
+        all_that_is_readable_comes_out_and_the_rest_is_named,
+        only_a_repair_revives_lost_messages_and_no_deleted_ones,
+        a_block_is_kept_and_explained_if_its_messages_may_have_been_purged,
+        a_copy_of_the_jetstream_directory_undoes_a_purge,
+        compaction_reads_a_stream_about_twice_and_reclaims_what_du_reports,
+    ]:
+        if "".join(sys.argv[1:]) in test.__name__:
+            test()
+            print("ok", test.__name__)
+
+
+if __name__ == "__main__":
+    main()
