@@ -72,12 +72,8 @@ impl Contents {
         if message.subject.len() > usize::from(u16::MAX) || !is_possible_subject(&message.subject) {
             return Err(invalid("a message has a subject that cannot be stored"));
         }
-        if let Some(listed) = self.listed.filter(|listed| message.seq <= listed.last_seq) {
-            self.found_of_listed += 1;
-            if self.found_of_listed > listed.msgs {
-                return Err(invalid("the backup has more messages than its state lists"));
-            }
-        }
+        // The listed count may be too low: only the range of sequences is binding. Source: ADR-63.
+        self.found_of_listed += u64::from(self.listed.is_some_and(|listed| message.seq <= listed.last_seq));
         count_message(&mut self.found, message);
         Ok(())
     }

@@ -253,12 +253,12 @@ fn restore_seqs(state: &Value, seqs: &[u64], config: StoreConfig) -> Result<(Res
 }
 
 #[test]
-fn messages_may_have_left_during_a_backup_but_none_may_be_added() {
+fn the_listed_count_of_messages_may_be_too_high_or_too_low() {
     let state = json!({"messages": 3, "bytes": 0, "first_seq": 1, "last_seq": 5});
     let restored = |seqs| restore_seqs(&state, seqs, StoreConfig::new("BK")).ok().map(|(it, _)| (it.msgs, it.last_seq));
     assert_eq!(restored(&[2]), Some((1, 5)));
     assert_eq!(restored(&[1, 2, 3, 9]), Some((4, 9)));
-    assert_eq!(restored(&[1, 2, 3, 4]), None);
+    assert_eq!(restored(&[1, 2, 3, 4]), Some((4, 5)));
 }
 
 #[test]
