@@ -77,6 +77,9 @@ pub const SCHEDULE_NEXT_PURGE: &str = "purge";
 pub const REQUIRED_API_LEVEL: &str = "Nats-Required-Api-Level";
 /// Which incarnation of a stream is meant.
 pub const STREAM_IDENTITY: &str = "Nats-Stream-Identity";
+/// In the response to a source that has asked for an earlier incarnation: up to which sequence the stream has the messages of that
+/// one. nats-server does not send it.
+pub const STREAM_INHERITED: &str = "Nats-Rs-Inherited";
 /// In direct gets and republished messages: the stream.
 pub const STREAM: &str = "Nats-Stream";
 /// The message's sequence.

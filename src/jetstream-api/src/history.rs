@@ -56,6 +56,19 @@ pub struct ConsumerHistory {
     /// Since when it has had messages to deliver without a break.
     #[serde(with = "time_or_zero")]
     pub backlog_since: Option<Timestamp>,
+    /// When the stream stored the next message to deliver.
+    #[serde(with = "time_or_zero")]
+    pub oldest_waiting: Option<Timestamp>,
+    /// How many messages it had to deliver at `earlier_at`, during the same backlog.
+    pub earlier_pending: u64,
+    #[serde(with = "time_or_zero")]
+    pub earlier_at: Option<Timestamp>,
+    /// The status with which its last pull request was refused; empty if that was accepted.
+    pub pull_refusal: String,
+    /// Updates that have gone back to the configuration before the last one.
+    pub reverts: Tally,
+    /// How often a durable consumer of this name was deleted and created again.
+    pub recreations: Tally,
 }
 
 impl ConsumerHistory {

@@ -42,6 +42,9 @@ pub(crate) fn record_of_stream(
             record(Symptom::PullTooSmall, &detail);
         }
         Occurrence::WentBack { origin } => record(Symptom::SourceWentBack, &|| format!("its origin {origin}")),
+        Occurrence::Overtaken { origin, skipped } => {
+            record(Symptom::SourceOvertaken, &|| format!("it has skipped {skipped} messages of its origin {origin}"));
+        }
         Occurrence::Redelivered { consumer, seq } => {
             record(Symptom::Redelivered, &|| format!("consumer {consumer}, message {seq}"));
         }

@@ -17,6 +17,11 @@ pub enum Occurrence<'a> {
     WentBack {
         origin: &'a str,
     },
+    /// The origin of a mirror or source has removed messages before they were copied.
+    Overtaken {
+        origin: &'a str,
+        skipped: u64,
+    },
     /// A pull request names a consumer that does not exist.
     NoConsumer {
         consumer: &'a str,

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use jetstream_api::headers::{STREAM_SOURCE, SourceHeader};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use store::{HeldMessages, SOURCES_SINCE, header_value};
+use store::{HeldMessages, PREDECESSOR, SOURCES_SINCE, header_value};
 use store_format::sources::SourceEntry;
 
 /// Our addition to the state at the head of a backup. nats-server and earlier releases ignore it.
@@ -55,6 +55,13 @@ impl Sourcing {
         if let Some(fields) = state.as_object_mut() {
             fields.insert(FIELD.to_owned(), serde_json::json!(self));
         }
+    }
+
+    /// Returns the entry by which the restored stream knows the readers of the saved one, whose messages it has up to `last_seq`.
+    pub(crate) fn predecessor(&self, last_seq: u64) -> Option<SourceEntry> {
+        let entry =
+            || SourceEntry { name: PREDECESSOR.to_vec(), seq: last_seq, identity: self.identity.clone().into() };
+        (!self.identity.is_empty() && last_seq > 0).then(entry)
     }
 
     /// Returns the record for the store of the restored stream, which has this identity and last sequence.

@@ -119,12 +119,18 @@ fn check_identity(call: &mut Call<'_>, owner: &StreamOwner, config: &ConsumerCon
     if !config.direct && !config.sourcing {
         return Ok(Vec::new());
     }
-    let identity = call.run(owner, |core, _| core.identity())?;
-    let wanted = call.header(headers::STREAM_IDENTITY).filter(|wanted| !wanted.is_empty());
-    if wanted.is_some_and(|wanted| wanted != identity.as_bytes()) {
-        return Err(ErrorCode::ConsumerStreamIdentityMismatch.error_with(&[("msg", &identity)]));
+    let wanted = call.header(headers::STREAM_IDENTITY).unwrap_or_default().to_vec();
+    let (identity, inherited) = call.run(owner, |core, _| (core.identity(), core.inherited_from(&wanted)))?;
+    let block = header_line(headers::STREAM_IDENTITY, &identity);
+    if wanted.is_empty() || wanted == identity.as_bytes() {
+        return Ok(block);
     }
-    Ok(header_line(headers::STREAM_IDENTITY, identity))
+    // Only a source that asks by time knows the second header. Another one that is beyond that sequence must start over, or it would
+    // skip new messages.
+    match inherited.filter(|last_seq| config.opt_start_seq <= last_seq.saturating_add(1)) {
+        Some(last_seq) => Ok(protocol::set_header(&block, headers::STREAM_INHERITED, last_seq.to_string().as_bytes())),
+        None => Err(ErrorCode::ConsumerStreamIdentityMismatch.error_with(&[("msg", &identity)])),
+    }
 }
 
 /// What a request comes to.

@@ -79,7 +79,7 @@ impl Consumer {
             Some(_) => self.scan_ahead(budget.div_ceil(COUNTING_SHARE), now, upstream.store),
             None => Delivered::Idle,
         };
-        self.history.record_backlog(self.num_pending() > 0, now);
+        self.history.record_backlog(self.num_pending(), now);
         if matches!(step, Step::Done | Step::Yield) {
             return Delivered::More;
         }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use clock::{Moment, Timestamp};
+use jetstream_api::ConsumerConfig;
 use jetstream_api::api_subjects::AckSubject;
 use jetstream_api::history::{ConsumerHistory, Tally};
 use store::ConsumerStore;
@@ -19,8 +20,9 @@ const START_TIME: Duration = Duration::from_secs(10);
 const PULL_PAUSE_MIN: Duration = Duration::from_secs(20);
 /// A single pause may have been an outage, so a longer one is not yet taken for the rhythm of a worker.
 const FIRST_PAUSE_SECONDS_MAX: u32 = 120;
-/// After this time, `doctor` judges a backlog without knowing its age from before the consumer was opened.
-const INHERITED_BACKLOG_TIME: Duration = Duration::from_secs(300);
+/// The time between two samples of the size of a backlog.
+const SAMPLE_PAUSE_MIN: Duration = Duration::from_secs(10);
+const SAMPLE_PAUSE_MAX: Duration = Duration::from_mins(2);
 /// The unacknowledged messages that a report examines. One that always fails soon becomes the oldest.
 const EXAMINED_MAX: usize = 256;
 
@@ -45,6 +47,10 @@ struct Events {
     too_large_after: Option<u64>,
     /// A sequence that is next, with the time of the first message for the consumer from there on.
     oldest_unread: Option<(u64, Timestamp)>,
+    /// The size of the backlog at two times, the earlier one first.
+    backlog_samples: [Option<(Moment, u64)>; 2],
+    /// The configuration before the last change.
+    former_config: Option<Box<ConsumerConfig>>,
 }
 
 impl History {
@@ -70,24 +76,57 @@ impl History {
         self.events.get_or_insert_default().too_large_after.replace(consumer_seq) == Some(consumer_seq)
     }
 
-    pub(super) fn record_backlog(&mut self, has_backlog: bool, now: Moment) {
-        self.backlog_since = has_backlog.then(|| self.backlog_since.unwrap_or(now));
+    pub(super) fn record_backlog(&mut self, pending: u64, now: Moment) {
+        self.backlog_since = (pending > 0).then(|| self.backlog_since.unwrap_or(now));
+        let Some(since) = self.backlog_since.filter(|since| now.since(*since) >= SAMPLE_PAUSE_MIN) else { return };
+        let samples = &mut self.events.get_or_insert_default().backlog_samples;
+        // A long backlog is judged over a long time, so that the batches of its workers do not matter.
+        let pause = (now.since(since) / 8).clamp(SAMPLE_PAUSE_MIN, SAMPLE_PAUSE_MAX);
+        if samples[1].is_none_or(|(at, _)| at < since || now.since(at) >= pause) {
+            *samples = [samples[1], Some((now, pending))];
+        }
     }
 
-    /// Returns since when a backlog has waited that is older than this leader, while no client pulls. `read` is called
-    /// once for a `next_seq`, unless it fails.
-    pub(super) fn inherited_backlog(
+    /// Notes whether a pull request was refused, and with which status.
+    #[inline]
+    pub(super) fn record_refusal(&mut self, status: Option<&str>) {
+        match (status, &mut self.events) {
+            (Some(status), _) => status.clone_into(&mut self.counted().pull_refusal),
+            (None, Some(events)) => events.counted.pull_refusal.clear(),
+            (None, None) => {}
+        }
+    }
+
+    /// Notes an update. Going back to the configuration before the last one is what two deployments do that disagree.
+    pub(super) fn record_update(&mut self, old: &ConsumerConfig, new: &ConsumerConfig, now: Timestamp) {
+        if old == new {
+            return;
+        }
+        let events = self.events.get_or_insert_default();
+        if events.former_config.replace(Box::new(old.clone())).is_some_and(|former| *former == *new) {
+            events.counted.reverts.add(now);
+        }
+    }
+
+    pub(super) fn recreations(&self) -> Tally {
+        self.events.as_ref().map(|events| events.counted.recreations).unwrap_or_default()
+    }
+
+    pub(super) fn set_recreations(&mut self, recreations: Tally) {
+        self.counted().recreations = recreations;
+    }
+
+    /// Whether the backlog from `next_seq` on is older than this leader, and no client has pulled since.
+    pub(super) fn has_inherited(&self, next_seq: u64) -> bool {
+        self.last_pull.is_none() && next_seq <= self.opened_at_seq
+    }
+
+    /// Returns when the next message to deliver was stored. `read` is called once for a `next_seq`, unless it fails.
+    pub(super) fn oldest_waiting(
         &mut self,
         next_seq: u64,
-        now: Moment,
         read: impl FnOnce() -> Option<Timestamp>,
     ) -> Option<Timestamp> {
-        if self.last_pull.is_some()
-            || next_seq > self.opened_at_seq
-            || now.since(self.opened_at) > INHERITED_BACKLOG_TIME
-        {
-            return None;
-        }
         let known = &mut self.events.get_or_insert_default().oldest_unread;
         *known = known.filter(|(seq, _)| *seq == next_seq).or_else(|| Some((next_seq, read()?)));
         known.map(|(_, time)| time)
@@ -172,6 +211,18 @@ impl History {
             backlog_since: backlog_since.filter(|_| has_backlog).map(|at| clock.to_wall(at)),
             ..events.as_ref().map(|events| events.counted.clone()).unwrap_or_default()
         };
+        let sample = events.as_ref().and_then(|events| events.backlog_samples[0]);
+        if let Some((at, pending)) =
+            sample.filter(|(at, _)| has_backlog && backlog_since.is_some_and(|since| since <= *at))
+        {
+            history.earlier_pending = pending;
+            history.earlier_at = Some(clock.to_wall(at));
+        }
+        // Those requests are accepted, and end when their turn comes.
+        let too_large_after = events.as_ref().and_then(|events| events.too_large_after);
+        if too_large_after.is_some_and(|seq| seq > state.delivered.consumer_seq) && history.pull_refusal.is_empty() {
+            "409 Message Size Exceeds MaxBytes".clone_into(&mut history.pull_refusal);
+        }
         for (seq, pending) in state.pending.iter().take(EXAMINED_MAX).filter(|(seq, _)| !state.is_dying(**seq)) {
             history.last_delivery = history.last_delivery.max(Some(pending.delivered_at));
             if deliveries(state, *seq) > history.most_deliveries {

@@ -1,6 +1,6 @@
 //! What a consumer reports.
 
-use jetstream_api::history::ConsumerHistory;
+use jetstream_api::history::{ConsumerHistory, Tally};
 use jetstream_api::pending::PendingMessage;
 use jetstream_api::{ConsumerInfo, Nanos, SequenceInfo};
 use store::{Searched, StoredMessage};
@@ -97,7 +97,7 @@ impl Consumer {
         let has_backlog = self.num_pending() > 0;
         let state = self.store.state();
         let mut history = self.history.report(state, has_backlog, &self.redelivery, &self.settings, &self.clock, now);
-        if has_backlog && state.pending.is_empty() && !self.push.is_active() {
+        if has_backlog {
             let next_seq = state.delivered.stream_seq.max(self.skipped_to()).saturating_add(1);
             // One step bounds the work. The store reports a failed read.
             let read = || {
@@ -105,8 +105,20 @@ impl Consumer {
                 let searched = upstream.store.load_next_in_step(&self.settings.filters, next_seq, &mut message);
                 matches!(searched, Ok(Searched::Found)).then_some(message.timestamp)
             };
-            history.backlog_since = self.history.inherited_backlog(next_seq, now, read).or(history.backlog_since);
+            history.oldest_waiting = self.history.oldest_waiting(next_seq, read);
+            if state.pending.is_empty() && !self.push.is_active() && self.history.has_inherited(next_seq) {
+                history.backlog_since = history.oldest_waiting.or(history.backlog_since);
+            }
         }
         history
+    }
+
+    /// How often a durable consumer of this name was deleted and created again.
+    pub(crate) fn recreations(&self) -> Tally {
+        self.history.recreations()
+    }
+
+    pub(crate) fn set_recreations(&mut self, recreations: Tally) {
+        self.history.set_recreations(recreations);
     }
 }

@@ -23,7 +23,7 @@ use crate::outputs::Outputs;
 /// While there is no room, requests without a listener are looked for this often.
 const SWEEP_PAUSE: Duration = Duration::from_secs(1);
 
-const WRONG_PIN: &str = "423 Nats-Pin-Id mismatch";
+pub(super) const WRONG_PIN: &str = "423 Nats-Pin-Id mismatch";
 
 /// The message that looks for a request.
 #[derive(Debug, Clone, Copy)]

@@ -55,7 +55,10 @@ impl Consumer {
         context: &mut StreamContext<'_>,
     ) -> Result<(), String> {
         let has_group = body.trim_ascii_start().first() == Some(&b'{');
-        let request = self.pulls.check(body, has_group, &self.config, now, context)?;
+        let request = self.pulls.check(body, has_group, &self.config, now, context);
+        self.history
+            .record_refusal(request.as_ref().err().map(String::as_str).filter(|it| *it != super::pull::WRONG_PIN));
+        let request = request?;
         if self.pulls.take_sweep_due(&self.config, now) {
             self.check_waiting(false, now, context);
         }

@@ -37,6 +37,7 @@ impl Consumer {
         let old = std::mem::replace(&mut self.config, config);
         self.settings = Settings::new(&self.config);
         self.is_updated = true;
+        self.history.record_update(&old, &self.config, context.now.wall);
         log_switching_off(&old, &self.config, self.store.state(), upstream);
         let switches = adapt_state(&mut *self.store, &self.config, context)?;
         if switches.order_by.is_some() && self.keys.is_none() {

@@ -52,12 +52,13 @@ pub(super) struct Consumers {
     pub(super) long_work: Option<Box<LongWork>>,
 }
 
-/// What the stream does in steps for its consumers.
+/// What the stream does in steps for its consumers, or remembers of former ones.
 #[derive(Debug, Default)]
 pub(super) struct LongWork {
     pub(super) releases: Releases,
     /// The first messages of the consumer that is being created.
     pub(super) lasts: Option<FoundLasts>,
+    deleted: super::recreations::DeletedConsumers,
 }
 
 impl Consumers {
@@ -222,7 +223,11 @@ impl Stream {
         }
         let lasts = self.consumers.take_lasts().and_then(|lasts| lasts.of(&parts.config, self.durable_seq));
         let made = self.lend(context, |_, upstream, context| Consumer::new(parts, lasts, upstream, context));
-        self.consumers.set.insert(made?);
+        let mut made = made?;
+        if let Some(work) = &mut self.consumers.long_work {
+            work.deleted.handle_created(&mut made, context.now.wall);
+        }
+        self.consumers.set.insert(made);
         self.follow_removals();
         Ok(())
     }
@@ -234,6 +239,9 @@ impl Stream {
     /// Its store fails.
     pub fn delete_consumer(&mut self, name: &str, context: &mut StreamContext<'_>) -> Result<bool, store::Error> {
         let Some(mut consumer) = self.consumers.set.remove(name) else { return Ok(false) };
+        if consumer.config().is_durable() && !consumer.config().sourcing {
+            self.consumers.long_work.get_or_insert_default().deleted.add(&consumer, context.now.wall);
+        }
         let is_released_later = !consumer.is_leaving() && releases::note(self);
         let deleted = self.lend(context, |_, upstream, context| consumer.delete(upstream, context));
         self.follow_removals();

@@ -38,6 +38,7 @@ mod pending_counts;
 mod postponed;
 pub(crate) mod purge_steps;
 mod recover;
+mod recreations;
 pub(crate) mod releases;
 mod remove;
 mod republish;

@@ -127,6 +127,9 @@ catalogue! {
     CalloutUnanswered = "callout_unanswered", NEVER, times(3), Connections,
         "logins fail: the auth callout service does not respond, or its response is not valid",
         "Start the service or check its log. If it is only slow, raise the timeout in the authorization block.";
+    AccountUnknown = "account_unknown", NEVER, times(1), Log,
+        "logins fail: their account is unknown to the resolver, as if it was never pushed",
+        "Push it with 'nats-rs auth account push --all'. If the account was deleted on purpose, stop its clients.";
     LoginFailed = "login_failed", NEVER, times(5), ClosedConnections,
         "logins fail",
         "Give these clients valid credentials, or restore their user. If they are not yours, block their address.";
@@ -138,6 +141,9 @@ catalogue! {
     SlowConsumerSkipped = "slow_consumer_skipped", NEVER, times(1), Connections,
         "messages for slow consumers are dropped, because no_fast_producer_stall is set",
         "Speed up the subscribers, share the load in a queue group, or raise max_pending.";
+    QueueMemberFrozen = "queue_member_frozen", NEVER, times(1), Connections,
+        "a member of a queue group is frozen: it does not respond to pings, and its share of the messages is lost",
+        "Restart that client, or disconnect it with 'nats-rs server request kick'. A shorter ping_interval cuts it off sooner.";
     StaleConnection = "stale_connection", times(3), NEVER, ClosedConnections,
         "clients are cut off because they do not respond to pings",
         "Check whether they hang or sleep, and whether a firewall drops idle connections; a shorter ping_interval prevents that.";
@@ -221,6 +227,9 @@ catalogue! {
     LinkRefused = "link_refused", NEVER, retried(3, 3), Log,
         "route, gateway or leafnode connections are refused",
         "Compare the credentials, names and tls blocks of both servers. Their logs have the details.";
+    LeafnodeLoop = "leafnode_loop", NEVER, retried(1, 1), Leafnodes,
+        "leafnode connections form a loop, so one of them is closed again and again",
+        "Remove one of the remotes. Two servers may have only one way to each other in an account.";
     LinkLost = "link_lost", NEVER, NEVER, Routes,
         "route, gateway or leafnode connections end, as in a restart", "";
     RouteFlaps = "route_flaps", NEVER, occasions(2), Routes,
@@ -283,6 +292,9 @@ catalogue! {
     SourceWentBack = "source_went_back", times(1), NEVER, Streams,
         "a mirror or source has gone back, because its origin was created again or has lost messages",
         "Check the origin. The copy may have messages that the origin no longer has, or some twice.";
+    SourceOvertaken = "source_overtaken", NEVER, times(1), Streams,
+        "a mirror or source has missed messages: its origin removed them before they were copied",
+        "Unless they were purged on purpose, raise the limits of the origin so that they cover the longest outage.";
 
     // Pull requests.
     ConsumerMissing = "consumer_missing", lasting(5, 5), lasting(30, 20), Consumers,

@@ -153,7 +153,7 @@ impl ClientSession {
         let token =
             self.view.authenticator.describe_refused_token(&self.options.auth_token, &self.options.pass, reason);
         let cause = format!("{reason}{token}");
-        self.record_denied(batch, &cause);
+        self.record_denied(batch, reason, &cause);
         let closed = super::closed_reason_of(reason);
         let user = match (self.options.nkey.as_str(), self.options.user.as_str()) {
             // Seeds, which somebody may give by mistake, begin with S.

@@ -1,5 +1,6 @@
 //! Counts what a client is refused.
 
+use account::DenyReason;
 use monitor_api::{Symptom, shown_subject};
 use protocol::ServerError;
 
@@ -53,10 +54,13 @@ impl ClientSession {
     }
 
     /// Counts a login that is denied. The example has `cause`, which is the reason and its details.
-    pub(super) fn record_denied(&self, batch: &Batch, cause: &str) {
+    pub(super) fn record_denied(&self, batch: &Batch, reason: DenyReason, cause: &str) {
         let options = &self.options;
-        let is_known = self.identity.grant.is_some();
-        let symptom = if is_known { Symptom::CredentialsEnded } else { Symptom::LoginFailed };
+        let symptom = match (&self.identity.grant, reason) {
+            (Some(_), _) => Symptom::CredentialsEnded,
+            (None, DenyReason::AccountUnknown) => Symptom::AccountUnknown,
+            (None, _) => Symptom::LoginFailed,
+        };
         // A name without a password may be a token in the wrong field, and a key that begins otherwise may be a seed.
         let user = match (options.nkey.as_str(), options.pass.as_str()) {
             (nkey, _) if nkey.starts_with('U') => nkey,

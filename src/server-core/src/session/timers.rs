@@ -153,6 +153,12 @@ impl ClientSession {
         if self.is_translated || (now.since(self.timers.last_input) < interval && !rtt_due) {
             return;
         }
+        // It receives its share of the group's messages until it is cut off, which takes minutes.
+        let is_silent = self.timers.pings_out > 0 && now.since(self.timers.last_input) >= interval;
+        if is_silent && self.subscriptions.iter().any(|subscription| subscription.queue().is_some()) {
+            let detail = || "it has not responded to a ping".to_owned();
+            self.connection.record(monitor_api::Symptom::QueueMemberFrozen, now, detail);
+        }
         if self.timers.pings_out + 1 > self.view.settings.pings_out_max {
             self.published.counters.stale_connections.fetch_add(1, Ordering::Relaxed);
             self.log(LogLine::Debug("Stale Client Connection - Closing".to_owned()));

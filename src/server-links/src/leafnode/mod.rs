@@ -35,7 +35,7 @@ const MISCONFIGURED_DELAY: Duration = Duration::from_secs(30);
 const VERSION_DELAY: Duration = Duration::from_secs(5);
 /// How long a connection that is part of a loop waits at most for a newer one to end.
 const LOOP_GRACE_MAX: Duration = Duration::from_secs(2);
-const LOOP_ERROR: &str = "Loop detected";
+pub(crate) const LOOP_ERROR: &str = "Loop detected";
 const SAME_CLUSTER_ERROR: &str = "remote leafnode has same cluster name";
 const VERSION_ERROR: &str = "connection rejected since minimum version required is";
 

@@ -29,6 +29,7 @@ impl PeerSession {
             // It ends together with a route, which is counted.
             _ if matches!(self.role, Role::ReplicationLink(_)) && logged.is_none() => return,
             _ if reason == ClosedReason::MaxAccountConnectionsExceeded => Symptom::AccountMaxConnections,
+            _ if logged.is_some_and(|text| text.contains(crate::leafnode::LOOP_ERROR)) => Symptom::LeafnodeLoop,
             Some(link) => {
                 let symptom = wire.peering.losses.lock().judge(link, now);
                 let detail = || format!("the {} connection to {:?}: {}", wire.kind.name(), link.name, cause());

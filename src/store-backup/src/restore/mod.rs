@@ -179,9 +179,14 @@ impl Restore<'_> {
         })?;
         store.skip(contents.last_seq() - digest.last_seq, contents.listed.unwrap_or_default().last_time)?;
         digest.last_seq = contents.last_seq();
-        if let Some(sourcing) = Sourcing::of_state(&contents.state).filter(|it| !it.sources.is_empty()) {
+        let sourcing = Sourcing::of_state(&contents.state).unwrap_or_default();
+        let mut entries = Vec::from_iter(sourcing.predecessor(digest.last_seq));
+        if !sourcing.sources.is_empty() {
             let stream = read_stored_stream(self.meta).map_err(|_| invalid("the configuration is invalid"))?;
-            store.set_sources(sourcing.into_record(short_hash(&stream.created.to_string()), digest.last_seq));
+            entries.extend(sourcing.into_record(short_hash(&stream.created.to_string()), digest.last_seq));
+        }
+        if !entries.is_empty() {
+            store.set_sources(entries);
         }
         if self.config.is_compressed {
             sync(store)?;

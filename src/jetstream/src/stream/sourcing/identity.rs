@@ -6,6 +6,10 @@
 //!
 //! If another server drops that time from the [`Record`], the identity changes once more. Sources then repeat messages instead of
 //! skipping them.
+//!
+//! A restored stream and a promoted mirror have identities of their own too, because they may assign sequences that their predecessor
+//! had used after the copy was made. But they remember how far they have its messages. A source that has read the predecessor
+//! continues at its position, or at that sequence if it was further. So it neither repeats nor skips a message.
 
 use clock::Timestamp;
 use jetstream_api::short_hash;
@@ -21,6 +25,11 @@ impl Stream {
             Some(emptied) => short_hash(&format!("{first} {emptied}")),
             None => first,
         }
+    }
+
+    /// Returns the sequence up to which this stream has the messages of the one with another identity; `None` if it has none.
+    pub fn inherited_from(&self, identity: &[u8]) -> Option<u64> {
+        Record::read(&*self.store).predecessor.filter(|it| it.identity == identity).map(|it| it.seq)
     }
 
     /// Returns the identity that the stream had at its creation.

@@ -17,6 +17,7 @@ mod positions;
 mod record;
 mod request;
 mod silence;
+mod skips;
 mod source;
 mod subscription_change;
 #[cfg(test)]
@@ -244,6 +245,8 @@ impl Stream {
                 let lacked_identity = upstream.progress.identity.is_empty() && upstream.progress.stream_seq > 0;
                 let answer = upstream.take_answer(input, &ask, subscription_changes, context);
                 if let Some((accepted, info)) = answer {
+                    let taken_seq =
+                        if upstream.role == Role::Mirror { self.last.seq } else { upstream.progress.stream_seq };
                     let begun =
                         match upstream.role {
                             Role::Mirror => MirrorEnd::new(self.store.as_mut(), &mut self.last, &mut self.in_flight)
@@ -252,6 +255,7 @@ impl Stream {
                         };
                     match begun {
                         Ok(seq) => {
+                            upstream.skips.record_start(&upstream.config.name, taken_seq, &info);
                             upstream.follow(info, seq, subscription_changes, context);
                             let mut positions = Positions::new(&self.config, self.store.as_mut());
                             positions.keep_guess(upstream);

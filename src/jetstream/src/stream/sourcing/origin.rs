@@ -20,6 +20,12 @@ const ENTRY_NAME: &[u8] = b"mirror";
 /// Stands for the identity of an origin that has sent another message under a known sequence. No stream has it.
 const DIVERGED: &str = "-";
 
+/// Returns the origin of a former mirror as its predecessor. The mirror has its messages up to `last_seq`.
+pub(super) fn as_predecessor(entries: &[SourceEntry], last_seq: u64) -> Option<SourceEntry> {
+    let origin = entries.iter().find(|entry| entry.name == ENTRY_NAME && entry.identity != DIVERGED.as_bytes())?;
+    Some(SourceEntry { name: store::PREDECESSOR.to_vec(), seq: last_seq, identity: origin.identity.clone() })
+}
+
 /// What a mirror knows of its origin.
 #[derive(Debug, Default)]
 pub(super) struct Origin {

@@ -14,6 +14,7 @@ use jetstream_api::{StreamConfig, StreamSource};
 use store::{Filter, SOURCES_SINCE, StreamState, StreamStore, header_value, supersedes};
 use store_format::sources::SourceEntry;
 
+use super::origin;
 use super::record::Record;
 use super::request::{Role, Start, start_at};
 use super::upstream::{Progress, Upstream};
@@ -114,8 +115,13 @@ impl<'a> Positions<'a> {
     /// # Errors
     /// The store can't be read; nothing has changed.
     pub(super) fn recover(&mut self, sourcing: &mut [Upstream], identity: &str) -> Result<(), store::Error> {
-        let Record { stamp, emptied, entries } = Record::read(self.store);
-        let had_entries = !entries.is_empty() || emptied.is_some();
+        let Record { stamp, emptied, mut predecessor, entries } = Record::read(self.store);
+        let had_entries = !entries.is_empty() || emptied.is_some() || predecessor.is_some();
+        if self.config.mirror.is_none() {
+            // After a kill, the stream may have messages of its own from the stamp on.
+            let mirrored_seq = self.store.state().last_seq.min(stamp.saturating_sub(1));
+            predecessor = origin::as_predecessor(&entries, mirrored_seq).or(predecessor);
+        }
         let mut since = entries.iter().find(|entry| entry.name == SOURCES_SINCE).map(|entry| entry.seq);
         let (of_sources, own): (Vec<_>, Vec<_>) = entries.into_iter().partition(|entry| entry.name.contains(&b' '));
         let mut times: BTreeMap<_, _> = own.into_iter().map(|entry| (entry.name.clone(), entry)).collect();
@@ -125,7 +131,7 @@ impl<'a> Positions<'a> {
         if mirror.is_some() || (sourcing.is_empty() && known.is_empty()) {
             let entries = Vec::from_iter(mirror.and_then(|mirror| mirror.origin.entry()));
             if had_entries || !entries.is_empty() {
-                Record { stamp, emptied, entries }.write(self.store);
+                Record { stamp, emptied, predecessor, entries }.write(self.store);
             }
             return Ok(());
         }
@@ -194,7 +200,7 @@ impl<'a> Positions<'a> {
         entries.extend(known.into_values());
         let seq = since.unwrap_or(stamp.max(state.last_seq + 1));
         entries.push(SourceEntry { name: SOURCES_SINCE.to_vec(), seq, identity: identity.as_bytes().to_vec() });
-        Record { stamp, emptied, entries }.write(self.store);
+        Record { stamp, emptied, predecessor, entries }.write(self.store);
         Ok(())
     }
 

@@ -38,6 +38,10 @@ const PAUSE_MIN: Duration = Duration::from_secs(2);
 /// How much longer a request may take than a check that has arrived together with it.
 const GRACE_MAX: Duration = Duration::from_secs(2);
 
+/// The error of a stream for which [`Silence::is_mute`] holds.
+pub(super) const MUTE: &str = "the origin creates consumers, but none of their messages or heartbeats arrive; check the export, the \
+                               import and the permissions of the deliver subject";
+
 /// What a stream knows about the silence of one origin.
 #[derive(Debug, Default)]
 pub(super) struct Silence {
@@ -52,6 +56,8 @@ pub(super) struct Silence {
     awaits_first: bool,
     /// Consumers that had messages and fell silent before the first, since the stream last had all messages.
     fruitless: u32,
+    /// Consumers that were given up since anything arrived. The first may only have been cut off.
+    given_up: u8,
     checks: Option<Checks>,
 }
 
@@ -155,6 +161,21 @@ impl Silence {
         if self.fruitless == 0 {
             self.record_heard(now);
         }
+    }
+
+    pub(super) fn record_given_up(&mut self) {
+        self.given_up = self.given_up.saturating_add(1);
+    }
+
+    /// Whether a consumer was created, and nothing of it has arrived.
+    pub(super) fn is_mute(&self) -> bool {
+        self.given_up >= 2
+    }
+
+    /// Notes that a message or a heartbeat has arrived.
+    pub(super) fn record_delivery(&mut self, now: Moment) {
+        self.given_up = 0;
+        self.record_heard(now);
     }
 
     pub(super) fn record_heard(&mut self, now: Moment) {

@@ -17,7 +17,8 @@ use super::flow::{Flow, FlowRequest};
 use super::origin::{self, Origin};
 use super::positions::{Standing, Unread};
 use super::request::{self, Asker, Check, Offer, Role, Start, Wanted};
-use super::silence::{DISTANT, REACH_CHECK, REPORTED_AFTER, Silence};
+use super::silence::{self, DISTANT, REACH_CHECK, REPORTED_AFTER, Silence};
+use super::skips::Skips;
 use super::subscription_change::{Listener, SubscriptionChanges};
 use crate::environment::StreamContext;
 use crate::header_block::text;
@@ -116,6 +117,16 @@ impl Progress {
     fn start_over(&mut self) {
         *self = Self { has_gone_back: true, ..Self::default() };
     }
+
+    /// Continues in the stream that a response names, if that has the messages of the known one. Returns whether it does.
+    fn inherit(&mut self, response: &[u8]) -> bool {
+        let header = |name| header_value(response, name).map(text);
+        let Some(last_seq) = header(headers::STREAM_INHERITED).and_then(|seq| seq.parse().ok()) else { return false };
+        let identity = header(headers::STREAM_IDENTITY).unwrap_or_default().to_owned();
+        let has_gone_back = self.stream_seq > last_seq;
+        *self = Self { stream_seq: self.stream_seq.min(last_seq), identity, has_gone_back, ..Self::default() };
+        true
+    }
 }
 
 /// What the other server said to a request.
@@ -166,6 +177,7 @@ pub(super) struct Upstream {
     state: State,
     flow: Flow,
     silence: Silence,
+    pub(super) skips: Skips,
     /// What belongs to the last request, if that may have gone to another server.
     check: Option<Check>,
     requested_at: Option<Moment>,
@@ -200,6 +212,7 @@ impl Upstream {
             state: State::Resting { due_at: context.now.mono, probe: None },
             flow: Flow::default(),
             silence: Silence::default(),
+            skips: Skips::default(),
             check: None,
             requested_at: None,
             unreached: None,
@@ -320,6 +333,8 @@ impl Upstream {
         let is_asking = self.is_asking();
         if is_asking {
             self.unanswered += 1;
+        } else {
+            self.silence.record_given_up();
         }
         if is_asking && self.short_wait().is_none() {
             self.failures += 1;
@@ -492,6 +507,10 @@ impl Upstream {
             }
         };
         let refusal = match answer.map(|created| created.info) {
+            Ok(Some(_)) if self.role == Role::Source && self.progress.inherit(input.headers) => {
+                self.retry(subscription_changes, context);
+                return None;
+            }
             // The times of the origin may have gone back, so only the sequence can show what follows.
             Ok(Some(info)) if is_by_time && info.delivered.stream_seq > self.progress.stream_seq => {
                 self.stop(subscription_changes);
@@ -596,7 +615,7 @@ impl Upstream {
     /// Notes that the consumer was heard.
     pub(super) fn record_heard(&mut self, now: Moment, subscription_changes: &mut SubscriptionChanges) {
         self.silence.end_checks(subscription_changes);
-        self.silence.record_heard(now);
+        self.silence.record_delivery(now);
         self.heard_at = Some(now);
     }
 
@@ -694,6 +713,7 @@ impl Upstream {
         self.progress.newest_ns = self.progress.newest_ns.max(Some(ack.timestamp_ns));
         self.progress.lag = ack.pending.saturating_sub(1);
         self.silence.record_advance();
+        self.skips.record_delivery(ack);
         self.error = None;
         self.logged = None;
     }
@@ -705,6 +725,12 @@ impl Upstream {
             context.environment.record(crate::Occurrence::WentBack { origin });
             tracing::warn!(
                 "JetStream stream '{account} > {stream}' goes back in '{origin}', which was created again or has lost messages"
+            );
+        }
+        if let Some(skipped) = self.skips.take_due(context.now.mono) {
+            context.environment.record(crate::Occurrence::Overtaken { origin, skipped });
+            tracing::warn!(
+                "JetStream stream '{account} > {stream}' skips {skipped} messages of '{origin}', which has removed them before they were copied"
             );
         }
         if let Some(error) = self.shown_error(context.now.mono).filter(|error| self.logged.as_ref() != Some(error)) {
@@ -748,7 +774,8 @@ impl Upstream {
             self.setup_failed(&format!("nothing has arrived from the origin for over {seconds} s; the line is slow, or the origin is unavailable"))
         };
         let error = self.error.clone().or_else(|| self.origin.is_in_doubt().then(origin::replaced));
-        error.or_else(|| self.silence.reported_lag(now).map(silent))
+        let mute = || self.silence.is_mute().then(|| self.setup_failed(silence::MUTE));
+        error.or_else(mute).or_else(|| self.silence.reported_lag(now).map(silent))
     }
 
     fn setup_failed(&self, reason: &str) -> ApiError {
