@@ -18,10 +18,13 @@ from support.busy.applications import Sizes
 from support.busy.connection import Json, Request
 from support.busy.site import BusySite
 from support.programs import OURS
+from support.server import HOST, Server
 from support.size import is_long
 from support.wait import wait_until
 
 APP = {"user": "app", "pass": "app"}
+ACCOUNTS = {"app": "APP", "admin": "SYS"}
+FAST_PINGS = 'ping_interval: "300ms", ping_max: 1000'
 # These depend on the load and the free space of the machine.
 DOCTOR = "doctor --context admin --timeout 60s --ignore slow_server --ignore cpu --ignore disk"
 
@@ -145,6 +148,168 @@ def a_system_user_sees_the_consumers_and_clients_of_a_cluster() -> None:
         assert (config["max_age"], config["max_bytes"]) == (7 * 86400 * 10**9, 1 << 20), config
 
 
+def await_cause(scene: Scene, *cause: str) -> None:
+    wait_until(f"doctor names {cause}", lambda: cause in causes(scene))
+
+
+def consumers_that_their_applications_misuse_are_named() -> None:
+    with Scene() as scene:
+        scene.stream("LOG")
+        scene.publish("LOG", "1")
+        scene.consumer("LOG", "strict", max_batch=1)
+        assert not scene.connection.fetch("LOG", "strict", 5)
+        why = " ".join(scene.run("consumer", "why", "LOG", "strict").stdout.split())
+        assert "refuses the pull requests" in why and "delete" not in why, why
+        for number in range(4):
+            scene.consumer("LOG", "shared", max_deliver=3 + number % 2)
+            scene.consumer("LOG", "fresh")
+            scene.api("CONSUMER.DELETE.LOG.fresh")
+        scene.consumer("LOG", "fresh")
+        assert causes(scene) >= {("keeps_changing", "APP", "LOG", "shared"), ("recreated", "APP", "LOG", "fresh")}
+
+
+def jobs_that_nobody_takes_are_named_after_a_restart() -> None:
+    with Scene() as scene:
+        scene.stream("JOBS", subjects=["jobs.*"], retention="workqueue")
+        scene.consumer("JOBS", "mail", filter_subject="jobs.mail")
+        scene.publish("jobs.sms", "1")
+        scene.members[0].restart()
+        await_cause(scene, "never_taken", "APP", "JOBS", "")
+        run_suggestions(scene)
+
+
+def leftovers_in_buckets_are_notices() -> None:
+    with Scene() as scene:
+        scene.ok("object add O")
+        scene.publish("$O.O.C.interrupted", "chunk")
+        for name, operation in ("GRAVES", [("KV-Operation", "DEL")]), ("VALUES", []):
+            scene.bucket(name)
+            scene.connection.request_all([Request(f"$KV.{name}.{key}", b"", operation) for key in range(1000)])
+
+        def named() -> set[tuple[str, str]]:
+            run = scene.run("doctor", "--interval", "100ms", "-o", "json")
+            return {(each["cause"], each["stream"]) for each in json.loads(run.stdout)["findings"] if each["stream"]}
+
+        assert named() - {("orphaned_chunks", "OBJ_O")} == {("delete_markers", "KV_GRAVES")}
+        if is_long():
+            wait_until("the upload counts as interrupted", lambda: ("orphaned_chunks", "OBJ_O") in named())
+
+
+def faults_of_leafnodes_and_queue_groups_are_named() -> None:
+    with Scene(jetstream_options="domain: hub") as scene:
+        [hub], edge, port = scene.members, Server(scene, OURS, "edge"), scene.reserve_port()
+        hub.config_file.write_text(f'{hub.config_file.read_text()}leafnodes {{ listen: "{HOST}:{port}" }}')
+        hub.restart()
+
+        def start_edge(*logins: str) -> None:
+            remotes = [f'{{ url: "nats://{each}:{each}@{HOST}:{port}", account: {ACCOUNTS[each]} }}' for each in logins]
+            accounts = "APP { jetstream: enabled, users: [{ user: app, password: app }] }, SYS {}"
+            edge.configure(
+                f'jetstream {{ store_dir: "$STORE", domain: edge }}, accounts {{ {accounts} }}, system_account: SYS\n'
+                f"leafnodes {{ remotes: [{', '.join(remotes)}] }}"
+            )
+            edge.start()
+            wait_until("the leafnode has connected", lambda: edge.monitor("/leafz")["leafnodes"] == len(logins))
+
+        start_edge("app", "admin")
+        scene.stream("LOG", max_msgs=2)
+        scene.stream("HERE", subjects=["twice"])
+        client = edge.nats(**APP)
+        client.api("STREAM.CREATE.THERE", {"name": "THERE", "subjects": ["twice"]})
+        source = {"name": "LOG", "external": {"api": "$JS.hub.API"}}
+        client.api("STREAM.CREATE.COPY", {"name": "COPY", "sources": [source]})
+        scene.publish("LOG", "1")
+        wait_until("the leafnode has the message", lambda: client.stored("COPY"))
+        edge.stop()
+        scene.publish("LOG", *"23456")
+        start_edge("app", "admin")
+        overtaken = wait_until("a finding", lambda: [it for it in findings(scene) if it["cause"] == "source_overtaken"])
+        assert "3 messages" in str(overtaken), overtaken
+        assert ("stored_twice", "APP", "THERE", "") in causes(scene), findings(scene)
+
+        edge.stop()
+        back = scene.reserve_port()
+        for server, listen, remote in (hub, port, back), (edge, back, port):
+            remotes = f'[{{ url: "nats://app:app@{HOST}:{remote}", account: APP }}]'
+            more = f'\nleafnodes {{ listen: "{HOST}:{listen}", remotes: {remotes} }}\n'
+            server.config_file.write_text(server.config_file.read_text() + more + FAST_PINGS)
+        edge.start()
+        hub.restart()
+        hub.nats(**APP).subscribe("work", "workers")
+        both = {"leafnode_loop", "queue_member_frozen"}
+        wait_until("doctor names both", lambda: both <= {each[0] for each in causes(scene)})
+
+
+def a_source_that_its_origin_overtakes_is_named() -> None:
+    with Scene() as scene:
+        scene.stream("LOG", max_msgs=10, allow_atomic=True)
+        scene.stream("COPY", sources=[{"name": "LOG"}])
+        scene.publish("LOG", "first")
+        scene.await_text("COPY", "first")
+        # A batch is stored at once, so its source cannot keep up.
+        client = scene.members[0].nats(**APP)
+        for number in range(1, 210):
+            client.publish("LOG", "batch", headers=[("Nats-Batch-Id", "b"), ("Nats-Batch-Sequence", number)])
+        client.request("LOG", "last", [("Nats-Batch-Id", "b"), ("Nats-Batch-Sequence", 210), ("Nats-Batch-Commit", 1)])
+        assert len(scene.await_text("COPY", "last")) == 11
+        [overtaken] = [each for each in findings(scene) if each["cause"] == "source_overtaken"]
+        assert "200 messages" in str(overtaken) and "skips 200 messages" in scene.members[0].log(), overtaken
+
+
+def a_source_whose_export_is_gone_is_named() -> None:
+    with Scene() as scene:
+        [server] = scene.members
+        api = '{ service: "$JS.API.CONSUMER.>", response_type: stream }'
+        imports = '{ service: { account: APP, subject: "$JS.API.CONSUMER.>" }, to: "theirs.CONSUMER.>" }'
+        reader = f"READER {{ jetstream: enabled, users: [{{ user: reader, password: reader }}], imports: [{imports}] }}"
+        config = server.config_file.read_text().replace("APP { ", f"{reader}\nAPP {{ exports: [{api}], ")
+        server.config_file.write_text(config)
+        server.restart()
+        scene.stream("LOG")
+        scene.publish("LOG", "1")
+        source = {"name": "LOG", "external": {"api": "theirs", "deliver": "copies"}}
+        client = server.nats(user="reader", **{"pass": "reader"})
+        client.api("STREAM.CREATE.COPY", {"name": "COPY", "sources": [source]})
+        found = wait_until("a finding", lambda: [each for each in findings(scene) if each["rule"] == "upstream"])
+        assert "export" in str(found), found
+
+
+def an_edit_says_how_many_messages_it_removes() -> None:
+    with Scene() as scene:
+        scene.stream("LOG")
+        scene.publish("LOG", *"12345")
+        scene.fails("stream edit LOG --max-msgs 2 --dry-run", 4, "removes 3 of 5 messages")
+        stream = {"name": "LOG", "max_age": 10**8, "duplicate_window": 10**8}
+        (scene.work / "assets.yaml").write_text(json.dumps({"streams": [stream]}))
+
+        def foresees_the_loss() -> bool:
+            return "removes all 5 messages" in str(scene.run("apply", "assets.yaml", "--dry-run"))
+
+        wait_until("the messages are older than 100 ms", foresees_the_loss)
+        assert "removes" not in str(scene.ok("stream edit LOG --max-msgs 5 --yes"))
+
+
+def streams_with_two_replicas_are_named_and_all_rescued() -> None:
+    with Scene(server_count=3) as scene:
+        # Of four such streams, at least two are on each server.
+        names = "ABCD"
+        for name in names:
+            scene.stream(name, num_replicas=2)
+            scene.publish(name, "kept")
+            scene.ok(f"stream wait {name} --until current")
+        assert "two_replicas" in {cause[0] for cause in causes(scene)}
+        waiting = scene.run("server", "ok-to-stop", scene.leader("A").name, "--wait=1s", context="admin")
+        assert waiting.status != 0 and "Waiting for" in waiting.stderr, str(waiting)
+        scene.kill_leader("A")
+
+        def lacks_leaders() -> bool:
+            return any("rescue --all" in str(each) for each in findings(scene) if each["rule"] == "server_offline")
+
+        wait_until("doctor advises a rescue before the removal", lacks_leaders)
+        scene.ok("stream cluster rescue --all --context admin --yes")
+        assert [scene.texts(name) for name in names] == [["kept"]] * 4
+
+
 def a_rolling_restart_of_the_busy_site_causes_no_false_warning() -> None:
     with BusySite(OURS, 3, sizes=Sizes(entries=50)) as site:
         connection = site.app.connection
@@ -179,8 +344,16 @@ def main() -> None:
         the_probes_of_a_restricted_user_are_no_symptom,
         an_invalid_file_is_named_until_it_is_repaired,
         a_system_user_sees_the_consumers_and_clients_of_a_cluster,
+        consumers_that_their_applications_misuse_are_named,
+        jobs_that_nobody_takes_are_named_after_a_restart,
+        leftovers_in_buckets_are_notices,
+        faults_of_leafnodes_and_queue_groups_are_named,
+        a_source_that_its_origin_overtakes_is_named,
+        an_edit_says_how_many_messages_it_removes,
+        streams_with_two_replicas_are_named_and_all_rescued,
     ]
     if is_long():
+        tests.append(a_source_whose_export_is_gone_is_named)
         tests.append(a_rolling_restart_of_the_busy_site_causes_no_false_warning)
     for test in tests:
         if "".join(sys.argv[1:]) in test.__name__:

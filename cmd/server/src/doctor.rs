@@ -86,7 +86,9 @@ impl Examination {
                     if failure.is_leaderless() { failure.into() } else { system_error(error) }
                 })?;
                 tokio::time::sleep(self.interval).await;
-                return Ok(diagnose(&observe_account(&jetstream).await?, Some(&earlier)));
+                let mut now = observe_account(&jetstream).await?;
+                now.read_buckets(&jetstream).await;
+                return Ok(diagnose(&now, Some(&earlier)));
             }
             Err(error) => return Err(error.into()),
         };

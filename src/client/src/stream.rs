@@ -78,6 +78,13 @@ impl JetStream {
         }
     }
 
+    /// Returns the number of subjects that a filter matches, without listing them.
+    pub(crate) async fn count_subjects(&self, name: &str, filter: &str) -> Result<u64, Error> {
+        let offset = i32::MAX.unsigned_abs().into();
+        let request = StreamInfoRequest { subjects_filter: filter.to_owned(), offset, ..StreamInfoRequest::default() };
+        Ok(self.stream_info_page(name, &request).await?.1.total)
+    }
+
     async fn stream_info(&self, name: &str, request: &StreamInfoRequest) -> Result<StreamInfo, Error> {
         Ok(self.stream_info_page(name, request).await?.0)
     }

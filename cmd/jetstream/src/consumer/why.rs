@@ -79,6 +79,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let has = |cause| reasons.iter().any(|reason| reason.cause == cause);
     let text = if has(Cause::LosesMessages) {
         "the consumer loses messages"
+    } else if has(Cause::FallsBehind) {
+        "the consumer falls behind"
     } else if has(Cause::Advancing) {
         "a part of the consumer's messages is stuck"
     } else {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use clock::{Timestamp, plain_duration};
-use jetstream_api::history::Tally;
+use jetstream_api::history::{ConsumerHistory, Tally};
 use jetstream_api::switches::{DEAD_LETTER_KEY, dead_letter};
 use jetstream_api::{ConsumerConfig, ConsumerInfo, CopyFailure, PriorityPolicy, ReplayPolicy, StreamInfo};
 use serde::{Deserialize, Serialize};
@@ -74,6 +74,14 @@ pub enum Cause {
     GaveUp,
     /// Messages have become dead letters.
     StoredDeadLetters,
+    /// Its messages arrive faster than its clients take them.
+    FallsBehind,
+    /// Clients pull, but its settings do not allow their requests.
+    PullsRefused,
+    /// Updates go back and forth between two configurations.
+    KeepsChanging,
+    /// It is deleted and created again repeatedly.
+    Recreated,
 }
 
 impl Cause {
@@ -88,6 +96,8 @@ impl Cause {
                 | Self::Repeats
                 | Self::GaveUp
                 | Self::StoredDeadLetters
+                | Self::KeepsChanging
+                | Self::Recreated
         )
     }
 }
@@ -147,7 +157,10 @@ pub fn reasons(
 ) -> Vec<Reason> {
     let mut reasons = present_reasons(stream, info, earlier, now);
     let troubles = troubles(stream, info, earlier, now).into_iter();
-    for (_, reason) in troubles.filter(|(severity, it)| *severity == Severity::Warning || !it.cause.is_obstacle()) {
+    // A loss that is only a notice is over.
+    for (_, reason) in
+        troubles.filter(|(severity, it)| *severity == Severity::Warning || it.cause != Cause::LosesMessages)
+    {
         let at = reasons.iter().position(|it| reason.cause.is_obstacle() && !it.cause.is_obstacle());
         reasons.insert(at.unwrap_or(reasons.len()), reason);
     }
@@ -306,9 +319,22 @@ fn delivery_reasons(stream: &StreamInfo, info: &ConsumerInfo, is_advancing: bool
     }
     let unacknowledged = counted(with_clients, "unacknowledged message");
     let work = if info.num_pending > 0 { &waiting } else { &unacknowledged };
-    if config.is_pull() && info.num_waiting == 0 {
+    let is_pulled = |history: &&ConsumerHistory| history.last_pull.is_some_and(|at| now.since(at) <= UNKNOWN_POLL_MAX);
+    let refusal = info.history.as_deref().filter(is_pulled).map_or("", |history| &history.pull_refusal);
+    if !refusal.is_empty() && info.num_waiting == 0 {
+        let text = format!("has {work}, but refuses the pull requests of its clients: {}", one_line(refusal));
+        let advice = "Correct the requests of its workers, or its limits with 'nats-rs consumer edit'.";
+        reasons.push(Reason::new(Cause::PullsRefused, text, advice));
+    } else if config.is_pull() && info.num_waiting == 0 {
         let text = format!("has {work}, but no client pulls");
-        reasons.push(Reason::new(Cause::NoPullRequests, text, "Start its clients, or delete it if it is unused."));
+        // nats-server does not report refused requests.
+        let has_limits = config.max_batch > 0 || config.max_bytes > 0 || !config.max_expires.is_zero();
+        let advice = if info.history.is_none() && (has_limits || !config.priority_groups.is_empty()) {
+            "Start its clients. If they run, check that its settings allow their pull requests."
+        } else {
+            "Start its clients, or delete it if it is unused."
+        };
+        reasons.push(Reason::new(Cause::NoPullRequests, text, advice));
     } else if !config.is_pull() && !info.push_bound {
         let text = format!("has {work}, but no client subscribes to {}", config.deliver_subject);
         reasons.push(Reason::new(Cause::NoSubscriber, text, "Start its clients, or delete it if it is unused."));
@@ -591,6 +617,7 @@ fn stuck(now: &Observation, stream: &LedStream, info: &ConsumerInfo, before: Opt
         // An ephemeral consumer without clients is deleted soon.
         Cause::NoPullRequests | Cause::NoSubscriber if may_be_working || !config.is_durable() => None,
         Cause::NoPullRequests | Cause::NoSubscriber => without_clients(stream, info, idle),
+        Cause::PullsRefused => by_idle_time(idle),
         Cause::Backoff if !has_failed && may_be_working => None,
         Cause::MaxAckPending | Cause::Backoff | Cause::Redelivering => by_idle_time(idle),
         // A position that was kept from an earlier stream of the same name.
@@ -600,7 +627,14 @@ fn stuck(now: &Observation, stream: &LedStream, info: &ConsumerInfo, before: Opt
         // A backlog that has just arrived cannot be told from one that is held back.
         Cause::HeldBack | Cause::StartsLater | Cause::AwaitingAcks | Cause::Advancing | Cause::CaughtUp => None,
         // These are findings of their own.
-        Cause::LosesMessages | Cause::LateAcks | Cause::Repeats | Cause::GaveUp | Cause::StoredDeadLetters => None,
+        Cause::LosesMessages
+        | Cause::LateAcks
+        | Cause::Repeats
+        | Cause::GaveUp
+        | Cause::StoredDeadLetters
+        | Cause::FallsBehind
+        | Cause::KeepsChanging
+        | Cause::Recreated => None,
     };
     let (severity, main) = reasons.iter().filter_map(|it| Some((severity(it)?, it))).min_by_key(|(it, _)| *it)?;
     let summary = format!("consumer {} > {} {}", stream.title(), info.name, main.text);

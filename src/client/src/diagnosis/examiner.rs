@@ -443,3 +443,18 @@ pub async fn observe_account(jetstream: &JetStream) -> Result<Observation, Error
     observation.mqtt_refusals = mqtt_refusals;
     Ok(observation)
 }
+
+impl Observation {
+    /// Reads a little of each bucket of an observed account, for the notices about its contents. A user who may not read messages
+    /// gets none.
+    pub async fn read_buckets(&mut self, jetstream: &JetStream) {
+        for stream in &self.streams {
+            match super::buckets::examine(jetstream, stream).await {
+                Ok(finding) => self.bucket_findings.extend(finding),
+                Err(Error::PermissionDenied { .. }) => return,
+                Err(error) if error.is_unknown_stream() => {}
+                Err(error) => self.unread.push(format!("the contents of {}: {error}", stream.info.config.name)),
+            }
+        }
+    }
+}

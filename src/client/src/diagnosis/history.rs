@@ -17,6 +17,8 @@ use crate::quantity::{bytes, count, counted, span};
 const WARNING_AGE_MAX: Duration = Duration::from_mins(5);
 /// One late acknowledgement is an accident.
 const LATE_ACKS_MIN: u64 = 2;
+/// An operator undoes a change or creates a consumer again once.
+const REPETITIONS_MIN: u64 = 2;
 /// Fewer deliveries say nothing about a consumer.
 const DELIVERIES_MIN: u64 = 10;
 /// The time that the clients of a new consumer get to start.
@@ -49,6 +51,20 @@ pub(super) fn troubles(
     if let Some((severity, when)) = recent(history.dead_letters, now) {
         let text = format!("has stored {}, {when}", counted(history.dead_letters.count, "dead letter"));
         troubles.push((severity, Reason::new(Cause::StoredDeadLetters, text, DEAD_LETTER_ADVICE)));
+    }
+    troubles.extend(super::backlog::falls_behind(stream, info, earlier, now));
+    if let Some((severity, when)) = recent(history.reverts, now).filter(|_| history.reverts.count >= REPETITIONS_MIN) {
+        let text = format!(
+            "keeps changing between two configurations: {}, {when}",
+            counted(history.reverts.count, "reversal")
+        );
+        let advice = "Two deployments define it differently. Give them the same settings, or a consumer each.";
+        troubles.push((severity, Reason::new(Cause::KeepsChanging, text, advice)));
+    }
+    if let Some((_, when)) = recent(history.recreations, now).filter(|_| history.recreations.count >= REPETITIONS_MIN) {
+        let text = format!("was deleted and created again {}, {when}", counted(history.recreations.count, "time"));
+        let advice = "It loses its position each time, and repeats or skips messages. Let the application update it at a start instead.";
+        troubles.push((Severity::Notice, Reason::new(Cause::Recreated, text, advice)));
     }
     troubles
 }

@@ -60,6 +60,8 @@ fn each_symptom_gives_one_finding() {
         (vec![("a", "$c/config", json!({"opt_start_seq": 99}))], Rule::Consumer, "starts at sequence 99"),
         (vec![history(&late)], Rule::Consumer, "ack_wait of 30s, which is shorter"),
         (vec![("a", "$c", repeating)], Rule::Consumer, "30 deliveries for 10"),
+        (vec![history(&json!({"reverts": lately(2)}))], Rule::Consumer, "between two configurations"),
+        (vec![history(&json!({"recreations": lately(2)}))], Rule::Consumer, "created again 2 times"),
         (vec![history(&json!({"given_up": lately(2)}))], Rule::Consumer, "given up on 2"),
         (vec![history(&json!({"dead_letters": lately(2)}))], Rule::Consumer, "stored 2 dead letters"),
         (
@@ -176,6 +178,34 @@ fn a_full_work_queue_shows_the_messages_that_no_consumer_takes() {
     };
     assert!(evidence(1).starts_with("no consumer will take 9 messages"));
     assert_eq!(evidence(10), "");
+}
+
+#[test]
+fn a_backlog_is_judged_by_the_age_of_its_oldest_message_and_its_trend() {
+    let judged = |oldest: &str, earlier_pending: u64| {
+        let delivered = json!({"consumer_seq": 2, "stream_seq": 2, "last_active": JUST_NOW});
+        let changes = [
+            ("a", "$c", json!({"num_pending": 8, "num_waiting": 1, "delivered": delivered})),
+            history(&json!({"oldest_waiting": oldest, "earlier_pending": earlier_pending, "earlier_at": oldest})),
+        ];
+        severities(&changes, &changes)
+    };
+    let (minute_ago, long_ago) = ("2026-01-01T00:59:00Z", "2026-01-01T00:30:00Z");
+    assert_eq!([judged(minute_ago, 4), judged(long_ago, 4)], [[Severity::Notice], [Severity::Warning]]);
+    assert_eq!(judged(JUST_NOW, 4), [], "a burst");
+    assert_eq!(judged(long_ago, 9), [], "it catches up");
+}
+
+#[test]
+fn jobs_that_no_consumer_will_take_are_found_by_their_age() {
+    let judged = |oldest: &str| {
+        let state = ("abc", "$/state", json!({"consumer_count": 1, "first_ts": oldest}));
+        let changes = [config(json!({"retention": "workqueue"})), state];
+        severities(&changes, &changes)
+    };
+    assert_eq!(judged(JUST_NOW), []);
+    assert_eq!(judged("2026-01-01T00:59:00Z"), [Severity::Notice]);
+    assert_eq!(judged("2026-01-01T00:30:00Z"), [Severity::Warning]);
 }
 
 #[test]

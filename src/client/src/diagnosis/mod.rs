@@ -6,6 +6,8 @@
 //!
 //! **Invariant:** a report that could not be read is a finding, so no findings means that everything was read.
 
+mod backlog;
+mod buckets;
 mod consumers;
 mod examiner;
 mod expiries;
@@ -97,6 +99,8 @@ pub fn diagnose(now: &Observation, earlier: Option<&Observation>) -> Diagnosis {
     for rules in [groups::find, storage::find, links::find, streams::find, consumers::find, mqtt::find, servers::find] {
         rules(now, earlier, &mut findings);
     }
+    backlog::find(now, earlier, &mut findings);
+    findings.extend_from_slice(&now.bucket_findings);
     symptoms::find(now, earlier, &mut findings);
     if now.scope == Scope::OneAccount {
         for finding in findings.iter_mut().filter(|finding| finding.rule != Rule::Unread) {

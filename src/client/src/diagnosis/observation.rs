@@ -83,6 +83,8 @@ pub struct Observation {
     pub(super) unread: Vec<String>,
     /// What an account has stored of refused subscriptions. Servers report them in their `varz`.
     pub(super) mqtt_refusals: Option<(MqttRefusals, clock::Timestamp)>,
+    /// What reading the buckets of an account has shown.
+    pub(super) bucket_findings: Vec<super::Finding>,
     /// The accounts with JetStream limits, by the place and the account of their streams.
     pub(super) usage: BTreeMap<(String, String), AccountUsage>,
     /// The leafnodes that are apart from their hubs are surveyed as domains of their own. This has their true domains.
@@ -137,6 +139,7 @@ impl Observation {
             unsurveyed,
             unread: unread.into_iter().collect(),
             mqtt_refusals: None,
+            bucket_findings: Vec::new(),
             usage: account_usage(&survey),
             apart,
             account_names: details

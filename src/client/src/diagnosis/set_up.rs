@@ -25,6 +25,55 @@ pub(super) fn find(now: &Observation, _earlier: Option<&Observation>, found: &mu
             found.push(finding.of_stream(stream).run(now.stream_info(stream)).in_domain(now, now.domain_of(stream)));
         }
     }
+    found.extend(two_replicas(now));
+    stored_twice(now, found);
+}
+
+fn two_replicas(now: &Observation) -> Option<Finding> {
+    let streams: Vec<&LedStream> = now.streams.iter().filter(|it| it.info.config.num_replicas == 2).collect();
+    let first = streams.first()?;
+    let summary = format!("two replicas tolerate no failure: {}", listed(streams.iter().map(|it| it.title())));
+    let advice =
+        "A quorum needs both, so such a stream stops with either server. Use 'nats-rs stream edit --replicas 3'.";
+    let finding = notice("two_replicas", &summary)
+        .of_streams(streams.iter().map(|it| (it.account_name.as_str(), it.info.config.name.as_str())));
+    Some(finding.advise(advice).run(now.stream_info(first)).in_domain(now, now.domain_of(first)))
+}
+
+/// Finds the streams of leafnodes whose subjects a stream of their hub has too. Each pair of names is one finding.
+fn stored_twice(now: &Observation, found: &mut Vec<Finding>) {
+    // By domain and account: whether it solicits a leafnode connection, or accepts one.
+    let mut links = BTreeSet::new();
+    for server in &now.servers {
+        let leafs = server.leafz.iter().flat_map(|leafz| &leafz.leafs).map(|leaf| &leaf.identity);
+        links.extend(leafs.map(|leaf| (server.info.domain.as_str(), leaf.account.as_str(), leaf.is_spoke)));
+    }
+    let has_link =
+        |stream: &LedStream, is_spoke| links.contains(&(now.domain_of(stream), stream.account.as_str(), is_spoke));
+    let hubs: Vec<&LedStream> = now.streams.iter().filter(|it| has_link(it, false)).collect();
+    let mut reported = BTreeSet::new();
+    for edge in now.streams.iter().filter(|it| has_link(it, true)) {
+        for hub in hubs.iter().filter(|hub| hub.account == edge.account && hub.place != edge.place) {
+            let is_shared =
+                |subject: &&String| hub.info.config.subjects.iter().any(|other| filters_overlap(subject, other));
+            // Leafnode connections do not carry the subjects of buckets and MQTT between domains.
+            let Some(subject) = edge.info.config.subjects.iter().filter(|it| !it.starts_with('$')).find(is_shared)
+            else {
+                continue;
+            };
+            if reported.insert((&edge.account, &edge.info.config.name, &hub.info.config.name)) {
+                let summary = format!(
+                    "stream {} of a leafnode and {} of its hub both store {subject}",
+                    edge.title(),
+                    hub.info.config.name
+                );
+                let advice = "Unless permissions keep it apart, each message is stored twice, and its publisher takes the first of two \
+                              acknowledgements. Let the hub source the stream of the leafnode instead.";
+                let finding = notice("stored_twice", &summary).of_stream(edge).advise(advice);
+                found.push(finding.run(now.stream_info(edge)).in_domain(now, now.domain_of(edge)));
+            }
+        }
+    }
 }
 
 fn notice(cause: &str, summary: &str) -> Finding {

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
-use jetstream_api::{ConsumerInfo, DiscardPolicy, RetentionPolicy, StreamSourceInfo};
+use jetstream_api::{DiscardPolicy, StreamSourceInfo};
 
+use super::backlog::without_consumer;
 use super::{Finding, Observation, Rule, Severity};
 use crate::health::{LIMIT_PERCENT, full_percent};
 use crate::quantity::{counted, span};
@@ -19,7 +20,6 @@ const FUTURE_MAX: Duration = Duration::from_secs(30);
 
 pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
     for stream in &now.streams {
-        let config = &stream.info.config;
         let state = &stream.info.state;
         let mut add = |finding: Finding| {
             found.push(finding.of_stream(stream).run(now.stream_info(stream)).in_domain(now, now.domain_of(stream)));
@@ -44,9 +44,7 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
                           The stream returns to the right time once it is empty, for example after a purge.";
             add(Finding::new(Severity::Warning, Rule::Clock, summary).advise(advice));
         }
-        // Other streams drop their oldest messages when they are full, as they are meant to.
-        let rejects = config.discard == DiscardPolicy::New && !config.sealed;
-        if let Some(percent) = full_percent(config, state).filter(|percent| rejects && *percent >= LIMIT_PERCENT) {
+        if let Some(percent) = rejecting_percent(stream) {
             let summary = format!("stream {} is {percent}% full and rejects messages at its limit", stream.title());
             let advice = "Consume or purge its messages, or raise its limits.";
             add(Finding::new(Severity::Warning, Rule::Limit, summary).because(without_consumer(stream)).advise(advice));
@@ -59,7 +57,11 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
             if let Some(fault) = fault(stream, upstream).filter(|_| before.is_none_or(|it| it.is_some_and(was_broken)))
             {
                 let summary = format!("stream {} receives nothing from its {kind} {}", stream.title(), upstream.name);
-                let advice = "Check that the other stream exists, has a leader, and can be reached from this account.";
+                let advice = if upstream.external.is_some() {
+                    "Check that the other stream exists and has a leader, and that the exports, imports or leafnodes that lead to it still exist."
+                } else {
+                    "Check that the other stream exists, has a leader, and can be reached from this account."
+                };
                 let finding = Finding::new(Severity::Critical, Rule::Upstream, summary).because([fault]);
                 add(finding.advise(advice));
             }
@@ -67,23 +69,11 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
     }
 }
 
-/// Describes the messages of a work queue that no consumer will remove.
-fn without_consumer(stream: &LedStream) -> Option<String> {
+/// Returns how full a stream is that will soon reject messages. Others drop their oldest ones, as they are meant to.
+pub(super) fn rejecting_percent(stream: &LedStream) -> Option<u64> {
     let config = &stream.info.config;
-    let state = &stream.info.state;
-    let has_all = stream.consumers.iter().filter(|it| it.is_led).count() as u64 == state.consumer_count;
-    if config.retention != RetentionPolicy::WorkQueue || config.allow_msg_schedules || !has_all {
-        return None;
-    }
-    let open = |info: &ConsumerInfo| info.num_pending.saturating_add(info.num_ack_pending);
-    let left = stream.consumers.iter().fold(state.messages, |left, it| left.saturating_sub(open(&it.info)));
-    // The stream and its consumers are not read at the same moment, so a few say nothing.
-    (left > state.messages / 2).then(|| {
-        format!(
-            "no consumer will take {}: no filter matches them, or they have had max_deliver deliveries",
-            counted(left, "message")
-        )
-    })
+    let rejects = config.discard == DiscardPolicy::New && !config.sealed;
+    full_percent(config, &stream.info.state).filter(|percent| rejects && *percent >= LIMIT_PERCENT)
 }
 
 fn upstreams(stream: &LedStream) -> impl Iterator<Item = (&'static str, &StreamSourceInfo)> {

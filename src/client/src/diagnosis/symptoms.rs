@@ -132,7 +132,7 @@ fn judge(now: &Observation, report: &SymptomReport, accounts: &BTreeMap<&str, Jo
         .with_cause(&report.reason)
         .because(evidence.iter().map(|fact| one_line(fact)))
         .advise(one_line(&report.advice));
-    Some(match command(now, report.next, first_account) {
+    Some(match command(now, report.next, now.account_name(first_account)) {
         Some(command) => finding.run(command),
         None => finding,
     })

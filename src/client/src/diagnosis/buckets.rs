@@ -1,0 +1,80 @@
+//! Notices about what deletions and failed uploads have left in buckets. Only a user of their account can read that.
+
+use std::time::Duration;
+
+use jetstream_api::key_value::{self, OPERATION_HEADER};
+use jetstream_api::object_store;
+use protocol::HeaderBlock;
+
+use super::{Finding, Rule, Severity};
+use crate::error::Error;
+use crate::jetstream::JetStream;
+use crate::quantity::{count, counted, one_line};
+use crate::shell::Command;
+use crate::stream::next_from;
+use crate::survey::LedStream;
+
+/// Fewer messages do not slow a watcher.
+const MESSAGES_MIN: u64 = 1000;
+/// The messages of a bucket that are read, evenly spread over its sequences.
+const SAMPLES: u64 = 24;
+/// An upload that is still running has chunks without an object, too.
+const UPLOAD_PAUSE_MAX: Duration = Duration::from_secs(10);
+
+/// Returns the notice about a stream, if it is a bucket that has one.
+pub(super) async fn examine(jetstream: &JetStream, stream: &LedStream) -> Result<Option<Finding>, Error> {
+    let config = &stream.info.config;
+    let finding = if !stream.is_led || config.mirror.is_some() {
+        None
+    } else if let Some(bucket) = config.name.strip_prefix(key_value::STREAM_PREFIX) {
+        delete_markers(jetstream, stream, bucket).await?
+    } else if let Some(bucket) = config.name.strip_prefix(object_store::STREAM_PREFIX) {
+        orphaned_chunks(jetstream, stream, bucket).await?
+    } else {
+        None
+    };
+    Ok(finding.map(|finding| finding.of_stream(stream)))
+}
+
+async fn delete_markers(jetstream: &JetStream, stream: &LedStream, bucket: &str) -> Result<Option<Finding>, Error> {
+    let state = &stream.info.state;
+    // The message after a long gap would stand for all of it.
+    let mut next_seq = state.first_seq;
+    let step = state.last_seq.saturating_sub(state.first_seq) / SAMPLES;
+    let mut others = 0;
+    let mut markers = 0;
+    while state.messages >= MESSAGES_MIN && markers + others < SAMPLES && others <= SAMPLES / 4 {
+        let Some(message) = jetstream.message(&stream.info.config.name, &next_from(next_seq, ">")).await? else {
+            break;
+        };
+        next_seq =
+            message.seq.saturating_add(step.min(state.messages / SAMPLES).max(1)).max(next_seq.saturating_add(step));
+        if HeaderBlock::new(&message.headers).get(OPERATION_HEADER).is_some() {
+            markers += 1;
+        } else {
+            others += 1;
+        }
+    }
+    if markers < SAMPLES / 4 || markers < 3 * others {
+        return Ok(None);
+    }
+    let summary = one_line(&format!("the bucket {bucket} consists mostly of delete markers"));
+    let fact = format!("{markers} of {} that were read from its {} messages", markers + others, count(state.messages));
+    let advice = "Each listing of its keys and each new watcher reads them. Remove them regularly.";
+    let finding = Finding::new(Severity::Notice, Rule::SetUp, summary).with_cause("delete_markers").because([fact]);
+    Ok(Some(finding.advise(advice).run(Command::new(["kv", "compact"]).name(bucket))))
+}
+
+/// Each object has one subject for its description, and at most one for its chunks.
+async fn orphaned_chunks(jetstream: &JetStream, stream: &LedStream, bucket: &str) -> Result<Option<Finding>, Error> {
+    let state = &stream.info.state;
+    if state.messages == 0 || state.last_ts.is_none_or(|last| stream.now.since(last) < UPLOAD_PAUSE_MAX) {
+        return Ok(None);
+    }
+    let objects = jetstream.count_subjects(&stream.info.config.name, &format!("$O.{bucket}.M.>")).await?;
+    let orphans = state.num_subjects.saturating_sub(objects.saturating_mul(2));
+    let summary = format!("the object store {bucket} has orphaned chunks of at least {}", counted(orphans, "upload"));
+    let advice = "Uploads that were interrupted leave them, and they take space until they are purged.";
+    let finding = Finding::new(Severity::Notice, Rule::SetUp, one_line(&summary)).with_cause("orphaned_chunks");
+    Ok((orphans > 0).then(|| finding.advise(advice).run(Command::new(["object", "verify"]).name(bucket))))
+}
