@@ -18,7 +18,7 @@ use cmd_store::backup::{DATA_FILE, HEAD_FILE, to_older};
 use jetstream_api::{ConsumerConfig, RetentionPolicy, StorageType, StreamConfig, StreamInfo, StreamState};
 use serde_json::{Value, json};
 use store::StoredMessage;
-use store_backup::{BackupItem, BackupWriter, read_backup, without_origin_identity};
+use store_backup::{BackupItem, BackupWriter, Sourcing, read_backup, without_origin_identity};
 
 use crate::position::{Search, create_at};
 use crate::relay::reader::{Inboxes, Reader, Stored};
@@ -79,7 +79,10 @@ impl Backups<'_> {
             blocking(move || to_older(&newer, &older)).await?;
         }
         match target.find(name).await? {
-            Some(left) if stream::mark(&left.config, id).is_some() => target.delete(name).await?,
+            // A device creates the streams of MQTT whenever it connects. The plan has checked that they may go.
+            Some(left) if stream::mark(&left.config, id).is_some() || stream::is_mqtt(&left.config) => {
+                target.delete(name).await?
+            }
             Some(_) => return Err(failed("the target already has a stream of this name")),
             None => {}
         }
@@ -89,7 +92,8 @@ impl Backups<'_> {
             let mut chunk = Vec::with_capacity(len);
             (&mut input).take(len as u64).read_to_end(&mut chunk).map(|_| chunk)
         };
-        target.jetstream.restore(&head, RESTORE_WAIT, give).await?;
+        let payload_max = target.jetstream.connection().payload_max(&target.settings).await;
+        target.jetstream.restore(&head, RESTORE_WAIT, payload_max, give).await?;
         let got = persist(async || target.jetstream.stream(name).await).await?.state;
         let may_shrink = !config.max_age.is_zero() || config.allow_msg_ttl || config.retention != Default::default();
         let lacks =
@@ -163,8 +167,9 @@ impl Backups<'_> {
         spool.finish().map_err(io::Error::other)?.into_inner().map_err(io::Error::from)?;
         let folder = folder.to_owned();
         let head = json!({ "config": config, "state": state });
+        let sourcing = Sourcing { identity: stream::identity(&info), ..Sourcing::default() };
         let included = entries.iter().map(|(name, _)| name.clone()).collect();
-        blocking(move || Ok(assemble(&folder, &head, &entries)?)).await?;
+        blocking(move || Ok(assemble(&folder, &head, &sourcing, &entries)?)).await?;
         Ok(Written { info, state, included, fresh })
     }
 }
@@ -176,8 +181,10 @@ fn begin(path: &Path, state: &Value) -> io::Result<BackupWriter<BufWriter<File>>
     BackupWriter::begin(out, state.to_string().as_bytes(), Clock::real().wall()).map_err(io::Error::other)
 }
 
-fn assemble(folder: &Path, head: &Value, consumers: &[(String, Value)]) -> io::Result<()> {
-    let mut writer = begin(&folder.join(DATA_FILE), &head["state"])?;
+fn assemble(folder: &Path, head: &Value, sourcing: &Sourcing, consumers: &[(String, Value)]) -> io::Result<()> {
+    let mut state = head["state"].clone();
+    sourcing.add_to(&mut state);
+    let mut writer = begin(&folder.join(DATA_FILE), &state)?;
     let now = Clock::real().wall();
     for (name, entry) in consumers {
         writer.put_consumer(name, entry.to_string().as_bytes(), now).map_err(io::Error::other)?;

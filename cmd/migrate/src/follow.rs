@@ -51,6 +51,8 @@ pub(crate) struct Follower<'a> {
     ahead: RefCell<BTreeSet<String>>,
     began: Instant,
     stalls: RefCell<BTreeMap<String, Stall>>,
+    /// The streams that could not move in the last round.
+    pub(crate) immovable: RefCell<Vec<String>>,
     /// What was printed, so that it is printed once.
     told: RefCell<BTreeSet<String>>,
     /// Held while long lists of deleted sequences are read. Several at once would take hundreds of megabytes, and the server
@@ -88,6 +90,7 @@ impl<'a> Follower<'a> {
             ahead: RefCell::default(),
             began: Instant::now(),
             stalls: RefCell::default(),
+            immovable: RefCell::default(),
             told: RefCell::default(),
             listing: Mutex::default(),
         })
@@ -176,11 +179,13 @@ impl<'a> Follower<'a> {
         let survey = Survey { source, target, streams: &streams, consumers: &[], foreign: &foreign, earlier };
         let mut ours: BTreeMap<&str, &StreamInfo> = ours.iter().map(|it| (it.config.name.as_str(), it)).collect();
         let mut followed = Vec::new();
+        self.immovable.borrow_mut().clear();
         for info in &streams {
             let saved = survey.saved(info);
             let name = info.config.name.as_str();
             if let Some(objection) = survey.objections(info, &saved).first() {
                 tell(format!("Stream {name} cannot move: {objection}"));
+                self.immovable.borrow_mut().push(name.to_owned());
                 ours.remove(name);
             } else if saved.method == Method::Follow {
                 followed.push((info, saved, ours.remove(name)));

@@ -205,7 +205,15 @@ impl Migration<'_> {
         let follower = Follower::open(&source, &target, &self.state).await?;
         let following = async {
             follower.catch_up(self.invocation).await?;
-            self.invocation.remark("The target is current; run 'nats-rs migrate cutover' when you are ready");
+            let immovable = follower.immovable.borrow().join(", ");
+            let obstacle = format!("no cutover is possible while these streams cannot move: {immovable}");
+            match (immovable.is_empty(), ends_when_current) {
+                (true, _) => {
+                    self.invocation.remark("The target is current; run 'nats-rs migrate cutover' when you are ready")
+                }
+                (false, true) => return Err(refused(obstacle)),
+                (false, false) => self.invocation.remark(&format!("The other streams are copied, but {obstacle}")),
+            }
             if ends_when_current { Ok(()) } else { Err(follower.keep_up(self.invocation).await) }
         };
         tokio::select! {

@@ -107,7 +107,8 @@ impl JetStream {
         }
     }
 
-    /// Makes a stream of a backup; `give` fills a chunk as far as it can, and gives none at the end.
+    /// Makes a stream of a backup; `give` fills a chunk as far as it can, and gives none at the end. `payload_max` is that of the
+    /// login, see [`Connection::payload_max`](crate::Connection::payload_max).
     ///
     /// # Errors
     /// As of [`JetStream::stream`]; [`Error::Input`] when `give` fails; [`Error::RestoreBroken`].
@@ -115,6 +116,7 @@ impl JetStream {
         &self,
         head: &SnapshotHead,
         idle: Duration,
+        payload_max: usize,
         mut give: impl FnMut(usize) -> std::io::Result<Vec<u8>>,
     ) -> Result<StreamInfo, Error> {
         let name = head.config["name"].as_str().unwrap_or_default();
@@ -131,7 +133,14 @@ impl JetStream {
             Ok(started) => started,
         };
         let subject = started.deliver_subject;
-        let upload = Upload { connection: self.connection(), stream: name, subject: &subject, idle, may_repeat_end };
+        let upload = Upload {
+            connection: self.connection(),
+            stream: name,
+            subject: &subject,
+            payload_max,
+            idle,
+            may_repeat_end,
+        };
         match decode_response::<StreamCreated>(&upload.send(&mut give).await?) {
             Ok(Ok(created)) => Ok(created.info.unwrap_or_default()),
             Ok(Err(error)) => {

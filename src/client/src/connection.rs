@@ -95,6 +95,8 @@ pub struct Connection {
     trace: Option<TraceSink>,
     remarks: Option<TraceSink>,
     farewells: TaskTracker,
+    /// The limit that the server has announced for this login, once that was requested.
+    pub(crate) payload_max: Arc<tokio::sync::OnceCell<Option<usize>>>,
 }
 
 #[derive(Default)]
@@ -122,7 +124,7 @@ impl Connection {
         let notices = Arc::new(Notices::default());
         let (client, dialer) = connect(&settings, lookup, &notices).await?;
         let ConnectionSettings { timeout, trace, farewells, .. } = settings;
-        Ok(Self { client, dialer, notices, timeout, trace, remarks: None, farewells })
+        Ok(Self { client, dialer, notices, timeout, trace, remarks: None, farewells, payload_max: Arc::default() })
     }
 
     /// Names the receiver of sentences that explain a long wait, or what a failure has left behind.

@@ -15,11 +15,11 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
 use crate::connect::parse_servers;
-use crate::connection::ConnectionSettings;
+use crate::connection::{Connection, ConnectionSettings};
 use crate::context::Context;
 use crate::error::Error;
 use crate::login::Login;
-use crate::secret::Lookup;
+use crate::secret::{Environment, Lookup};
 use crate::tls::TlsFiles;
 
 /// The longest `INFO` line that is accepted.
@@ -47,6 +47,16 @@ pub struct RawDialer {
     takes_info: bool,
     name: String,
     timeout: Duration,
+}
+
+impl Connection {
+    /// Returns the `max_payload` of the login, which has these settings. Where no second connection is possible, as over WebSocket,
+    /// that is the limit of the server.
+    pub async fn payload_max(&self, settings: &ConnectionSettings) -> usize {
+        let announced = async { RawDialer::new(settings, None, &Environment).await.ok()?.payload_max().await.ok()? };
+        let of_server = self.client().server_info().max_payload;
+        self.payload_max.get_or_init(|| announced).await.map_or(of_server, |max| max.min(of_server))
+    }
 }
 
 impl RawDialer {
@@ -104,7 +114,7 @@ impl RawDialer {
     ///
     /// # Errors
     /// The connection fails, or the server does not respond in time.
-    pub async fn payload_max(mut self) -> io::Result<Option<usize>> {
+    async fn payload_max(mut self) -> io::Result<Option<usize>> {
         self.takes_info = true;
         let mut stream = self.dial().await?;
         let asked = async {

@@ -34,6 +34,8 @@ pub(crate) struct Upload<'a> {
     pub(crate) connection: &'a Connection,
     pub(crate) stream: &'a str,
     pub(crate) subject: &'a str,
+    /// The `max_payload` of the login.
+    pub(crate) payload_max: usize,
     /// How long a server that is still working may take for a response.
     pub(crate) idle: Duration,
     /// Whether the empty chunk that ends the upload can serve as a probe.
@@ -54,7 +56,7 @@ impl Upload<'_> {
         let inbox = self.connection.client().new_inbox();
         let reply = |number: u64| format!("{inbox}.{number}");
         let mut responses = self.connection.subscribe(&format!("{inbox}.*"), None).await?;
-        let len_max = self.connection.client().server_info().max_payload.clamp(1024, CHUNK_LEN_MAX);
+        let len_max = self.payload_max.clamp(1, CHUNK_LEN_MAX);
         let mut len = CHUNK_LEN_MIN.min(len_max);
         let mut interest_waits = INTEREST_WAITS;
         let mut contact = self.contact();

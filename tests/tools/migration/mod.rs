@@ -23,6 +23,11 @@ fn accounts_that_share_a_stream_move_one_after_the_other() {
 }
 
 #[test]
+fn leafnodes_and_devices_that_stay_outside_a_migration_lose_and_block_nothing() {
+    run_script("bystanders", "go ours");
+}
+
+#[test]
 fn a_target_without_room_for_max_bytes_fails_before_the_commit() {
     run_script("small_target", "go ours");
 }

@@ -27,6 +27,16 @@ pub(super) struct Survey {
     /// The sequence before the messages that are left out at the end.
     cut_seq: Option<u64>,
     sources: BTreeMap<String, SourcedMessages>,
+    /// Only with `until`, and only for a stream in which messages replace each other.
+    subjects: Option<BTreeMap<Vec<u8>, SubjectMessages>>,
+}
+
+/// The messages of one subject.
+#[derive(Clone, Copy, Debug, Default)]
+struct SubjectMessages {
+    has_kept: bool,
+    left_out: u64,
+    has_rollup: bool,
 }
 
 /// The messages from one source.
@@ -44,6 +54,22 @@ impl Survey {
         Self { until, ..Self::default() }
     }
 
+    /// Also finds the subjects for [`Survey::emptied`].
+    pub(super) fn by_subject(self) -> Self {
+        Self { subjects: self.until.map(|_| BTreeMap::new()), ..self }
+    }
+
+    /// Returns the subjects that `until` leaves without a message, although they may have had one then: the backup has only later ones,
+    /// and those have filled their history or purged it.
+    pub(super) fn emptied(&mut self, history_max: Option<u64>) -> Vec<String> {
+        let is_emptied =
+            |it: &SubjectMessages| !it.has_kept && (it.has_rollup || history_max.is_some_and(|max| it.left_out >= max));
+        // If all earlier sequences are in the backup, nothing was replaced.
+        let subjects = self.subjects.take().filter(|_| self.cut_seq.is_some_and(|seq| seq > self.kept.msgs));
+        let emptied = subjects.into_iter().flatten().filter(|(_, messages)| is_emptied(messages));
+        emptied.map(|(subject, _)| String::from_utf8_lossy(&subject).into_owned()).collect()
+    }
+
     pub(super) fn observe(&mut self, item: &BackupItem) {
         let BackupItem::Message(message) = item else { return };
         self.first_subject.get_or_insert_with(|| String::from_utf8_lossy(&message.subject).into_owned());
@@ -54,6 +80,12 @@ impl Survey {
         } else {
             self.left_out += 1;
             self.cut_seq.get_or_insert(message.seq - 1);
+        }
+        if let Some(subjects) = &mut self.subjects {
+            let own = subjects.entry(message.subject.clone()).or_default();
+            own.has_kept |= is_kept;
+            own.left_out += u64::from(!is_kept);
+            own.has_rollup |= header_value(&message.headers, jetstream_api::headers::ROLLUP).is_some();
         }
         let Some((name, position)) = SourcePosition::of(&message.headers) else { return };
         let source = self.sources.entry(name).or_default();
@@ -144,6 +176,11 @@ impl Adaptation {
             self.without_identity.push(*seq);
             self.is_needed = true;
         }
+    }
+
+    /// Whether the backup says which stream it was made of, so that nats-rs can recognise its readers.
+    pub(super) fn has_identity(&self) -> bool {
+        !self.sourcing.identity.is_empty()
     }
 
     /// Keeps the sequences up to this one from being used again.

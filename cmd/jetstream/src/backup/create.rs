@@ -193,6 +193,12 @@ async fn all(
             }
         }
     }
+    if names.is_empty() && how.resume {
+        let listed =
+            streams.items.iter().map(|info| &info.config.name).chain(&streams.missing).chain(streams.offline.keys());
+        let listed: std::collections::BTreeSet<&str> = listed.map(String::as_str).collect();
+        super::listing::mark_deleted(target, |name| listed.contains(name))?;
+    }
     rows.sort_by(|a, b| a.stream.cmp(&b.stream));
     let left_out = streams.missing.len() + streams.offline.len();
     for name in streams.missing.iter().chain(streams.offline.keys()) {
@@ -231,6 +237,7 @@ impl HowArgs {
             return Err(CommandError::usage(format!("{name:?} is not a valid name of a stream")));
         }
         let target = Target::open(path, name, self.resume)?;
+        super::listing::unmark(path)?;
         let mut download = Download { jetstream, stream: name, options: self.options()? };
         if let Some(summary) = download.up_to_date(&target).await? {
             return Ok((Taken::skipped(name, path, "unchanged", "the backup is up to date"), summary));

@@ -10,8 +10,10 @@ use cmd_base::error::CommandError;
 use cmd_base::interrupt::interruptible;
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity;
-use cmd_store::backup::{BucketRename, DATA_FILE, Expected, HEAD_FILE, check, data_file, read, to_older, write_json};
-use jetstream_api::{StreamConfig, StreamSource};
+use cmd_store::backup::{
+    BucketRename, DATA_FILE, Expected, HEAD_FILE, check, data_file, read, read_json, to_older, write_json,
+};
+use jetstream_api::{StreamConfig, StreamSource, key_value};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use store_inspect::backup::BackupFormat;
@@ -28,6 +30,10 @@ pub(super) struct Restorable {
     pub(super) config: StreamConfig,
     pub(super) adaptation: Adaptation,
     pub(super) warnings: Vec<String>,
+    /// See [`Survey::emptied`].
+    pub(super) emptied: Vec<String>,
+    /// See [`cmd_store::backup::installation::Stream::readers`].
+    readers: Vec<String>,
     consumer_metadata: BTreeMap<String, BTreeMap<String, String>>,
 }
 
@@ -43,6 +49,11 @@ impl Restorable {
         let given = edits.given_config()?;
         let expected = if given.is_some() { &Expected::Messages } else { expected };
         let mut survey = Survey::until(edits.until);
+        let head: Value = read_json(&data_file(&path).with_file_name(HEAD_FILE)).ok().flatten().unwrap_or_default();
+        let saved = StreamConfig::deserialize(&head["config"]).ok();
+        if saved.as_ref().is_none_or(client::replaces_by_subject) {
+            survey = survey.by_subject();
+        }
         let checked = check(&path, expected, &mut |item| survey.observe(&item))?.restorable()?;
         let mut json = given.unwrap_or_else(|| checked.config.clone());
         edits.apply(&mut json);
@@ -69,13 +80,46 @@ impl Restorable {
                 (!sources.is_empty()).then(|| "its sources continue, unless you add --set sources=null".to_owned()),
             );
         }
+        let mut emptied = survey.emptied(saved.as_ref().unwrap_or(&config).msgs_per_subject_max());
+        let prefix = old_name.strip_prefix(key_value::STREAM_PREFIX).map(|bucket| format!("$KV.{bucket}."));
+        for subject in &mut emptied {
+            *subject = prefix.as_ref().and_then(|prefix| subject.strip_prefix(prefix)).unwrap_or(subject).to_owned();
+        }
+        if !emptied.is_empty() {
+            warnings.push(format!(
+                "--until leaves {} without a value, because the backup has only later ones: {}; -o json lists all",
+                quantity::counted(emptied.len() as u64, if prefix.is_some() { "key" } else { "subject" }),
+                quantity::one_line(&quantity::listed(&emptied)),
+            ));
+        }
+        let readers = match expected {
+            Expected::Listed(listed) if old_name == config.name => listed.readers.clone(),
+            Expected::Listed(_) | Expected::Messages | Expected::Config => Vec::new(),
+        };
         let mut adaptation = Adaptation::new(survey, &checked.contents, &sources, rename);
         // The records of the older form carry checksums that hold the stream's name.
         adaptation.is_needed |= checked.format == BackupFormat::V1 && old_name != config.name;
         let metadata = |consumer: &Value| BTreeMap::deserialize(&consumer["config"]["metadata"]).unwrap_or_default();
         let consumer_metadata =
             checked.contents.consumers.iter().map(|(name, it)| (name.clone(), metadata(it))).collect();
-        Ok(Self { path, json, config, adaptation, warnings, consumer_metadata })
+        Ok(Self { path, json, config, adaptation, warnings, emptied, readers, consumer_metadata })
+    }
+
+    /// When the backup began, if it has a manifest.
+    pub(super) fn saved_at(&self) -> Option<clock::Timestamp> {
+        cmd_store::backup::StreamManifest::read(&self.path).ok()??.created()
+    }
+
+    /// Returns what the restore means for the streams of other accounts and domains that source this one.
+    pub(super) fn readers_warning(&self, jetstream: &JetStream) -> Option<String> {
+        let readers = quantity::one_line(&Some(&self.readers).filter(|readers| !readers.is_empty())?.join(", "));
+        Some(if jetstream.is_nats_rs() && self.adaptation.has_identity() {
+            format!(
+                "these streams source it, and continue if all servers run nats-rs 0.6.0 or later; otherwise they may store its messages again: {readers}"
+            )
+        } else {
+            format!("these streams source it, and will store its messages again: {readers}")
+        })
     }
 
     /// Restores the stream, unless this is a dry run. Returns the number of its messages.
@@ -89,6 +133,7 @@ impl Restorable {
             })?;
         }
         cmd_store::backup::warn(invocation, name, &self.warnings);
+        cmd_store::backup::warn(invocation, name, self.readers_warning(&jetstream).as_slice());
         // Servers reject fields that they do not know in a request.
         let mut state = self.adaptation.state();
         if let Some(fields) = state.as_object_mut() {
@@ -108,7 +153,8 @@ impl Restorable {
             bar.inc(chunk.len() as u64);
             Ok(chunk)
         };
-        let restored = jetstream.restore(&head, how.idle_timeout, give).await;
+        let payload_max = jetstream.connection().payload_max(&invocation.connection_settings()?).await;
+        let restored = jetstream.restore(&head, how.idle_timeout, payload_max, give).await;
         progress.clear();
         Ok(restored?.state.messages)
     }

@@ -12,14 +12,15 @@ use cmd_base::output::{Block, Columns};
 use cmd_base::personality::Personality;
 use cmd_base::{argument, quantity};
 use cmd_store::backup::installation::refuse_without_contexts;
-use cmd_store::backup::{DATA_FILE, Expected, entries_of, has_backup};
+use cmd_store::backup::{DATA_FILE, Expected};
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::installation;
+use super::early_devices::EarlyStreams;
 use super::restorable::Restorable;
 use super::scratch::Scratch;
 use super::together::{Member, Together};
+use super::{installation, listing};
 use crate::object::ProgressFlags;
 
 /// Arguments of `backup restore` and `stream restore`.
@@ -117,6 +118,9 @@ pub(super) struct Put {
     reason: Option<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<String>,
+    /// The keys and subjects that `--until` leaves without a value, although they may have had one.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    emptied: Vec<String>,
 }
 
 /// Puts back what is named.
@@ -152,28 +156,38 @@ async fn all(
     edits: &EditArgs,
     invocation: &mut Invocation,
 ) -> Result<(), CommandError> {
-    let mut backups = entries_of(directory)?;
-    backups.retain(|path| has_backup(path));
+    let backups = listing::backups_in(directory)?;
     if backups.is_empty() {
         let text = format!("{} contains no backups", directory.display());
         return Err(CommandError::message(CommandErrorKind::NotFound, text));
     }
     let jetstream = invocation.jetstream().await?;
     let there = jetstream.stream_names("").await?;
-    let mut members = Vec::new();
+    let mut checked = Vec::new();
     let mut rows = Vec::new();
     let mut failures = Vec::new();
-    for path in backups {
-        let backup = match Restorable::check(&path, Expected::Config, edits).await {
-            Ok(backup) => backup,
+    for (path, expected) in backups {
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        let Some(expected) = expected else {
+            rows.push(Put::other(&name, &path, "skipped", "the stream was deleted before the last backup"));
+            continue;
+        };
+        match Restorable::check(&path, expected, edits).await {
+            Ok(backup) => checked.push(backup),
             Err(error) => {
-                let name = path.file_name().unwrap_or_default().to_string_lossy();
                 rows.push(Put::other(&name, &path, "failed", &error.summary()));
                 failures.push(error);
-                continue;
             }
-        };
-        let exists = there.contains(&backup.config.name);
+        }
+    }
+    let existing =
+        checked.iter().map(|backup| backup.config.name.clone()).filter(|name| there.contains(name) && !how.resume);
+    let saved_at = checked.iter().filter_map(Restorable::saved_at).max();
+    let early = EarlyStreams::find(&jetstream, existing.collect(), saved_at).await?;
+    let mut members = Vec::new();
+    for backup in checked {
+        let replaces = early.contains(&backup.config.name);
+        let exists = there.contains(&backup.config.name) && !replaces;
         // Nothing is begun that could not be finished.
         if exists && !how.resume && !how.dry_run {
             let text = format!("stream {} already exists; nothing was restored", backup.config.name);
@@ -181,8 +195,9 @@ async fn all(
                 CommandError::message(CommandErrorKind::Refused, text).hint("skip existing streams with --resume")
             );
         }
-        members.push(Member { account: "", invocation, backup, exists: exists && how.resume });
+        members.push(Member { account: "", invocation, backup, exists: exists && how.resume, replaces });
     }
+    early.confirm("the account", how.dry_run, invocation).await?;
     edits.explain_until(members.iter().map(|member| &member.backup), invocation);
     let mut together = Together::new(members);
     for index in together.order.clone() {
@@ -269,13 +284,22 @@ impl Put {
             messages,
             reason: None,
             warnings: backup.warnings.clone(),
+            emptied: backup.emptied.clone(),
         }
     }
 
     fn other(name: &str, path: &Path, result: &'static str, reason: &str) -> Self {
         let stream = name.to_owned();
         let backup = path.display().to_string();
-        Self { stream, backup, result, messages: 0, reason: Some(reason.to_owned()), warnings: Vec::new() }
+        Self {
+            stream,
+            backup,
+            result,
+            messages: 0,
+            reason: Some(reason.to_owned()),
+            warnings: Vec::new(),
+            emptied: Vec::new(),
+        }
     }
 }
 

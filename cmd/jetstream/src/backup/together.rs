@@ -1,8 +1,7 @@
 //! [`Together`]: streams that are restored by one command, so that their sources continue where they were.
 //!
-//! A restored stream has a new identity, and a source starts over when its origin has one. That is right if only the origin
-//! is restored, which may then use sequences again that the source has passed. If both are restored, the source would get
-//! every message twice. So its position loses the old identity. And because the two were saved at different moments, the
+//! A restored stream has a new identity, and a source of nats-server starts over when its origin has one. If both are
+//! restored, the source would get every message twice. So its position loses the old identity. And because the two were saved at different moments, the
 //! origin's last sequence is raised to that position, or the source would skip new messages.
 
 use cmd_base::error::{CommandError, CommandErrorKind};
@@ -22,6 +21,8 @@ pub(super) struct Member<'a> {
     pub(super) backup: Restorable,
     /// Whether it is skipped because the stream exists.
     pub(super) exists: bool,
+    /// Whether the existing stream is deleted first, see [`super::early_devices`].
+    pub(super) replaces: bool,
 }
 
 pub(super) struct Together<'a> {
@@ -83,8 +84,15 @@ impl<'a> Together<'a> {
                 self.members[index].backup.adaptation.continue_source(&link.source.index_name());
             }
         }
-        let Member { backup, invocation, .. } = &self.members[index];
-        let messages = backup.restore(how, invocation).await?;
+        let Member { backup, invocation, replaces, .. } = &self.members[index];
+        if *replaces && !how.dry_run {
+            invocation.jetstream().await?.delete_stream(&backup.config.name).await?;
+        }
+        let messages = if *replaces && how.dry_run {
+            backup.adaptation.survey.kept.msgs
+        } else {
+            backup.restore(how, invocation).await?
+        };
         self.failed.pop();
         Ok(Some(messages))
     }

@@ -2,8 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use client::secret::Environment;
-use client::{JetStream, NewObject, ObjectStore, RawDialer};
+use client::{JetStream, NewObject, ObjectStore};
 use cmd_base::argument::{self, Header};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
@@ -93,12 +92,7 @@ pub(super) async fn open_to_put(
     invocation: &Invocation,
 ) -> Result<ObjectStore, CommandError> {
     let mut store = ObjectStore::open(jetstream, bucket).await?;
-    // Where no second connection is possible, as over WebSocket, only the limit of the server is known.
-    if let Ok(dialer) = RawDialer::new(&invocation.connection_settings()?, None, &Environment).await
-        && let Ok(Some(payload_max)) = dialer.payload_max().await
-    {
-        store.limit_payload(payload_max);
-    }
+    store.limit_payload(jetstream.connection().payload_max(&invocation.connection_settings()?).await);
     Ok(store)
 }
 

@@ -285,7 +285,9 @@ impl Session {
             "delivered": { "consumer_seq": 0, "stream_seq": reader.after },
         });
         self.feed.goal.take();
-        feeds.wire.publish(&request.reply, &[], b"", response.to_string().as_bytes()).await;
+        let identity = crate::rules::stream::identity(&info);
+        let headers = protocol::set_header(b"", jetstream_api::headers::STREAM_IDENTITY, identity.as_bytes());
+        feeds.wire.publish(&request.reply, &[], &headers, response.to_string().as_bytes()).await;
         if !feeds.wait_for_interest(deliver_subject, MIRROR_WAIT).await {
             return Err(failed("the target's mirror did not subscribe"));
         }

@@ -72,7 +72,8 @@ pub(crate) struct PlannedStream {
 const GENERAL_LOSSES: [&str; 6] = [
     "Publishes without a reply subject are lost for a moment at the fence, and while no command forwards them.",
     "Consumers count deliveries from the start. With unacknowledged messages, they repeat all after their ack floor.",
-    "Creation times change. Streams of other accounts or domains that source from these may read them again.",
+    "Creation times change. Streams of other accounts or domains that source from these read them again, unless both the target and \
+     their own servers run nats-rs 0.6.0 or later.",
     "Exports and imports do not cross between the sides. While only one of two accounts has moved, a stream misses what \
      the clients of the other publish; stop them until both have moved.",
     "Followed streams lose the headers Nats-Expected-* and Nats-Batch-* of stored messages.",
@@ -83,6 +84,13 @@ impl Survey<'_> {
     /// In a rollback, what was meant to become of a copy that the first migration could not activate.
     fn inactive(&self, info: &StreamInfo) -> Option<&SavedStream> {
         self.earlier?.get(&info.config.name).filter(|_| stream::is_marked(&info.config))
+    }
+
+    /// Whether a stream of the target is one that an MQTT device has created there, and that the migration replaces. Only the old side
+    /// of a rollback is known to have no other MQTT clients.
+    fn is_of_early_device(&self, other: &StreamInfo) -> bool {
+        let is_replaced = self.streams.iter().any(|it| it.config.name == other.config.name);
+        stream::is_mqtt(&other.config) && self.earlier.is_some() && is_replaced
     }
 
     /// A stream with the configuration that its users gave it. An inactive copy has the messages, but not that.
@@ -139,6 +147,10 @@ impl Survey<'_> {
             plan.streams.push(PlannedStream { name: name.clone(), method, messages, bytes, consumers });
             all.insert(name.clone(), saved);
         }
+        for other in self.foreign.iter().filter(|other| self.is_of_early_device(other)) {
+            let text = "MQTT devices have connected to the target early. What they have stored there is replaced.";
+            plan.add_loss(text, format!("{} ({})", other.config.name, count(other.state.messages)));
+        }
         plan.objections.extend(self.refused_activations(&all));
         plan.losses.extend(GENERAL_LOSSES.map(|text| Loss { text, affected: Vec::new() }));
         plan
@@ -182,7 +194,7 @@ impl Survey<'_> {
         let intended = self.intended(info);
         let mut found = Vec::new();
         let config = &intended.config;
-        for other in self.foreign.iter().map(|other| &other.config) {
+        for other in self.foreign.iter().filter(|other| !self.is_of_early_device(other)).map(|other| &other.config) {
             if other.name == config.name {
                 found.push("the target already has a stream of this name".to_owned());
             } else if stream::overlap(config, other) {

@@ -106,6 +106,10 @@ impl SavedStream {
             || !config.subject_delete_marker_ttl.is_zero()
             || config.mirror.is_some()
             || !config.sources.is_empty();
+        // One device that has connected early must not keep the sessions of all others from returning.
+        if super::stream::is_mqtt(config) {
+            return false;
+        }
         !self.is(info) || (!grows && info.state.last_seq > self.final_seq)
     }
 }

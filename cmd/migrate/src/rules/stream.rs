@@ -62,6 +62,11 @@ impl Method {
     }
 }
 
+/// Returns the identity by which sources know a stream. A copy that nats-rs makes remembers it, so that they continue there.
+pub(crate) fn identity(info: &StreamInfo) -> String {
+    info.created.map(|created| short_hash(&created.to_string())).unwrap_or_default()
+}
+
 pub(crate) fn is_mqtt(config: &StreamConfig) -> bool {
     config.name.starts_with("$MQTT_")
 }

@@ -57,6 +57,11 @@ impl StreamManifest {
         write_json(&directory.join(MANIFEST_FILE), &manifest)
     }
 
+    /// When the backup began.
+    pub fn created(&self) -> Option<Timestamp> {
+        Timestamp::parse(&self.created)
+    }
+
     /// Reads the manifest of a backup; `None` if it has none, or is named by its data file.
     pub fn read(backup: &Path) -> io::Result<Option<Self>> {
         if backup.is_dir() { read_json(&backup.join(MANIFEST_FILE)) } else { Ok(None) }

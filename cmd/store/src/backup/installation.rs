@@ -45,6 +45,9 @@ pub struct Stream {
     pub messages: u64,
     pub last_seq: u64,
     pub consumers: u64,
+    /// The streams of other accounts and domains that were sourcing it. Only a login of the system account finds them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub readers: Vec<String>,
 }
 
 impl Stream {

@@ -75,10 +75,11 @@ pub(super) async fn compare_stream(
     notes.extend(
         saved.consumers.iter().filter_map(|(name, it)| differing_consumer(name, it, consumers.get(name).copied())),
     );
-    let result = if notes.is_empty() { "equal" } else { DIFFERENT };
+    let result = if notes.is_empty() && backup.emptied.is_empty() { "equal" } else { DIFFERENT };
     for (messages, text) in [
         (saved.expired, "expired since the backup (max_age)"),
         (saved.finished, "removed as acknowledged"),
+        (saved.fired, "removed as a schedule that was due"),
         (saved.displaced, "displaced by newer ones"),
         (saved.with_ttl, "with a TTL not compared"),
         (info.state.last_seq.saturating_sub(last_seq), "added since the backup"),
@@ -121,6 +122,7 @@ struct Saved {
     expired: u64,
     finished: u64,
     displaced: u64,
+    fired: u64,
     with_ttl: u64,
     consumers: BTreeMap<String, Value>,
 }
@@ -148,6 +150,7 @@ impl Saved {
                         Some(Departure::Expired) => saved.expired += 1,
                         Some(Departure::Finished) => saved.finished += 1,
                         Some(Departure::Displaced) => saved.displaced += 1,
+                        Some(Departure::Fired) => saved.fired += 1,
                         None => hasher.add(&message),
                     }
                 }

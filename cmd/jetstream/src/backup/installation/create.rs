@@ -3,13 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use client::Connection;
 use client::diagnosis::RollCall;
+use client::survey::Survey;
+use client::{Connection, ServerSource};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity::listed;
 use cmd_store::backup::installation::{Manifest, SCHEMA_VERSION, Stream};
 use jetstream_api::StreamConfig;
+use monitor_api::JszOptions;
 
 use super::logins::{Login, Logins};
 use super::report::{Report, Row};
@@ -48,8 +50,10 @@ pub(in crate::backup) async fn create(
         let silent = silent.into_iter().map(|name| StreamConfig { name, ..StreamConfig::default() });
         streams.extend(list.items.into_iter().map(|info| info.config).chain(silent).map(|config| (login, config)));
     }
+    let mut readers = BTreeMap::new();
     for system in &logins.systems {
         manifest.missing.extend(left_out(system, &streams).await?);
+        readers.append(&mut readers_elsewhere(system).await?);
     }
     let configs: Vec<_> = streams.iter().map(|(login, config)| (login.account.directory.as_str(), config)).collect();
     std::fs::create_dir_all(root).map_err(|error| CommandError::unwritable(root, &error))?;
@@ -60,15 +64,25 @@ pub(in crate::backup) async fn create(
         let directory = login.account.directory.clone();
         match how.take(&login.jetstream, name, &root.join(&directory).join(name), &login.invocation).await {
             Ok((Taken { result, warnings, .. }, summary)) => {
+                let key = [login.account.domain.clone(), login.account.id.clone().unwrap_or_default(), name.clone()];
                 let messages = summary.messages;
                 let consumers = summary.consumers.len() as u64;
-                rows.push(Row { account, stream: name.clone(), result, messages, consumers, notes: warnings });
+                rows.push(Row {
+                    account,
+                    stream: name.clone(),
+                    result,
+                    messages,
+                    consumers,
+                    notes: warnings,
+                    emptied: Vec::new(),
+                });
                 manifest.streams.push(Stream {
                     directory,
                     name: name.clone(),
                     messages,
                     last_seq: summary.last_seq,
                     consumers,
+                    readers: readers.remove(&key).map(Vec::from_iter).unwrap_or_default(),
                 });
             }
             Err(error) => manifest.missing.push(format!("{account} > {name}: {}", error.summary())),
@@ -79,6 +93,31 @@ pub(in crate::backup) async fn create(
         invocation.remark("To check that no account is left out, add a context of the system account.");
     }
     Report { title: "Backups", streams: rows, missing: manifest.missing }.finish(invocation)
+}
+
+/// Returns the streams of other accounts and domains that source a stream, by its domain, account and name.
+async fn readers_elsewhere(system: &Connection) -> Result<BTreeMap<[String; 3], BTreeSet<String>>, CommandError> {
+    let options = JszOptions { consumer: true, direct_consumer: true, ..Survey::stream_options() };
+    let survey = Survey::take(&ServerSource::Connection(system.clone()), &options, None).await?;
+    let mut readers = BTreeMap::<_, BTreeSet<String>>::new();
+    for (_, jsz) in survey.servers() {
+        for (account, stream) in
+            jsz.account_details.iter().flat_map(|it| it.streams.iter().map(move |stream| (it, stream)))
+        {
+            for consumer in stream.direct_consumer_detail.iter().chain(&stream.consumer_detail) {
+                let metadata = consumer.get("config").and_then(|config| config.get("metadata"));
+                let metadata = serde_json::to_value(metadata).unwrap_or_default();
+                let field = |name: &str| metadata[format!("_nats.src.{name}")].as_str().unwrap_or_default();
+                let (reader, domain) = (field("stream"), field("domain"));
+                if !reader.is_empty() && (field("acc"), domain) != (account.id.as_str(), jsz.config.domain.as_str()) {
+                    let place = if domain.is_empty() { String::new() } else { format!(" in the domain {domain}") };
+                    let key = [jsz.config.domain.clone(), account.id.clone(), stream.name.clone()];
+                    readers.entry(key).or_default().insert(format!("{} > {reader}{place}", field("acc")));
+                }
+            }
+        }
+    }
+    Ok(readers)
 }
 
 /// Describes the streams that the system account sees, but no login has listed.

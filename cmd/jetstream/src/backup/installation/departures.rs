@@ -2,7 +2,7 @@
 
 use clock::{Clock, Timestamp};
 use jetstream_api::switches::{DEAD_LETTER_KEY, value_of};
-use jetstream_api::{AckPolicy, ConsumerConfig, RetentionPolicy, StreamInfo};
+use jetstream_api::{AckPolicy, ConsumerConfig, RetentionPolicy, StreamInfo, headers};
 use serde::Deserialize;
 use serde_json::Value;
 use store::StoredMessage;
@@ -14,8 +14,10 @@ pub(super) enum Departure {
     Expired,
     /// No consumer needs it. A backup can have a message whose removal was about to follow its acknowledgement.
     Finished,
-    /// The stream is at a limit, and has taken newer messages from its origins.
+    /// The stream is at a limit, and has taken newer messages from its origins or schedules.
     Displaced,
+    /// It was a schedule for one time, which has come.
+    Fired,
 }
 
 pub(super) struct Departures {
@@ -32,7 +34,8 @@ impl Departures {
     /// `last_seq` is that of the backup.
     pub(super) fn new(live: &StreamInfo, last_seq: u64, is_restored: bool) -> Self {
         let config = &live.config;
-        let is_fed = is_restored && (config.mirror.is_some() || !config.sources.is_empty());
+        let is_fed =
+            is_restored && (config.mirror.is_some() || !config.sources.is_empty() || config.allow_msg_schedules);
         let added = if is_fed { live.state.last_seq.saturating_sub(last_seq) } else { 0 };
         let replaceable = added.saturating_mul(config.msgs_per_subject_max().unwrap_or(u64::MAX));
         let now = live.ts.unwrap_or_else(|| Clock::real().wall());
@@ -51,6 +54,11 @@ impl Departures {
         let StreamInfo { config, state, .. } = &self.live;
         if config.max_age.positive().is_some_and(|age| self.now.since(message.timestamp) >= age) {
             return Some(Departure::Expired);
+        }
+        let schedule = store::header_value(&message.headers, headers::SCHEDULE).and_then(|it| str::from_utf8(it).ok());
+        let due = schedule.and_then(|it| Timestamp::parse(it.strip_prefix("@at ")?.trim()));
+        if config.allow_msg_schedules && due.is_some_and(|due| due <= self.now) {
+            return Some(Departure::Fired);
         }
         if self.is_finished(message) {
             return Some(Departure::Finished);

@@ -31,6 +31,9 @@ pub(super) struct Row {
     pub(super) consumers: u64,
     /// Errors, differences, and what was not compared.
     pub(super) notes: Vec<String>,
+    /// The keys and subjects that `--until` leaves without a value.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) emptied: Vec<String>,
 }
 
 impl Report {

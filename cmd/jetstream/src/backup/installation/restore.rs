@@ -1,8 +1,9 @@
 //! `nats-rs backup restore --contexts` and `backup compare`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use clock::Timestamp;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_store::backup::Expected;
@@ -11,6 +12,7 @@ use cmd_store::backup::installation::{Manifest, Stream};
 use super::comparison::compare_stream;
 use super::logins::{Login, Logins};
 use super::report::{FAILED, Report, Row};
+use crate::backup::early_devices::EarlyStreams;
 use crate::backup::restorable::Restorable;
 use crate::backup::restore::{EditArgs, HowArgs};
 use crate::backup::together::{Member, Together};
@@ -37,20 +39,33 @@ pub(in crate::backup) async fn restore(
     let logins = Logins::open(contexts, invocation).await?;
     let logins = logins.assign(&manifest)?;
     let mut existing = BTreeSet::new();
+    let mut early = BTreeMap::new();
     for (directory, login) in &logins {
-        existing.extend(login.jetstream.stream_names("").await?.into_iter().map(|name| (*directory, name)));
+        let mut names = login.jetstream.stream_names("").await?;
+        existing.extend(names.iter().map(|name| (*directory, name.clone())));
+        names.retain(|name| {
+            !how.resume && manifest.streams.iter().any(|it| it.directory == *directory && it.name == *name)
+        });
+        early.insert(
+            *directory,
+            EarlyStreams::find(&login.jetstream, names, Timestamp::parse(&manifest.created)).await?,
+        );
     }
     let mut members = Vec::new();
     for stream in &manifest.streams {
         let login = logins[stream.directory.as_str()];
-        let exists = existing.contains(&(stream.directory.as_str(), stream.name.clone()));
+        let replaces = early[stream.directory.as_str()].contains(&stream.name);
+        let exists = existing.contains(&(stream.directory.as_str(), stream.name.clone())) && !replaces;
         if exists && !how.resume {
             let text = format!("stream {} > {} already exists; nothing was restored", login.account.name, stream.name);
             return Err(CommandError::message(CommandErrorKind::Refused, text)
                 .hint("with --resume, existing streams are only compared"));
         }
         let backup = check(root, stream, edits).await.map_err(|error| error.hint("nothing was restored"))?;
-        members.push(Member { account: &stream.directory, invocation: &login.invocation, backup, exists });
+        members.push(Member { account: &stream.directory, invocation: &login.invocation, backup, exists, replaces });
+    }
+    for (directory, streams) in &early {
+        streams.confirm(&logins[directory].account.name, how.dry_run, invocation).await?;
     }
     edits.explain_until(members.iter().map(|member| &member.backup), invocation);
     let mut together = Together::new(members);
@@ -67,6 +82,8 @@ pub(in crate::backup) async fn restore(
         let mut row = row(logins[account], &manifest.streams[index], outcome);
         row.messages = backup.adaptation.survey.kept.msgs;
         row.notes.extend_from_slice(&backup.warnings);
+        row.notes.extend(backup.readers_warning(&logins[account].jetstream));
+        row.emptied.clone_from(&backup.emptied);
         rows.push(row);
     }
     let title = if how.dry_run { "Dry run, nothing was changed" } else { "Restored, and compared with the backup" };
@@ -107,5 +124,13 @@ fn row(login: &Login, stream: &Stream, outcome: Result<(&'static str, Vec<String
     let (result, notes) = outcome.unwrap_or_else(|error| (FAILED, vec![error.summary()]));
     let messages = stream.messages;
     let consumers = stream.consumers;
-    Row { account: login.account.name.clone(), stream: stream.name.clone(), result, messages, consumers, notes }
+    Row {
+        account: login.account.name.clone(),
+        stream: stream.name.clone(),
+        result,
+        messages,
+        consumers,
+        notes,
+        emptied: Vec::new(),
+    }
 }
