@@ -85,6 +85,10 @@ impl Condition {
             Self::Current if !late.is_empty() => Progress::Waiting(format!("not current: {}", late.join(", "))),
             Self::Leader | Self::Current => Progress::Done(()),
             Self::Lag(most) if lag > most => Progress::Waiting(format!("it is {} behind", counted(lag, "message"))),
+            // An origin that has not responded yet shows a lag of 0.
+            Self::Lag(_) if info.mirror.iter().chain(&info.sources).any(|it| it.active.is_negative()) => {
+                Progress::Waiting("an origin has not responded yet".to_owned())
+            }
             Self::Lag(_) => Progress::Done(()),
             Self::Messages(count) => reach(info.state.messages, count, "messages"),
             Self::Sequence(seq) => reach(info.state.last_seq, seq, "as last sequence"),
