@@ -114,6 +114,16 @@ fn a_busy_cluster_is_restored_after_the_loss_of_all_disks() {
 }
 
 #[test]
+fn the_runbook_restores_an_encrypted_site_in_operator_mode() {
+    succeed(&mut script("backups/operator_drill.py"));
+}
+
+#[test]
+fn offline_commands_salvage_what_is_readable_and_name_the_rest() {
+    succeed(&mut script("tools/salvage.py"));
+}
+
+#[test]
 fn the_backups_that_c8804cb2_made_of_busy_streams_restore() {
     succeed(&mut script("backups/released.py"));
 }
@@ -179,6 +189,11 @@ fn backups_are_checked_and_replace_only_their_own_files() {
 #[test]
 fn restores_continue_sources_end_at_a_time_and_rename_buckets() {
     succeed(script("backups/run.py").arg("restoring"));
+}
+
+#[test]
+fn restores_cope_with_leafnodes_devices_and_limits() {
+    succeed(script("backups/run.py").arg("incidents"));
 }
 
 #[test]

@@ -1,6 +1,6 @@
 """Tests of backups with the tool, on both servers.
 
-NATS_RS_BIN=… tests/backups/run.py making|directories|restoring|transfers [PART_OF_A_NAME]
+NATS_RS_BIN=… tests/backups/run.py making|directories|restoring|incidents|transfers [PART_OF_A_NAME]
 """
 
 import concurrent.futures
