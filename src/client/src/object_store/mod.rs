@@ -88,7 +88,7 @@ impl ObjectStore {
         Ok(Self { jetstream: jetstream.clone(), name, info, payload_max, is_sole_receiver: Default::default() })
     }
 
-    /// Notes a `max_payload` of the account or user; see [`RawDialer::payload_max`](crate::RawDialer::payload_max).
+    /// Notes a `max_payload` of the account or user; see [`Connection::payload_max`](crate::Connection::payload_max).
     pub fn limit_payload(&mut self, payload_max: usize) {
         self.payload_max = self.payload_max.min(payload_max);
     }
