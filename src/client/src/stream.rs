@@ -78,13 +78,6 @@ impl JetStream {
         }
     }
 
-    /// Returns the number of subjects that a filter matches, without listing them.
-    pub(crate) async fn count_subjects(&self, name: &str, filter: &str) -> Result<u64, Error> {
-        let offset = i32::MAX.unsigned_abs().into();
-        let request = StreamInfoRequest { subjects_filter: filter.to_owned(), offset, ..StreamInfoRequest::default() };
-        Ok(self.stream_info_page(name, &request).await?.1.total)
-    }
-
     async fn stream_info(&self, name: &str, request: &StreamInfoRequest) -> Result<StreamInfo, Error> {
         Ok(self.stream_info_page(name, request).await?.0)
     }
@@ -317,4 +310,11 @@ fn is_leaderless(error: &Error) -> bool {
 /// A request for the first message from a sequence on whose subject matches.
 pub fn next_from(seq: u64, subject: &str) -> MsgGetRequest {
     MsgGetRequest { seq, next_by_subj: subject.to_owned(), ..MsgGetRequest::default() }
+}
+
+/// Returns the number of subjects that a filter matches, without listing them.
+pub(crate) async fn count_subjects(jetstream: &JetStream, name: &str, filter: &str) -> Result<u64, Error> {
+    let offset = i32::MAX.unsigned_abs().into();
+    let request = StreamInfoRequest { subjects_filter: filter.to_owned(), offset, ..StreamInfoRequest::default() };
+    Ok(jetstream.stream_info_page(name, &request).await?.1.total)
 }

@@ -51,6 +51,7 @@ pub use stream::long_gets::{LongGet, LongGets};
 pub use stream::maintenance::{log_surplus, messages_in_flight, take_stepped};
 pub use stream::purge_steps::PurgeSteps;
 pub use stream::releases::{is_releasing, resume_releasing};
+pub use stream::sourcing::identity::inherited_from;
 pub use stream::{
     BATCH_BYTES_MAX, ConsumerBackup, ConsumerCounts, ConsumerId, DirectGets, FastBatchProgress, FastBatches,
     HandedOver, Listener, OpenedStream, Purged, StateWrites, Stream, StreamOnDisk, StreamParts, SubscriptionChange,

@@ -237,7 +237,7 @@ async fn stream_step(
         None => Vec::new(),
     };
     let action = action(old.is_some(), &changes);
-    let removals = if let Some(old) = old { jetstream.describe_removals(old, &config).await } else { None };
+    let removals = if let Some(old) = old { client::describe_removals(jetstream, old, &config).await } else { None };
     let target = Target::Stream(Box::new(config));
     Ok(Step { kind: wanted.kind, name: name.to_owned(), action, changes, removals, target })
 }

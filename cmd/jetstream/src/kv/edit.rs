@@ -47,6 +47,6 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let change =
         async |wanted: StreamConfig| Ok(BucketStatus::of(&args.bucket, jetstream.update_stream(&wanted).await?));
     let check = async |wanted: &StreamConfig| jetstream.dry_run_update_stream(wanted).await;
-    let removals = async |old: &StreamConfig, new: &StreamConfig| jetstream.describe_removals(old, new).await;
+    let removals = async |old: &StreamConfig, new: &StreamConfig| client::describe_removals(&jetstream, old, new).await;
     args.edit.run(edit, invocation, removals, check, change).await
 }

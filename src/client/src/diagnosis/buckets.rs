@@ -11,7 +11,7 @@ use crate::error::Error;
 use crate::jetstream::JetStream;
 use crate::quantity::{count, counted, one_line};
 use crate::shell::Command;
-use crate::stream::next_from;
+use crate::stream::{count_subjects, next_from};
 use crate::survey::LedStream;
 
 /// Fewer messages do not slow a watcher.
@@ -71,7 +71,7 @@ async fn orphaned_chunks(jetstream: &JetStream, stream: &LedStream, bucket: &str
     if state.messages == 0 || state.last_ts.is_none_or(|last| stream.now.since(last) < UPLOAD_PAUSE_MAX) {
         return Ok(None);
     }
-    let objects = jetstream.count_subjects(&stream.info.config.name, &format!("$O.{bucket}.M.>")).await?;
+    let objects = count_subjects(jetstream, &stream.info.config.name, &format!("$O.{bucket}.M.>")).await?;
     let orphans = state.num_subjects.saturating_sub(objects.saturating_mul(2));
     let summary = format!("the object store {bucket} has orphaned chunks of at least {}", counted(orphans, "upload"));
     let advice = "Uploads that were interrupted leave them, and they take space until they are purged.";

@@ -28,7 +28,7 @@ const EXAMINED_MAX: usize = 256;
 
 /// The recent past of a consumer.
 #[derive(Debug, Default)]
-pub(super) struct History {
+pub(crate) struct History {
     /// The end of the stream when the consumer was opened.
     opened_at_seq: u64,
     opened_at: Moment,
@@ -108,11 +108,11 @@ impl History {
         }
     }
 
-    pub(super) fn recreations(&self) -> Tally {
+    pub(crate) fn recreations(&self) -> Tally {
         self.events.as_ref().map(|events| events.counted.recreations).unwrap_or_default()
     }
 
-    pub(super) fn set_recreations(&mut self, recreations: Tally) {
+    pub(crate) fn set_recreations(&mut self, recreations: Tally) {
         self.counted().recreations = recreations;
     }
 

@@ -1,6 +1,6 @@
 //! What a consumer reports.
 
-use jetstream_api::history::{ConsumerHistory, Tally};
+use jetstream_api::history::ConsumerHistory;
 use jetstream_api::pending::PendingMessage;
 use jetstream_api::{ConsumerInfo, Nanos, SequenceInfo};
 use store::{Searched, StoredMessage};
@@ -111,14 +111,5 @@ impl Consumer {
             }
         }
         history
-    }
-
-    /// How often a durable consumer of this name was deleted and created again.
-    pub(crate) fn recreations(&self) -> Tally {
-        self.history.recreations()
-    }
-
-    pub(crate) fn set_recreations(&mut self, recreations: Tally) {
-        self.history.set_recreations(recreations);
     }
 }

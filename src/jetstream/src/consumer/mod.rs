@@ -117,7 +117,7 @@ pub struct Consumer {
     pause: PauseTimer,
     replies: AckReplies,
     activity: Activity,
-    history: History,
+    pub(crate) history: History,
     clock: ConsumerClock,
     renderer: Renderer,
     /// A message to load into.

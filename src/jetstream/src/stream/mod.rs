@@ -47,7 +47,7 @@ mod rules;
 mod schedule;
 mod schedule_scan;
 mod scheduler;
-mod sourcing;
+pub(crate) mod sourcing;
 mod state_writes;
 mod stream_clock;
 #[cfg(test)]

@@ -21,7 +21,7 @@ impl DeletedConsumers {
         if self.0.len() == NAMES_MAX {
             self.0.pop_front();
         }
-        self.0.push_back((consumer.name().into(), now, consumer.recreations()));
+        self.0.push_back((consumer.name().into(), now, consumer.history.recreations()));
     }
 
     pub(super) fn handle_created(&mut self, consumer: &mut Consumer, now: Timestamp) {
@@ -29,7 +29,7 @@ impl DeletedConsumers {
         let deleted = index.and_then(|index| self.0.remove(index));
         if let Some((_, _, mut recreations)) = deleted.filter(|(_, at, _)| now.since(*at) <= PAUSE_MAX) {
             recreations.add(now);
-            consumer.set_recreations(recreations);
+            consumer.history.set_recreations(recreations);
         }
     }
 }

@@ -74,7 +74,7 @@ impl<B: Backing> BlockStore<B> {
     /// start then notices that the existing one is outdated.
     fn present_state(&mut self) -> Result<Option<(Index, SideFiles)>> {
         self.reader().ensure_appendable()?;
-        self.record_new_losses();
+        super::damage::record_new_losses(self);
         super::keep_tail_lengths(&self.catalog, &mut self.backing, false);
         let deletions: u64 = self.catalog.blocks().iter().map(|block| sequence_set::encoded_len(&block.deleted)).sum();
         if deletions > INDEX_DELETIONS_LEN_MAX {

@@ -2,11 +2,17 @@
 
 use std::fmt::Write;
 use std::time::Duration;
+use store_scan::contents::Totals;
+use store_scan::files::StreamFiles;
+use store_scan::lost_record::LostRecord;
+use store_scan::paths::LOST;
+use store_scan::runs::Runs;
 
 use clock::Timestamp;
 
 use super::{Backing, BlockStore, Parsed};
 use crate::error::Result;
+use crate::state::Purge;
 
 /// How long to wait before another attempt to rewrite a damaged block, if there was no space or no place for the copy.
 const MENDING_PAUSE: Duration = Duration::from_secs(600);
@@ -51,7 +57,7 @@ impl<B: Backing> BlockStore<B> {
         // What damage has taken makes room under the limits for what they took.
         self.write_limit_tombstones()?;
         self.sync_now()?;
-        self.record_new_losses();
+        record_new_losses(self);
         let note = self.damage_note(number);
         if !self.backing.quarantine(number, &note)? {
             return Ok(false);
@@ -162,4 +168,80 @@ impl<B: Backing> BlockStore<B> {
         }
         Ok(())
     }
+}
+
+/// Records the messages that were lost since the last call. Due before a state is written or removed, which would forget them.
+///
+/// The messages of the store do not depend on the record. After a failure, the next call tries again.
+pub(super) fn record_new_losses<B: Backing>(store: &mut BlockStore<B>) {
+    if store.lost.has_unrecorded() {
+        let _ = change_lost_record(store, |_| {});
+    }
+}
+
+/// Notes a purge in the record before it begins, so that no repair undoes it.
+pub(super) fn record_purge_of_lost<B: Backing>(store: &mut BlockStore<B>, what: &Purge) -> Result<()> {
+    if !store.lost.has_unrecorded() && !store.lost.has_record() {
+        return Ok(());
+    }
+    let changed = change_lost_record(store, |record| match what {
+        Purge::All => record.remove(&Runs::of(0, u64::MAX)),
+        Purge::Below(seq) => record.remove(&Runs::of(0, seq.saturating_sub(1))),
+        Purge::Matching { .. } | Purge::Keeping { .. } => record.doubt_all(),
+    });
+    // A full disk must not prevent the purge that frees it.
+    let Some(files) = own_files(store).filter(|_| changed.is_err()) else { return Ok(()) };
+    let Some(place) = files.own_place() else { return Ok(()) };
+    match files.disk.remove_file(&place.join(LOST)) {
+        Ok(()) => files.disk.sync_dir(&place)?,
+        Err(error) if error.is_not_found() => {}
+        Err(error) => return Err(error.into()),
+    }
+    store.lost.set_recorded(false);
+    Ok(())
+}
+
+fn change_lost_record<B: Backing>(store: &mut BlockStore<B>, change: impl FnOnce(&mut LostRecord)) -> Result<()> {
+    let Some(files) = own_files(store) else { return Ok(()) };
+    let before = LostRecord::read(files).unwrap_or_default();
+    let mut record = before.clone();
+    let (sequences, doubtful) = store.lost.unrecorded();
+    record.add(&sequences, &doubtful, &totals(store));
+    record.advance_to(&totals(store));
+    change(&mut record);
+    if (&record.sequences, &record.doubtful) != (&before.sequences, &before.doubtful) {
+        write_lost_record(files, &record)?;
+    }
+    // A record in which all is doubtful cannot change for the worse.
+    store.lost.set_recorded(record.sequences != record.doubtful);
+    Ok(())
+}
+
+/// `None` for a store in memory and for a replica.
+fn own_files<B: Backing>(store: &BlockStore<B>) -> Option<StreamFiles<'_>> {
+    let location = store.backing.location().filter(|_| !store.is_applying())?;
+    Some(StreamFiles { disk: &*location.disk, dir: &location.dir, layout: &location.layout, name: &store.config.name })
+}
+
+pub(super) fn totals<B: Backing>(store: &BlockStore<B>) -> Totals {
+    let first = store.catalog.first();
+    let last = store.catalog.last();
+    Totals {
+        msgs: store.catalog.msgs(),
+        bytes: 0,
+        first_seq: first.seq,
+        first_time: first.time,
+        last_seq: last.seq,
+        last_time: last.time,
+    }
+}
+
+pub(super) fn write_lost_record(files: StreamFiles<'_>, record: &LostRecord) -> Result<()> {
+    let Some(place) = files.own_place() else { return Ok(()) };
+    if !files.disk.exists(&place)? {
+        files.disk.create_dir_all(&place)?;
+        disk::sync_path(files.disk, &place)?;
+    }
+    files.disk.replace(&place.join(LOST), record.encode(files.name).as_bytes())?;
+    Ok(files.disk.sync_dir(&place)?)
 }

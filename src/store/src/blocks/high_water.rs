@@ -145,14 +145,6 @@ impl<B: Backing> BlockStore<B> {
         }
     }
 
-    /// Ends the announcement of a purge whose files are gone for good. A start would otherwise repeat it on files that an operator has
-    /// restored.
-    pub(super) fn end_purge(&mut self) {
-        if std::mem::take(&mut self.high_water.purging_below) > 0 {
-            self.record_high_water(true);
-        }
-    }
-
     /// Continues from the mark that a start has found, and finishes a purge that a crash has interrupted. Without one that counts,
     /// the file is removed: it may be that of another store.
     pub(crate) fn resume_high_water(&mut self, mark: Option<&HighWater>) -> Result<()> {
@@ -171,5 +163,13 @@ impl<B: Backing> BlockStore<B> {
             }
         }
         Ok(())
+    }
+}
+
+/// Ends the announcement of a purge whose files are gone for good. A start would otherwise repeat it on files that an operator has
+/// restored.
+pub(super) fn end_purge<B: Backing>(store: &mut BlockStore<B>) {
+    if std::mem::take(&mut store.high_water.purging_below) > 0 {
+        store.record_high_water(true);
     }
 }

@@ -3,7 +3,7 @@
 //! A stream's directory holds `msgs/` with the blocks `N.blk`, their keys `N.key` in an encrypted store, the state
 //! `index.db`, the expiries `thw.db` and the schedules `sched.db`; beside `msgs/` lie the positions `sources.db`.
 
-mod backing;
+pub(crate) mod backing;
 mod block_notes;
 mod chunk_tables;
 mod conversion;
@@ -16,7 +16,7 @@ mod names;
 mod open;
 mod open_block;
 mod positions;
-mod quarantine;
+pub(crate) mod quarantine;
 mod reading;
 mod recovery;
 mod snapshot;

@@ -55,7 +55,7 @@ pub(super) fn open(location: StoreLocation, config: StoreConfig, now: Timestamp)
     BlockNotes::retain(backing.files(), &numbers);
     let (mut store, found) = recover(backing, config, numbers)?;
     store.record_renamed(renamed);
-    store.resume_lost_record()?;
+    crate::blocks::put_back::resume_lost_record(&mut store)?;
     store.resume_high_water(found.conclusion.high_water.as_ref())?;
     let (schedules, sources) = store.backing().read_side_files()?;
     store.take_side_files(schedules, sources);

@@ -37,23 +37,6 @@ impl FileBacking {
         Ok(true)
     }
 
-    /// Copies a block that an operator has put back, unless an earlier start has. Only a secure erase removes such a copy.
-    pub(crate) fn keep_put_back(&self, number: u64) -> Result<()> {
-        let Some(place) = self.location.own_place().map(|own| own.join(QUARANTINE)) else { return Ok(()) };
-        let bytes = self.disk().read_past_damage(&self.block_path(number), FILE_LEN_MAX)?;
-        let checksum = store_format::meta::sum_text(&store_format::checksum::Hasher::named(self.stream()), &bytes);
-        let path = |kind: &str| place.join(format!("{number}-{PUT_BACK}-{checksum}.{kind}"));
-        if self.disk().exists(&path("json"))? {
-            return Ok(());
-        }
-        self.disk().create_dir_all(&place)?;
-        disk::sync_path(self.disk(), &place)?;
-        keep_file(self.disk(), &self.key_path(number), &path("key"))?;
-        self.disk().replace(&path("blk"), &bytes)?;
-        self.disk().replace(&path("json"), format!("{{\"block\":{number}}}\n").as_bytes())?;
-        Ok(self.disk().sync_dir(&place)?)
-    }
-
     /// Removes the copies of all blocks; durable on return.
     pub(super) fn discard_damaged(&self) -> Result<()> {
         let Some(place) = self.location.own_place().map(|own| own.join(QUARANTINE)) else { return Ok(()) };
@@ -142,6 +125,23 @@ fn make_room(disk: &dyn Disk, place: &Path, len: u64) -> Result<()> {
         total -= len;
     }
     Ok(())
+}
+
+/// Copies a block that an operator has put back, unless an earlier start has. Only a secure erase removes such a copy.
+pub(crate) fn keep_put_back(backing: &FileBacking, number: u64) -> Result<()> {
+    let Some(place) = backing.location.own_place().map(|own| own.join(QUARANTINE)) else { return Ok(()) };
+    let bytes = backing.disk().read_past_damage(&backing.block_path(number), FILE_LEN_MAX)?;
+    let checksum = store_format::meta::sum_text(&store_format::checksum::Hasher::named(backing.stream()), &bytes);
+    let path = |kind: &str| place.join(format!("{number}-{PUT_BACK}-{checksum}.{kind}"));
+    if backing.disk().exists(&path("json"))? {
+        return Ok(());
+    }
+    backing.disk().create_dir_all(&place)?;
+    disk::sync_path(backing.disk(), &place)?;
+    keep_file(backing.disk(), &backing.key_path(number), &path("key"))?;
+    backing.disk().replace(&path("blk"), &bytes)?;
+    backing.disk().replace(&path("json"), format!("{{\"block\":{number}}}\n").as_bytes())?;
+    Ok(backing.disk().sync_dir(&place)?)
 }
 
 #[cfg(test)]

@@ -27,11 +27,6 @@ impl Stream {
         }
     }
 
-    /// Returns the sequence up to which this stream has the messages of the one with another identity; `None` if it has none.
-    pub fn inherited_from(&self, identity: &[u8]) -> Option<u64> {
-        Record::read(&*self.store).predecessor.filter(|it| it.identity == identity).map(|it| it.seq)
-    }
-
     /// Returns the identity that the stream had at its creation.
     pub(in crate::stream) fn first_identity(&self) -> String {
         short_hash(&self.config.first_created().unwrap_or(self.created).to_string())
@@ -46,4 +41,9 @@ impl Stream {
         Record { emptied: Some(now.to_string()), ..Record::read(&*self.store) }.write(&mut *self.store);
         self.sourcing.has_unsaved_identity = true;
     }
+}
+
+/// Returns the sequence up to which a stream has the messages of the one with another identity; `None` if it has none.
+pub fn inherited_from(stream: &Stream, identity: &[u8]) -> Option<u64> {
+    Record::read(&*stream.store).predecessor.filter(|it| it.identity == identity).map(|it| it.seq)
 }

@@ -10,7 +10,7 @@
 //! Source: NATS documentation, "Source and mirror streams".
 
 mod flow;
-mod identity;
+pub(crate) mod identity;
 mod mirror;
 mod origin;
 mod positions;
