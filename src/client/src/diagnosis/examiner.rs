@@ -25,7 +25,7 @@ use super::{Diagnosis, Observation, Scope, ServerReports, diagnose};
 use crate::connection::Connection;
 use crate::error::Error;
 use crate::jetstream::JetStream;
-use crate::quantity::{counted, listed};
+use crate::quantity::listed;
 use crate::survey::{LedConsumer, LedStream, Survey};
 use crate::system::{ServerAnswer, answer, payload};
 
@@ -37,8 +37,6 @@ const QUIET: Duration = Duration::from_millis(300);
 const SERVERS_MAX: usize = 10_000;
 /// Requests that wait for their responses at one time.
 const REQUESTS_MAX: usize = 32;
-/// The accounts whose JWTs are read.
-const JWTS_MAX: usize = 2000;
 /// The time between two round trips to one server.
 pub(super) const PROBE_PAUSE: Duration = Duration::from_millis(20);
 
@@ -369,10 +367,7 @@ async fn accounts(connection: &Connection, servers: &[ServerReports], unread: &m
             Err(reason) => unread.push(format!("the accounts of {}: {reason}", server.info.name)),
         }
     }
-    if holders.len() > JWTS_MAX {
-        unread.push(format!("the JWTs of {}", counted((holders.len() - JWTS_MAX) as u64, "account")));
-    }
-    let queries: Vec<_> = holders.into_iter().take(JWTS_MAX).map(|(name, at)| account(connection, at, name)).collect();
+    let queries: Vec<_> = holders.into_iter().map(|(name, at)| account(connection, at, name)).collect();
     let details: Vec<_> = stream::iter(queries).buffered(REQUESTS_MAX).collect().await;
     let failures: Vec<&String> = details.iter().filter_map(|detail| detail.as_ref().err()).collect();
     if !failures.is_empty() {
