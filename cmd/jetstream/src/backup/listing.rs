@@ -15,12 +15,21 @@ use cmd_store::backup::{Expected, entries_of, has_backup};
 const DELETED_FILE: &str = "nats-rs-deleted";
 
 /// Returns the backups of an account, each with what it must have; `None` for a deleted stream.
-pub(super) fn backups_in(directory: &Path) -> Result<Vec<(PathBuf, Option<Expected>)>, CommandError> {
+pub(super) fn backups_in(
+    directory: &Path,
+    invocation: &cmd_base::invocation::Invocation,
+) -> Result<Vec<(PathBuf, Option<Expected>)>, CommandError> {
     let mut paths = entries_of(directory)?;
     paths.retain(|path| has_backup(path));
     let absolute = std::fs::canonicalize(directory).map_err(|error| CommandError::unreadable(directory, &error))?;
     let root = absolute.parent().filter(|root| root.join(installation::FILE).exists());
-    let manifest = root.map(Manifest::read).transpose()?;
+    let manifest = root.and_then(|root| {
+        let warn = |error: &CommandError| {
+            invocation
+                .remark(&format!("Without the manifest, deleted streams may be restored too: {}", error.summary()));
+        };
+        Manifest::read(root).inspect_err(warn).ok()
+    });
     let account = manifest.iter().flat_map(|it| &it.accounts).find(|it| absolute.ends_with(&it.directory));
     let listed: Vec<&installation::Stream> = manifest
         .iter()
@@ -55,12 +64,15 @@ pub(super) fn backups_in(directory: &Path) -> Result<Vec<(PathBuf, Option<Expect
 }
 
 /// Marks the backups in a directory whose streams `exists` does not know.
+///
+/// It marks none if it knows none. The nightly job then runs against a new, empty cluster, just when the backups are needed.
 pub(super) fn mark_deleted(directory: &Path, exists: impl Fn(&str) -> bool) -> Result<(), CommandError> {
-    for path in entries_of(directory)?.into_iter().filter(|path| has_backup(path)) {
-        if !exists(&path.file_name().unwrap_or_default().to_string_lossy()) {
-            cmd_base::local_file::write(path.join(DELETED_FILE), b"")
-                .map_err(|error| CommandError::unwritable(&path, &error))?;
-        }
+    let backups = entries_of(directory)?.into_iter().filter(|path| has_backup(path));
+    let (kept, deleted): (Vec<_>, Vec<_>) =
+        backups.partition(|path| exists(&path.file_name().unwrap_or_default().to_string_lossy()));
+    for path in deleted.iter().filter(|_| !kept.is_empty()) {
+        cmd_base::local_file::write(path.join(DELETED_FILE), b"")
+            .map_err(|error| CommandError::unwritable(path, &error))?;
     }
     Ok(())
 }

@@ -156,10 +156,16 @@ async fn all(
     edits: &EditArgs,
     invocation: &mut Invocation,
 ) -> Result<(), CommandError> {
-    let backups = listing::backups_in(directory)?;
+    let backups = listing::backups_in(directory, invocation)?;
     if backups.is_empty() {
         let text = format!("{} contains no backups", directory.display());
         return Err(CommandError::message(CommandErrorKind::NotFound, text));
+    }
+    if backups.iter().all(|(_, expected)| expected.is_none()) {
+        let text = format!("the last backup to {} has found none of its streams", directory.display());
+        return Err(CommandError::message(CommandErrorKind::NotFound, text).hint(
+            "if it ran against an empty server, restore each stream with 'nats-rs backup restore DIRECTORY/STREAM'",
+        ));
     }
     let jetstream = invocation.jetstream().await?;
     let there = jetstream.stream_names("").await?;
