@@ -29,7 +29,7 @@ impl EarlyStreams {
         existing: Vec<String>,
         saved_at: Option<Timestamp>,
     ) -> Result<Self, CommandError> {
-        if !existing.iter().all(|name| is_mqtt(name)) {
+        if saved_at.is_none() || !existing.iter().all(|name| is_mqtt(name)) {
             return Ok(Self::default());
         }
         let mut messages = 0;
