@@ -106,13 +106,20 @@ async fn all(args: &Args, invocation: &mut Invocation) -> Result<(), CommandErro
         // All elections run at the same time.
         let mut outcomes = Vec::new();
         for (_, jetstream, stream) in &chosen {
-            outcomes.push(jetstream.rescue_stream(stream, false).await);
+            // A further server may have gone while the question waited.
+            outcomes.push(match jetstream.rescue_stream(stream, true).await {
+                Ok(found) if found.remaining.is_empty() => {
+                    Err(CommandError::message(CommandErrorKind::Refused, "the stream has no replica left"))
+                }
+                Ok(_) => jetstream.rescue_stream(stream, false).await.map_err(CommandError::from),
+                Err(error) => Err(error.into()),
+            });
         }
         rescued.clear();
         for ((title, jetstream, stream), outcome) in chosen.into_iter().zip(outcomes) {
             let outcome = match outcome {
                 Ok(_) => elected(&jetstream, stream, invocation).await,
-                Err(error) => Err(error.into()),
+                Err(error) => Err(error),
             };
             match outcome {
                 Ok(_) => rescued.push(title),
