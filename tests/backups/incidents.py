@@ -69,6 +69,16 @@ def only_the_connected_server_names_the_account() -> None:
         assert account["name"] == "APP", account
 
 
+def a_nightly_backup_of_an_empty_server_leaves_the_last_one_usable() -> None:
+    with Scene() as scene:
+        scene.stream("ORDERS")
+        scene.ok("backup create --all --resume tonight")
+        scene.delete("ORDERS")
+        scene.ok("backup create --all --resume tonight")
+        scene.ok("backup restore --all tonight")
+        assert scene.api("STREAM.NAMES")["streams"] == ["ORDERS"]
+
+
 def a_stream_that_was_deleted_does_not_return(how: str, directory: str) -> None:
     with Scene() as scene:
         for name in "ORDERS", "ORDERS_V2":
@@ -204,6 +214,7 @@ CASES = [
     (only_the_connected_server_names_the_account,),
     (a_stream_that_was_deleted_does_not_return, "--contexts app", "tonight/app"),
     (a_stream_that_was_deleted_does_not_return, "--all", "tonight"),
+    (a_nightly_backup_of_an_empty_server_leaves_the_last_one_usable,),
     *((a_restore_keeps_to_the_payload_limit_of_its_account, side) for side in (OURS, GO)),
     (until_names_the_keys_that_it_leaves_empty,),
     *((the_source_of_a_leafnode_neither_repeats_nor_skips, *it) for it in [(OURS, False), (OURS, True), (GO, True)]),
