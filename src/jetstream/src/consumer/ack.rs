@@ -23,7 +23,7 @@ const REASON_VANISHED: &str = "Unacknowledged message was deleted";
 /// use it when their client returns; nats-server ignores it.
 pub const REDELIVER_ALL: &[u8] = b"-NAK all";
 
-/// Followed by an inbox, this has a consumer send nothing to its pull requests for [`HOLD_SPAN`]. The server of a client that is
+/// Followed by an inbox, this has a consumer send nothing to its pull requests for `HOLD_SPAN`. The server of a client that is
 /// behind sends it; nats-server ignores it.
 pub const HOLD_PULLS: &[u8] = b"+HOLD ";
 /// Ends that early.
