@@ -1,4 +1,4 @@
-"""Bursts that reach a stream on another path than a client's socket. Each is larger than the memory, and a sync takes 50 ms."""
+"""Bursts that reach a stream on other paths. Each is larger than the memory, and a sync takes 50 ms."""
 
 import json
 from collections.abc import Callable, Iterator
@@ -127,7 +127,7 @@ def burst_dead_letters(rig: Rig) -> Iterator[Figure]:
 
 
 def through_link(rig: Rig, configure: Callable[[Rig], list[tuple[str, str]]]) -> Iterator[Figure]:
-    """Floods a stream through the last server. Its publishers do not wait, so the goal is the loss of nats-server."""
+    """Floods a stream through the last server. Its publishers do not wait, so the goal is what nats-server loses."""
 
     def count_dropped(site: Rig) -> int:
         *home, other = start(site, *configure(site))
