@@ -5,12 +5,12 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use support::{Implementation, Random, Result, Server};
+use support::{Implementation, Launch, Random, Result, Server};
 
 use crate::jetstream::backups::ask;
 use crate::jetstream::player::Client;
 use crate::jetstream::script::Sent;
-use crate::jetstream::start;
+use crate::jetstream::{CONFIG, start};
 
 fn files_of(server: &Server, stream: &str) -> PathBuf {
     server.folder().join("store/jetstream/A/streams").join(stream)
@@ -76,10 +76,14 @@ fn a_stream_whose_files_cant_be_removed_is_not_called_deleted() {
     assert_eq!(answer["error"]["err_code"], 10050, "{answer}");
 }
 
-/// nats-server takes on any number.
+/// Their number follows the memory: 128 MiB are enough for 16. nats-server takes on any number.
 #[test]
 fn backups_are_refused_when_too_many_are_under_way() {
-    let server = start(Implementation::NatsRs);
+    let server = Launch::new(Implementation::NatsRs)
+        .config(CONFIG)
+        .environment("GOMEMLIMIT", "128MiB")
+        .start()
+        .expect("started");
     let mut client = Client::connect(&server, "a").expect("connected");
     create(&mut client, "S").expect("created");
     // More than a piece, however well it is compressed.
