@@ -31,7 +31,7 @@ jobs:
           persist-credentials: false
       - run: rustup update stable && rustup default stable
       - run: cargo check --locked --workspace --exclude tests --all-targets
-      - run: cargo test --locked --package disk --package store --package store-scan --package platform
+      - run: cargo test --locked --package nats-rs-disk --package nats-rs-store --package nats-rs-store-scan --package nats-rs-platform
       - name: Store a message, and read it after a kill
         run: |
           cargo build --locked --package nats-rs

@@ -345,7 +345,7 @@ fn dependencies() -> BTreeMap<String, Vec<String>> {
             } else if let Some(value) = line.strip_prefix("name = ")
                 && name.is_empty()
             {
-                name = value.trim_matches('"').to_owned();
+                name = crate_name(value.trim_matches('"')).to_owned();
             } else if is_dependency_section && let Some((dependency, _)) = line.split_once(['.', ' ', '=']) {
                 names.push(dependency.to_owned());
             }
@@ -353,6 +353,14 @@ fn dependencies() -> BTreeMap<String, Vec<String>> {
         found.insert(name, names);
     }
     found
+}
+
+/// The name by which the code and the documents know a package.
+fn crate_name(package: &str) -> &str {
+    match package {
+        "nats-rs" | "nats-rs-embed" | "tests" => package,
+        _ => package.strip_prefix("nats-rs-").unwrap_or_else(|| panic!("{package} lacks the prefix nats-rs-")),
+    }
 }
 
 fn layer(name: &str) -> Option<u8> {

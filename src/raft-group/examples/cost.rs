@@ -1,6 +1,6 @@
 //! Measures the CPU time that replication costs for one message of 128 bytes, on three servers together.
 //!
-//! `cargo run --release -p raft-group --example cost [ROUNDS]`; `TMPDIR` chooses the disk. In each round, every stream
+//! `cargo run --release -p nats-rs-raft-group --example cost [ROUNDS]`; `TMPDIR` chooses the disk. In each round, every stream
 //! proposes one entry and every server writes once. Sockets, wake-ups and the stores are not included.
 #![allow(clippy::disallowed_methods, clippy::print_stdout, reason = "a program that measures and prints")]
 

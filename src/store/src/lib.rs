@@ -18,7 +18,7 @@
 //!
 //! **Tests** use a simulated disk that loses, tears and reorders what was not synced. They stop streams, consumers and
 //! the journals at every disk operation, damage each kind of file, and compare the result with a model.
-//! `agreement_tests.rs` compares the tools with a start. `cargo test -p store --lib -- --nocapture` prints how much
+//! `agreement_tests.rs` compares the tools with a start. `cargo test -p nats-rs-store --lib -- --nocapture` prints how much
 //! they have tested.
 
 #[cfg(test)]
