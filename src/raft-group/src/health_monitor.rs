@@ -25,6 +25,9 @@ const COMMON_STALL_MAX: Duration = Duration::from_secs(10);
 /// For this long a sync of the other servers counts. The end of a common stall reaches one server before the others.
 const OTHERS_PERIOD: Duration = Duration::from_secs(2);
 
+/// It counts for this long if they are idle since. They may only be waiting for this server.
+const IDLE_OTHERS_PERIOD: Duration = Duration::from_secs(60);
+
 /// A disk counts as slow for this long after a slow sync, so that leaderships do not move back and forth.
 const SLOW_PERIOD: Duration = Duration::from_secs(10);
 
@@ -118,6 +121,8 @@ pub(crate) struct HealthMonitor {
     slow_until: Option<Moment>,
     /// The longest recent sync of the other servers, and until when it counts.
     others_sync: (Duration, Moment),
+    /// When one of them has last reported a sync.
+    others_busy_at: Moment,
     clock_off_since: Option<Moment>,
     now: Moment,
 }
@@ -142,7 +147,13 @@ impl HealthMonitor {
         // It takes two faster servers to replace one of three replicas.
         syncs.sort_unstable();
         let sync = syncs.get(1).or(syncs.first()).copied().unwrap_or_default();
-        if sync >= self.others_sync.0 || now >= self.others_sync.1 {
+        if !sync.is_zero() {
+            self.others_busy_at = now;
+        } else if now < self.others_busy_at + IDLE_OTHERS_PERIOD {
+            self.others_sync.1 = now + OTHERS_PERIOD;
+        }
+        // A sync that has just begun looks short. So one of about the same length renews the period, which must not end just then.
+        if sync >= self.others_sync.0 / 4 * 3 || now >= self.others_sync.1 {
             self.others_sync = (sync, now + OTHERS_PERIOD);
         }
     }
@@ -262,6 +273,22 @@ mod tests {
             );
             health_monitor.handle_period(at(second), Duration::from_millis(own), &[]);
             assert_eq!(health_monitor.health_problem().is_some(), is_slow, "at {second}");
+        }
+    }
+
+    #[test]
+    fn a_disk_is_not_slow_while_equal_ones_pause_between_their_syncs() {
+        for pause_millis in (0..20_000).step_by(200) {
+            let mut health_monitor = HealthMonitor::default();
+            for millis in (200..100_000).step_by(200) {
+                // The others report a sync while it is under way, and for a second afterwards. No two are exactly equal.
+                let in_cycle = millis % (4000 + pause_millis);
+                let others = if in_cycle < 4000 { in_cycle.min(3000 - millis / 4000) } else { 0 };
+                let now = at(0) + Duration::from_millis(millis);
+                health_monitor.handle_other_syncs(now, vec![Duration::from_millis(others); 2]);
+                health_monitor.handle_period(now, Duration::from_millis(millis.min(3000)), &[]);
+                assert_eq!(health_monitor.health_problem(), None, "at {millis} ms, with pauses of {pause_millis} ms");
+            }
         }
     }
 

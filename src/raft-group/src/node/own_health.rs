@@ -20,6 +20,9 @@ const WITHDRAWAL_DELAY: Duration = Duration::from_millis(800);
 /// An older sync says nothing about the disk as it is now.
 const RECENT_MAX: Duration = Duration::from_secs(1);
 
+/// From this length on, one operation counts as [`Measurements::hang`].
+const HANG_MIN: Duration = Duration::from_secs(2);
+
 /// What a server finds about itself before a round of server heartbeats.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Measurements<'a> {
@@ -117,7 +120,9 @@ impl OwnHealth {
         self.monitor.handle_other_syncs(now.mono, neighbours.map(|member| member.sync_latency).collect());
         let voters = members.iter().filter(|member| member.votes_on_time());
         let clock_offsets: Vec<_> = voters.map(|member| member.clock_offset_nanos).collect();
-        self.monitor.handle_period(now.mono, writes.longest_write.max(hang), &clock_offsets);
+        // A write can wait behind the syncs of a purge. If a single operation takes longer than this, `hang` shows it.
+        let longest_sync = writes.longest_write.min(HANG_MIN).max(hang);
+        self.monitor.handle_period(now.mono, longest_sync, &clock_offsets);
         self.log_problem();
 
         let is_draining = self.is_stopping || is_drained;
