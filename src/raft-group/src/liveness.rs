@@ -18,6 +18,13 @@ const SILENCE_MAX: Duration = Duration::from_secs(1);
 const ELECTION_COST: Duration = Duration::from_micros(400);
 const ELECTIONS_MAX: Duration = Duration::from_secs(10);
 
+/// The fixed timeouts of elections and transfers allow for syncs up to this length.
+pub(crate) const QUICK_SYNC_MAX: Duration = Duration::from_millis(100);
+
+/// The syncs that a response can wait for: a write that is under way and its own, of which each takes five if it begins a new file.
+const SYNCS_OF_RESPONSE: u32 = 10;
+const DISK_ALLOWANCE_MAX: Duration = Duration::from_secs(30);
+
 /// The time and the liveness of the servers, for one call.
 #[derive(Clone, Copy, Debug)]
 pub struct RaftContext<'a> {
@@ -52,6 +59,7 @@ pub struct Liveness {
     incarnation: Incarnation,
     started: Moment,
     eligibility: LeaderEligibility,
+    sync_latency: Duration,
     elections_end: Moment,
     /// Ordered by ID.
     others: Vec<Other>,
@@ -71,6 +79,7 @@ struct Other {
     /// When it was last heard before it last went offline.
     lost: Option<Moment>,
     eligibility: LeaderEligibility,
+    sync_latency: Duration,
 }
 
 impl Other {
@@ -107,6 +116,7 @@ impl Liveness {
             incarnation,
             started: now,
             eligibility: LeaderEligibility::default(),
+            sync_latency: Duration::ZERO,
             elections_end: Moment::default(),
             others: Vec::new(),
         }
@@ -163,6 +173,37 @@ impl Liveness {
         } else if let Some(other) = self.other_mut(server) {
             other.eligibility = eligibility;
         }
+    }
+
+    /// Records how long the last sync of this or another server took, or the one under way; zero if its disk is idle.
+    pub(crate) fn set_sync_latency(&mut self, server: ServerId, latency: Duration) {
+        if server == self.server {
+            self.sync_latency = latency;
+        } else if let Some(other) = self.other_mut(server) {
+            other.sync_latency = latency;
+        }
+    }
+
+    /// Returns how much longer than usual a change of leader waits for this or another server, because of its disk.
+    ///
+    /// If all disks take seconds for a sync, fixed timeouts would end each attempt before its votes are written, and the messages
+    /// that wait for the next leader would be lost. A server whose disk hangs, or is much slower than the others, avoids
+    /// leadership, and gets no allowance.
+    pub fn disk_allowance(&self, server: ServerId, now: Moment) -> Duration {
+        if self.avoids_leadership(server) { Duration::ZERO } else { self.allowance_if_needed(server, now) }
+    }
+
+    /// The same for a server without which there is no quorum.
+    pub(crate) fn allowance_if_needed(&self, server: ServerId, now: Moment) -> Duration {
+        let latency = if server == self.server {
+            self.sync_latency
+        } else {
+            self.other(server).map(|it| it.sync_latency).unwrap_or_default()
+        };
+        if latency <= QUICK_SYNC_MAX || !self.is_live(server, now) {
+            return Duration::ZERO;
+        }
+        latency.saturating_mul(SYNCS_OF_RESPONSE).min(DISK_ALLOWANCE_MAX)
     }
 
     /// Whether this or another server should lead no group.

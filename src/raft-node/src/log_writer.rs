@@ -288,10 +288,14 @@ impl LogWriter {
         }
         queue.is_turn_wanted = false;
         queue.is_turn_taken = true;
+        // Votes wait meanwhile, so the other servers must not take the disk for idle.
+        queue.timer.begin(node.clock.mono(), SYNCS_WITH_NEW_FILE);
         drop(queue);
         batch.flush();
         let outcome = operation(&self.log);
-        self.end_turn(self.queue.lock());
+        let mut queue = self.queue.lock();
+        queue.timer.end(node.clock.mono(), false);
+        self.end_turn(queue);
         outcome
     }
 

@@ -150,6 +150,11 @@ impl Driver {
         self.node.raft.raft_log.persisted == self.last() && self.pending.iter().all(|write| !write.changes_log)
     }
 
+    /// Whether the term and the vote are written. No message leaves before that.
+    pub(super) fn is_vote_written(&self) -> bool {
+        self.pending.iter().all(|write| !write.changes_vote)
+    }
+
     /// Returns the bytes of the entries after `index`, including those that no `Ready` has taken yet.
     pub(super) fn bytes_after(&self, index: LogIndex) -> u64 {
         self.node.store().bytes_after(index) + self.node.raft.raft_log.unstable.entries_size as u64
@@ -230,7 +235,7 @@ impl Driver {
         let mut held = self.address(messages);
         // The raft crate makes a single voter leader before its new term is durable. Hold its messages until then:
         // after a crash it could lead the same term again, and append different entries at the same indexes.
-        if !changes_vote && self.pending.iter().all(|write| !write.changes_vote) {
+        if !changes_vote && self.is_vote_written() {
             self.outputs.extend(held.drain(..));
         }
         // Votes and acknowledgements always wait for their write. Otherwise a peer that restarts could vote a second time in

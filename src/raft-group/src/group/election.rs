@@ -13,8 +13,8 @@ use super::driver::Driver;
 use crate::assignment::Assignment;
 use crate::bugs::Bug;
 use crate::ids::{PeerId, ServerId, StreamId, Term};
-use crate::liveness::RaftContext;
-use crate::membership::Role;
+use crate::liveness::{HEARTBEAT_INTERVAL, QUICK_SYNC_MAX, RaftContext};
+use crate::membership::{Member, Role};
 use crate::message::{Message, RaftMessage};
 use crate::output::Output;
 
@@ -42,6 +42,8 @@ pub(super) struct Election {
     failed_terms: u32,
     /// An election is under way, which a campaign before this time would disturb.
     quiet_until: Moment,
+    /// When the term began, or a slow disk has written this replica's vote.
+    voted_at: Moment,
     join_due: Option<Moment>,
     join_pause: Duration,
     /// The lease ends then, unless the leader responds.
@@ -132,12 +134,45 @@ impl Election {
                 self.failed_terms = RETRIES_MAX.min(self.failed_terms + 1);
                 self.quiet_until = context.now + RETRY * self.failed_terms;
                 self.campaign_due = None;
+                self.voted_at = context.now;
             }
+            self.await_slow_votes(driver, context);
             self.lease_end = None;
             self.campaign(driver, context);
         }
         self.term = term;
         self.join(driver, assignment, context);
+    }
+
+    /// Postpones the next campaign while slow disks write the votes of this term. It would void them, and be no faster.
+    fn await_slow_votes(&mut self, driver: &mut Driver, context: RaftContext<'_>) {
+        let raft = &driver.node.raft;
+        if !driver.is_vote_written() {
+            if context.now < self.voted_at + QUICK_SYNC_MAX {
+                return;
+            }
+            self.voted_at = context.now;
+        } else {
+            let RaftContext { now, servers } = context;
+            let is_willing = |it: &Member| context.is_live(it.server) && !servers.avoids_leadership(it.server);
+            let is_writing = |voter: &Member| {
+                let allowance = if driver.membership.has_quorum(is_willing) {
+                    servers.disk_allowance(voter.server, now)
+                } else {
+                    servers.allowance_if_needed(voter.server, now)
+                };
+                voter.role != Role::Learner
+                    && !raft.prs().votes().contains_key(&voter.peer.0)
+                    && now < self.voted_at + allowance
+            };
+            if raft.state != StateRole::Candidate || !driver.membership.members.iter().any(is_writing) {
+                return;
+            }
+        }
+        // A voter's server heartbeats show only after a while that its sync is slow.
+        self.quiet_until = self.quiet_until.max(context.now + RETRY + 2 * HEARTBEAT_INTERVAL);
+        self.campaign_due = None;
+        driver.node.raft.election_elapsed = 0;
     }
 
     fn campaign(&mut self, driver: &mut Driver, context: RaftContext<'_>) {

@@ -29,7 +29,7 @@ use crate::output::Output;
 /// Followers learn of a commit with the next entry. If none follows within about this time, a heartbeat carries it.
 const COMMIT_DELAY: Duration = Duration::from_millis(20);
 
-/// A transfer of the leadership that takes longer is abandoned.
+/// A transfer of the leadership that takes longer is abandoned. A successor with a slow disk gets more time.
 const HAND_OVER_MAX: Duration = Duration::from_secs(1);
 
 /// How long a transfer waits for the leader's own disk, if its followers have committed everything.
@@ -63,8 +63,7 @@ pub(super) struct RaftLeader {
     /// The members in `absent` whose own server has confirmed it. The others are inferred from a request to join, which
     /// may be outdated.
     ended: Vec<PeerId>,
-    /// The successor, and when the attempt ends.
-    hand_over: Option<(PeerId, Moment)>,
+    hand_over: Option<Transfer>,
     commit_due: Option<Moment>,
     /// The commit of the entries up to this one is sent without delay.
     pub(super) commit_wanted: LogIndex,
@@ -86,6 +85,14 @@ pub(super) struct RaftLeader {
     /// When a new group stops waiting for servers at the latest.
     gathering_end: Option<Moment>,
     was_gathering: bool,
+}
+
+/// An attempt to hand the leadership over.
+#[derive(Clone, Copy)]
+struct Transfer {
+    successor: PeerId,
+    began: Moment,
+    end: Moment,
 }
 
 impl RaftLeader {
@@ -120,7 +127,7 @@ impl RaftLeader {
 
     pub(super) fn next_deadline(&self) -> Option<Moment> {
         let gathering = self.gathering_end.filter(|_| self.was_gathering);
-        [self.hand_over.map(|(_, end)| end), self.commit_due, self.report_due, self.invitation_due, gathering]
+        [self.hand_over.map(|it| it.end), self.commit_due, self.report_due, self.invitation_due, gathering]
             .into_iter()
             .flatten()
             .min()
@@ -266,7 +273,8 @@ impl RaftLeader {
         let voters = self.followers(driver, context).filter(|(it, _)| it.role.is_new_voter() && qualifies(it.server));
         let (&successor, _) = voters.max_by_key(|(_, progress)| progress.matched).ok_or(Refusal::NoSuccessor)?;
         debug_assert!(successor.peer != driver.peer(), "the successor is another peer");
-        self.hand_over = Some((successor.peer, context.now + HAND_OVER_MAX));
+        self.hand_over =
+            Some(Transfer { successor: successor.peer, began: context.now, end: context.now + HAND_OVER_MAX });
         Ok(successor.server)
     }
 
@@ -346,7 +354,14 @@ impl RaftLeader {
     }
 
     fn continue_hand_over(&mut self, driver: &mut Driver, context: RaftContext<'_>) {
-        let Some((successor, end)) = self.hand_over else { return };
+        let Some(transfer) = &mut self.hand_over else { return };
+        // The successor's campaign shows only when its vote is written. A leader that had given up by then would be deposed
+        // while no successor expects its messages.
+        if let Some(server) = driver.server_of(transfer.successor) {
+            let allowed = transfer.began + HAND_OVER_MAX + context.servers.disk_allowance(server, context.now);
+            transfer.end = transfer.end.max(allowed.min(context.now + HAND_OVER_MAX));
+        }
+        let Transfer { successor, began, end } = *transfer;
         let raft = &driver.node.raft;
         // A voter campaigns only once it knows that it is one.
         let is_ready = raft.prs().get(successor.0).is_some_and(|it| it.committed_index >= driver.membership.index);
@@ -354,7 +369,7 @@ impl RaftLeader {
         let is_stuck = context.servers.avoids_leadership(context.servers.server())
             && !driver.is_log_written()
             && driver.committed() == driver.last()
-            && context.now + HAND_OVER_MAX >= end + OWN_LOG_WAIT;
+            && context.now >= began + OWN_LOG_WAIT;
         if context.now >= end && is_stuck {
             driver.forget_leader();
         } else if context.now >= end {

@@ -262,6 +262,7 @@ impl<L: Link> NodeCore<L> {
             self.effects.push(NodeEffect::ServersChanged);
         }
         self.liveness.set_eligibility(self.hello.server, stats.eligibility);
+        self.liveness.set_sync_latency(self.hello.server, stats.sync_latency);
         let usage = std::mem::take(&mut self.has_new_usage).then(|| self.usage.clone());
         let encoded = ServerStats { usage, ..stats.clone() }.encode();
         self.stats = stats;

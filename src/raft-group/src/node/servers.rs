@@ -299,7 +299,7 @@ impl<L: Link> NodeCore<L> {
         }
 
         let now = context.now;
-        let eligibility = stats.eligibility;
+        let ServerStats { eligibility, sync_latency, .. } = stats;
         other.clock_origin = ClockOrigin::of(Now { wall: stats.time, ..now });
         let state = Arc::make_mut(&mut other.state);
         state.clock_offset_nanos = stats.time.nanos().saturating_sub(now.wall.nanos());
@@ -310,6 +310,7 @@ impl<L: Link> NodeCore<L> {
             self.report(context, restart);
         }
         self.liveness.set_eligibility(from, eligibility);
+        self.liveness.set_sync_latency(from, sync_latency);
         self.hear(context, from);
         self.review_clock(now);
         self.review_start(now.mono);
