@@ -40,6 +40,7 @@ pub struct Queue {
     inbox: AtomicU8,
     has_waiters: AtomicBool,
     has_downstream: AtomicBool,
+    is_closed: AtomicBool,
     /// Most queues are never behind, and need none.
     state: Mutex<Option<Box<State>>>,
 }
@@ -118,6 +119,7 @@ impl Queue {
             inbox: AtomicU8::new(Pressure::None as u8),
             has_waiters: AtomicBool::new(false),
             has_downstream: AtomicBool::new(false),
+            is_closed: AtomicBool::new(false),
             state: Mutex::new(None),
         })
     }
@@ -244,8 +246,15 @@ impl Queue {
         Goal { below, done: self.done.load(SeqCst) + self.bytes.load(SeqCst).max(1) }
     }
 
+    /// Lets those who wait for a stream that stops with its server wait on, until their connections close or their patience ends.
+    ///
+    /// The last syncs can take seconds. All that a publisher sent meanwhile would find no stream, and be lost without a sign.
+    pub fn close(&self) {
+        self.is_closed.store(true, SeqCst);
+    }
+
     pub(crate) fn has_reached(&self, goal: Goal) -> bool {
-        goal.is_reached(self.pressure(), self.done.load(SeqCst))
+        !self.is_closed.load(SeqCst) && goal.is_reached(self.pressure(), self.done.load(SeqCst))
     }
 
     /// Asks to be woken once. The caller checks the goal afterwards, because it may have been reached just before.

@@ -531,6 +531,9 @@ impl StreamOwner {
     /// # Errors
     /// The files cannot be removed. The stream has ended all the same.
     pub(crate) fn end(&self, end_kind: EndKind, batch: &mut Batch) -> Result<(), LocalFault> {
+        if self.context.is_stopping() && self.subjects.is_subscribed() {
+            self.memory.queue().close();
+        }
         self.retire();
         let _changing = self.lock_changes();
         let clock = &self.context.clock;
