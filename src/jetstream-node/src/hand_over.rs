@@ -22,7 +22,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use clock::Moment;
-use jetstream::Input;
+use jetstream::{Input, InputKind};
 use jetstream_replica::{HandOverMessage, HandOverStep, ReplicaRole, StreamReplica};
 use raft_group::{Bug, GroupId, HostEffect, Lane, LogIndex, RaftGroup, ServerId, Term};
 
@@ -41,9 +41,15 @@ const BACKLOG_WAIT_MAX: Duration = Duration::from_secs(30);
 /// An election takes several syncs, and slow disks are a cause of hand-overs. So it gets more time than the other steps.
 const ELECTION_WAIT_MAX: Duration = Duration::from_secs(30);
 
+/// For how long without progress the timeouts of the steps stand still, while the disks of the members are slow.
+const SLOW_DISKS_WAIT_MAX: Duration = Duration::from_secs(60);
+
 /// How long a step waits for a server that does not confirm a change of the queue group.
 const CONFIRMATION_WAIT_MAX: Duration = Duration::from_millis(1500);
 const CONFIRMATION_POLL_MIN: Duration = Duration::from_millis(1);
+
+/// A server reports a sync for a second, so no slow one is missed.
+const POLL_MAX: Duration = Duration::from_millis(750);
 
 /// A confirmation does not cover all threads of a nats-server. The old leader waits this long for their messages.
 const GRACE: Duration = Duration::from_millis(10);
@@ -65,6 +71,9 @@ pub(crate) struct HandOver {
     since: Moment,
     /// When this stage has taken too long.
     until: Moment,
+    began: Moment,
+    /// When slow disks have last stopped the timeouts.
+    excused_at: Moment,
     /// When the other servers had confirmed what this stage has changed.
     confirmed: Option<Moment>,
     backlog: Backlog,
@@ -159,6 +168,8 @@ impl HandOver {
             stage,
             since,
             until: since + HOLD_TIMEOUT,
+            began: since,
+            excused_at: since,
             confirmed: None,
             backlog: Backlog::default(),
         })
@@ -234,6 +245,15 @@ impl HandOver {
         self.is_requested && self.stage == Stage::Closed
     }
 
+    pub(crate) fn waiting_count(&self) -> usize {
+        self.backlog.messages.len()
+    }
+
+    /// The memory of the messages that wait here.
+    pub(crate) fn waiting_bytes(&self) -> u64 {
+        self.backlog.waiting_bytes
+    }
+
     /// Whether the messages in the inbox must wait.
     ///
     /// The old leader may still be passing on earlier messages of the same publisher. A successor that stored its own copies
@@ -275,6 +295,9 @@ impl HandOver {
             while let Some(bytes) = self.backlog.pop() {
                 if let Some(HandOverMessage { step: HandOverStep::Passed(input), .. }) = HandOverMessage::decode(&bytes)
                 {
+                    if !leads(replica) && input.kind == InputKind::Publish && input.reply.is_empty() {
+                        host.perform(Effect::Dropped(1));
+                    }
                     replica.handle(&input, &mut host.context());
                 }
             }
@@ -311,12 +334,18 @@ impl HandOver {
         } else {
             self.backlog.moved_at + HOLD_TIMEOUT
         };
-        self.until = self.until.max(until);
+        // With slow disks, the transfer and the election wait for syncs, and the confirmations wait in routes that are behind.
+        let is_slow = members(replica).any(|server| !host.servers().disk_allowance(server, now).is_zero());
+        if is_slow && now < self.began.max(self.backlog.moved_at) + SLOW_DISKS_WAIT_MAX {
+            self.excused_at = now;
+        }
+        self.until = self.until.max(until).max(self.excused_at + HOLD_TIMEOUT);
         let is_alone = self.partner.is_some_and(|partner| !host.servers().is_live(partner, now));
         if is_alone || now >= self.until || !self.fits(replica, host) {
             return self.end(replica, host);
         }
-        if self.awaits_confirmation() && (host.is_sharing_known() || now >= self.since + CONFIRMATION_WAIT_MAX) {
+        let is_overdue = now >= self.since.max(self.excused_at) + CONFIRMATION_WAIT_MAX;
+        if self.awaits_confirmation() && (host.is_sharing_known() || is_overdue) {
             self.confirmed = Some(now);
         }
         let is_quiet = self.confirmed.is_some_and(|confirmed| now >= confirmed + GRACE);
@@ -359,10 +388,10 @@ impl HandOver {
     /// Returns when [`Self::review`] is due without an input.
     pub(crate) fn next_deadline(&self, now: Moment) -> Option<Moment> {
         if self.awaits_confirmation() {
-            return Some(now + CONFIRMATION_POLL_MIN.max(now.since(self.since) / 2));
+            return Some(now + (now.since(self.since) / 2).clamp(CONFIRMATION_POLL_MIN, POLL_MAX));
         }
         let quiet = self.confirmed.map(|confirmed| confirmed + GRACE).filter(|quiet| *quiet > now);
-        (self.stage != Stage::Ended).then(|| quiet.unwrap_or(self.until))
+        (self.stage != Stage::Ended).then(|| quiet.unwrap_or(self.until.min(now + POLL_MAX)))
     }
 
     /// Whether this stage waits for a successor that can be elected, and does not serve yet.
@@ -409,12 +438,6 @@ impl HandOver {
             if self.backlog.is_cut || !self.backlog.is_empty() || (self.is_giving() && self.stage != Stage::Leaving) {
                 tracing::warn!(
                     "JetStream stream '{}' could not finish a change of leader, and turns away the messages that still wait",
-                    replica.label()
-                );
-            }
-            if let count @ 1.. = self.backlog.messages.len() {
-                tracing::warn!(
-                    "Dropping messages on '{}': {count} dropped, because the change of leader has ended before them",
                     replica.label()
                 );
             }

@@ -103,6 +103,8 @@ pub enum Effect {
     EraseLog(Urgency),
     /// Publishers are now slowed down for the replica on this server, or no longer.
     SlowingFor(Option<ServerId>),
+    /// A hand-over has ended before so many messages, whose publishers get no response.
+    Dropped(usize),
     /// Pass this on when the present call has returned. A report lets the meta leader respond to a client, whose next message
     /// must find the subscriptions that later effects of the same call install.
     Event(Event),

@@ -261,7 +261,9 @@ impl Replicated {
         if standalone.is_none() {
             self.follow_role(host);
             let replica = &mut self.replica;
-            host.perform(Effect::Count(replica.spec().config.storage, replica.footprint(), replica.memory()));
+            let mut memory = replica.memory();
+            memory.unsynced_bytes += self.hand_over.as_deref().map_or(0, HandOver::waiting_bytes);
+            host.perform(Effect::Count(replica.spec().config.storage, replica.footprint(), memory));
             waiters.release(|position| replica.durability(position).is_some());
             waiters.answer(host.context().outputs, |awaited| {
                 let Awaited::Change(position) = awaited else { return Some(Err(not_leading())) };

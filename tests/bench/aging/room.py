@@ -212,24 +212,88 @@ def a_flood_that_is_republished_through_a_route_reaches_its_archive(rig: Rig) ->
     publisher = home.nats(**LOGIN)
     wait_until("its server knows the archive", lambda: publisher.request("ARCHIVE.x").payload)
     has_waited = threading.Event()
-
-    def publish() -> int:
-        count = 0
-        while not has_waited.is_set():
-            publisher.publish("S.x", b"x" * 64_000)
-            count += 1
-        publisher.flush()
-        return count
-
     switch.touch()
-    sending = aside(publish)
+    sending = aside(lambda: flood_until(has_waited, publisher))
     wait_until("the publisher waits", lambda: waiting(home) == {f"route to {archive.name}"})
     has_waited.set()
     switch.unlink()
     assert_stored(rig, client, "ARCHIVE", 1 + sending.result())
 
 
+def flood_until(is_over: threading.Event, publisher: NatsClient) -> int:
+    """Returns the number of messages."""
+    count = 0
+    while not is_over.is_set():
+        publisher.publish("S.x", b"x" * 64_000)
+        count += 1
+    publisher.flush()
+    return count
+
+
+def a_leader_that_stops_on_slow_disks_passes_on_all_that_waits(rig: Rig) -> None:
+    client, switch = start(rig, 1.2)
+    rig.stream(client, "S")
+    leader, follower = leader_and_follower(rig, client, "S")
+    publisher = follower.nats(**LOGIN)
+    store(publisher, [b"S.x"], 10)
+    has_stopped = threading.Event()
+    switch.touch()
+    sending = aside(lambda: flood_until(has_stopped, publisher))
+    wait_until("the publisher waits", lambda: waiting(follower))
+    leader.process.terminate()
+    # The requests of a successor wait until the hand-over has ended.
+    info = follower.nats(**LOGIN)
+    wait_until(
+        "another server leads",
+        lambda: info.api("STREAM.INFO.S").get("cluster", {}).get("leader", leader.name) != leader.name,
+    )
+    has_stopped.set()
+    switch.unlink()
+    leader.restart()
+    assert_stored(rig, info, "S", 1 + sending.result())
+
+
+def a_leader_that_loses_its_quorum_logs_how_many_messages_waited(rig: Rig) -> None:
+    client, switch = start(rig, HANG_SECONDS)
+    rig.stream(client, "S")
+    leader, _ = leader_and_follower(rig, client, "S")
+    publishers = [leader.nats(**LOGIN) for _ in range(16)]
+    store(publishers[0], [b"S.x"], 10)
+    switch.touch()
+    # Each connection gets one message in. The window of Raft has no room for the last ones.
+    for publisher in publishers:
+        publisher.publish("S.x", b"x" * 1_000_000)
+    wait_until("all wait", lambda: leader.monitor("/varz")["jetstream"]["memory_budget"]["publishes"] > 15_500_000)
+    for server in rig.servers:
+        if server is not leader:
+            server.kill()
+    pattern = r"Dropping messages .* 'A' > 'S': (\d+) dropped, because they waited when this server lost the leadership"
+    (count,) = wait_until("the log has the count", lambda: re.findall(pattern, leader.log()))
+    assert 0 < int(count) < len(publishers)
+
+
+def a_server_that_stops_reads_no_more_of_a_publisher_that_waits(rig: Rig) -> None:
+    client, switch = start(rig, 0.5)
+    rig.stream(client, "S")
+    store(client, [b"S.x"], 10)
+    switch.touch()
+    read = []
+
+    def publish() -> None:
+        while True:
+            send(client, "S.x", 1, 64_000)
+            read.append(True)
+
+    sending = aside(publish)
+    wait_until("the publisher waits", lambda: waiting(rig.servers[0]))
+    rig.servers[0].stop()
+    assert sending.exception()
+    switch.unlink()
+    assert rig.start_servers().stored("S") >= 1 + len(read)
+
+
 SINGLE = [
+    a_server_that_stops_reads_no_more_of_a_publisher_that_waits,
     publishers_wait_for_a_disk_that_hangs_and_others_do_not,
     a_stream_that_stores_nothing_for_long_drops_messages_and_logs_how_many,
     a_reload_closes_a_publisher_that_waits,
@@ -239,6 +303,8 @@ SINGLE = [
     a_flood_from_a_leafnode_waits_at_the_leafnode,
 ]
 CLUSTERED = [
+    a_leader_that_stops_on_slow_disks_passes_on_all_that_waits,
+    a_leader_that_loses_its_quorum_logs_how_many_messages_waited,
     a_leader_waits_for_a_worker_on_another_server,
     a_flood_that_is_republished_through_a_route_reaches_its_archive,
 ]

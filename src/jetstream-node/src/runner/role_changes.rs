@@ -124,6 +124,11 @@ impl StreamRunner {
             // The caller took it for the replica that it was a moment ago, and finds nothing to do.
             return Progress::Done(Ending { result: Ok(None), files: None });
         }
+        if let (EndKind::Stop, Role::Replicated(replicated)) = (end_kind, &self.role)
+            && let Some(hand_over) = &replicated.hand_over
+        {
+            host.perform(Effect::Dropped(hand_over.waiting_count()));
+        }
         host.perform(Effect::CloseFiles);
         let mut result = Ok(None);
         let mut has_files = end_kind != EndKind::Stop && self.storage == StorageType::File;

@@ -128,6 +128,37 @@ impl World {
         Some(())
     }
 
+    /// Lets a leader step down or kills it, while each sync of each server takes up to 3 s.
+    pub(crate) fn change_leader_on_slow_disks(&mut self, is_planned: bool) -> Option<()> {
+        let record = self.pick(self.records()).filter(|record| record.assignment.voters.len() >= 3)?;
+        self.run_for(3 * SECOND);
+        let leader = self.pick(self.leaders_of(record.id)).filter(|leader| is_planned || self.may_kill(*leader))?;
+        self.oracle.healthy_since = None;
+        let delay = self.between(300 * MS, 3 * SECOND);
+        self.count_fault("slow syncs on all servers", leader);
+        self.servers.iter_mut().for_each(|server| server.sync_delay = delay);
+        if is_planned {
+            let (entry, mut sent) = (self.any_server(), Vec::new());
+            for number in 0..40 {
+                if number == 4 {
+                    self.pass(leader, record.id, raft_group::HostInput::StepDown);
+                }
+                sent.push(self.publish_once(&record, entry));
+                self.run_for(delay / 3);
+            }
+            self.expect_in_order(record.id, &sent, 5 * delay);
+        } else {
+            self.kill(leader);
+        }
+        self.expect("another leader on slow disks", 2 * SECOND + 15 * delay, |world| {
+            world.leaders_of(record.id).iter().all(|slot| *slot == leader).then(String::new)
+        });
+        self.servers.iter_mut().for_each(|server| server.sync_delay = 0);
+        self.start(leader);
+        self.run_for(delay);
+        Some(())
+    }
+
     fn step_down_under_load(&mut self, record: &StreamRecord, leader: usize, stall: u64) {
         let mut has_stalled = false;
         let (stream, entry, start, mut sent) = (record.id, self.any_server(), self.now, Vec::new());

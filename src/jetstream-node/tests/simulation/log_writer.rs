@@ -7,7 +7,7 @@ use crate::world::{MS, World};
 
 impl World {
     pub(crate) fn disk_delay(&mut self, slot: usize) -> u64 {
-        let hang = self.servers[slot].hangs_for(self.now);
+        let hang = self.servers[slot].hangs_for(self.now) + self.servers[slot].sync_delay;
         hang + if self.servers[slot].is_disk_slow { self.between(20 * MS, 400 * MS) } else { self.between(200, 4 * MS) }
     }
 

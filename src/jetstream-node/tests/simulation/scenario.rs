@@ -146,6 +146,10 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
         world.heal();
         world.examine();
     }
+    if seed % 10 == 6 && world.change_leader_on_slow_disks(seed % 20 == 6).is_some() {
+        world.heal();
+        world.examine();
+    }
     if seed % 10 == 3 && world.step_down_for_slow_log().is_some() {
         world.heal();
         world.examine();

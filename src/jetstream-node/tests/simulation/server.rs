@@ -79,6 +79,8 @@ pub(crate) struct Server {
     /// Until the cluster adopts it.
     pub(crate) brought: Option<Brought>,
     pub(crate) is_disk_slow: bool,
+    /// What each write takes in addition.
+    pub(crate) sync_delay: u64,
     /// The last one, which may be over.
     pub(crate) hang: Option<Hang>,
     pub(crate) shortage: Option<Shortage>,
@@ -255,6 +257,7 @@ impl Server {
             image_run: 0,
             brought: None,
             is_disk_slow: false,
+            sync_delay: 0,
             hang: None,
             shortage: None,
             is_disk_bad: false,

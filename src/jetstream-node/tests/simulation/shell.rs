@@ -248,6 +248,7 @@ impl World {
             | Effect::Count(..)
             | Effect::UncountMemory(_)
             | Effect::EraseLog(_)
+            | Effect::Dropped(_)
             | Effect::SlowingFor(_) => {}
         }
         None

@@ -42,6 +42,8 @@ pub(crate) use reconciler::Orphan;
 /// How long a stop waits for other servers to take over, in all and without any of them doing so.
 const DRAIN_MAX: Duration = Duration::from_secs(10);
 const DRAIN_STALL_MAX: Duration = Duration::from_secs(3);
+/// The same in all while their disks are slow. A hand-over takes about ten syncs, and the messages that wait are lost without it.
+const SLOW_DRAIN_MAX: Duration = Duration::from_secs(60);
 const DRAIN_POLL: Duration = Duration::from_millis(5);
 
 /// How long a stop waits for the meta group to store the definitions of consumers.
@@ -255,12 +257,18 @@ impl Cluster {
         let began = clock.mono();
         let mut left = self.transferable();
         let mut progress_at = began;
+        let mut allowed = DRAIN_MAX;
         if left > 0 {
             tracing::info!("JetStream cluster is transferring its leaderships to other servers ({left})");
         }
         while left > 0 {
             let now = clock.mono();
-            if now.since(began) >= DRAIN_MAX || now.since(progress_at) >= DRAIN_STALL_MAX {
+            let liveness = self.node.liveness();
+            if self.metadata().servers().any(|server| !liveness.disk_allowance(server.id, now).is_zero()) {
+                progress_at = now;
+                allowed = SLOW_DRAIN_MAX;
+            }
+            if now.since(began) >= allowed || now.since(progress_at) >= DRAIN_STALL_MAX {
                 return tracing::warn!("JetStream cluster stops with leaderships that no server has taken ({left})");
             }
             std::thread::sleep(DRAIN_POLL);

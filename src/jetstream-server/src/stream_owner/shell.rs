@@ -442,6 +442,7 @@ impl Host for Shell<'_> {
                     it.erase_compacted(urgency);
                 }
             }
+            Effect::Dropped(count) => (0..count).for_each(|_| record_slowed(owner, Cause::LostLeadership)),
             Effect::SlowingFor(server) => self.report_slowing(server),
             Effect::Event(event) => {
                 debug_assert!(disk::may_wait() || !matches!(event, Event::Leading), "a network thread builds a leader");
