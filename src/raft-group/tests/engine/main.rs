@@ -6,4 +6,5 @@ mod cluster;
 mod failing;
 mod files;
 mod killed;
+mod parser;
 mod purging;
