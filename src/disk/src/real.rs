@@ -109,7 +109,7 @@ impl Disk for RealDisk {
     }
 
     fn workers(&self) -> usize {
-        platform::cores().min(WORKERS_MAX)
+        crate::ThreadGroup::current().cores().min(WORKERS_MAX)
     }
 
     fn syncs_at_once(&self) -> usize {

@@ -3,6 +3,7 @@
 //! It is in this crate because no lower one starts threads.
 
 use std::cell::RefCell;
+use std::num::NonZeroUsize;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Condvar, LazyLock, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
@@ -32,6 +33,7 @@ pub struct ThreadGroup {
     waits: Mutex<Vec<Weak<AtomicU64>>>,
     /// `None` leaves the events to the global subscriber.
     log: Option<(Dispatch, Span)>,
+    cores: Option<NonZeroUsize>,
     enlisted: Mutex<usize>,
     all_ended: Condvar,
 }
@@ -39,15 +41,25 @@ pub struct ThreadGroup {
 impl ThreadGroup {
     /// Returns a group that logs inside `span`, to the subscriber of the calling thread.
     pub fn new(span: Span) -> Arc<Self> {
+        Self::with_cores(span, None)
+    }
+
+    /// The same with a number for [`Self::cores`]. `None` takes that of the process.
+    pub fn with_cores(span: Span, cores: Option<NonZeroUsize>) -> Arc<Self> {
         let subscriber = dispatcher::get_default(Dispatch::clone);
         let log = (!subscriber.is::<NoSubscriber>()).then_some((subscriber, span));
-        Arc::new(Self { log, ..Self::default() })
+        Arc::new(Self { log, cores, ..Self::default() })
     }
 
     /// Returns the group of the calling thread.
     pub fn current() -> Arc<Self> {
         let own = MEMBER.try_with(|member| member.borrow().as_ref().map(|member| Arc::clone(&member.group)));
         own.ok().flatten().unwrap_or_else(|| Arc::clone(&OF_PROCESS))
+    }
+
+    /// Returns the number of cores for which the server sizes its pools of threads.
+    pub fn cores(&self) -> usize {
+        self.cores.map_or_else(platform::cores, |cores| cores.get().min(platform::CORES_MAX))
     }
 
     /// Runs `work` on the calling thread, which belongs to this group meanwhile.

@@ -63,7 +63,7 @@ pub(super) fn side_by_side<T: Sync>(
     work: impl Fn(&T, &mut Batch) + Sync,
 ) {
     let next = AtomicUsize::new(0);
-    let threads = platform::cores() * THREADS_PER_CORE;
+    let threads = ThreadGroup::current().cores() * THREADS_PER_CORE;
     std::thread::scope(|scope| {
         for index in 0..threads.min(THREADS_MAX).min(all.len()) {
             let next = &next;

@@ -1,5 +1,7 @@
 //! How many threads of each kind JetStream has, and the numbers of their batches.
 
+use disk::ThreadGroup;
+
 /// The threads of a pool.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct PoolPlan {
@@ -23,7 +25,7 @@ impl PoolPlan {
 
     /// Threads that run streams, one for each core, and that sync them.
     pub(crate) fn workers() -> Self {
-        let runs = platform::cores().clamp(2, 64) as u16;
+        let runs = ThreadGroup::current().cores().clamp(2, 64) as u16;
         Self { name: "stream", runs, jobs: 4, reserve: 12, first_batch: WORKER_BATCH, is_background: false }
     }
 
@@ -34,12 +36,12 @@ impl PoolPlan {
 
 /// Threads that answer requests. An account can use all but one.
 pub(crate) fn api_threads() -> u16 {
-    platform::cores().clamp(2, 32) as u16 + 1
+    ThreadGroup::current().cores().clamp(2, 32) as u16 + 1
 }
 
 /// Threads that compress and rewrite blocks, and write states.
 pub(crate) fn maintenance_threads() -> u16 {
-    (platform::cores() / 2).clamp(1, MAINTENANCE_THREADS_MAX.into()) as u16
+    (ThreadGroup::current().cores() / 2).clamp(1, MAINTENANCE_THREADS_MAX.into()) as u16
 }
 
 const MAINTENANCE_THREADS_MAX: u16 = 8;

@@ -7,7 +7,7 @@ use std::sync::OnceLock;
 use crate::memory::lowest_in_cgroups;
 
 /// A higher `GOMAXPROCS` counts as this, because each core gets several threads.
-const CORES_MAX: usize = 256;
+pub const CORES_MAX: usize = 256;
 
 /// Returns the number that threads follow: `GOMAXPROCS` if that is positive, as in Go, and otherwise [`allowed_cores`].
 pub fn cores() -> usize {

@@ -205,7 +205,7 @@ impl Hub {
         self.start_monitor()?;
         self.start_jetstream()?;
         self.start_resolver()?;
-        let listeners = self.client_ports.open_standard(&self.options, platform::cores())?;
+        let listeners = self.client_ports.open_standard(&self.options, disk::ThreadGroup::current().cores())?;
         let mut others = self.client_ports.open_others(&self.options)?;
         let for_peers = self.peer_ports.open()?.into_iter();
         others.extend(for_peers.map(|(kind, listener)| (ConnectionSetup::Peer(PeerSetup::Accepted(kind)), listener)));
