@@ -4,9 +4,11 @@ use std::net::SocketAddr;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
+use server_links::PortKind;
 use threads::fault::Fault;
 use tokio::sync::mpsc::{self, error::TrySendError};
 
+use crate::client_port::ClientPort;
 use crate::hub::{Hub, ServerFault};
 use crate::hub_command::HubCommand;
 use crate::monitor_http::MonitorHttp;
@@ -27,7 +29,17 @@ pub struct Server {
     commands: mpsc::Sender<HubCommand>,
     address: SocketAddr,
     client_url: String,
-    monitor_address: Option<SocketAddr>,
+    listeners: Listeners,
+}
+
+/// The bound addresses of the optional ports. A reload cannot change them.
+#[derive(Clone, Copy, Debug)]
+pub struct Listeners {
+    pub monitoring: Option<SocketAddr>,
+    pub websocket: Option<SocketAddr>,
+    pub mqtt: Option<SocketAddr>,
+    pub leafnode: Option<SocketAddr>,
+    pub cluster: Option<SocketAddr>,
 }
 
 impl Server {
@@ -45,7 +57,13 @@ impl Server {
         let mut hub = Hub::new(start, commands.clone())?;
         let address = hub.client_ports.standard();
         let client_url = hub.client_ports.local_url(&hub.options);
-        let monitor_address = hub.monitor.as_ref().map(MonitorHttp::address);
+        let listeners = Listeners {
+            monitoring: hub.monitor.as_ref().map(MonitorHttp::address),
+            websocket: hub.client_ports.address(ClientPort::Websocket),
+            mqtt: hub.client_ports.address(ClientPort::Mqtt),
+            leafnode: hub.peer_ports.address(PortKind::Leafnode),
+            cluster: hub.peer_ports.address(PortKind::Route),
+        };
         let doors = hub.start()?;
         let (report, ready) = std::sync::mpsc::sync_channel(1);
         let run = move || {
@@ -55,7 +73,7 @@ impl Server {
             hub.run(inbox, doors)
         };
         let hub = threads::tasks::start_thread("hub".to_owned(), || {}, run).map_err(StartError::Thread)?;
-        let server = Self { hub: Some(hub), commands, address, client_url, monitor_address };
+        let server = Self { hub: Some(hub), commands, address, client_url, listeners };
         ready.recv().map_err(|_| StartError::Fault)?;
         Ok(server)
     }
@@ -70,9 +88,8 @@ impl Server {
         &self.client_url
     }
 
-    /// Where monitoring listens, if it is on.
-    pub fn monitor_address(&self) -> Option<SocketAddr> {
-        self.monitor_address
+    pub fn listeners(&self) -> Listeners {
+        self.listeners
     }
 
     /// The inbox of the hub.

@@ -53,7 +53,7 @@ mod tls;
 mod websocket;
 mod withheld;
 
-pub use handle::Server;
+pub use handle::{Listeners, Server};
 pub use hub::{FATAL, ServerFault};
 pub use hub_command::{HubCommand, JetStreamState};
 pub use identity::{EMULATED_VERSION, IMPLEMENTATION, IMPLEMENTATION_VERSION};

@@ -67,7 +67,7 @@ impl Client {
 }
 
 fn get(server: &Server, path: &str) -> String {
-    let address = server.monitor_address().expect("monitoring is on");
+    let address = server.listeners().monitoring.expect("monitoring is on");
     let mut stream = TcpStream::connect(address).expect("accepted");
     stream.write_all(format!("GET {path} HTTP/1.0\r\n\r\n").as_bytes()).expect("sent");
     std::io::read_to_string(&mut stream).expect("answered")
