@@ -5,8 +5,10 @@
 
 mod answer;
 mod escaped_stream;
+mod late_end;
 mod write_deadline;
 
+use std::cell::Cell;
 use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::rc::Rc;
@@ -35,6 +37,7 @@ use tokio_rustls::TlsAcceptor;
 use crate::report::Reports;
 use answer::{Answer, answer};
 use escaped_stream::EscapedStream;
+use late_end::LateEnd;
 use write_deadline::WriteDeadline;
 
 /// Connections at the same time; more wait in the kernel's queue.
@@ -51,6 +54,9 @@ const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How long a peer may take no bytes of its answer.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// How long the server continues with a request after the client has closed its side.
+const HALF_CLOSED_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How often the use of the processor is looked at.
 const SAMPLE_INTERVAL: Duration = Duration::from_secs(1);
@@ -202,10 +208,16 @@ async fn serve_socket(socket: TcpStream, pages: Rc<Pages>, tls: Option<MonitorTl
 }
 
 async fn serve_stream(stream: impl AsyncRead + AsyncWrite + Unpin + 'static, pages: Rc<Pages>) {
+    let is_responding = Rc::new(Cell::new(false));
+    let (reader, writer) = tokio::io::split(stream);
+    let reader = LateEnd::new(reader, Rc::clone(&is_responding), HALF_CLOSED_TIMEOUT);
     let service = service_fn(move |request: Request<Incoming>| {
+        is_responding.set(true);
+        let is_responding = Rc::clone(&is_responding);
         let pages = Rc::clone(&pages);
         async move {
             let mut response = respond(&pages, &request).await;
+            is_responding.set(false);
             // The escaper does not look for the end of such a body, so the next request needs a new connection.
             if request.headers().contains_key(TRANSFER_ENCODING) {
                 response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
@@ -213,7 +225,6 @@ async fn serve_stream(stream: impl AsyncRead + AsyncWrite + Unpin + 'static, pag
             Ok::<_, Infallible>(response)
         }
     });
-    let (reader, writer) = tokio::io::split(stream);
     let stream = tokio::io::join(EscapedStream::new(reader), writer);
     let served = http1::Builder::new()
         .timer(TokioTimer::new())
