@@ -1,5 +1,6 @@
 //! [`Builder`]: the settings of a server that has not started.
 
+use std::num::NonZeroUsize;
 use std::path::Path;
 
 use server::ConfigSource;
@@ -10,11 +11,13 @@ use crate::running::Server;
 
 /// The settings of a server, from [`Server::builder`].
 ///
-/// Clients connect to a free port of 127.0.0.1, unless the configuration has `listen`, `host` or `port`.
+/// Clients connect to a free port of 127.0.0.1, unless the configuration has `listen`, `host` or `port`. With `port` alone, the
+/// host is still 127.0.0.1.
 #[derive(Clone)]
 #[must_use = "the server runs only after `start`"]
 pub struct Builder {
     pub(crate) config: Config,
+    pub(crate) threads: usize,
 }
 
 impl Builder {
@@ -38,6 +41,14 @@ impl Builder {
         self
     }
 
+    /// Sets the number of threads for connections, up to 256. JetStream sizes its pools by the same number.
+    ///
+    /// The default is 2. With 0, it follows the cores and `GOMAXPROCS`, as in `nats-rs serve`.
+    pub fn threads(mut self, count: usize) -> Self {
+        self.threads = count;
+        self
+    }
+
     /// Starts the server, and returns when clients can connect.
     ///
     /// JetStream is ready by then, unless it is clustered or needs more than 5 seconds to recover its streams; see
@@ -47,7 +58,7 @@ impl Builder {
     /// [`Error::Config`], [`Error::Listen`], [`Error::StoreInUse`], [`Error::Store`], [`Error::System`] or [`Error::Fault`].
     /// A failed start releases its threads, ports and store.
     pub fn start(self) -> Result<Server, Error> {
-        Server::start(self.config)
+        Server::start(self.config, NonZeroUsize::new(self.threads))
     }
 }
 

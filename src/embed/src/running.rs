@@ -1,5 +1,7 @@
 //! [`Server`]: a server that runs in a thread group of its own.
 
+use std::net::{Ipv4Addr, SocketAddr};
+use std::num::NonZeroUsize;
 use std::sync::Arc;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::{Duration, Instant};
@@ -13,6 +15,10 @@ use tokio::sync::oneshot;
 use crate::builder::Builder;
 use crate::config::{Config, warn_of_log_output};
 use crate::error::Error;
+
+/// `cargo test` runs a test on each core. With threads for each core in each server, the open files would grow with the square of
+/// the cores, and exceed the usual limit of 1,024 on 16.
+const THREADS_DEFAULT: usize = 2;
 
 /// The pause between two probes of JetStream.
 const PROBE_PAUSE: Duration = Duration::from_millis(20);
@@ -38,12 +44,39 @@ pub struct Server {
 impl Server {
     /// Returns the settings of a server without JetStream on a free port of 127.0.0.1.
     pub fn builder() -> Builder {
-        Builder { config: Config::default() }
+        Builder { config: Config::default(), threads: THREADS_DEFAULT }
     }
 
     /// Returns the URL for clients on this machine, such as `nats://127.0.0.1:39211`. It contains no credentials.
     pub fn client_url(&self) -> String {
         self.inner.client_url().to_owned()
+    }
+
+    /// Returns the address of the monitoring port for clients on this machine, or `None` if the configuration has no such port.
+    ///
+    /// Configure the port -1 to get a free one. A port on all interfaces has the address 127.0.0.1 here.
+    pub fn monitoring_address(&self) -> Option<SocketAddr> {
+        self.inner.listeners().monitoring.map(reachable)
+    }
+
+    /// Returns the address of the WebSocket port, as [`Server::monitoring_address`] does.
+    pub fn websocket_address(&self) -> Option<SocketAddr> {
+        self.inner.listeners().websocket.map(reachable)
+    }
+
+    /// Returns the address of the MQTT port, as [`Server::monitoring_address`] does.
+    pub fn mqtt_address(&self) -> Option<SocketAddr> {
+        self.inner.listeners().mqtt.map(reachable)
+    }
+
+    /// Returns the address of the port for leafnodes, as [`Server::monitoring_address`] does.
+    pub fn leafnode_address(&self) -> Option<SocketAddr> {
+        self.inner.listeners().leafnode.map(reachable)
+    }
+
+    /// Returns the address of the port for routes, as [`Server::monitoring_address`] does.
+    pub fn cluster_address(&self) -> Option<SocketAddr> {
+        self.inner.listeners().cluster.map(reachable)
     }
 
     /// Waits until JetStream is ready as `/readyz` defines it: the streams of this server are usable, and in a cluster it has
@@ -96,12 +129,13 @@ impl Server {
         self.stop()
     }
 
-    pub(crate) fn start(mut config: Config) -> Result<Self, Error> {
+    pub(crate) fn start(mut config: Config, cores: Option<NonZeroUsize>) -> Result<Self, Error> {
         config.resolve_paths()?;
         let loaded = config.load().map_err(|reason| Error::Config { reason })?;
         // With this level, the name is also on the lines of a host that only logs errors. A parent would stay open until the stop.
-        let threads = ThreadGroup::new(
+        let threads = ThreadGroup::with_cores(
             tracing::error_span!(parent: None, "nats", server = loaded.options.server.name.as_deref()),
+            cores,
         );
         let file = config.file();
         let config = Arc::new(Mutex::new(config));
@@ -168,6 +202,10 @@ impl std::fmt::Debug for Server {
     fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         out.debug_struct("Server").field("client_url", &self.inner.client_url()).finish_non_exhaustive()
     }
+}
+
+fn reachable(bound: SocketAddr) -> SocketAddr {
+    if bound.ip().is_unspecified() { (Ipv4Addr::LOCALHOST, bound.port()).into() } else { bound }
 }
 
 /// Runs `work` on a new thread of the group, and waits for it. Tokio's blocking calls would panic in a runtime of the caller.

@@ -1,6 +1,6 @@
 //! Defaults, text and files, and reloads.
 
-use std::io::{BufRead, BufReader};
+use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
 use std::time::Duration;
 
@@ -37,6 +37,42 @@ fn the_configuration_chooses_host_and_port() {
         assert_eq!(server.client_url(), format!("nats://{host}:{port}"));
         assert_eq!(info(&server)["host"], host);
     }
+}
+
+fn varz(server: &Server) -> Value {
+    let mut socket = TcpStream::connect(server.monitoring_address().unwrap()).unwrap();
+    socket.write_all(b"GET /varz HTTP/1.0\r\n\r\n").unwrap();
+    serde_json::from_str(std::io::read_to_string(socket).unwrap().split_once("\r\n\r\n").unwrap().1).unwrap()
+}
+
+#[test]
+fn each_free_port_has_its_address() {
+    let store = tempfile::tempdir().unwrap();
+    let plain = Server::builder().start().unwrap();
+    assert_eq!(plain.monitoring_address(), None);
+    for (block, member, address_of) in [
+        ("websocket { no_tls: true,", "websocket", Server::websocket_address as fn(&Server) -> _),
+        ("mqtt {", "mqtt", Server::mqtt_address),
+        ("leafnodes {", "leaf", Server::leafnode_address),
+        ("cluster { name: C,", "cluster", Server::cluster_address),
+    ] {
+        let config = format!("server_name: a\nhttp_port: -1\n{block} listen: '127.0.0.1:-1' }}");
+        let builder = Server::builder().config(config);
+        let server = if member == "mqtt" { builder.jetstream(&store) } else { builder }.start().unwrap();
+        let address = address_of(&server).unwrap();
+        let port = if member == "cluster" { "cluster_port" } else { "port" };
+        assert_eq!(varz(&server)[member][port], address.port(), "{member}");
+        TcpStream::connect(address).unwrap();
+        assert_eq!(address_of(&plain), None);
+    }
+}
+
+#[test]
+fn each_server_has_its_own_number_of_threads() {
+    let builder = Server::builder().config("http_port: -1");
+    let builders = [builder.clone().threads(1), builder.clone().threads(5), builder];
+    let servers = builders.map(|builder| builder.start().unwrap());
+    assert_eq!(servers.each_ref().map(|server| varz(server)["gomaxprocs"].take()), [1, 5, 2]);
 }
 
 fn use_each_call() {
