@@ -3,9 +3,12 @@
     run.py [DIRECTORY]    keeps the project and its build in DIRECTORY instead of a temporary one
 
 The project uses the commit HEAD, not the working tree. It has a fresh lock file and its own profile, without overflow
-checks. Its program is main.rs, and its test is that of tests/fuzz with the decoders of the server.
+checks. Its program is main.rs, and its tests are those of the API and that of tests/fuzz with the decoders of the
+server. It enables features of rustls and serde_json that Cargo then also gives to the server, and has no protoc.
+CARGO_PROFILE_RELEASE_OPT_LEVEL=0 makes the build quicker.
 """
 
+import os
 import re
 import shutil
 import subprocess
@@ -29,7 +32,8 @@ edition = "2024"
 default = ["server-only"]
 server-only = []
 
-[[bin]]
+# An example shares the build of the tests, whose dependencies have more features.
+[[example]]
 name = "host"
 path = "host.rs"
 
@@ -37,15 +41,20 @@ path = "host.rs"
 name = "decoders"
 path = "main.rs"
 
+[[test]]
+name = "embedded"
+path = "{root}/src/embed/tests/embedded/main.rs"
+
 # The lowest optimisation, which is the quickest to build.
 [profile.release]
 opt-level = 1
 overflow-checks = false
 
-[dependencies]
-nats-rs-embed = {source}
+{of_page}
 async-nats = {{ version = "0.51", default-features = false, features = ["jetstream", "ring"] }}
-tokio = {{ version = "1", features = ["macros", "rt"] }}
+tokio = {{ version = "1", features = ["macros", "rt-multi-thread"] }}
+rustls = "0.23"
+serde_json = {{ version = "1", features = ["arbitrary_precision", "preserve_order"] }}
 
 [dev-dependencies]
 """
@@ -56,15 +65,17 @@ def output(directory: Path, *command: str) -> str:
 
 
 def manifest() -> str:
-    """Returns the manifest, with those dependencies of tests/fuzz that are not tools."""
+    """Returns the manifest, with the lines of docs/embedding.md and the dependencies of the tests, except tools."""
     commit = output(ROOT, "git", "rev-parse", "HEAD")
-    source = f'{{ git = "{ROOT.as_uri()}", rev = "{commit}" }}'
+    source = f'git = "{ROOT.as_uri()}", rev = "{commit}"'
     workspace = dict(re.findall(r"^([\w-]+) = (.*)$", (ROOT / "Cargo.toml").read_text(), re.MULTILINE))
+    of_page = (ROOT / "docs/embedding.md").read_text().split("```toml\n")[1].split("```")[0]
+    dependencies, patch = re.sub(r'git = "[^"]*"', source, of_page).split("\n\n")
+    text = MANIFEST.format(root=ROOT, of_page=f"{patch}\n{dependencies}")
     of_fuzz = (ROOT / "tests/fuzz/Cargo.toml").read_text().partition("[dev-dependencies]")[2]
-    text = MANIFEST.format(source=source)
-    for name in re.findall(r"^([\w-]+)\.workspace", of_fuzz, re.MULTILINE):
-        if not UNWANTED.fullmatch(name):
-            text += f"{name} = {source if 'path =' in workspace[name] else workspace[name]}\n"
+    names = [name for name in re.findall(r"^([\w-]+)\.workspace", of_fuzz, re.M) if not UNWANTED.fullmatch(name)]
+    for name in *names, "futures-util", "socket2", "tempfile", "tracing", "tracing-subscriber":
+        text += re.sub(r'path = "[^"]*"', source, f"{name} = {workspace[name]}\n")
     return text
 
 
@@ -75,18 +86,20 @@ def check(project: Path) -> None:
     (project / "Cargo.lock").unlink(missing_ok=True)
 
     tree = output(project, "cargo", "tree", "--package", "nats-rs-embed", "--edges", "normal", "--prefix", "none")
-    crates = {line.split()[0] for line in tree.splitlines()}
+    crates = {line.split()[0].removeprefix("nats-rs-") for line in tree.splitlines()}
     print(f"nats-rs-embed consists of {len(crates)} crates")
     unwanted = sorted(filter(UNWANTED.fullmatch, crates))
     if unwanted:
         sys.exit(f"nats-rs-embed depends on {unwanted}")
 
     with tempfile.TemporaryDirectory() as stores:
-        subprocess.run(["cargo", "run", "--release", "--", stores], cwd=project, check=True)
+        subprocess.run(["cargo", "run", "--release", "--example", "host", "--", stores], cwd=project, check=True)
+    subprocess.run(["cargo", "test", "--release", "--test", "embedded"], cwd=project, check=True)
     subprocess.run(["cargo", "test", "--release", "--test", "decoders", "corpus"], cwd=project, check=True)
 
 
 def main() -> None:
+    os.environ["PROTOC"] = "/bin/false"
     with tempfile.TemporaryDirectory() as temporary:
         check(Path(sys.argv[1] if len(sys.argv) > 1 else temporary))
 
