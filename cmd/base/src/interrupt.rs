@@ -44,8 +44,9 @@ impl Signal {
     /// Ends the process by the signal itself. Shells end a loop or a script only if its command has died of Ctrl-C; an exit
     /// status looks as if the command had dealt with it.
     pub fn die(self) -> ! {
+        // The kernel does not let process 1 of a container die of a signal that it sends to itself. The emulation would then abort.
         #[cfg(unix)]
-        {
+        if !rustix::process::getpid().is_init() {
             let number = match self {
                 Self::Interrupt => rustix::process::Signal::INT,
                 Self::Terminate => rustix::process::Signal::TERM,
