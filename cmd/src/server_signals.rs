@@ -4,11 +4,36 @@ use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use options::Options;
 use server::HubCommand;
-use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM, SIGUSR1, SIGUSR2};
+use signal_hook::consts::{SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2};
 use signal_hook::{SigId, flag, low_level};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::{mpsc, oneshot};
+
+/// What SIGTERM does.
+#[derive(Clone, Copy)]
+pub(crate) enum Termination {
+    Stop,
+    LameDuck,
+}
+
+impl Termination {
+    /// The systemd unit sets the variable, because it has one signal for all configurations. Lame duck mode only helps clients
+    /// that have another server to move to. A reload cannot open or close these ports.
+    pub(crate) fn of(options: &Options) -> Self {
+        let is_wanted = std::env::var_os("NATS_RS_LAME_DUCK_ON_SIGTERM").is_some_and(|value| value == "1");
+        let is_clustered = options.cluster.listen.port.is_some() || options.gateway.listen.port.is_some();
+        if is_wanted && is_clustered { Self::LameDuck } else { Self::Stop }
+    }
+
+    fn command(self) -> HubCommand {
+        match self {
+            Self::Stop => HubCommand::StopUnlessLeaving,
+            Self::LameDuck => HubCommand::LameDuck,
+        }
+    }
+}
 
 /// The signals that mean something.
 struct Signals {
@@ -60,6 +85,11 @@ impl EarlySignals {
     }
 
     fn register(&mut self) -> io::Result<()> {
+        // SIGQUIT ends any other process by default, but process 1 of a container gets only signals that it handles. This handler
+        // stays after the start.
+        if rustix::process::getpid().is_init() {
+            flag::register_conditional_shutdown(SIGQUIT, 128 + SIGQUIT, Arc::new(AtomicBool::new(true)))?;
+        }
         for signal in [SIGINT, SIGTERM] {
             self.actions.push(flag::register_conditional_shutdown(signal, 0, Arc::clone(&self.is_starting))?);
         }
@@ -93,18 +123,23 @@ impl Drop for EarlySignals {
 /// Listens from now on, and passes signals on until the hub is gone.
 ///
 /// Called before the server says that it is ready: whoever waits for that may signal at once.
-pub(crate) fn listen(commands: mpsc::Sender<HubCommand>, early: EarlySignals) {
+pub(crate) fn listen(commands: mpsc::Sender<HubCommand>, early: EarlySignals, termination: Termination) {
     match Signals::listen() {
         Ok(signals) => {
             let first = early.commands();
             drop(early);
-            threads::tasks::spawn_local("signals", pass_on(signals, first, commands));
+            threads::tasks::spawn_local("signals", pass_on(signals, termination, first, commands));
         }
         Err(error) => tracing::error!("Can't listen for signals: {error}"),
     }
 }
 
-async fn pass_on(mut signals: Signals, first: Vec<HubCommand>, commands: mpsc::Sender<HubCommand>) {
+async fn pass_on(
+    mut signals: Signals,
+    termination: Termination,
+    first: Vec<HubCommand>,
+    commands: mpsc::Sender<HubCommand>,
+) {
     for command in first {
         if commands.send(command).await.is_err() {
             return;
@@ -113,7 +148,7 @@ async fn pass_on(mut signals: Signals, first: Vec<HubCommand>, commands: mpsc::S
     loop {
         let command = tokio::select! {
             _ = signals.interrupt.recv() => trapped("interrupt", HubCommand::Stop),
-            _ = signals.terminate.recv() => trapped("terminated", HubCommand::StopUnlessLeaving),
+            _ = signals.terminate.recv() => trapped("terminated", termination.command()),
             _ = signals.hang_up.recv() => trapped("hangup", reload()),
             _ = signals.reopen.recv() => {
                 reopen_log();

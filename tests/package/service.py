@@ -20,7 +20,7 @@ from pathlib import Path
 
 from sandbox import Process, check, enter, monitor, wait_for
 
-APPLIED = """ExecStart ExecReload KillSignal User Group UMask RuntimeDirectory LogsDirectory StateDirectory PrivateTmp
+APPLIED = """ExecStart ExecReload Environment KillSignal User Group UMask RuntimeDirectory LogsDirectory StateDirectory PrivateTmp
     ProtectSystem ProtectHome ProtectProc ProcSubset CapabilityBoundingSet AmbientCapabilities NoNewPrivileges
     RestrictAddressFamilies SystemCallFilter SystemCallErrorNumber MemoryDenyWriteExecute""".split()
 # These concern systemd itself, or forbid what the filter, the read-only root and the lack of capabilities forbid too, or
@@ -115,7 +115,7 @@ def run(number, command):
         os.umask(int(unit["UMask"][0], 8))
         install_filter()
 
-    return Process(shlex.split(command), prepare)
+    return Process(shlex.split(command), prepare, dict(line.split("=") for line in unit["Environment"]))
 
 
 def start(number):
@@ -168,3 +168,14 @@ for server in servers:
 for server in servers:
     log = server.expect_exit()
     check("not permitted" not in log and "Read-only" not in log and "denied" not in log, f"the unit forbids something:\n{log}")
+    check("Entering lame duck mode" in log, "a clustered server stops without lame duck mode")
+
+for config, name, is_lame_duck in (
+    ("port: 4230", unit["KillSignal"][0], False),
+    ("port: 4230", "SIGUSR2", True),
+    ("port: 4230, gateway { name: g, port: 7230 }", unit["KillSignal"][0], True),
+):
+    (work / "0.conf").write_text(config)
+    server = start(0).await_log("Server is ready")
+    server.send_signal(getattr(signal, name))
+    check(("Entering lame duck mode" in server.expect_exit()) == is_lame_duck, f"{name} has the wrong effect with {config}")

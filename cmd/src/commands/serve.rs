@@ -12,7 +12,7 @@ use options::{Invocation, Loaded, LoggingOptions, ServeArguments, Warning};
 use server::{ConfigSource, Server, Start};
 
 use crate::server_log;
-use crate::server_signals::{self, EarlySignals};
+use crate::server_signals::{self, EarlySignals, Termination};
 
 /// The name under which messages on standard error are printed; scripts look for it.
 const PROGRAM: &str = "nats-server";
@@ -193,8 +193,9 @@ fn run_as_process(start: Start) -> ExitCode {
     if let Err(error) = platform::raise_open_file_limit() {
         tracing::debug!("Cannot raise the limit of open files: {error}");
     }
+    let termination = Termination::of(&start.loaded.options);
     let before_ready = move |commands| {
-        server_signals::listen(commands, early);
+        server_signals::listen(commands, early, termination);
         threads::fault::report_faults_in_log();
     };
     let mut server = match Server::start(start, before_ready) {
