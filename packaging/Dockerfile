@@ -27,10 +27,11 @@ RUN packaging/build --static --output /packages
 FROM scratch AS packages
 COPY --from=build-static /packages /
 
-# Health checks that were written for nats:alpine use wget and nc. Those of Debian's BusyBox lack `-T` and `-z`.
+# Health checks that were written for nats:alpine use wget, nc, ps and pgrep. Debian's BusyBox lacks `wget -T`, `nc -z`
+# and pgrep.
 FROM debian:bookworm-slim AS base
 RUN apt-get update \
- && apt-get install --yes --no-install-recommends ca-certificates netcat-openbsd tzdata wget \
+ && apt-get install --yes --no-install-recommends ca-certificates netcat-openbsd procps tzdata wget \
  && rm -rf /var/lib/apt/lists/*
 
 # As in the official images, there is no USER, so that the server can write to volumes that root owns. There is no
@@ -40,9 +41,12 @@ LABEL org.opencontainers.image.title="nats-rs" org.opencontainers.image.licenses
 COPY --from=build /tarball/bin/nats-rs /usr/local/bin/nats-rs
 COPY --from=build /tarball/share/doc/nats-rs/copyright /usr/share/doc/nats-rs/copyright
 COPY packaging/image/docker-entrypoint.sh /usr/local/bin/docker-entrypoint.sh
+COPY packaging/image/nc /usr/local/bin/nc
 COPY packaging/image/nats-server.conf /usr/share/nats-rs/nats-server.conf
+# Health checks run in /bin/sh. Alpine's knows `echo -e` and `&>`, as bash does, but dash does not.
 # A new volume takes the mode of its mount point, so any user can write to one at /data.
-RUN chmod 755 /usr/local/bin/docker-entrypoint.sh /usr/share/nats-rs \
+RUN chmod 755 /usr/local/bin/docker-entrypoint.sh /usr/local/bin/nc /usr/share/nats-rs \
+ && ln -sf bash /bin/sh \
  && chmod 644 /usr/share/nats-rs/nats-server.conf \
  && install -D -m 644 /usr/share/nats-rs/nats-server.conf /etc/nats/nats-server.conf \
  && install -m 644 /usr/share/nats-rs/nats-server.conf /nats-server.conf \

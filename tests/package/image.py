@@ -10,6 +10,7 @@ import os
 import re
 import shlex
 import shutil
+import signal
 import socket
 import subprocess
 import sys
@@ -109,6 +110,13 @@ for command in "nc -z", "nc -z -w 60":
 for command in "wget -q -T 60 --spider", "wget --no-verbose --timeout=60 --tries=1 --spider", "wget -qO-":
     run(f"{command} http://127.0.0.1:8222/healthz").expect_exit()
     run(f"{command} http://127.0.0.1:8222/missing").expect_exit(8)
+run("""sh -c 'echo -e "PING\\r" | nc 127.0.0.1 4222 | grep PONG'""").expect_exit()
+run("""sh -c 'echo -e "GET /healthz HTTP/1.0\\r\\n\\r" | nc 127.0.0.1 8222 | grep "200 OK"'""").expect_exit()
+for command, ready, number in ("nats-rs sub x", "Subscrib", signal.SIGTERM), ("nats-server -p -1", "is ready", signal.SIGQUIT):
+    parent = run(f"unshare --pid --fork {command}").await_log(ready)
+    process_1 = int(Path(f"/proc/{parent.pid}/task/{parent.pid}/children").read_text())
+    os.kill(process_1, number)
+    parent.expect_exit(128 + number)
 second = serve("-c nats-server.conf -p 4223 -m 8223 --cluster nats://127.0.0.1:6223 "
                "--routes nats-route://ruser:T0pS3cr3t@127.0.0.1:6222")
 wait_for("a route", lambda: monitor(8222, "/varz")["remotes"] == 1)
