@@ -1,10 +1,11 @@
-# Runs the stages of `./tests/run` side by side, for each push to main and each pull request.
+# Runs the stages of `./tests/run` side by side, for each push to main, each pull request and each release.
 name: ci
 
 on:
   push:
     branches: [main]
   pull_request:
+  workflow_call:
 
 permissions:
   contents: read
@@ -25,9 +26,10 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+      # Warnings are errors, and each release of Rust brings new ones. The workflow `ports` builds with the newest.
       - id: rust
         run: |
-          rustup update stable && rustup default stable
+          rustup toolchain install 1.95 --component clippy,rustfmt && rustup default 1.95
           echo "version=$(rustc --version | cut -d ' ' -f 2)" >> "$GITHUB_OUTPUT"
       # The test stages share one build. The lints have their own.
       - uses: actions/cache@v6

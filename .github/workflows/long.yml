@@ -19,7 +19,7 @@ jobs:
           # The tests of upgrades build the released commits.
           fetch-depth: 0
           persist-credentials: false
-      - run: rustup update stable && rustup default stable
+      - run: rustup toolchain install 1.95 && rustup default 1.95
       # Power cuts, full disks and the package need root.
       - run: sudo env "PATH=$PATH" "RUSTUP_HOME=$HOME/.rustup" .ci/run long
       - uses: actions/upload-artifact@v7
@@ -35,5 +35,5 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - run: rustup update stable && rustup default stable
+      - run: rustup toolchain install 1.95 && rustup default 1.95
       - run: .ci/run advisories

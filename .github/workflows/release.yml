@@ -1,4 +1,4 @@
-# A tag such as v0.5.0 publishes the images, and drafts a release with the files of packaging/release.
+# A tag such as v0.5.0 runs the tests. Then it publishes the images, and drafts a release with the files of packaging/release.
 name: release
 
 on:
@@ -9,6 +9,9 @@ permissions:
   contents: read
 
 jobs:
+  test:
+    uses: ./.github/workflows/ci.yml
+
   build:
     strategy:
       matrix:
@@ -18,7 +21,7 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - run: rustup update stable && rustup default stable && cargo install --locked cargo-deny@0.19.0
+      - run: rustup toolchain install 1.95 && rustup default 1.95 && cargo install --locked cargo-deny@0.19.0
       - run: packaging/release "$GITHUB_REF_NAME" "$RUNNER_TEMP/release"
       - uses: actions/upload-artifact@v7
         with:
@@ -26,7 +29,7 @@ jobs:
           path: ${{ runner.temp }}/release
 
   publish:
-    needs: build
+    needs: [test, build]
     runs-on: ubuntu-24.04
     permissions:
       contents: write
