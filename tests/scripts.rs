@@ -275,6 +275,11 @@ mod repeated {
     }
 
     #[test]
+    fn the_image_runs_with_podman_compose_and_kubernetes() {
+        succeed(&mut script("containers/run.py"));
+    }
+
+    #[test]
     fn requests_wait_for_the_recorded_syncs() {
         succeed(&mut script("syncs_in_series.py"));
     }
