@@ -21,6 +21,7 @@ pub(crate) struct LoggedLosses {
     /// Blocks of which was told that they got their names back.
     renamed_blocks: u64,
     has_logged_put_back: bool,
+    lacks_record: bool,
     /// The block of which was told that it cannot be read.
     failing_block: Option<u64>,
     /// Whether it was told that the disk is full.
@@ -53,6 +54,11 @@ impl LoggedLosses {
         }
         if !lost.put_back.is_empty() && !std::mem::replace(&mut self.has_logged_put_back, true) {
             tracing::warn!("JetStream stream '{account} > {name}' {}", lost.describe_put_back().unwrap_or_default());
+        }
+        if !std::mem::replace(&mut self.lacks_record, lost.record_failure.is_some())
+            && let Some(reason) = &lost.record_failure
+        {
+            tracing::error!("JetStream stream '{account} > {name}' cannot keep its list of lost messages: {reason}");
         }
         if self.renamed_blocks != lost.renamed_blocks {
             self.renamed_blocks = lost.renamed_blocks;

@@ -52,6 +52,8 @@ pub enum FindingKind {
     BlockKept,
     /// The same, but it is unknown whether the stream would still have them.
     BlockNotRevived,
+    /// The list of the messages that a stream has lost is damaged, or cannot be read.
+    LostRecord,
     /// A stream's directory is missing.
     StreamMissing,
     /// A consumer's directory is missing.

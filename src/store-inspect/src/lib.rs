@@ -39,6 +39,6 @@ pub use replica::{is_replicated, refuse_cluster_for_go, refuse_if_clustered, ref
 use store::{Limits, StoreConfig, StoreKeys, StoreLocation};
 pub use store_backup::store_error;
 pub use store_scan::{
-    InspectError, Result, asset, block, block_scan, consumer, contents, index_status, key_ring, layout, messages, runs,
-    shortfall, stream,
+    InspectError, Result, asset, block, block_scan, consumer, contents, index_status, key_ring, layout, lost_record,
+    messages, runs, shortfall, stream,
 };

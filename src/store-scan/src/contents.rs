@@ -10,7 +10,7 @@ use store_format::index::{Index, IndexBlock};
 
 use crate::block::{BlockBytes, ScannedBlock};
 use crate::block_scan::BlockScan;
-use crate::error::{InspectError, Result};
+use crate::error::{FileError, InspectError, Result};
 use crate::index_status::{IndexStatus, Stale};
 use crate::loss::Loss;
 use crate::lost_record::LostRecord;
@@ -220,11 +220,14 @@ impl StreamContents {
     }
 
     /// Returns the messages that the stream has given up earlier, and would still have; `None` if it has no record of that.
-    pub fn lost_record(&self, reader: &StreamReader) -> Option<LostRecord> {
-        let mut record = LostRecord::read(reader.files())?;
+    ///
+    /// # Errors
+    /// As [`LostRecord::read`].
+    pub fn lost_record(&self, reader: &StreamReader) -> std::result::Result<Option<LostRecord>, FileError> {
+        let Some(mut record) = LostRecord::read(reader.files())? else { return Ok(None) };
         record.check(&self.totals, reader.files().stamps_of_index().is_some());
         record.advance_to(&self.totals);
-        Some(record)
+        Ok(Some(record))
     }
 
     pub const fn scan(&self) -> &StreamScan {

@@ -6,13 +6,15 @@
 //! A message must not come back if the stream would have removed it since. The record therefore notes where the stream stood, drops
 //! the messages that its beginning has passed, and marks those as doubtful that something else may have removed.
 //!
-//! The file has two lines: the record as JSON, and the checksum of that line under the stream's name. One that cannot be read counts
-//! as missing. Replicas have none: their snapshots list their losses.
+//! The file has two lines: the record as JSON, and the checksum of that line under the stream's name. Replicas have none: their
+//! snapshots list their losses.
 
 use serde::{Deserialize, Serialize};
+use store_format::FormatError;
 use store_format::checksum::Hasher;
 use store_format::meta;
 
+use crate::FileError;
 use crate::contents::Totals;
 use crate::files::StreamFiles;
 use crate::paths::LOST;
@@ -37,15 +39,24 @@ pub struct LostRecord {
 
 impl LostRecord {
     /// Reads the record; `None` if the stream has none.
-    pub fn read(files: StreamFiles<'_>) -> Option<Self> {
-        let file = files.disk.read(&files.own_place()?.join(LOST), FILE_LEN_MAX).ok()?;
-        Self::decode(&file, files.name)
+    ///
+    /// # Errors
+    /// The file is damaged or cannot be read. It is unknown then what the stream has lost, and the file must not be replaced.
+    pub fn read(files: StreamFiles<'_>) -> Result<Option<Self>, FileError> {
+        let Some(path) = files.own_place().map(|place| place.join(LOST)) else { return Ok(None) };
+        let file = match files.disk.read(&path, FILE_LEN_MAX) {
+            Err(error) if error.is_not_found() => return Ok(None),
+            read => read?,
+        };
+        let damaged = |source| FileError::Format { file: path.display().to_string(), source };
+        Self::decode(&file, files.name).map(Some).map_err(damaged)
     }
 
-    fn decode(file: &[u8], stream: &str) -> Option<Self> {
-        let (json, sum) = str::from_utf8(file).ok()?.trim_end().split_once('\n')?;
-        let is_intact = meta::sum_text(&Hasher::named(stream), json.as_bytes()) == sum;
-        serde_json::from_str(json).ok().filter(|_| is_intact)
+    pub fn decode(file: &[u8], stream: &str) -> Result<Self, FormatError> {
+        let lines = str::from_utf8(file).ok().and_then(|text| text.trim_end().split_once('\n'));
+        let intact = lines.filter(|(json, sum)| meta::sum_text(&Hasher::named(stream), json.as_bytes()) == *sum);
+        let (json, _) = intact.ok_or(FormatError::Checksum)?;
+        serde_json::from_str(json).map_err(|_| FormatError::Inconsistent { what: "it is not a list of lost messages" })
     }
 
     /// Returns the content of the file.
@@ -125,13 +136,13 @@ mod tests {
     }
 
     #[test]
-    fn a_damaged_file_or_that_of_another_stream_is_no_record() {
+    fn a_damaged_file_or_that_of_another_stream_is_an_error() {
         let file = record().encode("S");
         let json = r#"{"sequences":[[1,2],[5,6]],"doubtful":[],"lost_at_seq":9,"first_seq":3,"last_seq":9,"last_time":9,"messages":5}"#;
         assert_eq!(file.lines().next(), Some(json));
-        assert_eq!(LostRecord::decode(file.as_bytes(), "S"), Some(record()));
-        assert_eq!(LostRecord::decode(file.as_bytes(), "T"), None);
-        assert_eq!(LostRecord::decode(file.replace("[5,6]", "[4,6]").as_bytes(), "S"), None);
+        assert_eq!(LostRecord::decode(file.as_bytes(), "S"), Ok(record()));
+        assert_eq!(LostRecord::decode(file.as_bytes(), "T"), Err(FormatError::Checksum));
+        assert_eq!(LostRecord::decode(file.replace("[5,6]", "[4,6]").as_bytes(), "S"), Err(FormatError::Checksum));
     }
 
     #[test]

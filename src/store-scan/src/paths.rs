@@ -18,6 +18,8 @@ pub const HIGH_WATER: &str = "high-water";
 pub const RELEASING: &str = "releasing";
 /// See [`crate::lost_record`].
 pub const LOST: &str = "lost";
+/// Names messages that purges have removed, by which a start notices that older files were put back.
+pub const PURGED: &str = "purged";
 pub const BLOCK_STAMPS: &str = "block-stamps";
 /// The directory of the second copies of lengths, in that of ours for the stream.
 pub const LENGTHS: &str = "lengths";

@@ -28,6 +28,8 @@ pub struct Shortfall {
     pub unexplained: Runs,
     /// Messages that a server or a repair has given up earlier.
     pub recorded: Runs,
+    /// Why the record of those cannot be read.
+    pub record_failure: Option<String>,
     /// Whether the stream ends with a write that has not finished.
     pub has_unfinished_end: bool,
 }
@@ -35,7 +37,10 @@ pub struct Shortfall {
 impl Shortfall {
     /// Whether there is damage that needs a repair. The other fields are only worth a note.
     pub fn has_damage(&self) -> bool {
-        !self.lost.is_empty() || !self.damaged_blocks.is_empty() || !self.unreadable.is_empty()
+        !self.lost.is_empty()
+            || !self.damaged_blocks.is_empty()
+            || !self.unreadable.is_empty()
+            || self.record_failure.is_some()
     }
 }
 
@@ -132,8 +137,10 @@ impl<'a> DamageWatch<'a> {
         shortfall.damaged_blocks.dedup();
         shortfall.lost = lost.ranges().collect();
         shortfall.unexplained = unexplained.ranges().collect::<Runs>().without(&lost);
-        let recorded = self.contents.lost_record(self.reader).unwrap_or_default();
-        shortfall.recorded = recorded.sequences.within(first, last).without(&lost);
+        match self.contents.lost_record(self.reader) {
+            Ok(record) => shortfall.recorded = record.unwrap_or_default().sequences.within(first, last).without(&lost),
+            Err(error) => shortfall.record_failure = Some(error.to_string()),
+        }
         shortfall
     }
 

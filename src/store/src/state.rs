@@ -40,7 +40,7 @@ pub struct Lost {
     /// Messages that are there, but on another subject than they were stored on: its length was damaged, and has no second
     /// copy. The scrub finds them.
     pub misplaced: SequenceSet,
-    /// Messages that were lost earlier, and whose blocks an operator has put back. Only a repair revives them.
+    /// Messages that the stream lacks, and whose blocks an operator has put back. Only a repair revives them.
     pub put_back: SequenceSet,
     /// Damaged blocks that were rewritten without the damage; their old files are kept beside the store.
     pub mended_blocks: u64,
@@ -54,6 +54,8 @@ pub struct Lost {
     pub removal_failure: Option<String>,
     /// Why the high-water mark could not be written, until it can.
     pub mark_failure: Option<String>,
+    /// Why the record of lost messages could not be read or written, until it can.
+    pub record_failure: Option<String>,
     /// Why an empty block stays, until one can be taken out of the stamps and removed.
     pub stamp_failure: Option<String>,
     /// The last block whose map could not be written, until one can.
@@ -74,14 +76,16 @@ impl Lost {
         let removal =
             self.removal_failure.iter().map(|reason| format!("cannot remove replaced messages yet: {reason}"));
         let others = self.describe_put_back().into_iter().chain(self.other_damage.iter().cloned());
-        failure.chain(removal).chain(mark).chain(stamp).chain(others).collect()
+        let record =
+            self.record_failure.iter().map(|reason| format!("cannot keep its list of lost messages: {reason}"));
+        failure.chain(removal).chain(record).chain(mark).chain(stamp).chain(others).collect()
     }
 
     /// Returns the fault that [`Lost::put_back`] stands for.
     pub fn describe_put_back(&self) -> Option<String> {
         let (first, last) = self.put_back.first().zip(self.put_back.last())?;
         Some(format!(
-            "does not serve the lost messages from {first} to {last}, whose blocks are back: stop the server and run 'nats-rs store repair plan'"
+            "does not serve the missing messages from {first} to {last}, whose blocks are back: stop the server and run 'nats-rs store repair plan'"
         ))
     }
 

@@ -86,6 +86,7 @@ pub const TARGETS: &[Target] = &[
     Target { name: "journal", run: state_files::run_journal, words: &[] },
     Target { name: "message_journal", run: state_files::run_message_journal, words: &[] },
     Target { name: "mark", run: state_files::run_snapshot, words: &[] },
+    Target { name: "lost_record", run: state_files::run_lost_record, words: &[] },
     Target { name: "sync_note", run: state_files::run_sync_note, words: &[] },
     Target { name: "replica_mark", run: state_files::run_replica_snapshot, words: &[] },
     Target { name: "entry", run: state_files::run_entry, words: &[] },

@@ -11,6 +11,8 @@ use store_format::snapshot::StoreSnapshot;
 use store_format::sources::Sources;
 use store_format::ttl::Expiries;
 use store_format::{message_ids, meta, sequence_set};
+use store_inspect::contents::Totals;
+use store_inspect::lost_record::LostRecord;
 
 /// The input is the file without its checksum, which no mutation would hit.
 pub fn run_index(body: &[u8]) {
@@ -153,4 +155,15 @@ pub fn run_sequence_set(input: &[u8]) {
     assert_eq!(again.len() as u64, sequence_set::encoded_len(&set));
     let (same, length) = sequence_set::decode(&again).expect("what was written is read");
     assert_eq!((same, length), (set, again.len()), "the set comes back");
+}
+
+/// The input is the first line of the file, without the checksum.
+pub fn run_lost_record(json: &[u8]) {
+    let _ = LostRecord::decode(json, "FUZZ");
+    let file = [json, b"\n", meta::sum_text(&Hasher::named("FUZZ"), json).as_bytes()].concat();
+    let Ok(mut record) = LostRecord::decode(&file, "FUZZ") else { return };
+    assert_eq!(LostRecord::decode(record.encode("FUZZ").as_bytes(), "FUZZ").as_ref(), Ok(&record), "it comes back");
+    let now = Totals { first_seq: 8, last_seq: 20, msgs: 5, ..Totals::default() };
+    record.check(&now, false);
+    record.advance_to(&now);
 }

@@ -48,6 +48,9 @@ impl Shortfalls {
         }
         self.damage
             .extend(unreadable.iter().map(|reason| format!("{stream} has a block that cannot be read: {reason}")));
+        if let Some(reason) = &shortfall.record_failure {
+            self.damage.push(format!("{stream} has lost messages earlier, and their list cannot be read: {reason}"));
+        }
         if shortfall.has_damage() {
             self.store_dir.get_or_insert_with(|| place.root.store_dir.display().to_string());
         }

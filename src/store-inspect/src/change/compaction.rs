@@ -8,6 +8,7 @@ use clock::Timestamp;
 use serde::Serialize;
 use store_format::SequenceSet;
 use store_format::record::RecordKind;
+use store_scan::quarantine::given_up;
 use store_scan::runs::Runs;
 use store_scan::shortfall::{DamageWatch, Shortfall};
 
@@ -47,7 +48,7 @@ pub fn reclaimable(
     live_percent_max: u64,
     is_in_use: impl FnOnce() -> bool,
 ) -> Result<(Vec<Reclaimable>, Shortfall)> {
-    let mut compactor = Compactor::new(reader, contents);
+    let mut compactor = Compactor::new(reader, contents)?;
     let mut found = Vec::new();
     for number in contents.numbers().iter().copied() {
         let Some(block) = compactor.watch.read(number)? else { continue };
@@ -58,10 +59,18 @@ pub fn reclaimable(
         }
     }
     let shortfall = compactor.watch.finish(is_in_use);
-    if !shortfall.lost.is_empty() || !shortfall.unreadable.is_empty() {
+    if obstacle(&shortfall).is_some() {
         found.clear();
     }
     Ok((found, shortfall))
+}
+
+/// Returns why a stream must be repaired before it is compacted.
+fn obstacle(shortfall: &Shortfall) -> Option<String> {
+    if let Some(reason) = shortfall.unreadable.first().or(shortfall.record_failure.as_ref()) {
+        return Some(reason.clone());
+    }
+    (!shortfall.lost.is_empty()).then(|| format!("damage has taken {}", messages_text(&shortfall.lost.to_vec())))
 }
 
 /// Plans to rewrite every block that is less than `live_percent_max` percent live, and the index.
@@ -82,10 +91,8 @@ pub fn plan_compaction(
         let contents = StreamContents::load(&reader)?;
         let asset = AssetRef::stream(&entry.account, &entry.name);
         let (blocks, shortfall) = reclaimable(&reader, &contents, live_percent_max, || false)?;
-        if !shortfall.lost.is_empty() || !shortfall.unreadable.is_empty() {
-            let lost = || format!("damage has taken {}", messages_text(&shortfall.lost.to_vec()));
-            let message =
-                format!("it is not compacted: {}", shortfall.unreadable.first().cloned().unwrap_or_else(lost));
+        if let Some(reason) = obstacle(&shortfall) {
+            let message = format!("it is not compacted: {reason}");
             let next = "repair it with 'store repair plan' first".to_owned();
             plan.unsolved.push(Unsolved { file: reader.rel("msgs"), message, next });
         }
@@ -106,7 +113,7 @@ pub fn plan_compaction(
 /// Rewrites these blocks, and writes the index from the same pass over the stream.
 pub(super) fn compact(reader: &StreamReader, numbers: &BTreeSet<u64>, journal: &mut Journal) -> Result<()> {
     let contents = StreamContents::load(reader)?;
-    let mut compactor = Compactor::new(reader, &contents);
+    let mut compactor = Compactor::new(reader, &contents)?;
     index_build::write(reader, &contents, journal, &mut |block, journal| {
         let Some(kept) = compactor.compact(&block, |_| numbers.contains(&block.number)) else { return Ok(Some(block)) };
         let is_last = contents.numbers().last() == Some(&block.number);
@@ -133,9 +140,13 @@ struct Compactor<'a> {
 }
 
 impl<'a> Compactor<'a> {
-    fn new(reader: &'a StreamReader, contents: &'a StreamContents) -> Self {
-        let lost = contents.lost_record(reader).unwrap_or_default().sequences;
-        Self { contents, watch: DamageWatch::new(reader, contents), lost, remaining: SequenceSet::new() }
+    fn new(reader: &'a StreamReader, contents: &'a StreamContents) -> Result<Self> {
+        let lost = match contents.lost_record(reader) {
+            Ok(record) => given_up(reader.files(), record.as_ref())?,
+            // Any message may be a lost one. The watch reports the error.
+            Err(_) => Runs::of(0, u64::MAX),
+        };
+        Ok(Self { contents, watch: DamageWatch::new(reader, contents), lost, remaining: SequenceSet::new() })
     }
 
     /// Returns the records that stay if the block is rewritten, which `is_wanted` decides by their length.

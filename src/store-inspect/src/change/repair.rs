@@ -226,6 +226,7 @@ fn plan_stream(
             | FindingKind::BlockGap
             | FindingKind::BlockUnlisted
             | FindingKind::BlockNotRevived
+            | FindingKind::LostRecord
             | FindingKind::BlockUnreadable
             | FindingKind::MetaMissing
             | FindingKind::MetaDamaged
@@ -304,7 +305,8 @@ fn plan_recording(plan: &mut Plan, entry: &StreamEntry, seen: &VerifiedStream, r
         || seen.findings.iter().filter(|it| it.lost > 0 && it.severity != Severity::Note && it.consumer.is_none());
     let lost = sequences_of(losses());
     let mut record = seen.lost_record.clone().unwrap_or_default();
-    if lost.is_empty() && record.sequences.is_empty() {
+    let is_unreadable = seen.findings.iter().any(|found| found.kind == FindingKind::LostRecord);
+    if is_unreadable || (lost.is_empty() && record.sequences.is_empty()) {
         return;
     }
     record.add(&lost, &sequences_of(losses().filter(|found| !found.is_exact)), &seen.totals.unwrap_or_default());

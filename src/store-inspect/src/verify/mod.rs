@@ -60,7 +60,7 @@ struct Check<'a> {
     reader: StreamReader,
     depth: Depth,
     is_replica: bool,
-    /// The messages that its record lists as lost.
+    /// The messages that it has given up as lost.
     given_up: Runs,
     seen: VerifiedStream,
     /// When messages expire by `thw.db`, and those of them that say otherwise themselves.
@@ -103,7 +103,7 @@ pub fn verify_stream(
     let mut check = Check {
         entry,
         is_replica,
-        given_up: LostRecord::read(reader.files()).unwrap_or_default().sequences,
+        given_up: Runs::default(),
         reader,
         depth,
         seen,
@@ -117,6 +117,7 @@ pub fn verify_stream(
     if !is_locked {
         let contents = StreamContents::of_index(&check.reader)?;
         check.seen.blocks = contents.numbers().len() as u64;
+        check.read_given_up()?;
         check.snapshot(root)?;
         check.read_listed_expiries()?;
         let totals = check.blocks(contents, on_bytes)?;

@@ -77,7 +77,9 @@ impl<B: Backing> BlockStore<B> {
         super::damage::record_new_losses(self);
         super::keep_tail_lengths(&self.catalog, &mut self.backing, false);
         let deletions: u64 = self.catalog.blocks().iter().map(|block| sequence_set::encoded_len(&block.deleted)).sum();
-        if deletions > INDEX_DELETIONS_LEN_MAX {
+        // With new stamps, the next start would not notice that such a block was put back.
+        let has_uncopied = self.catalog.blocks().iter().any(|block| self.lost.uncopied(block.number).is_some());
+        if deletions > INDEX_DELETIONS_LEN_MAX || has_uncopied {
             return Ok(None);
         }
         let side = self.side.files(self.catalog.last().seq, self.config.allows_ttl, self.config.allows_schedules);

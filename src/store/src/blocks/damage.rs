@@ -11,7 +11,7 @@ use store_scan::runs::Runs;
 use clock::Timestamp;
 
 use super::{Backing, BlockStore, Parsed};
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::state::Purge;
 
 /// How long to wait before another attempt to rewrite a damaged block, if there was no space or no place for the copy.
@@ -54,6 +54,14 @@ impl<B: Backing> BlockStore<B> {
     /// Rewrites a damaged block without the damage once its file is copied; whether there is a place for the copy.
     fn mend(&mut self, number: u64) -> Result<bool> {
         debug_assert!(B::IS_VOLATILE || !self.is_applying(), "a replica fetches damaged messages instead");
+        if let Some((files, note)) = own_files(self).zip(self.lost.uncopied(number)) {
+            super::put_back_copy::keep(files, number, note)?;
+            self.lost.uncopied_mut().remove(&number);
+            if self.lost.places.iter().all(|(block, ..)| *block != number) {
+                self.catalog.set_damaged(number, false);
+                return Ok(true);
+            }
+        }
         // What damage has taken makes room under the limits for what they took.
         self.write_limit_tombstones()?;
         self.sync_now()?;
@@ -65,7 +73,7 @@ impl<B: Backing> BlockStore<B> {
         // The written state lists the damaged messages as live. After a crash, it would contradict the rewritten block.
         self.backing.remove_state()?;
         self.rewrite_block(number, None)?;
-        self.catalog.set_mended(number);
+        self.catalog.set_damaged(number, false);
         self.lost.mended_blocks += 1;
         Ok(true)
     }
@@ -174,8 +182,10 @@ impl<B: Backing> BlockStore<B> {
 ///
 /// The messages of the store do not depend on the record. After a failure, the next call tries again.
 pub(super) fn record_new_losses<B: Backing>(store: &mut BlockStore<B>) {
-    if store.lost.has_unrecorded() {
-        let _ = change_lost_record(store, |_| {});
+    if (store.lost.has_unrecorded() || store.lost.record_failure.is_some())
+        && let Err(error) = change_lost_record(store, |_| {})
+    {
+        store.lost.record_failure = Some(error.to_string());
     }
 }
 
@@ -189,8 +199,17 @@ pub(super) fn record_purge_of_lost<B: Backing>(store: &mut BlockStore<B>, what: 
         Purge::Below(seq) => record.remove(&Runs::of(0, seq.saturating_sub(1))),
         Purge::Matching { .. } | Purge::Keeping { .. } => record.doubt_all(),
     });
-    // A full disk must not prevent the purge that frees it.
-    let Some(files) = own_files(store).filter(|_| changed.is_err()) else { return Ok(()) };
+    let Err(failure) = changed else { return Ok(()) };
+    store.lost.record_failure = Some(failure.to_string());
+    // No repair can use a damaged record.
+    if matches!(failure, Error::Format { .. }) {
+        return Ok(());
+    }
+    // A full disk must not prevent the purge that frees it, nor must a bad sector.
+    if !matches!(&failure, Error::Disk(error) if error.is_disk_full() || error.is_device_fault()) {
+        return Err(failure);
+    }
+    let Some(files) = own_files(store) else { return Ok(()) };
     let Some(place) = files.own_place() else { return Ok(()) };
     match files.disk.remove_file(&place.join(LOST)) {
         Ok(()) => files.disk.sync_dir(&place)?,
@@ -198,12 +217,13 @@ pub(super) fn record_purge_of_lost<B: Backing>(store: &mut BlockStore<B>, what: 
         Err(error) => return Err(error.into()),
     }
     store.lost.set_recorded(false);
+    store.lost.record_failure = Some(format!("a purge has removed it: {failure}"));
     Ok(())
 }
 
 fn change_lost_record<B: Backing>(store: &mut BlockStore<B>, change: impl FnOnce(&mut LostRecord)) -> Result<()> {
     let Some(files) = own_files(store) else { return Ok(()) };
-    let before = LostRecord::read(files).unwrap_or_default();
+    let before = LostRecord::read(files)?.unwrap_or_default();
     let mut record = before.clone();
     let (sequences, doubtful) = store.lost.unrecorded();
     record.add(&sequences, &doubtful, &totals(store));

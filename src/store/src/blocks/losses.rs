@@ -1,8 +1,10 @@
 //! [`Losses`]: the [`Lost`] of a store, which takes no memory until there is damage.
 
+use std::collections::BTreeMap;
 use std::ops::{Deref, DerefMut};
 use std::sync::LazyLock;
 
+use store_scan::quarantine::Note;
 use store_scan::runs::Runs;
 
 use crate::state::Lost;
@@ -20,6 +22,8 @@ struct Known {
     recorded: Runs,
     /// Whether that record has messages that a repair could revive.
     has_record: bool,
+    /// The blocks that an operator has put back, and that could not be copied yet.
+    uncopied: BTreeMap<u64, Note>,
 }
 
 static NONE: LazyLock<Lost> = LazyLock::new(Lost::default);
@@ -28,6 +32,14 @@ impl Losses {
     pub(super) fn add_doubtful(&mut self, seqs: &Runs) {
         let known = self.0.get_or_insert_default();
         known.doubtful = known.doubtful.union(seqs);
+    }
+
+    pub(super) fn uncopied(&self, number: u64) -> Option<&Note> {
+        self.0.as_ref()?.uncopied.get(&number)
+    }
+
+    pub(super) fn uncopied_mut(&mut self) -> &mut BTreeMap<u64, Note> {
+        &mut self.0.get_or_insert_default().uncopied
     }
 
     pub(super) fn has_unrecorded(&self) -> bool {
@@ -55,6 +67,7 @@ impl Losses {
         let known = self.0.get_or_insert_default();
         known.recorded = known.lost.seqs.ranges().collect();
         known.has_record = has_record;
+        known.lost.record_failure = None;
     }
 
     /// Forgets that a block could not be read, if `is_over` accepts its number.

@@ -28,6 +28,7 @@ mod overdue;
 mod purge;
 mod purge_room;
 pub(crate) mod put_back;
+mod put_back_copy;
 mod reform;
 pub(crate) mod release_note;
 mod remove;

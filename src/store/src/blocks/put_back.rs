@@ -3,55 +3,64 @@
 //! A written state lists a lost message as deleted. If an operator then restores its block from a snapshot, the store takes its
 //! records for dead, and compaction would drop them. So a start copies such a block to the quarantine, where `store repair` finds it.
 //! A start revives nothing itself: consumers have passed those messages, and only an operator can accept that.
+//!
+//! Not every loss is recorded: an earlier release may have found it, or a limit or a purge was a mistake. So a start also keeps each
+//! block that the stamps show to be put back. No repair revives its messages, but `store verify` says how to read them.
 
 use store_format::SequenceSet;
+use store_format::block_stamps::BlockStamp;
 use store_format::checksum::Hasher;
 use store_scan::block_scan::{BlockScan, Step};
+use store_scan::files::StreamFiles;
 use store_scan::lost_record::LostRecord;
+use store_scan::paths::BLOCK_STAMPS;
+use store_scan::quarantine::{Note, given_up};
+use store_scan::runs::Runs;
 
-use super::BlockStore;
 use super::damage::{totals, write_lost_record};
+use super::{BlockStore, put_back_copy};
 use crate::error::Result;
 use crate::file::backing::FileBacking;
-use crate::file::quarantine::keep_put_back;
 
-/// Continues the record that a start has found. Due before limits or maintenance remove a block.
+/// Keeps those blocks, and continues the record that a start has found. Due before limits or maintenance remove a block.
 pub(crate) fn resume_lost_record(store: &mut BlockStore<FileBacking>) -> Result<()> {
     let files = store.backing.files();
-    let Some(before) = LostRecord::read(files).filter(|record| !record.sequences.is_empty()) else { return Ok(()) };
+    let read = LostRecord::read(files).and_then(|record| Ok((given_up(files, record.as_ref())?, record)));
+    let (lost, before) = read.unwrap_or_else(|error| {
+        store.lost.record_failure = Some(error.to_string());
+        store.lost.set_has_record();
+        (Runs::of(0, u64::MAX), None)
+    });
+    if lost.is_empty() && store.catalog.blocks().len() < 2 {
+        return Ok(());
+    }
     let stamps = files.stamps_of_index();
-    let mut record = before.clone();
+    let mut record = before.clone().unwrap_or_default();
     record.check(&totals(store), stamps.is_some());
     record.advance_to(&totals(store));
-    let blocks = store.catalog.blocks();
-    let mut suspects = Vec::new();
-    for (index, block) in blocks.iter().enumerate() {
-        let first = index.checked_sub(1).map_or(0, |earlier| blocks[earlier].last.seq);
-        let last = blocks.get(index + 1).map_or(u64::MAX, |next| next.first.seq.max(block.last.seq));
-        let is_untouched =
-            || files.block_stamp(block.number).is_ok_and(|now| stamps.iter().flatten().any(|it| *it == now));
-        if !record.sequences.within(first, last).is_empty() && !is_untouched() {
-            suspects.push(block.number);
-        }
-    }
-    for number in suspects {
+    let lost = if before.is_some() { record.sequences.clone() } else { lost };
+    for (number, is_foreign) in suspects(store, &lost, &stamps.unwrap_or_default()) {
         // A block that cannot be read is neither compacted nor removed.
         let Ok(file) = store.backing.read_whole_block(number) else { continue };
-        let [mut live, mut dead] = [SequenceSet::new(), SequenceSet::new()];
+        let [mut live, mut dead, mut recorded] = [(); 3].map(|()| SequenceSet::new());
         BlockScan::of(&file.plain, &Hasher::for_block(&store.config.name, number), |step| {
-            if let Step::Message { record: message, .. } = step
-                && record.sequences.contains(message.seq)
-            {
-                let set = if store.catalog.is_live(message.seq) { &mut live } else { &mut dead };
-                set.insert(message.seq);
+            let Step::Message { record: message, .. } = step else { return };
+            if store.catalog.is_live(message.seq) {
+                live.insert(message.seq);
+            } else if record.sequences.contains(message.seq) {
+                recorded.insert(message.seq);
+            } else if is_foreign || lost.contains(message.seq) {
+                dead.insert(message.seq);
             }
         });
         record.remove(&live.ranges().collect());
-        if !dead.is_empty() {
-            keep_put_back(&store.backing, number)?;
-            store.lost.put_back.insert_all(&dead);
+        if !recorded.is_empty() {
+            keep(store, number, &recorded, Note::default());
+        } else if !dead.is_empty() {
+            keep(store, number, &dead, Note { unrecorded: dead.ranges().collect(), ..Note::default() });
         }
     }
+    let Some(before) = before.filter(|before| !before.sequences.is_empty()) else { return Ok(()) };
     if (&record.sequences, &record.doubtful) != (&before.sequences, &before.doubtful) {
         match write_lost_record(store.backing.files(), &record) {
             Err(error) if !error.is_disk_full() => return Err(error),
@@ -60,4 +69,50 @@ pub(crate) fn resume_lost_record(store: &mut BlockStore<FileBacking>) -> Result<
     }
     store.lost.set_has_record();
     Ok(())
+}
+
+/// Returns the blocks that may have been put back, each with whether it [`is_foreign`].
+fn suspects(store: &BlockStore<FileBacking>, lost: &Runs, stamps: &[BlockStamp]) -> Vec<(u64, bool)> {
+    let files = store.backing.files();
+    let blocks = store.catalog.blocks();
+    let mut suspects = Vec::new();
+    for (index, block) in blocks.iter().enumerate() {
+        let stamp = stamps.binary_search_by_key(&block.number, |stamp| stamp.number).ok().map(|at| &stamps[at]);
+        let Some(now) = files.block_stamp(block.number).ok().filter(|now| stamp != Some(now)) else { continue };
+        let is_foreign = stamps.last().is_some_and(|last| now.number < last.number) && is_foreign(files, stamp, &now);
+        let first = index.checked_sub(1).map_or(0, |earlier| blocks[earlier].last.seq);
+        let last = blocks.get(index + 1).map_or(u64::MAX, |next| next.first.seq.max(block.last.seq));
+        // Without a readable record, every block with a deleted message would be copied once the store has moved to another disk.
+        let is_new =
+            || store.lost.record_failure.is_none() || has_changed_after(files, now.number, &files.index_path());
+        if is_foreign || (!lost.within(first, last).is_empty() && is_new()) {
+            suspects.push((block.number, is_foreign));
+        }
+    }
+    suspects
+}
+
+/// Whether a block that was full when the stamps were written has changed as no server changes one.
+fn is_foreign(files: StreamFiles<'_>, stamp: Option<&BlockStamp>, now: &BlockStamp) -> bool {
+    match stamp {
+        // A server that decompresses a block writes a new file.
+        Some(stamp) => now.len > stamp.len && (now.inode == stamp.inode || now.modified <= stamp.modified),
+        // A crash can leave a block that was about to be removed, but that one is older.
+        None => files.own_place().is_some_and(|own| has_changed_after(files, now.number, &own.join(BLOCK_STAMPS))),
+    }
+}
+
+fn has_changed_after(files: StreamFiles<'_>, number: u64, other: &std::path::Path) -> bool {
+    let times = files.disk.metadata(&files.block_path(number)).ok().zip(files.disk.metadata(other).ok());
+    times.is_some_and(|(block, other)| block.changed > other.changed)
+}
+
+/// If the copy fails, as on a full disk, the stream opens all the same. The block counts as damaged then, so that it stays as it is
+/// until maintenance has copied it.
+fn keep(store: &mut BlockStore<FileBacking>, number: u64, messages: &SequenceSet, note: Note) {
+    store.lost.put_back.insert_all(messages);
+    if put_back_copy::keep(store.backing.files(), number, &note).is_err() {
+        store.catalog.set_damaged(number, true);
+        store.lost.uncopied_mut().insert(number, note);
+    }
 }

@@ -127,23 +127,6 @@ fn make_room(disk: &dyn Disk, place: &Path, len: u64) -> Result<()> {
     Ok(())
 }
 
-/// Copies a block that an operator has put back, unless an earlier start has. Only a secure erase removes such a copy.
-pub(crate) fn keep_put_back(backing: &FileBacking, number: u64) -> Result<()> {
-    let Some(place) = backing.location.own_place().map(|own| own.join(QUARANTINE)) else { return Ok(()) };
-    let bytes = backing.disk().read_past_damage(&backing.block_path(number), FILE_LEN_MAX)?;
-    let checksum = store_format::meta::sum_text(&store_format::checksum::Hasher::named(backing.stream()), &bytes);
-    let path = |kind: &str| place.join(format!("{number}-{PUT_BACK}-{checksum}.{kind}"));
-    if backing.disk().exists(&path("json"))? {
-        return Ok(());
-    }
-    backing.disk().create_dir_all(&place)?;
-    disk::sync_path(backing.disk(), &place)?;
-    keep_file(backing.disk(), &backing.key_path(number), &path("key"))?;
-    backing.disk().replace(&path("blk"), &bytes)?;
-    backing.disk().replace(&path("json"), format!("{{\"block\":{number}}}\n").as_bytes())?;
-    Ok(backing.disk().sync_dir(&place)?)
-}
-
 #[cfg(test)]
 mod tests {
     use disk::SimDisk;

@@ -227,10 +227,10 @@ impl Catalog {
         *block = rebuilt;
     }
 
-    /// Records that a damaged block was rewritten without the damage.
-    pub(crate) fn set_mended(&mut self, number: u64) {
+    /// Records whether a block must be copied to the quarantine before it may change.
+    pub(crate) fn set_damaged(&mut self, number: u64, is_damaged: bool) {
         if let Some(block) = self.index_of(number).and_then(|index| self.blocks.get_mut(index)) {
-            block.is_damaged = false;
+            block.is_damaged = is_damaged;
         }
     }
 
