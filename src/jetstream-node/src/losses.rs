@@ -22,6 +22,7 @@ pub(crate) struct LoggedLosses {
     renamed_blocks: u64,
     has_logged_put_back: bool,
     lacks_record: bool,
+    has_logged_undone_purge: bool,
     /// The block of which was told that it cannot be read.
     failing_block: Option<u64>,
     /// Whether it was told that the disk is full.
@@ -59,6 +60,11 @@ impl LoggedLosses {
             && let Some(reason) = &lost.record_failure
         {
             tracing::error!("JetStream stream '{account} > {name}' cannot keep its list of lost messages: {reason}");
+        }
+        if lost.is_purge_undone && !std::mem::replace(&mut self.has_logged_undone_purge, true) {
+            tracing::warn!(
+                "JetStream stream '{account} > {name}' has purged messages again, so its consumers continue from the positions in the jetstream directory"
+            );
         }
         if self.renamed_blocks != lost.renamed_blocks {
             self.renamed_blocks = lost.renamed_blocks;

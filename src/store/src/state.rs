@@ -42,6 +42,8 @@ pub struct Lost {
     pub misplaced: SequenceSet,
     /// Messages that the stream lacks, and whose blocks an operator has put back. Only a repair revives them.
     pub put_back: SequenceSet,
+    /// Whether the start has found purged messages again, and has removed the logs of the consumers.
+    pub is_purge_undone: bool,
     /// Damaged blocks that were rewritten without the damage; their old files are kept beside the store.
     pub mended_blocks: u64,
     /// Files of blocks that had the numbers of others, and got their own back. No message is lost by that.

@@ -113,8 +113,7 @@ pub fn recover(
     let is_newer = |log: &Replayed| {
         read.as_ref().is_err_and(FormatError::is_newer) && stamp.is_some_and(|stamp| !log.is_untouched(stamp))
     };
-    let is_older = stamp.zip(replayed.as_ref()).is_some_and(|(stamp, log)| log.has_replaced(stamp));
-    let is_restored = is_older && is_put_back(location)?;
+    let is_restored = replayed.as_ref().map_or(Ok(false), |log| is_put_back(location, log, stamp))?;
     match replayed.filter(|log| !is_newer(log) && !is_restored) {
         Some(mut log) if continues(&log, stamp, meta) => {
             let is_corrected = !log.head.has_wall_times && correct_times(location, &mut log.state)?;
@@ -181,11 +180,21 @@ pub fn recover(
 /// A power cut can leave an `o.dat` that the log has replaced, and the log must continue that one. An operator who restores `jetstream`
 /// leaves the same bytes, but wants that state: with the log, the consumer would skip the restored messages, and a work queue would
 /// delete them. A copy of the whole store changes both files.
-fn is_put_back(location: &ConsumerFiles<'_>) -> Result<bool> {
+///
+/// The copy of a consumer that had never delivered has no `o.dat`. Its directory is then older than the file that the log names, which
+/// it would not be after a deletion of that file.
+fn is_put_back(location: &ConsumerFiles<'_>, log: &Replayed, stamp: Option<FileStamp>) -> Result<bool> {
     /// A new log is renamed to its place after it was written.
     const RENAME_TIME: std::time::Duration = std::time::Duration::from_secs(1);
+    let state = match stamp {
+        Some(stamp) if log.has_replaced(stamp) => location.disk.metadata(&location.dir.join(STATE))?,
+        None if !log.state_files.is_empty() => location.disk.metadata(location.dir)?,
+        Some(_) | None => return Ok(false),
+    };
+    if stamp.is_none() && log.state_files.iter().all(|known| known.modified <= state.modified) {
+        return Ok(false);
+    }
     let log = location.disk.metadata(&location.log_path())?;
-    let state = location.disk.metadata(&location.dir.join(STATE))?;
     Ok(state.changed > log.changed && state.changed > state.modified && log.changed.since(log.modified) < RENAME_TIME)
 }
 

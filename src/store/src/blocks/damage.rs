@@ -238,7 +238,7 @@ fn change_lost_record<B: Backing>(store: &mut BlockStore<B>, change: impl FnOnce
 }
 
 /// `None` for a store in memory and for a replica.
-fn own_files<B: Backing>(store: &BlockStore<B>) -> Option<StreamFiles<'_>> {
+pub(super) fn own_files<B: Backing>(store: &BlockStore<B>) -> Option<StreamFiles<'_>> {
     let location = store.backing.location().filter(|_| !store.is_applying())?;
     Some(StreamFiles { disk: &*location.disk, dir: &location.dir, layout: &location.layout, name: &store.config.name })
 }

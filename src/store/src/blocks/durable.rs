@@ -223,6 +223,14 @@ impl<B: Backing> BlockStore<B> {
     pub(super) fn settle(&mut self, to: Position) -> Result<()> {
         let round = self.ledger.advance(to);
         Enforcer::of(self).settle(round)?;
+        while let Some(first) = self.lost.take_purged(self.ledger.durable()) {
+            // The purge has succeeded, and may be what frees a full disk.
+            if let Some(Err(error)) = super::damage::own_files(self).map(|files| super::purge_note::write(files, first))
+                && !error.is_disk_full()
+            {
+                self.record_other_damage(format!("could not note a purge: {error}"));
+            }
+        }
         self.remove_retired();
         if !B::IS_VOLATILE && self.high_water.is_due(self.visible_last(), self.config.high_water_interval) {
             self.record_high_water(false);

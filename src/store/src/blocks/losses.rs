@@ -1,12 +1,14 @@
-//! [`Losses`]: the [`Lost`] of a store, which takes no memory until there is damage.
+//! [`Losses`]: the [`Lost`] of a store, which takes no memory until there is damage or a purge.
 
 use std::collections::BTreeMap;
 use std::ops::{Deref, DerefMut};
 use std::sync::LazyLock;
 
+use store_scan::block_scan::Edge;
 use store_scan::quarantine::Note;
 use store_scan::runs::Runs;
 
+use crate::ledger::Position;
 use crate::state::Lost;
 
 /// A [`Lost`] that is allocated by its first change.
@@ -24,6 +26,8 @@ struct Known {
     has_record: bool,
     /// The blocks that an operator has put back, and that could not be copied yet.
     uncopied: BTreeMap<u64, Note>,
+    /// For [`super::purge_note`]: the first message of each purge that is not durable yet.
+    purged: Vec<(Position, Edge)>,
 }
 
 static NONE: LazyLock<Lost> = LazyLock::new(Lost::default);
@@ -40,6 +44,15 @@ impl Losses {
 
     pub(super) fn uncopied_mut(&mut self) -> &mut BTreeMap<u64, Note> {
         &mut self.0.get_or_insert_default().uncopied
+    }
+
+    pub(super) fn add_purged(&mut self, position: Position, first: Edge) {
+        self.0.get_or_insert_default().purged.push((position, first));
+    }
+
+    pub(super) fn take_purged(&mut self, durable: Position) -> Option<Edge> {
+        let (_, first) = self.0.as_mut()?.purged.extract_if(.., |(position, _)| *position <= durable).next()?;
+        Some(first)
     }
 
     pub(super) fn has_unrecorded(&self) -> bool {

@@ -26,6 +26,7 @@ mod losses;
 mod message_hold;
 mod overdue;
 mod purge;
+mod purge_note;
 mod purge_room;
 pub(crate) mod put_back;
 mod put_back_copy;

@@ -1,5 +1,6 @@
 //! Purges on a full disk: files that go whole free space for the tombstones of the rest; what needs more is refused.
 
+use store_scan::block_scan::Edge;
 use store_scan::filter::Filter;
 
 use super::catalog::tombstones_len;
@@ -35,7 +36,19 @@ impl<B: Backing> BlockStore<B> {
             // If the clock is set back, a crash would bring back messages that had expired before the purge.
             self.write_expiry_tombstones()?;
         }
+        let first = match what {
+            _ if B::IS_VOLATILE || self.is_applying() => None,
+            Purge::All | Purge::Below(_) => Some(self.catalog.first().seq),
+            Purge::Matching { filter, below: Some(below) } => first_match(self, filter, below.saturating_sub(1))?,
+            Purge::Matching { filter, below: None } | Purge::Keeping { filter, .. } => {
+                first_match(self, filter, u64::MAX)?
+            }
+        };
+        let time = self.catalog.last().time;
         let purged = self.purge(what)?;
+        if let Some(seq) = first.filter(|seq| purged.msgs > 0 && !self.catalog.is_live(*seq)) {
+            self.lost.add_purged(purged.position, Edge { seq, time });
+        }
         Ok(Purged { msgs: before - self.catalog.msgs(), ..purged })
     }
 
@@ -137,4 +150,13 @@ impl<B: Backing> BlockStore<B> {
         }
         Ok(())
     }
+}
+
+/// Returns the first message up to a sequence that a purge by subject finds. It reads no other block than the purge.
+fn first_match<B: Backing>(store: &mut BlockStore<B>, filter: &Filter, to: u64) -> Result<Option<u64>> {
+    if let Some(seq) = filter.literal().and_then(|subject| store.catalog.subjects().get(subject)?.only_seq()) {
+        return Ok(Some(seq));
+    }
+    let from = store.catalog.purge_start(filter);
+    store.reader().first_match(std::slice::from_ref(filter), from, to)
 }

@@ -18,7 +18,7 @@ use store_scan::quarantine::{Note, given_up};
 use store_scan::runs::Runs;
 
 use super::damage::{totals, write_lost_record};
-use super::{BlockStore, put_back_copy};
+use super::{BlockStore, purge_note, put_back_copy};
 use crate::error::Result;
 use crate::file::backing::FileBacking;
 
@@ -68,6 +68,23 @@ pub(crate) fn resume_lost_record(store: &mut BlockStore<FileBacking>) -> Result<
         }
     }
     store.lost.set_has_record();
+    Ok(())
+}
+
+/// Lets the consumers go back too if a purged message is back, see [`purge_note`]. Due before they are opened.
+pub(crate) fn follow_undone_purge(store: &mut BlockStore<FileBacking>) -> Result<()> {
+    let noted = purge_note::read(store.backing.files()).unwrap_or_else(|error| {
+        store.record_other_damage(format!("cannot tell whether purged messages were put back: {error}"));
+        Vec::new()
+    });
+    for purged in noted {
+        if store.catalog.is_live(purged.seq)
+            && store.reader().read_record(purged.seq, |record| record.timestamp <= purged.time)? == Some(true)
+        {
+            store.lost.is_purge_undone = true;
+            return Ok(purge_note::remove_with_logs(store.backing.files())?);
+        }
+    }
     Ok(())
 }
 
