@@ -168,11 +168,7 @@ def all_that_is_readable_comes_out_and_the_rest_is_named() -> None:
             lost = DAMAGE[name](blocks_of(store))
             row = Row(scene, store, lost, FINDINGS if lost else 0)
             row.check_readers()
-            if name == UNPROVEN:
-                row.run("store", "verify", store, "--notes", status=0)
-                row.run("store", "index", "rebuild", store, "--yes", status=0)
-                row.run("store", "hash", store, "ORDERS", status=0, names_losses=False)
-            elif lost:
+            if lost:
                 row.check_repair()
                 dataclasses.replace(row, status=0).check_readers()
 

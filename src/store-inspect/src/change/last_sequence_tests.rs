@@ -137,7 +137,7 @@ fn a_consumer_that_is_behind_or_whose_stream_is_told_by_its_index_changes_nothin
 
 /// Without an index a lost file looks like one whose messages were deleted, unless the stream forbids deletions.
 #[test]
-fn a_gap_in_blocks_and_sequences_is_noted_and_an_error_where_nothing_can_be_deleted() {
+fn a_gap_in_blocks_and_sequences_is_a_warning_and_an_error_where_nothing_can_be_deleted() {
     let fixture = Fixture::unpack("go-store-plain");
     let (root, keys) = (root(&fixture, "/"), key_ring(&fixture));
     let dir = root.stream_dir("$G", "PLAIN");
@@ -151,7 +151,7 @@ fn a_gap_in_blocks_and_sequences_is_noted_and_an_error_where_nothing_can_be_dele
         (found.severity, found.lost, found.sequences, found.message)
     };
     let message = "there are no blocks between 4 and 6, and no messages 255-312";
-    assert_eq!(gap(&root), (Severity::Note, 0, vec![(255, 312)], message.to_owned()));
+    assert_eq!(gap(&root), (Severity::Warning, 58, vec![(255, 312)], message.to_owned()));
     let meta = root.disk.read(&dir.join("meta.inf"), 1 << 20).expect("it is there");
     let mut config: serde_json::Value = serde_json::from_slice(&meta).expect("JSON");
     (config["deny_delete"], config["deny_purge"]) = (true.into(), true.into());

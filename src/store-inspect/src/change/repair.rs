@@ -191,6 +191,7 @@ fn plan_stream(
             | FindingKind::IndexMissing
             | FindingKind::MessagesMissing
             | FindingKind::BlockMissing => wants_index = true,
+            FindingKind::BlockGap if finding.severity == Severity::Warning => wants_index = true,
             FindingKind::MetaMissing | FindingKind::MetaDamaged | FindingKind::MetaSum | FindingKind::KeyUnusable
                 if restored.contains(&finding.consumer) => {}
             _ if extent == Extent::ForGo => {

@@ -204,8 +204,11 @@ impl Check<'_> {
         let runs = loss.seqs.to_vec();
         let message =
             format!("there are no blocks between {} and {next_block}, and no {}", loss.block - 1, messages_text(&runs));
+        let is_suspect = self.reader.meta().json().is_some_and(limits_take_only_its_head);
         let (severity, effect, lost) = if self.reader.meta().json().is_some_and(loses_only_its_head) {
             (Severity::Error, "the stream denies deletes, so a file is missing", runs)
+        } else if is_suspect && !self.is_replica {
+            (Severity::Warning, "they are lost with a file, unless all of them were deleted or purged by subject", runs)
         } else {
             (
                 Severity::Note,
@@ -216,10 +219,8 @@ impl Check<'_> {
         let finding =
             Finding::new(severity, FindingKind::BlockGap, &self.place(&format!("msgs/{}.blk", loss.block)), message)
                 .effect(effect)
-                .next("restore the file if there is a copy; a replica or a backup shows what it contained")
+                .next(RESTORE)
                 .losing(lost, false);
-        // They do not count as lost, but a plan names them.
-        let is_suspect = self.reader.meta().json().is_some_and(limits_take_only_its_head);
         if is_suspect { Finding { sequences: loss.seqs.to_vec(), ..finding } } else { finding }
     }
 
