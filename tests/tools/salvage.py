@@ -272,8 +272,7 @@ def compaction_reads_a_stream_about_twice_and_reclaims_what_du_reports() -> None
         # The shell's count includes that of its child.
         counting = ["sh", "-c", '"$@" >&2 && cat /proc/$$/io', "sh", program("NATS_RS_BIN")]
         counts = subprocess.check_output([*counting, "store", "compact", store, "--yes"], env=scene.environment)
-        # The third reading is that of the files which an undo would put back.
-        assert int(counts.split()[1]) < 3.5 * stored, (counts, stored)
+        assert int(counts.split()[1]) < 2.5 * stored, (counts, stored)
         assert stored - block_bytes() >= 0.99 * reclaimable, (stored, block_bytes(), reclaimable)
         assert scene.json(f"store hash {store} DOCS") == before
 

@@ -23,7 +23,7 @@ use crate::contents::StreamContents;
 use crate::finding::messages_text;
 use crate::key_ring::KeyRing;
 use crate::layout::{StoreRoot, StreamEntry};
-use crate::stream::StreamReader;
+use crate::stream::{BLOCK_FILE_LEN_MAX, StreamReader};
 
 /// A block that a compaction rewrites.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -114,15 +114,23 @@ pub fn plan_compaction(
 pub(super) fn compact(reader: &StreamReader, numbers: &BTreeSet<u64>, journal: &mut Journal) -> Result<()> {
     let contents = StreamContents::load(reader)?;
     let mut compactor = Compactor::new(reader, &contents)?;
-    index_build::write(reader, &contents, journal, &mut |block, journal| {
+    index_build::write(reader, &contents, journal, &mut |mut block, journal| {
         let Some(kept) = compactor.compact(&block, |_| numbers.contains(&block.number)) else { return Ok(Some(block)) };
         let is_last = contents.numbers().last() == Some(&block.number);
+        let path = block_path(reader, block.number);
+        // The block is intact, so its records give the very bytes of its file, unless another encoder may have compressed them.
+        let plain = std::mem::take(&mut block.plain);
+        let old = if block.is_compressed || plain.len() as u64 != block.file_len {
+            reader.disk().read(&path, BLOCK_FILE_LEN_MAX)?
+        } else {
+            file_of(&block, plain, is_last)
+        };
         if kept.is_empty() && !is_last {
-            journal.remove(&block_path(reader, block.number))?;
+            journal.replace(&path, Some(&old), None)?;
             journal.remove(&key_path(reader, block.number))?;
             return Ok(None);
         }
-        journal.write(&block_path(reader, block.number), &file_of(&block, kept.clone(), is_last))?;
+        journal.replace(&path, Some(&old), Some(&file_of(&block, kept.clone(), is_last)))?;
         Ok(Some(BlockBytes { plain: kept, ..block }))
     })
 }

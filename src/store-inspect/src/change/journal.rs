@@ -138,14 +138,21 @@ impl Journal {
     /// Puts bytes in the place of a file, or a new file.
     pub(super) fn write(&mut self, path: &Path, bytes: &[u8]) -> Result<()> {
         let old = read_or_none(self.root.disk.as_ref(), path, BLOCK_FILE_LEN_MAX)?;
-        self.note(path, old.as_deref(), Some(bytes))?;
-        Ok(self.root.disk.replace(path, bytes)?)
+        self.replace(path, old.as_deref(), Some(bytes))
     }
 
     /// Takes a file away, if it is there.
     pub(super) fn remove(&mut self, path: &Path) -> Result<()> {
         let Some(old) = read_or_none(self.root.disk.as_ref(), path, BLOCK_FILE_LEN_MAX)? else { return Ok(()) };
-        self.note(path, Some(&old), None)?;
+        self.replace(path, Some(&old), None)
+    }
+
+    /// Writes or removes a file whose present content the caller knows.
+    pub(super) fn replace(&mut self, path: &Path, old: Option<&[u8]>, new: Option<&[u8]>) -> Result<()> {
+        self.note(path, old, new)?;
+        if let Some(bytes) = new {
+            return Ok(self.root.disk.replace(path, bytes)?);
+        }
         self.root.disk.remove_file(path)?;
         Ok(self.root.disk.sync_dir(path.parent().unwrap_or(path))?)
     }
