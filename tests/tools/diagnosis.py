@@ -4,8 +4,10 @@ NATS_RS_BIN=… tests/tools/diagnosis.py [PART_OF_A_NAME]
 """
 
 import json
+import re
 import shlex
 import signal
+import socket
 import sys
 import time
 from pathlib import Path
@@ -18,6 +20,7 @@ from support.busy.applications import Sizes
 from support.busy.connection import Json, Request
 from support.busy.site import BusySite
 from support.programs import OURS
+from support.relay import Relay
 from support.server import HOST, Server
 from support.size import is_long
 from support.wait import wait_until
@@ -178,21 +181,32 @@ def jobs_that_nobody_takes_are_named_after_a_restart() -> None:
         run_suggestions(scene)
 
 
+class Later(Relay):
+    """Reports streams as of the next century."""
+
+    def _send(self, target: socket.socket, data: bytes) -> None:
+        super()._send(target, data.replace(b'"ts":"20', b'"ts":"21'))
+
+
 def leftovers_in_buckets_are_notices() -> None:
     with Scene() as scene:
         scene.ok("object add O")
+        for line in "put O notes.txt --name kept", "put O notes.txt --name deleted", "rm O deleted --yes":
+            scene.ok(f"object {line}")
         scene.publish("$O.O.C.interrupted", "chunk")
         for name, operation in ("GRAVES", [("KV-Operation", "DEL")]), ("VALUES", []):
             scene.bucket(name)
             scene.connection.request_all([Request(f"$KV.{name}.{key}", b"", operation) for key in range(1000)])
 
-        def named() -> set[tuple[str, str]]:
-            run = scene.run("doctor", "--interval", "100ms", "-o", "json")
+        def named(through: Relay | None = None) -> set[tuple[str, str]]:
+            run = scene.run("doctor", "--interval", "100ms", "-o", "json", through=through)
             return {(each["cause"], each["stream"]) for each in json.loads(run.stdout)["findings"] if each["stream"]}
 
-        assert named() - {("orphaned_chunks", "OBJ_O")} == {("delete_markers", "KV_GRAVES")}
-        if is_long():
-            wait_until("the upload counts as interrupted", lambda: ("orphaned_chunks", "OBJ_O") in named())
+        assert named() == {("delete_markers", "KV_GRAVES")}
+        later = Later(scene, scene.members[0].nats_port)
+        assert ("orphaned_chunks", "OBJ_O") in named(later)
+        scene.api("STREAM.PURGE.OBJ_O", {"filter": "$O.O.C.interrupted"})
+        assert ("orphaned_chunks", "OBJ_O") not in named(later)
 
 
 def faults_of_leafnodes_and_queue_groups_are_named() -> None:
@@ -289,6 +303,19 @@ def an_edit_says_how_many_messages_it_removes() -> None:
         assert "removes" not in str(scene.ok("stream edit LOG --max-msgs 5 --yes"))
 
 
+class LastReplicaGoes(Relay):
+    """Once the rescues are planned, the responses name no remaining replica."""
+
+    asked: tuple[bytes, ...] = ()
+
+    def _send(self, target: socket.socket, data: bytes) -> None:
+        if streams := re.findall(rb"RESCUE\.(\w+) ", data):
+            self.asked += tuple(streams)
+        if len(self.asked) > len(set(self.asked)):
+            data = re.sub(rb'(?<="remaining":\[)[^]]*', lambda names: b" " * len(names[0]), data)
+        super()._send(target, data)
+
+
 def streams_with_two_replicas_are_named_and_all_rescued() -> None:
     with Scene(server_count=3) as scene:
         # Of four such streams, at least two are on each server.
@@ -306,6 +333,9 @@ def streams_with_two_replicas_are_named_and_all_rescued() -> None:
             return any("rescue --all" in str(each) for each in findings(scene) if each["rule"] == "server_offline")
 
         wait_until("doctor advises a rescue before the removal", lacks_leaders)
+        relay = LastReplicaGoes(scene, next(each for each in scene.members if each.process.poll() is None).nats_port)
+        scene.fails("stream cluster rescue --all --context admin --yes", 8, "no replica left", through=relay)
+        assert lacks_leaders()
         scene.ok("stream cluster rescue --all --context admin --yes")
         assert [scene.texts(name) for name in names] == [["kept"]] * 4
 

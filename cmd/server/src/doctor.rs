@@ -72,14 +72,14 @@ impl Examination {
         if let Some(url) = &self.http {
             let files = TlsFiles { authorities: self.cacert.clone(), ..TlsFiles::default() };
             let port = HttpSource::new(url, &files, invocation.timeout()).map_err(CommandError::usage_of)?;
-            return self.diagnose_port(&port).await;
+            return self.diagnose_port(&port, None).await;
         }
         let jetstream = invocation.jetstream().await?;
         let mut diagnosis = match Examiner::new(jetstream.connection().clone()).examine(self.interval).await {
             Ok(diagnosis) => diagnosis.ok_or_else(no_answer)?,
             Err(error) if is_outside(&error) => {
                 if let Some(port) = port_of_open_server(jetstream.connection()).await {
-                    return self.diagnose_port(&port).await;
+                    return self.diagnose_port(&port, Some(&jetstream)).await;
                 }
                 let earlier = observe_account(&jetstream).await.map_err(|failure| {
                     // Without a quorum, the account's own error is the more useful one.
@@ -96,13 +96,21 @@ impl Examination {
         Ok(diagnosis)
     }
 
-    async fn diagnose_port(&self, port: &HttpSource) -> Result<Diagnosis, CommandError> {
+    /// `account` is that of the clients of a server without users.
+    async fn diagnose_port(
+        &self,
+        port: &HttpSource,
+        account: Option<&client::JetStream>,
+    ) -> Result<Diagnosis, CommandError> {
         let mut earlier = None;
         if !self.interval.is_zero() {
             earlier = Some(observe_port(port).await.map_err(port_error)?);
             tokio::time::sleep(self.interval).await;
         }
-        let now = observe_port(port).await.map_err(port_error)?;
+        let mut now = observe_port(port).await.map_err(port_error)?;
+        if let Some(jetstream) = account {
+            now.read_buckets(jetstream).await;
+        }
         let mut diagnosis = diagnose(&now, earlier.as_ref());
         diagnosis.expect_whole_cluster(&now);
         diagnosis.expect_servers(self.expect.unwrap_or(0));

@@ -1,10 +1,14 @@
 //! Notices about what deletions and failed uploads have left in buckets. Only a user of their account can read that.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
+use futures_util::{StreamExt, TryStreamExt};
 use jetstream_api::key_value::{self, OPERATION_HEADER};
 use jetstream_api::object_store;
+use jetstream_api::request::MsgGetRequest;
 use protocol::HeaderBlock;
+use serde_json::Value;
 
 use super::{Finding, Rule, Severity};
 use crate::error::Error;
@@ -19,7 +23,10 @@ const MESSAGES_MIN: u64 = 1000;
 /// The messages of a bucket that are read, evenly spread over its sequences.
 const SAMPLES: u64 = 24;
 /// An upload that is still running has chunks without an object, too.
-const UPLOAD_PAUSE_MAX: Duration = Duration::from_secs(10);
+const UPLOAD_PAUSE_MAX: Duration = Duration::from_mins(5);
+/// In a larger object store, the subjects are only counted.
+const SUBJECTS_READ_MAX: u64 = 4000;
+const GETS_AT_ONCE: usize = 32;
 
 /// Returns the notice about a stream, if it is a bucket that has one.
 pub(super) async fn examine(jetstream: &JetStream, stream: &LedStream) -> Result<Option<Finding>, Error> {
@@ -65,16 +72,43 @@ async fn delete_markers(jetstream: &JetStream, stream: &LedStream, bucket: &str)
     Ok(Some(finding.advise(advice).run(Command::new(["kv", "compact"]).name(bucket))))
 }
 
-/// Each object has one subject for its description, and at most one for its chunks.
 async fn orphaned_chunks(jetstream: &JetStream, stream: &LedStream, bucket: &str) -> Result<Option<Finding>, Error> {
     let state = &stream.info.state;
-    if state.messages == 0 || state.last_ts.is_none_or(|last| stream.now.since(last) < UPLOAD_PAUSE_MAX) {
-        return Ok(None);
-    }
-    let objects = count_subjects(jetstream, &stream.info.config.name, &format!("$O.{bucket}.M.>")).await?;
-    let orphans = state.num_subjects.saturating_sub(objects.saturating_mul(2));
+    let orphans = if state.num_subjects <= SUBJECTS_READ_MAX {
+        abandoned_uploads(jetstream, stream, bucket).await?
+    } else if state.last_ts.is_some_and(|last| stream.now.since(last) >= UPLOAD_PAUSE_MAX) {
+        // Each object has one subject for its description, and at most one for its chunks.
+        let objects = count_subjects(jetstream, &stream.info.config.name, &format!("$O.{bucket}.M.>")).await?;
+        state.num_subjects.saturating_sub(objects.saturating_mul(2))
+    } else {
+        0
+    };
     let summary = format!("the object store {bucket} has orphaned chunks of at least {}", counted(orphans, "upload"));
     let advice = "Uploads that were interrupted leave them, and they take space until they are purged.";
     let finding = Finding::new(Severity::Notice, Rule::SetUp, one_line(&summary)).with_cause("orphaned_chunks");
     Ok((orphans > 0).then(|| finding.advise(advice).run(Command::new(["object", "verify"]).name(bucket))))
+}
+
+/// Counts the uploads that no description names and that have stopped. It creates no consumer, which a limit might refuse.
+async fn abandoned_uploads(jetstream: &JetStream, stream: &LedStream, bucket: &str) -> Result<u64, Error> {
+    let name = &stream.info.config.name;
+    let chunk_prefix = format!("$O.{bucket}.C.");
+    let subjects = jetstream.stream_with_subjects(name, &format!("$O.{bucket}.>")).await?.state.subjects;
+    let (mut uploads, descriptions): (BTreeSet<_>, BTreeSet<_>) =
+        subjects.into_keys().partition(|it| it.starts_with(&chunk_prefix));
+    let last = |last_by_subj: String| async move {
+        jetstream.message(name, &MsgGetRequest { last_by_subj, ..MsgGetRequest::default() }).await
+    };
+    let mut descriptions = futures_util::stream::iter(descriptions).map(last).buffer_unordered(GETS_AT_ONCE);
+    while let Some(message) = descriptions.try_next().await? {
+        let info: Value = message.and_then(|it| serde_json::from_slice(&it.data).ok()).unwrap_or_default();
+        uploads.remove(&format!("{chunk_prefix}{}", info["nuid"].as_str().unwrap_or_default()));
+    }
+    let mut abandoned = 0;
+    // Each of these messages is a whole chunk.
+    for subject in uploads.into_iter().take(GETS_AT_ONCE) {
+        let time = last(subject).await?.map(|chunk| chunk.time);
+        abandoned += u64::from(time.is_some_and(|time| stream.now.since(time) >= UPLOAD_PAUSE_MAX));
+    }
+    Ok(abandoned)
 }

@@ -443,7 +443,9 @@ impl Observation {
     /// Reads a little of each bucket of an observed account, for the notices about its contents. A user who may not read messages
     /// gets none.
     pub async fn read_buckets(&mut self, jetstream: &JetStream) {
-        for stream in &self.streams {
+        // A monitoring port also lists accounts that the user is not in.
+        let is_own = |stream: &&LedStream| self.scope == super::Scope::OneAccount || stream.account == "$G";
+        for stream in self.streams.iter().filter(is_own) {
             match super::buckets::examine(jetstream, stream).await {
                 Ok(finding) => self.bucket_findings.extend(finding),
                 Err(Error::PermissionDenied { .. }) => return,

@@ -8,9 +8,10 @@ use jetstream_api::history::Tally;
 
 use crate::consumer::Consumer;
 
-/// An application that starts creates its consumer right after the deletion, so few names are enough.
-const NAMES_MAX: usize = 16;
-const PAUSE_MAX: Duration = Duration::from_mins(1);
+/// An application may delete one consumer for each of its partitions when it stops. Of more than these, `doctor` names the last ones.
+const NAMES_MAX: usize = 256;
+/// Covers a deployment, and the 5 minutes for which Kubernetes delays the restart of a crashing container.
+const PAUSE_MAX: Duration = Duration::from_mins(15);
 
 /// The durable consumers that were deleted last, each with the time and its recreations until then.
 #[derive(Debug, Default)]
