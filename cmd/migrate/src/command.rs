@@ -10,6 +10,7 @@ use cmd_base::invocation::Invocation;
 
 use crate::folder::Folder;
 use crate::migration::{Migration, check, survey, survey_as_leaf};
+use crate::readers::add_readers;
 use crate::report::{Status, remark_plan};
 use crate::rules::state::{Action, Phase, State, Verb};
 use crate::side::{Side, is_url};
@@ -148,6 +149,7 @@ async fn plan(args: &PlanArgs, invocation: &mut Invocation) -> Result<(), Comman
     let target = Side::open(invocation, &state.to).await?;
     let mut plan;
     (plan, state.streams) = survey(&source, &target, &state).await?;
+    add_readers(&mut plan, &source, &target).await?;
     let outcome =
         if args.leaf.is_some() { survey_as_leaf(&source, &target, &state, &mut plan).await } else { check(&plan) };
     invocation.output.show(&plan)?;
@@ -170,6 +172,7 @@ async fn start(args: &StartArgs, invocation: &mut Invocation) -> Result<(), Comm
             let target = Side::open(invocation, to).await?;
             let mut plan;
             (plan, state.streams) = survey(&source, &target, &state).await?;
+            add_readers(&mut plan, &source, &target).await?;
             survey_as_leaf(&source, &target, &state, &mut plan).await?;
             remark_plan(invocation, &plan);
             let _claim = folder.claim().await?;
@@ -249,6 +252,7 @@ async fn plan_rollback(state: &State, leaf: &str, invocation: &Invocation) -> Re
     let mut reverse = state.reversed(&new, leaf).await?;
     let mut plan;
     (plan, reverse.streams) = survey(&new, &old, &reverse).await?;
+    add_readers(&mut plan, &new, &old).await?;
     let outcome = survey_as_leaf(&new, &old, &reverse, &mut plan).await;
     remark_plan(invocation, &plan);
     outcome.map_err(|error| error.hint("nothing was changed"))

@@ -22,6 +22,7 @@ mod migration;
 #[path = "../../../tests/fuzz/mutate.rs"]
 mod mutate;
 mod position;
+mod readers;
 mod relay;
 mod report;
 mod rules;

@@ -65,7 +65,8 @@ async def main(workspace: Workspace) -> None:
     await publish(old, client, 1)
 
     tool = Tool(workspace)
-    await tool.run("start", "--from", old.url, "--to", new.url, "--leaf", new.leaf, "--no-follow")
+    plan = await tool.run("start", "--from", old.url, "--to", new.url, "--leaf", new.leaf, "--no-follow")
+    assert "ORDERS_COPY in the domain edge" in " ".join(plan.split()), plan
     for side in old, new:
         await side.api("STREAM.CREATE.BOTH", {"name": "BOTH"})
     output = await tool.run("start", "--no-follow", status=8)
