@@ -27,6 +27,7 @@ pub struct Args {
 pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let backup = args.partial.read(&args.backup, invocation)?;
     let mut left = args.selection.count_max();
+    let mut printed = args.selection.selection();
     if !args.raw {
         invocation.output.expect_records();
     }
@@ -35,6 +36,9 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
             return Ok(ControlFlow::Break(()));
         }
         left -= 1;
+        if left == 0 {
+            printed.last_seq = Some(found.record.seq);
+        }
         if args.raw {
             invocation.output.bytes(found.record.payload)?;
             invocation.output.bytes(b"\n")?;
@@ -44,5 +48,6 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
         }
         Ok(ControlFlow::Continue(()))
     });
-    Ok(outcome?)
+    outcome?;
+    super::check_complete(&backup, &printed)
 }

@@ -168,6 +168,9 @@ impl Salvaged {
 
     /// The caller reads the backup next, and reports what prevents that.
     pub(super) fn of_backup(backup: &Backup) -> Self {
+        if backup.format() == BackupFormat::V1 {
+            return Self::default();
+        }
         let mut state = Value::Null;
         let _ = backup.items(&mut |item| {
             if let BackupItem::State(json) = item {
@@ -176,6 +179,12 @@ impl Salvaged {
             Ok(std::ops::ControlFlow::Break(()))
         });
         Self::of_state(&state)
+    }
+
+    /// Adds what damage has taken from the backup itself.
+    pub(super) fn add_damage(&mut self, damage: &store_backup::BackupDamage) {
+        self.lost = self.lost.union(&damage.seqs.ranges().collect());
+        self.is_damaged |= *damage != store_backup::BackupDamage::default();
     }
 
     fn of_state(state: &Value) -> Self {
@@ -188,7 +197,7 @@ impl Salvaged {
         }
     }
 
-    fn warning(&self) -> Option<String> {
+    pub(super) fn warning(&self) -> Option<String> {
         if self.lost.is_empty() {
             return self.is_damaged.then(|| "it was made from a damaged store, and may lack messages".to_owned());
         }

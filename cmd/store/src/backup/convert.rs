@@ -94,11 +94,13 @@ type Source<'a> = dyn FnMut(&mut dyn FnMut(&Record<'_>) -> Result<(), ReadError>
 /// Writes a backup in the newer form.
 pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let backup = args.partial.read(&args.backup, invocation)?;
-    match args.to {
-        Form::V1 => return Ok(invocation.output.show(&write_files(&args.target, &backup)?)?),
-        Form::V2 => {}
-    }
-    Ok(invocation.output.show(&write_newer(&args.target, &backup)?)?)
+    let written = match args.to {
+        Form::V1 => write_files(&args.target, &backup)?,
+        Form::V2 => write_newer(&args.target, &backup)?,
+    };
+    super::warn(invocation, &args.backup.display().to_string(), Salvaged::of_backup(&backup).warning().as_slice());
+    invocation.output.show(&written)?;
+    super::check_complete(&backup, &Selection::default())
 }
 
 /// Writes a backup in the older form beside it.
@@ -110,8 +112,10 @@ fn write_newer(target: &Path, backup: &Backup) -> Result<Written, CommandError> 
     let consumers: Vec<(String, Value)> = backup.consumers().map_err(inspect_error)?.into_iter().collect();
     // The figures of the whole stream are none of what is left of it.
     let totals = if backup.is_partial() { None } else { backup.totals().map_err(inspect_error)? };
-    let is_newer = backup.format() == store_inspect::backup::BackupFormat::V2;
-    let salvaged = if is_newer { Salvaged::of_backup(backup) } else { Salvaged::default() };
+    let mut salvaged = Salvaged::of_backup(backup);
+    if backup.is_partial() || backup.files().is_some() {
+        salvaged.add_damage(&store_inspect::backup::damage(backup).map_err(inspect_error)?);
+    }
     let mut source =
         |give: &mut dyn FnMut(&Record<'_>) -> Result<(), ReadError>| of_backup(backup, give).map(|()| salvaged.clone());
     write(target, backup.config(), totals, &consumers, &mut source)

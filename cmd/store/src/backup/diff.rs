@@ -36,8 +36,9 @@ struct Difference {
 
 /// Compares messages; differences end with the status of findings.
 pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let one = hashes(&read(&args.one)?)?;
-    let other = hashes(&read(&args.other)?)?;
+    let backups = [read(&args.one)?, read(&args.other)?];
+    let one = hashes(&backups[0])?;
+    let other = hashes(&backups[1])?;
     let missing: Vec<u64> = one.keys().filter(|seq| !other.contains_key(seq)).copied().collect();
     let extra: Vec<u64> = other.keys().filter(|seq| !one.contains_key(seq)).copied().collect();
     let differs = |(seq, hash): &(&u64, &String)| other.get(seq).is_some_and(|theirs| theirs != *hash);
@@ -55,6 +56,7 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
         let line = |of: &Difference| format!("{}: {}\n", of.what, sequence_text(&of.sequences));
         vec![Block::Text(found.iter().map(line).collect())]
     })?;
+    backups.iter().try_for_each(|backup| super::check_complete(backup, &Selection::default()))?;
     if found.is_empty() {
         return Ok(());
     }

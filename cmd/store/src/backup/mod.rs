@@ -11,6 +11,7 @@ mod summary;
 mod to_store;
 mod validate;
 
+use std::ops::ControlFlow;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -22,7 +23,11 @@ use disk::RealDisk;
 use serde_json::Value;
 use store_backup::BackupDamage;
 use store_inspect::backup::Backup;
+use store_inspect::contents::StreamContents;
 use store_inspect::finding::messages_text;
+use store_inspect::key_ring::KeyRing;
+use store_inspect::messages::{Selection, salvage};
+use store_inspect::stream::StreamReader;
 
 pub use self::check::{Checked, Expected, absence_warning, check, may_lack_keys};
 pub use self::convert::{ToBackupArgs, to_backup, to_older};
@@ -91,6 +96,24 @@ impl PartialArgs {
         }
         Ok(backup)
     }
+}
+
+/// Fails if a command has stepped over damaged messages of this selection, without `--partial`.
+///
+/// A backup of the older form has the blocks as they were on the server's disk, so its own checksums do not show their damage.
+fn check_complete(backup: &Backup, selection: &Selection) -> Result<(), CommandError> {
+    let Some((root, entry)) = backup.files().filter(|_| !backup.is_partial()) else { return Ok(()) };
+    let reader = StreamReader::open(root, entry, &KeyRing::default()).map_err(inspect_error)?;
+    let contents = StreamContents::load(&reader).map_err(inspect_error)?;
+    let watch = salvage(&reader, &contents, selection, |_| Ok(ControlFlow::Continue(()))).map_err(inspect_error)?;
+    // Its server was running.
+    let lost = watch.finish(|| true).lost;
+    if lost.is_empty() {
+        return Ok(());
+    }
+    let message = format!("{} is damaged: {} cannot be read", backup.path().display(), messages_text(&lost.to_vec()));
+    Err(CommandError::message(CommandErrorKind::Findings, message)
+        .hint("the result has only the messages that could be read"))
 }
 
 /// What damage has taken, in words.

@@ -18,6 +18,7 @@ use store_format::cipher::{Cipher, ServerKey};
 use store_inspect::store_error;
 use subject::overlap::filters_overlap;
 
+use super::check::Salvaged;
 use super::{BucketRename, PartialArgs, absence_warning, known_config, warn};
 use crate::store::{KEYS, KeyArgs, hold_dir, inspect_error, now};
 
@@ -152,7 +153,9 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
         placed.last_seq = restored.last_seq;
         placed.consumers = restored.consumers;
     }
-    Ok(invocation.output.show(&placed)?)
+    warn(invocation, &name, Salvaged::of_backup(&backup).warning().as_slice());
+    invocation.output.show(&placed)?;
+    super::check_complete(&backup, &store_inspect::messages::Selection::default())
 }
 
 /// Refuses a stream that has subjects in common with one that is there: nats-server would leave out one of them.
