@@ -66,6 +66,17 @@ impl AccountNames {
         found.iter().map(|(key, name)| (key.as_str(), name.as_str())).collect()
     }
 
+    /// As [`AccountNames::of_files`], for a command that adds a stream: also the resolver's accounts that have no stream yet. A store with
+    /// an account that is not a key is not in operator mode, whatever is beside it.
+    pub fn of_files_with_new(accounts: &[String], store_dir: &Path) -> Self {
+        let mut all = accounts.to_vec();
+        if accounts.iter().all(|account| is_key(account) || account.starts_with('.')) {
+            let files = store_dir.ancestors().take(2).flat_map(entries).flat_map(|directory| entries(&directory));
+            all.extend(files.filter_map(|path| Some(path.file_name()?.to_str()?.strip_suffix(".jwt")?.to_owned())));
+        }
+        Self::of_files(&all, store_dir)
+    }
+
     /// Returns the key of the account with this name, and anything else as it is.
     ///
     /// # Errors

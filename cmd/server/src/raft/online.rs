@@ -91,9 +91,11 @@ pub(crate) async fn query(
     account: Option<&str>,
     invocation: &Invocation,
 ) -> Result<(Cluster, Vec<RaftGroup>), CommandError> {
+    // The survey names only accounts with JetStream, and the meta group belongs to the system account.
+    let source = client::ServerSource::Connection(invocation.jetstream().await?.connection().clone());
+    let account = invocation.find_account(&source, account).await?;
     let cluster = Cluster::survey(invocation, Survey::group_options()).await?;
     cluster.meta_groups()?;
-    let account = invocation.find_account(&cluster.source, account).await?;
     let groups = cluster.survey.query_groups(&cluster.source, account.as_deref()).await.map_err(system_error)?;
     Ok((cluster, groups))
 }

@@ -58,6 +58,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let unreadable = |error| CommandError::new(CommandErrorKind::Failed, anyhow::Error::from(error));
     let text = serde_json::to_string(&raw).map_err(unreadable)?;
     let varz = serde_json::from_str(&text).map_err(unreadable)?;
+    invocation.find_account(&source, None).await?;
     Ok(invocation.output.show(&Information { raw, varz })?)
 }
 

@@ -112,7 +112,7 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
     let paths = store::StorePaths::find(&RealDisk, &store_dir).map_err(|error| inspect_error(error.into()))?;
     let directory = StoreDirectory::of(Arc::new(RealDisk), paths, keys);
     let accounts = RealDisk.list_dirs(&store_dir.join("jetstream")).unwrap_or_default();
-    let account = cmd_base::AccountNames::of_files(&accounts, &store_dir).key_of(&args.account)?;
+    let account = cmd_base::AccountNames::of_files_with_new(&accounts, &store_dir).key_of(&args.account)?;
     check_subjects(&directory, &account, &config)?;
     let mut placed = Placed {
         encrypted: is_encrypted,

@@ -52,6 +52,8 @@ pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let keys = &place.keys;
     let plan = if let (Some(dir), Some(account)) = (&args.stream_dir, &args.into) {
         let dir = std::path::absolute(dir)?;
+        let accounts = root.disk.list_dirs(&root.jetstream).unwrap_or_default();
+        let account = &cmd_base::AccountNames::of_files_with_new(&accounts, &root.store_dir).key_of(account)?;
         let source =
             StoreRoot::find(Arc::clone(&root.disk), &dir).and_then(|(root, scope)| Ok((root.stream(&scope)?, root)));
         if let Ok((_, root)) = &source {

@@ -143,9 +143,15 @@ fn check(args: &CheckArgs, invocation: &mut Invocation) -> Result<(), CommandErr
     let log_lock = place.root.log_lock(&place.keys).map_err(inspect_error)?;
     rows.extend(log_lock.map(|lock| row("Raft log".to_owned(), &lock)));
     let locked = rows.iter().filter(|row| row.key == "locked").count() as u64;
+    let names = super::place::account_names(&place.root);
+    let names = names.by_key();
+    let named = |asset: &str| match asset.split_once('/') {
+        Some((account, rest)) => format!("{}/{rest}", names.get(account).copied().unwrap_or(account)),
+        None => asset.to_owned(),
+    };
     invocation.output.show_list(&rows, |rows| {
         let table = Columns::of(rows)
-            .text("Asset", |row| &row.asset)
+            .text("Asset", |row| named(&row.asset))
             .text("Key", |row| row.key)
             .number("Number", |row| row.number.map_or_else(String::new, |number| number.to_string()))
             .text("Cipher", |row| row.cipher.unwrap_or_default())

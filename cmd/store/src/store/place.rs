@@ -217,7 +217,7 @@ impl Place {
 }
 
 /// Returns the names of the accounts of a store in operator mode, as far as files on this machine have them.
-fn account_names(root: &StoreRoot) -> AccountNames {
+pub(super) fn account_names(root: &StoreRoot) -> AccountNames {
     AccountNames::of_files(&root.disk.list_dirs(&root.jetstream).unwrap_or_default(), &root.store_dir)
 }
 
