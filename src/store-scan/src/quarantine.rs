@@ -7,14 +7,14 @@ use std::path::PathBuf;
 use serde::{Deserialize, Serialize};
 use store_format::SequenceSet;
 
-use crate::block::BlockBytes;
+use crate::block::{BlockBytes, BlockFault};
 use crate::block_scan::Step;
 use crate::contents::StreamContents;
 use crate::error::{InspectError, Result};
 use crate::files::StreamFiles;
 use crate::layout::read_key_file;
 use crate::lost_record::LostRecord;
-use crate::paths::QUARANTINE;
+use crate::paths::{PUT_BACK, QUARANTINE};
 use crate::runs::Runs;
 use crate::stream::StreamReader;
 
@@ -27,7 +27,7 @@ pub struct KeptBlock {
     pub number: u64,
     /// The name of its files in the quarantine, without their endings; empty if it is the block in its place.
     pub name: String,
-    /// The lost messages that can be read from it, and from no earlier file of the list.
+    /// The lost messages that can be read from it, and from no earlier file of the list. Empty if no key opens it.
     pub readable: Runs,
     /// Whether a record lists them, or the note that a server has written when it lost them from this very file.
     pub is_recorded: bool,
@@ -111,7 +111,8 @@ impl StreamReader {
                 let is_there = |seq| is_recorded || contents.block(number).is_live(seq);
                 readable = readable.except(&self.messages_among(&self.read_block(number)?, is_there));
             }
-            if !readable.is_empty() {
+            let is_locked = matches!(block.fault, Some(BlockFault::KeyMissing | BlockFault::KeyUnusable));
+            if !readable.is_empty() || (is_locked && name.contains(PUT_BACK)) {
                 kept.push(KeptBlock { number, name, readable, is_recorded });
             }
         }

@@ -68,6 +68,18 @@ fn plan_keys(plan: &mut Plan, root: &StoreRoot, dir: &Path, names: &AssetNames, 
             files.push((path, format!("{}:{number}", names.key_context)));
         }
     }
+    // A repair may need the blocks in the quarantine. Some are there because their keys are damaged.
+    let quarantine = root.layout.own_place(dir).map(|own| root.files_below(&own.join(store_scan::paths::QUARANTINE)));
+    for (path, _) in quarantine.transpose()?.unwrap_or_default() {
+        let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        let Some((number, _)) = name.strip_suffix(".key").and_then(|name| name.split_once('-')) else { continue };
+        let context = format!("{}:{number}", names.key_context);
+        if read_key_file(root.disk.as_ref(), &path)?
+            .is_some_and(|file| keys.open(&names.key_account, &context, &file).is_some())
+        {
+            files.push((path, context));
+        }
+    }
     let copy = key_copy_path(&root.layout, dir);
     files.extend(copy.iter().map(|copy| (copy.clone(), names.key_context.clone())));
     for (path, key_context) in files {

@@ -88,7 +88,16 @@ pub(super) fn restore_messages(
 fn merge_copy(reader: &StreamReader, number: u64, copy: &str, sequences: &Runs, journal: &mut Journal) -> Result<()> {
     let kept = reader.read_kept_block(number, copy)?;
     let is_there = reader.block_numbers()?.binary_search(&number).is_ok();
-    let block = if is_there { reader.read_block(number)? } else { BlockBytes { plain: Vec::new(), ..kept.clone() } };
+    let block = if is_there {
+        reader.read_block(number)?
+    } else {
+        // The store may have got another key since the copy was made, or none.
+        BlockBytes {
+            plain: Vec::new(),
+            key: new_block_key(reader, reader.key_account(), number, journal)?,
+            ..kept.clone()
+        }
+    };
     // Messages ascend; what deletes some may follow in any order.
     let mut messages = BTreeMap::new();
     let mut others = Vec::new();
@@ -112,9 +121,6 @@ fn merge_copy(reader: &StreamReader, number: u64, copy: &str, sequences: &Runs, 
     });
     let content = messages.into_values().flatten().chain(others).collect();
     let is_last = reader.block_numbers()?.last().is_none_or(|last| *last <= number);
-    if !is_there && let Some(key) = reader.kept_key(copy)? {
-        journal.write(&key_path(reader, number), &key)?;
-    }
     journal.write(&block_path(reader, number), &file_of(&block, content, is_last))
 }
 

@@ -47,6 +47,14 @@ impl Check<'_> {
             if !kept.name.is_empty() {
                 place = FindingPlace { file: self.reader.own_name(&format!("quarantine/{}.blk", kept.name)), ..place };
             }
+            if kept.readable.is_empty() {
+                let message = "it was put back, but no given key opens it";
+                let finding = Finding::new(Severity::Warning, FindingKind::BlockNotRevived, &place, message)
+                    .effect("it may have messages that the stream lacks")
+                    .next("add the key of that time with --key-file, or delete it");
+                self.add(finding);
+                continue;
+            }
             let mut revivable = kept.readable.without(contents.scan().tombstones());
             let mut doubtful = Runs::default();
             if !kept.is_recorded {
