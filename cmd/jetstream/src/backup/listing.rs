@@ -6,7 +6,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use cmd_base::error::CommandError;
+use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_store::backup::installation::{self, Manifest};
 use cmd_store::backup::{Expected, entries_of, has_backup};
 
@@ -61,6 +61,19 @@ pub(super) fn backups_in(
         (has_failed || is_later).then_some(Expected::Config)
     };
     Ok(paths.into_iter().map(|path| (expected(&path), path)).map(|(expected, path)| (path, expected)).collect())
+}
+
+/// Fails if a directory has only the backups of deleted streams. A restore would report success, and restore nothing.
+pub(super) fn check_any_is_current(
+    directory: &Path,
+    backups: &[(PathBuf, Option<Expected>)],
+) -> Result<(), CommandError> {
+    if backups.is_empty() || backups.iter().any(|(_, expected)| expected.is_some()) {
+        return Ok(());
+    }
+    let text = format!("the last backup to {} has found none of its streams", directory.display());
+    Err(CommandError::message(CommandErrorKind::NotFound, text)
+        .hint("if it ran against an empty server, restore each stream with 'nats-rs backup restore DIRECTORY/STREAM'"))
 }
 
 /// Marks the backups in a directory whose streams `exists` does not know.

@@ -161,12 +161,7 @@ async fn all(
         let text = format!("{} contains no backups", directory.display());
         return Err(CommandError::message(CommandErrorKind::NotFound, text));
     }
-    if backups.iter().all(|(_, expected)| expected.is_none()) {
-        let text = format!("the last backup to {} has found none of its streams", directory.display());
-        return Err(CommandError::message(CommandErrorKind::NotFound, text).hint(
-            "if it ran against an empty server, restore each stream with 'nats-rs backup restore DIRECTORY/STREAM'",
-        ));
-    }
+    listing::check_any_is_current(directory, &backups)?;
     let jetstream = invocation.jetstream().await?;
     let there = jetstream.stream_names("").await?;
     let mut checked = Vec::new();

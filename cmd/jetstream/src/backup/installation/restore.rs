@@ -13,6 +13,7 @@ use super::comparison::compare_stream;
 use super::logins::{Login, Logins};
 use super::report::{FAILED, Report, Row};
 use crate::backup::early_devices::EarlyStreams;
+use crate::backup::listing;
 use crate::backup::restorable::Restorable;
 use crate::backup::restore::{EditArgs, HowArgs};
 use crate::backup::together::{Member, Together};
@@ -36,6 +37,13 @@ pub(in crate::backup) async fn restore(
     invocation: &mut Invocation,
 ) -> Result<(), CommandError> {
     let manifest = Manifest::read(root)?;
+    if manifest.streams.is_empty() {
+        // The nightly job may have run against the new, empty cluster.
+        for directory in manifest.accounts.iter().map(|account| root.join(&account.directory)).filter(|it| it.is_dir())
+        {
+            listing::check_any_is_current(&directory, &listing::backups_in(&directory, invocation)?)?;
+        }
+    }
     let logins = Logins::open(contexts, invocation).await?;
     let logins = logins.assign(&manifest)?;
     let mut existing = BTreeSet::new();
