@@ -37,8 +37,11 @@ def reconfigure(scene: Scene, more: str, old: str = "", new: str = "") -> None:
 def add_leafnode(scene: Scene, side: str) -> Server:
     port = scene.reserve_port()
     reconfigure(scene, f'leafnodes {{ listen: "{HOST}:{port}" }}')
+    return start_leafnode(scene, side, f'{{ url: "nats://app:app@{HOST}:{port}" }}')
+
+
+def start_leafnode(scene: Scene, side: str, remote: str) -> Server:
     edge = Server(scene, side, "edge")
-    remote = f'{{ url: "nats://app:app@{HOST}:{port}" }}'
     edge.configure(f'jetstream {{ store_dir: "$STORE", domain: edge }}\nleafnodes {{ remotes: [{remote}] }}')
     edge.start()
     wait_until("the leafnode has connected", lambda: edge.monitor("/leafz")["leafnodes"])
@@ -77,6 +80,10 @@ def a_nightly_backup_of_an_empty_server_leaves_the_last_one_usable() -> None:
         scene.ok("backup create --all --resume tonight")
         scene.ok("backup restore --all tonight")
         assert scene.api("STREAM.NAMES")["streams"] == ["ORDERS"]
+        scene.ok("backup create --contexts app --resume b")
+        scene.delete("ORDERS")
+        scene.ok("backup create --contexts app --resume b")
+        scene.fails("backup restore --contexts app b", 3, "has found none of its streams")
 
 
 def a_stream_that_was_deleted_does_not_return(how: str, directory: str) -> None:
@@ -91,6 +98,28 @@ def a_stream_that_was_deleted_does_not_return(how: str, directory: str) -> None:
         scene.delete("ORDERS_V2")
         scene.ok(f"backup restore {directory}/ORDERS")
         assert scene.texts("ORDERS") == ["ORDERS"]
+
+
+def a_damaged_manifest_does_not_block_the_restore_of_an_account() -> None:
+    with Scene() as scene:
+        scene.stream("ORDERS")
+        scene.publish("ORDERS", "1")
+        scene.ok("backup create --contexts app b")
+        scene.delete("ORDERS")
+        (scene.work / "b/nats-rs-installation.json").write_text("{")
+        assert "Without the manifest" in scene.ok("backup restore --all b/app").stderr
+        assert scene.texts("ORDERS") == ["1"]
+
+
+def a_backup_of_unknown_age_replaces_no_mqtt_streams() -> None:
+    with Scene() as scene:
+        scene.stream("$MQTT_rmsgs", subjects=["retained"])
+        scene.ok("backup create --all b")
+        scene.publish("retained", "newer")
+        [manifest] = (scene.work / "b").glob("*/nats-rs*.json")
+        manifest.unlink()
+        scene.fails("backup restore --all b --yes", 8, "exists")
+        assert scene.texts("$MQTT_rmsgs") == ["newer"]
 
 
 def a_restore_keeps_to_the_payload_limit_of_its_account(side: str) -> None:
@@ -216,6 +245,8 @@ CASES = [
     (a_stream_that_was_deleted_does_not_return, "--all", "tonight"),
     (a_nightly_backup_of_an_empty_server_leaves_the_last_one_usable,),
     *((a_restore_keeps_to_the_payload_limit_of_its_account, side) for side in (OURS, GO)),
+    (a_damaged_manifest_does_not_block_the_restore_of_an_account,),
+    (a_backup_of_unknown_age_replaces_no_mqtt_streams,),
     (until_names_the_keys_that_it_leaves_empty,),
     *((the_source_of_a_leafnode_neither_repeats_nor_skips, *it) for it in [(OURS, False), (OURS, True), (GO, True)]),
     *((an_early_device_does_not_block_the_sessions_of_the_others, side) for side in (OURS, GO)),

@@ -15,7 +15,7 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 sys.path.append(str(Path(__file__).resolve().parents[1]))
 
-from incidents import await_texts, connect_device, runbook
+from incidents import await_texts, connect_device, runbook, start_leafnode
 from scene import Scene
 
 from support.busy.site import BusySite
@@ -56,14 +56,6 @@ class OperatorSite(Scene):
         for name in BEARERS:
             context = {"url": url, "creds": str(self.work / f"{name}.creds")}
             (self.directory / f"config/nats/context/{name}.json").write_text(json.dumps(context))
-
-    def start_leafnode(self) -> Server:
-        edge = Server(self, OURS, "edge")
-        remote = f'{{ url: "nats://{HOST}:{self.leaf_port}", credentials: "{self.work}/app.creds" }}'
-        edge.configure(f'jetstream {{ store_dir: "$STORE", domain: edge }}\nleafnodes {{ remotes: [{remote}] }}')
-        edge.start()
-        wait_until("the leafnode has connected", lambda: edge.monitor("/leafz")["leafnodes"])
-        return edge
 
     def client(self) -> NatsClient:
         return self.members[0].nats(jwt=self.jwt)
@@ -108,12 +100,18 @@ def check_names(site: OperatorSite) -> None:
         "--context admin meta assignments --account SHOP",
         "--context admin server report storage",
         "--context admin stream ls --account SHOP --all",
+        f"store key check {store} --key-file store.key",
         f"store ls {store} --account SHOP --key-file store.key",
     ]:
         printed = site.ok(line).stdout
         assert key not in printed and ("SHOP" in printed or "CARTS" in printed), f"{line}:\n{printed}"
     for line in "--context admin server account info SHOP", f"store info {store} KV_CARTS --key-file store.key":
         assert f"{key} (SHOP)" in site.ok(line).stdout, line
+    system = site.json("auth account info SYS")["sub"]
+    groups = site.ok("--context admin raft ls --account SYS").stdout
+    assert "_meta_" in groups and system not in groups, groups
+    placed = site.json(f"backup to-store backups/shop/KV_CARTS {store.with_name('empty')} --account SHOP --dry-run")
+    assert placed["account"] == key, placed
 
 
 def main() -> None:
@@ -121,7 +119,8 @@ def main() -> None:
         (site.work / "store.key").write_text("the key of the drill")
         site.start_servers()
         site.ok("--context admin auth account push --all")
-        edge = site.start_leafnode()
+        remote = f'{{ url: "nats://{HOST}:{site.leaf_port}", credentials: "{site.work}/app.creds" }}'
+        edge = start_leafnode(site, OURS, remote)
         fill(site, edge)
         due = back_up_before_a_schedule_is_due(site)
         site.ok("pub -J orders lost")

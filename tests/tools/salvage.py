@@ -22,11 +22,13 @@ from support.busy.connection import NO_MESSAGE_FOUND
 from support.busy.site import Run
 from support.programs import program
 from support.size import is_long, size
+from support.wait import wait_until
 
 COUNT = 110
 # With this limit, a block has 32 kB.
 SMALL_BLOCKS = {"max_bytes": 127_000}
 FINDINGS = 4
+RECORD = "nats-rs/APP/streams/ORDERS/lost"
 # A purge by subject and a crash leave the same files.
 UNPROVEN = "a missing block and no index"
 
@@ -142,6 +144,7 @@ class Row:
         self.run("store", "du", store)
         self.run("store", "to-backup", store, "ORDERS", beside / "backup")
         self.run("backup", "validate", beside / "backup", status=0)
+        self.run("backup", "to-store", beside / "backup", beside / "store", status=0)
         saved = self.run("backup", "cat", beside / "backup", "-o", "jsonl", status=0, names_losses=False)
         assert sequences_in(saved.stdout) == readable
 
@@ -231,27 +234,102 @@ def a_block_is_kept_and_explained_if_its_messages_may_have_been_purged() -> None
         assert any(file.read_bytes() == put_back for file in store.glob("nats-rs/**/quarantine/*.blk"))
 
 
-def a_copy_of_the_jetstream_directory_undoes_a_purge() -> None:
-    for is_killed in True, False:
+def a_block_is_kept_and_explained_if_no_record_lists_its_messages() -> None:
+    for is_removed in True, False:
         with Scene() as scene:
-            scene.stream("ORDERS")
-            scene.consumer("ORDERS", "billing")
-            scene.publish("ORDERS", *"12345")
-            scene.take("ORDERS", "billing", 2)
+            store = fill(scene)
+            [server] = scene.members
+            # Only the notes in the quarantine tell that the last block was put back.
+            block = blocks_of(store) / ("2.blk" if is_removed else "4.blk")
+            snapshot = block.read_bytes()
+            lost = remove(block) if is_removed else overwrite(block, 4096, bytes(4096))
+            scene.start_servers()
+            assert missing_messages(scene) == lost
+            server.stop()
+            # As 0.5.0 leaves it.
+            (store / RECORD).unlink()
+            block.write_bytes(snapshot)
+            scene.start_servers()
+            assert missing_messages(scene) == lost and "whose blocks are back" in server.log(), server.log()
+            server.stop()
+            assert [file.read_bytes() for file in store.glob("nats-rs/**/quarantine/*put-back*.blk")] == [snapshot]
+            scene.fails(f"store verify {store}", FINDINGS, f"it has the missing messages {ranges_of(lost)[0]}")
+
+
+def a_kept_block_follows_a_change_of_the_key() -> None:
+    with Scene(jetstream_options="key: old") as scene:
+        store = fill(scene)
+        snapshot = {file: file.read_bytes() for file in blocks_of(store).glob("2.*")}
+        for file in snapshot:
+            file.unlink()
+        scene.start_servers()
+        scene.members[0].stop()
+        for file, content in snapshot.items():
+            file.write_bytes(content)
+        scene.start_servers()
+        wait_until("only the quarantine has the block", lambda: not any(file.exists() for file in snapshot))
+        scene.members[0].stop()
+        (scene.work / "new.key").write_text("new")
+        scene.ok(f"store key rotate {store} --key old --new-key-file new.key --yes")
+        scene.fails(f"store verify {store} --key new", FINDINGS, "it has the lost messages")
+        scene.ok(f"store key decrypt {store} --key new --yes")
+        scene.fails(f"store verify {store}", FINDINGS, "no given key opens it")
+        scene.fails(f"store repair plan {store} --key new --plan-file plan.json", FINDINGS)
+        scene.ok(f"store repair apply {store} plan.json --key new --yes")
+        assert len(sequences_in(scene.ok(f"store cat {store} ORDERS -o jsonl").stdout)) == COUNT
+
+
+def a_damaged_record_of_losses_is_reported_and_never_replaced() -> None:
+    with Scene() as scene:
+        store = fill(scene)
+        [server] = scene.members
+        lose_and_put_back(scene, store, lambda: None)
+        put_back, intact = (blocks_of(store) / "2.blk").read_bytes(), (store / RECORD).read_bytes()
+        damaged = intact.replace(b"[[", b"[ ")
+        (store / RECORD).write_bytes(damaged)
+        for line in "verify {}", "export {} ORDERS", "compact {} --yes", "repair plan {}":
+            scene.fails(f"store {line.format(store)}", FINDINGS, "lost: the checksum does not fit")
+        newly_lost = overwrite(blocks_of(store) / "3.blk", 5500, b"!")
+        scene.start_servers()
+        assert missing_messages(scene) > newly_lost and "cannot keep its list of lost messages" in server.log()
+        server.stop()
+        assert (store / RECORD).read_bytes() == damaged
+        assert any(file.read_bytes() == put_back for file in store.glob("nats-rs/**/quarantine/*.blk"))
+        (store / RECORD).write_bytes(intact)
+        scene.fails(f"store repair plan {store} --plan-file plan.json", FINDINGS)
+        scene.ok(f"store repair apply {store} plan.json --yes")
+        scene.start_servers()
+        assert missing_messages(scene) == newly_lost
+
+
+def a_copy_of_the_jetstream_directory_brings_jobs_back() -> None:
+    # How many jobs are done in the copy, and the purge. Without one, a worker finishes the jobs.
+    queues = {"ALL": (2, {}), "NEW": (0, {}), "SUBJECT": (2, {"filter": "SUBJECT"}), "PART": (2, {"seq": 5})}
+    for is_killed, more in (True, {}), (False, {"WORKED": (2, None), "STARTED": (0, None)}):
+        with Scene() as scene:
+            for name, (done, _) in (queues | more).items():
+                scene.stream(name, retention="workqueue")
+                scene.consumer(name, "billing")
+                scene.publish(name, *"12345")
+                if done:
+                    scene.take(name, "billing", done)
             [server] = scene.members
             server.stop()
             directory = server.directory / "store/jetstream"
             copy = shutil.copytree(directory, scene.work / "copy")
             scene.start_servers()
-            scene.publish("ORDERS", "6")
-            scene.api("STREAM.PURGE.ORDERS")
+            for name, (done, purge) in (queues | more).items():
+                if purge is None:
+                    scene.take(name, "billing", 5 - done)
+                else:
+                    scene.api(f"STREAM.PURGE.{name}", purge)
             (server.kill if is_killed else server.stop)()
             shutil.rmtree(directory)
             shutil.copytree(copy, directory)
             scene.start_servers()
-            assert scene.texts("ORDERS") == list("12345")
-            # After a kill, the copy has the current `o.dat`, which nothing tells from one that was left in place.
-            assert is_killed or scene.api("CONSUMER.INFO.ORDERS.billing")["num_pending"] == 3
+            for name, (done, _) in (queues | more).items():
+                assert scene.texts(name) == list("12345")[done:], (name, is_killed)
+                assert scene.take(name, "billing", 5 - done) == list(range(done + 1, 6))
 
 
 def compaction_reads_a_stream_about_twice_and_reclaims_what_du_reports() -> None:
@@ -282,7 +360,10 @@ def main() -> None:
         all_that_is_readable_comes_out_and_the_rest_is_named,
         only_a_repair_revives_lost_messages_and_no_deleted_ones,
         a_block_is_kept_and_explained_if_its_messages_may_have_been_purged,
-        a_copy_of_the_jetstream_directory_undoes_a_purge,
+        a_block_is_kept_and_explained_if_no_record_lists_its_messages,
+        a_kept_block_follows_a_change_of_the_key,
+        a_damaged_record_of_losses_is_reported_and_never_replaced,
+        a_copy_of_the_jetstream_directory_brings_jobs_back,
         compaction_reads_a_stream_about_twice_and_reclaims_what_du_reports,
     ]:
         if "".join(sys.argv[1:]) in test.__name__:

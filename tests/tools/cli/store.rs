@@ -457,3 +457,23 @@ fn a_damaged_backup_ends_validation_with_the_status_of_findings() {
     }
     tool.run("backup validate {}", &["/nowhere/at/all"]).fails(3, "No such file");
 }
+
+#[test]
+fn a_backup_of_the_older_form_names_what_its_blocks_had_lost() {
+    let store = Store::unpack("go-store-plain", "");
+    store.damage("$G/streams/PLAIN/msgs/5.blk", 3000);
+    let paths = ["old.s2", "new", "restored"].map(|name| store.tool.folder().join(name));
+    let [old, new, restored] = paths.each_ref().map(|path| path.to_str().expect("text"));
+    let file = fs::File::create(old).expect("created");
+    store_backup::write_files_backup(&disk::RealDisk, &store.path("$G/streams/PLAIN"), clock::Timestamp::EPOCH, file)
+        .expect("written");
+    let printed = store.tool.run("backup cat {} --raw", &[old]);
+    assert_eq!(printed.stdout, store.run("store cat DIR PLAIN --raw", &[]).stdout);
+    assert!(printed.stderr.contains("is damaged: message 2"), "{printed:?}");
+    store.tool.run("backup cat {} --to 100", &[old]).succeeds();
+    for (line, other) in [("diff", old), ("convert", new), ("to-store --server-stopped", restored)] {
+        store.tool.run(&format!("backup {line} {{}} {{}}"), &[old, other]).fails(4, "is damaged: message 2");
+    }
+    let validated = store.tool.run("backup validate {}", &[new]);
+    assert!(format!("{validated:?}").contains("lacks message 2"), "{validated:?}");
+}

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use clock::Timestamp;
-use disk::{CrashOutcome, Disk, SimDisk};
+use disk::{CrashOutcome, Disk, Fault, FaultKind, Operation, SimDisk};
 use store::{
     AckPolicy, ConsumerStoreConfig, FileConsumerStore, FileStore, NewMessage, StoreConfig, StoreDirectory,
     StoreLocation, StreamStore,
@@ -92,6 +92,40 @@ fn messages_that_a_server_has_given_up_come_back_from_its_copy() {
         assert_eq!(live.collect::<Vec<u64>>(), (1..=60).filter(|seq| *seq != 17).collect::<Vec<u64>>());
         assert!(store.lost().seqs.is_empty(), "{:?}", store.lost());
     }
+}
+
+#[test]
+fn a_block_that_is_put_back_on_a_full_disk_stays_until_it_is_copied() {
+    let disk = SimDisk::new(1);
+    let directory = StoreDirectory::new(Arc::new(disk.clone()), Path::new("/data"), None);
+    directory.create_stream("A", "S", b"{\"name\":\"S\"}").expect("there is space");
+    let mut store = open(&disk);
+    for seq in 1..=60_u8 {
+        let message = NewMessage { subject: b"s.a", headers: b"", payload: &[seq; 30] };
+        store.append(message, Timestamp::from_nanos(i64::from(seq))).expect("there is space");
+    }
+    store.stop().expect("there is space");
+    let path = Path::new(DIR).join("msgs/2.blk");
+    let snapshot = disk.contents(&path).expect("it is there");
+    disk.remove_file(&path).expect("it is there");
+    open(&disk).stop().expect("there is space");
+    disk.insert(&path, &snapshot);
+
+    let path_part = "quarantine".to_owned();
+    disk.add_fault(Fault { operation: Operation::Write, path_part, skip: 0, times: u64::MAX, kind: FaultKind::Full });
+    for _ in 0..2 {
+        store = open(&disk);
+        assert!(store.load_seq(60).expect("readable").is_some() && !store.lost().put_back.is_empty());
+        while store.maintain(NOW).expect("it waits for space") {}
+        store.checkpoint().expect("there is space for that");
+        assert_eq!(disk.contents(&path).as_ref(), Some(&snapshot));
+    }
+    disk.heal();
+    while store.maintain(NOW + std::time::Duration::from_hours(1)).expect("there is space") {}
+    store.stop().expect("there is space");
+    assert_eq!(disk.contents(&path), None);
+    repair(&disk);
+    assert_eq!(open(&disk).state().msgs, 60);
 }
 
 #[test]
