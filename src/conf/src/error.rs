@@ -68,8 +68,13 @@ pub enum ErrorKind {
     /// Maps and arrays nested too deeply.
     #[error("maps and arrays are nested more than {} deep", limits::NESTING_MAX)]
     TooDeep,
-    /// Too much text, or too much of it through variables.
-    #[error("the configuration is too large")]
+    #[error(
+        "variables expand to more than {} MiB plus {} times the size of the files",
+        limits::VARIABLE_BYTES_MIN >> 20,
+        limits::VARIABLE_FACTOR
+    )]
+    VariablesTooLarge,
+    #[error("the configuration is too large: its files have more than {} MiB together", limits::SOURCE_BYTES_MAX >> 20)]
     TooLarge,
     #[error("more than {} files are included", limits::INCLUDES_MAX)]
     TooManyIncludes,
@@ -130,7 +135,11 @@ impl ErrorKind {
             Self::NulByte => Some("is this a text file?"),
             Self::BracedVariable => Some("write $NAME instead of ${NAME}"),
             Self::Unreadable { .. } => Some("included files are relative to the file that includes them"),
-            Self::Utf16 | Self::TooDeep | Self::TooLarge | Self::TooManyIncludes | Self::IncludesTooDeep => None,
+            Self::VariablesTooLarge => {
+                Some("each use of a variable is a copy; users can share default_permissions instead")
+            }
+            Self::TooLarge => Some("a file counts each time that it is included"),
+            Self::Utf16 | Self::TooDeep | Self::TooManyIncludes | Self::IncludesTooDeep => None,
         }
     }
 }

@@ -110,7 +110,7 @@ impl Evaluator<'_, '_> {
                 value.source = Source::Variable;
             }
             if !self.session.count_variable(cost.bytes) {
-                return Err(Error::new(position.clone(), ErrorKind::TooLarge));
+                return Err(Error::new(position.clone(), ErrorKind::VariablesTooLarge));
             }
             self.check_depth(cost.depth, position)?;
             return Ok(value);
@@ -133,7 +133,7 @@ impl Evaluator<'_, '_> {
             return fail(ErrorKind::UnknownVariable { name: printable_name(name) });
         };
         if !self.session.count_variable(content.len()) {
-            return fail(ErrorKind::TooLarge);
+            return fail(ErrorKind::VariablesTooLarge);
         }
         self.session.environment_stack.push(name.to_owned());
         let value = self.environment_value(&content, name, position);

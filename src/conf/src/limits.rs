@@ -17,8 +17,11 @@ pub const SOURCE_BYTES_MAX: usize = 512 * 1024 * 1024;
 /// Variables that repeat each other grow much faster than their file. Users that share one do not: a line of 50 bytes may use a
 /// variable of 250 subjects.
 pub const fn variable_bytes_max(source_bytes: usize) -> usize {
-    source_bytes.saturating_mul(512).saturating_add(64 * 1024 * 1024)
+    source_bytes.saturating_mul(VARIABLE_FACTOR).saturating_add(VARIABLE_BYTES_MIN)
 }
+
+pub(crate) const VARIABLE_FACTOR: usize = 512;
+pub(crate) const VARIABLE_BYTES_MIN: usize = 64 * 1024 * 1024;
 
 /// What each value of a copied variable counts beside its text, in bytes.
 pub const VALUE_COST_BYTES: usize = 64;

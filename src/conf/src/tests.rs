@@ -243,7 +243,8 @@ fn deep_nesting_is_refused() {
 #[test]
 fn variables_cannot_explode() {
     let bomb: String = (1..64).map(|n| format!("v{n}: [$v{m}, $v{m}, $v{m}, $v{m}]\n", m = n - 1)).collect();
-    assert!(matches!(kind_of(&format!("v0: [xxxxxxxxxx, yyyyyyyyyy]\n{bomb}")), ErrorKind::TooLarge));
+    let error = kind_of(&format!("v0: [xxxxxxxxxx, yyyyyyyyyy]\n{bomb}"));
+    assert_eq!(error.to_string(), "variables expand to more than 64 MiB plus 512 times the size of the files");
 }
 
 #[test]
