@@ -49,6 +49,18 @@ mod tests {
         }
 
         #[test]
+        fn a_trie_finds_the_patterns_that_overlap(all in prop::collection::btree_set(pattern(), 0..20), filter in pattern()) {
+            let mut trie = crate::trie::Trie::<String>::default();
+            for pattern in &all {
+                trie.entry(pattern.as_bytes()).clone_from(pattern);
+            }
+            let mut found = Vec::new();
+            trie.visit_overlapping(filter.as_bytes(), |pattern| found.push(pattern.clone()));
+            found.sort();
+            prop_assert_eq!(found, Vec::from_iter(all.into_iter().filter(|pattern| filters_overlap(pattern, &filter))));
+        }
+
+        #[test]
         fn a_subset_is_its_own_intersection(one in pattern(), two in pattern()) {
             let (one, two) = (one.as_bytes(), two.as_bytes());
             prop_assert_eq!(is_subset(one, two), intersection(one, two).as_deref() == Some(one));

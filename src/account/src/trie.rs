@@ -64,6 +64,26 @@ impl<V> Trie<V> {
         child
     }
 
+    /// Hands out the values of all patterns that have a subject in common with `filter`, in any order.
+    pub(crate) fn visit_overlapping(&self, filter: &[u8], mut found: impl FnMut(&V)) {
+        let filter: Vec<_> = tokens(filter).collect();
+        let mut open = vec![(0, 0)];
+        while let Some((at, depth)) = open.pop() {
+            let node: &Node<V> = &self.nodes[at];
+            if depth >= filter.len() {
+                node.end.as_ref().map(&mut found);
+            }
+            let Some(&token) = filter.get(depth).or(filter.last().filter(|last| **last == b">")) else { continue };
+            node.full.as_ref().map(&mut found);
+            open.extend(node.single.map(|child| (child, depth + 1)));
+            if matches!(token, b"*" | b">") {
+                open.extend(node.literal.values().map(|child| (*child, depth + 1)));
+            } else {
+                open.extend(node.literal.get(token).map(|child| (*child, depth + 1)));
+            }
+        }
+    }
+
     /// Hands out the values of all patterns that match.
     ///
     /// A node is visited at most once, so a search costs at most the size of the trie, whatever the subject.

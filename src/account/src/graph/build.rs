@@ -1,9 +1,11 @@
 //! From configured accounts to the graph: exports first, then imports one by one, each checked against those before it.
 
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use hashbrown::HashMap;
+use hashbrown::{HashMap, HashSet};
+use subject::overlap::filters_overlap;
 use subject::subject::{is_literal, is_valid_subject};
 
 use super::cycle::{check_service, check_stream};
@@ -15,6 +17,25 @@ use crate::account::{AccountConfig, AccountName};
 use crate::error::{AccountItem, GraphError, GraphErrorKind};
 use crate::import_export::{ServiceImport, StreamImport};
 use crate::mapping::Mappings;
+use crate::trie::Trie;
+
+/// A subject by which imports are searched.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Side {
+    StreamLocal,
+    ServiceLocal,
+    ServiceRemote,
+}
+
+/// An account with so many imports of one kind gets an index. Each import from it searches them.
+const INDEXED_MIN: usize = 8;
+
+/// The places of the first `len` imports, by subject.
+#[derive(Default)]
+struct Index {
+    places: Trie<Vec<usize>>,
+    len: usize,
+}
 
 /// The accounts while their imports are added.
 pub(super) struct Builder<'a> {
@@ -24,6 +45,10 @@ pub(super) struct Builder<'a> {
     streams: HashMap<AccountName, Vec<Arc<ImportedStream>>>,
     services: HashMap<AccountName, Vec<Arc<ImportedService>>>,
     mappings: HashMap<AccountName, Mappings>,
+    indexes: RefCell<HashMap<(AccountName, Side), Index>>,
+    /// The importer, the exporter and the subject that two imports must not share.
+    stream_keys: HashSet<(AccountName, AccountName, String)>,
+    service_keys: HashSet<(AccountName, AccountName, String)>,
     errors: Vec<GraphError>,
 }
 
@@ -47,6 +72,9 @@ impl<'a> Builder<'a> {
             streams: HashMap::new(),
             services: HashMap::new(),
             mappings: HashMap::new(),
+            indexes: RefCell::default(),
+            stream_keys: HashSet::new(),
+            service_keys: HashSet::new(),
             errors: Vec::new(),
         };
         for config in accounts.values() {
@@ -120,14 +148,52 @@ impl<'a> Builder<'a> {
         (AccountGraph::new(views), self.errors)
     }
 
-    /// The service imports of an account so far.
-    pub(super) fn services_of(&self, account: &AccountName) -> &[Arc<ImportedService>] {
-        self.services.get(account).or_else(|| Some(&self.unchanged(account)?.services)).map_or(&[], Vec::as_slice)
+    /// The service imports of an account so far whose subject on one side overlaps `subject`.
+    pub(super) fn services_of(&self, account: &AccountName, side: Side, subject: &[u8]) -> Vec<&ImportedService> {
+        let all = self.services.get(account).or_else(|| Some(&self.unchanged(account)?.services));
+        let all = all.map_or(&[][..], Vec::as_slice);
+        self.overlapping(
+            account,
+            side,
+            all,
+            subject,
+            |it| if side == Side::ServiceRemote { &it.remote } else { &it.local },
+        )
     }
 
-    /// The stream imports of an account so far.
-    pub(super) fn streams_of(&self, account: &AccountName) -> &[Arc<ImportedStream>] {
-        self.streams.get(account).or_else(|| Some(&self.unchanged(account)?.streams)).map_or(&[], Vec::as_slice)
+    /// The same for the local subjects of stream imports.
+    pub(super) fn streams_of(&self, account: &AccountName, subject: &[u8]) -> Vec<&ImportedStream> {
+        let all = self.streams.get(account).or_else(|| Some(&self.unchanged(account)?.streams));
+        self.overlapping(account, Side::StreamLocal, all.map_or(&[][..], Vec::as_slice), subject, |it| &it.local)
+    }
+
+    fn overlapping<'i, T>(
+        &self,
+        account: &AccountName,
+        side: Side,
+        imports: &'i [Arc<T>],
+        subject: &[u8],
+        subject_of: impl Fn(&T) -> &String,
+    ) -> Vec<&'i T> {
+        // The few accounts that operator mode adds at a time are not worth an index.
+        if imports.len().min(self.exports.len()) < INDEXED_MIN {
+            return imports.iter().map(|it| &**it).filter(|it| filters_overlap(subject, subject_of(it))).collect();
+        }
+        let mut indexes = self.indexes.borrow_mut();
+        let index = indexes.entry((account.clone(), side)).or_default();
+        for (place, import) in imports.iter().enumerate().skip(index.len) {
+            index.places.entry(subject_of(import).as_bytes()).push(place);
+        }
+        index.len = imports.len();
+        let mut places = Vec::new();
+        index.places.visit_overlapping(subject, |found| places.extend_from_slice(found));
+        places.sort_unstable();
+        places.into_iter().map(|place| &*imports[place]).collect()
+    }
+
+    /// Whether any import can lead to an account.
+    fn has_exports(&self, account: &AccountName) -> bool {
+        self.exports_of(account).is_some_and(|exports| !exports.is_empty())
     }
 
     fn unchanged(&self, account: &AccountName) -> Option<&'a AccountView> {
@@ -157,9 +223,11 @@ impl<'a> Builder<'a> {
         let local = local_of_stream(config)?;
         let import = ImportedStream::compile(&config.account, remote, &local, config.allow_trace)
             .map_err(|source| GraphErrorKind::StreamTranslation { remote: remote.to_owned(), local, source })?;
-        check_stream(self, importer, &import)?;
+        if self.has_exports(importer) {
+            check_stream(self, importer, &import)?;
+        }
         let imports = self.streams.entry(importer.clone()).or_default();
-        if imports.iter().any(|known| known.account == import.account && known.remote == import.remote) {
+        if !self.stream_keys.insert((importer.clone(), import.account.clone(), import.remote.clone())) {
             return Err(GraphErrorKind::StreamDuplicate);
         }
         imports.push(Arc::new(import));
@@ -179,7 +247,9 @@ impl<'a> Builder<'a> {
             return Err(GraphErrorKind::ServiceNotAuthorized);
         }
         let import = self.compile_service(&config.account, remote, local, config.share)?;
-        check_service(self, importer, &import)?;
+        if self.has_exports(importer) {
+            check_service(self, importer, &import)?;
+        }
         self.insert_service(importer, import)
     }
 
@@ -204,7 +274,9 @@ impl<'a> Builder<'a> {
         import: ImportedService,
     ) -> Result<(), GraphErrorKind> {
         let imports = self.services.entry(importer.clone()).or_default();
-        if let Some(known) = imports.iter().find(|known| known.account == import.account && known.local == import.local)
+        if !self.service_keys.insert((importer.clone(), import.account.clone(), import.local.clone()))
+            && let Some(known) =
+                imports.iter().find(|known| known.account == import.account && known.local == import.local)
         {
             return Err(GraphErrorKind::ServiceDuplicate {
                 local: import.local,

@@ -7,7 +7,7 @@
 use hashbrown::HashSet;
 use subject::overlap::{filters_overlap, is_subset};
 
-use super::build::Builder;
+use super::build::{Builder, Side};
 use super::import::{ImportedService, ImportedStream};
 use crate::account::AccountName;
 use crate::error::GraphErrorKind;
@@ -32,7 +32,7 @@ pub(super) fn check_service(
     let is_back = |(account, subject): &State| account == importer && filters_overlap(subject, import.local.as_bytes());
     let start: State = (import.account.clone(), import.remote.as_bytes().into());
     search(start, is_back, |(account, subject)| {
-        let reached = builder.services_of(account).iter().filter_map(|next| {
+        let reached = builder.services_of(account, Side::ServiceLocal, subject).into_iter().filter_map(|next| {
             let common = intersection(subject, next.local.as_bytes())?;
             Some((next.account.clone(), next.remote_subject(&common).into()))
         });
@@ -43,8 +43,7 @@ pub(super) fn check_service(
         start,
         |(account, _)| account == importer,
         |(account, subject)| {
-            let reached =
-                builder.services_of(account).iter().filter(|next| filters_overlap(subject, next.remote.as_bytes()));
+            let reached = builder.services_of(account, Side::ServiceRemote, subject).into_iter();
             reached.map(|next| (next.account.clone(), narrower(next.local.as_bytes(), subject))).collect()
         },
     )
@@ -67,8 +66,7 @@ pub(super) fn check_stream(
                 if !builder.offers_stream(account, subject) {
                     return Vec::new();
                 }
-                let reached =
-                    builder.streams_of(account).iter().filter(|next| filters_overlap(subject, next.local.as_bytes()));
+                let reached = builder.streams_of(account, subject).into_iter();
                 reached.map(|next| (next.account.clone(), narrower(next.local.as_bytes(), subject))).collect()
             },
         )?;

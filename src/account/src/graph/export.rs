@@ -162,6 +162,10 @@ impl Exports {
         }
     }
 
+    pub(super) fn is_empty(&self) -> bool {
+        self.streams.is_empty() && self.services.is_empty()
+    }
+
     pub(super) fn offers_stream(&self, subject: &[u8]) -> bool {
         self.streams.iter().any(|offer| is_subset(subject, offer.subject.as_bytes()))
     }

@@ -482,3 +482,23 @@ proptest! {
         prop_assert_eq!(is_received, is_wanted);
     }
 }
+
+#[test]
+fn a_circle_and_a_duplicate_are_found_among_the_imports_from_4000_accounts() {
+    let mut hub = Account::new("HUB").service("api").service("to.>").stream("news").stream("from.>");
+    let mut accounts = Vec::new();
+    for tenant in (0..4000).map(|number| format!("T{number}")) {
+        hub = hub.takes_service(&tenant, "cmd", &format!("to.{tenant}"));
+        hub = hub.takes_stream(&tenant, "log", &format!("from.{tenant}"), "");
+        let account = Account::new(&tenant).service("cmd").stream("log");
+        accounts.push(account.takes_service("HUB", "api", "").takes_stream("HUB", "news", "", ""));
+    }
+    let last = accounts.pop().unwrap().takes_service("HUB", "to.T3999", "cmd").takes_stream("HUB", "from.*", "", "");
+    accounts.insert(0, hub.takes_stream("T7", "log", "again", ""));
+    accounts.push(last);
+    let kinds = Vec::from_iter(build(accounts).unwrap_err().into_iter().map(|error| error.kind));
+    assert!(
+        matches!(kinds[..], [GraphErrorKind::StreamDuplicate, GraphErrorKind::Cycle, GraphErrorKind::Cycle]),
+        "{kinds:?}"
+    );
+}
