@@ -117,10 +117,17 @@ impl Interest {
         }
     }
 
-    /// Sends responses to `reply` under `prefixed` for a while.
-    pub(crate) fn redirect(&self, prefixed: &[u8], reply: &[u8], now: Moment) {
-        self.gateway_replies.insert(prefixed, now);
+    /// Sends responses to `reply` under `prefixed` for a while. Returns false if the account has no room for that.
+    pub(crate) fn redirect(
+        &self,
+        prefixed: &[u8],
+        reply: &[u8],
+        now: Moment,
+        new_charge: impl FnOnce() -> meter::Charge,
+    ) -> bool {
+        let has_room = self.gateway_replies.insert(prefixed, now, new_charge);
         self.generations.bump(reply);
+        has_room
     }
 
     /// Whether anybody wants `subject`.

@@ -18,6 +18,7 @@ use clock::Moment;
 use hashbrown::HashMap;
 use jetstream_api::api_subjects::ACK_PREFIX;
 use jetstream_api::short_hash;
+use meter::Charge;
 use parking_lot::Mutex;
 use protocol::{Queues, Word, WordBuf};
 
@@ -35,8 +36,8 @@ const HASH_LENGTH: usize = 6;
 const PREFIX_LENGTH: usize = GATEWAY_REPLIES.len() + 2 * (HASH_LENGTH + 1);
 /// How long interest may take to reach another cluster.
 const PROPAGATION: Duration = Duration::from_secs(2);
-/// Prefixes that an account remembers; the oldest one is dropped.
-const REDIRECTS_MAX: usize = 16_384;
+/// What a remembered prefix takes in the two tables, beside its reply subject.
+const REDIRECT_BYTES: usize = 128;
 
 /// Identifies a cluster or a server in reply subjects.
 pub type NameHash = [u8; HASH_LENGTH];
@@ -118,19 +119,28 @@ pub(crate) struct GatewayReplies {
 struct Redirects {
     by_reply: HashMap<Arc<[u8]>, Redirect>,
     oldest_first: VecDeque<(Moment, Arc<[u8]>)>,
+    /// Those of `oldest_first`.
+    bytes: usize,
+    charge: Option<Charge>,
 }
 
 impl GatewayReplies {
-    /// Remembers the prefix of a reply subject.
-    pub(crate) fn insert(&self, prefixed: &[u8], now: Moment) {
-        let Some((prefix, reply)) = prefixed.split_first_chunk() else { return };
+    /// Remembers the prefix of a reply subject. Returns false if there is no room: the earlier ones are needed first.
+    pub(crate) fn insert(&self, prefixed: &[u8], now: Moment, new_charge: impl FnOnce() -> Charge) -> bool {
+        let Some((prefix, reply)) = prefixed.split_first_chunk() else { return true };
         let reply: Arc<[u8]> = reply.into();
         let until = now + PROPAGATION;
         let mut redirects = self.redirects.lock();
+        redirects.expire(now);
+        let bytes = redirects.bytes + REDIRECT_BYTES + reply.len();
+        if !redirects.charge.get_or_insert_with(new_charge).resize(bytes as u64) {
+            return false;
+        }
+        redirects.bytes = bytes;
         redirects.by_reply.insert(Arc::clone(&reply), Redirect { prefix: *prefix, until });
         redirects.oldest_first.push_back((until, reply));
-        redirects.expire(now);
         self.has_redirects.store(true, Ordering::Release);
+        true
     }
 
     #[inline]
@@ -167,11 +177,8 @@ impl GatewayReplies {
 
 impl Redirects {
     fn expire(&mut self, now: Moment) {
-        loop {
-            let is_full = self.oldest_first.len() > REDIRECTS_MAX;
-            let Some((until, reply)) = self.oldest_first.pop_front_if(|(until, _)| is_full || *until <= now) else {
-                return;
-            };
+        while let Some((until, reply)) = self.oldest_first.pop_front_if(|(until, _)| *until <= now) {
+            self.bytes -= REDIRECT_BYTES + reply.len();
             if self.by_reply.get(&reply).is_some_and(|redirect| redirect.until == until) {
                 self.by_reply.remove(&reply);
             }
@@ -242,12 +249,15 @@ mod tests {
     #[test]
     fn requests_without_responses_take_bounded_memory_and_expire() {
         let (replies, start) = (GatewayReplies::default(), Moment::default());
-        for number in 0..3 * REDIRECTS_MAX {
-            replies.insert(format!("_GR_.aaaaaa.bbbbbb.r{number}").as_bytes(), start);
-        }
-        assert_eq!(replies.redirects.lock().by_reply.len(), REDIRECTS_MAX);
-        assert!(replies.get(b"r0").is_none() && replies.get(b"r49000").is_some());
+        let meter = meter::Meter::new(8 << 20);
+        let is_kept = |number: &u32| {
+            replies.insert(format!("_GR_.aaaaaa.bbbbbb.r{number}").as_bytes(), start, || Charge::new(meter.clone()))
+        };
+        let kept = (0..100_000).filter(is_kept).count();
+        assert!((50_000..70_000).contains(&kept), "{kept}");
+        assert!((0..kept).all(|number| replies.get(format!("r{number}").as_bytes()).is_some()));
         replies.sweep(start + PROPAGATION);
+        assert_eq!(meter.used(), 0);
         assert_eq!(replies.redirects.lock().by_reply.capacity(), 0);
     }
 }

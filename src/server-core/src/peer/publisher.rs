@@ -141,7 +141,12 @@ impl PeerPublisher {
         if gateway_reply::has_prefix(message.reply) {
             ingress.prefixed_reply = message.reply;
             message.reply = gateway_reply::without_prefix(message.reply);
-            self.account.interest.redirect(ingress.prefixed_reply, message.reply, batch.now.mono);
+            let charge = || self.account.table_charge(&context.view.memory);
+            if !self.account.interest.redirect(ingress.prefixed_reply, message.reply, batch.now.mono, charge) {
+                let example = || "the response to a request from another cluster may be lost".to_owned();
+                let symptom = monitor_api::Symptom::TooManyReplies;
+                context.published.symptoms.record(symptom, self.account.name.as_str(), batch.now.mono, example);
+            }
         }
         self.account.remote_latencies.record_request(message.reply, batch.now);
         let trace = match self.begin_trace(batch, context, &message) {
