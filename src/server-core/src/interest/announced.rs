@@ -169,7 +169,10 @@ impl Audience {
             if sum >= max {
                 return max;
             }
-            if count >= SOURCES_COUNTED_MAX && sum > EXACT_WEIGHT_MAX && self.peer.kind.is_leafnode() {
+            if count >= SOURCES_COUNTED_MAX
+                && sum.max(sources.len() as u64) > EXACT_WEIGHT_MAX
+                && self.peer.kind.is_leafnode()
+            {
                 return *total.get_or_init(|| sources.iter().map(|(_, weight)| u64::from(*weight)).sum());
             }
         }
@@ -179,6 +182,14 @@ impl Audience {
     /// Writes the lines that add or remove all of an entry.
     fn write_entry(&self, entry: &Entry, is_added: bool, text: &mut Vec<u8>) {
         let key = entry.key();
+        // Only routes tell the clusters apart. Others need not visit the thousands of leafnodes that may share a subject.
+        if self.peer.kind != PeerKind::Route {
+            let weight = self.weight(key, "", &entry.sources, &OnceCell::new());
+            if weight > 0 {
+                self.write(key, "", if is_added { self.shown(key, weight) } else { 0 }, text);
+            }
+            return;
+        }
         let announced = |(source, weight): &'_ (Source, u32)| {
             self.should_announce(source, key.subject).map(|origin| (origin.to_owned(), *weight))
         };
