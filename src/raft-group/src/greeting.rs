@@ -72,6 +72,8 @@ pub struct ServerStats {
     pub has_failed: bool,
     /// The usage of accounts, in the caller's format; `None` if it is the same as in the server heartbeat before.
     pub usage: Option<Bytes>,
+    /// How the usage differs from the last `usage`; `None` in the same case. Releases up to 0.5.0 skip it, and never send it.
+    pub usage_changes: Option<Bytes>,
 }
 
 impl ServerStats {
@@ -83,7 +85,7 @@ impl ServerStats {
         let LeaderEligibility { avoids_leadership, lacks_space } = self.eligibility;
         let flags = [avoids_leadership, lacks_space, self.is_draining, self.has_failed, self.usage.is_some()];
         put(&mut out, &flags.map(u64::from));
-        if let Some(usage) = &self.usage {
+        for usage in self.usage.iter().chain(&self.usage_changes) {
             put_bytes(&mut out, usage);
         }
         out.into()
@@ -104,6 +106,7 @@ impl ServerStats {
             has_failed: reader.flag()?,
             // A copy, because it is kept for longer than the frame.
             usage: reader.optional(|reader| Ok(Bytes::copy_from_slice(&reader.bytes()?)))?,
+            usage_changes: if reader.is_empty() { None } else { Some(Bytes::copy_from_slice(&reader.bytes()?)) },
         })
     }
 }

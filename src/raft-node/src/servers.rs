@@ -62,9 +62,13 @@ impl Node {
         self.neighbours.lock().as_ref().is_none_or(|it| it.has_hub)
     }
 
-    /// Sets the usage of accounts, which the next server heartbeat carries.
-    pub fn set_usage(&self, usage: Bytes) {
-        self.core.lock().set_usage(usage);
+    /// Sets the usage of accounts if that is given, and how it has changed since. The next server heartbeat carries both.
+    pub fn set_usage(&self, whole: Option<Bytes>, changes: Bytes) {
+        let mut core = self.core.lock();
+        if let Some(whole) = whole {
+            core.set_usage(whole);
+        }
+        core.set_usage_changes(changes);
     }
 
     /// Makes this server hand over its leaderships, and take new ones only if no other server can.

@@ -105,6 +105,8 @@ pub struct NodeCore<L> {
     stats: ServerStats,
     usage: Bytes,
     has_new_usage: bool,
+    usage_changes: Option<Bytes>,
+    has_new_usage_changes: bool,
     health: OwnHealth,
     liveness: Liveness,
     clock: ClusterClock,
@@ -127,6 +129,8 @@ impl<L: Link> NodeCore<L> {
             stats: ServerStats::default(),
             usage: Bytes::new(),
             has_new_usage: false,
+            usage_changes: None,
+            has_new_usage_changes: false,
             health: OwnHealth::default(),
             clock: ClusterClock::new(now),
             others: BTreeMap::new(),
@@ -205,6 +209,17 @@ impl<L: Link> NodeCore<L> {
         self.usage = usage;
     }
 
+    /// Sets how the usage differs from that. It is short, so the whole usage need not be sent for each change.
+    pub fn set_usage_changes(&mut self, changes: Bytes) {
+        self.has_new_usage_changes |= self.usage_changes.as_ref() != Some(&changes);
+        self.usage_changes = Some(changes);
+    }
+
+    /// Returns the stats for a receiver that has had none.
+    fn whole_stats(&self) -> ServerStats {
+        ServerStats { usage: Some(self.usage.clone()), usage_changes: self.usage_changes.clone(), ..self.stats.clone() }
+    }
+
     /// Makes this server hand over its leaderships for good, because it stops.
     pub fn set_stopping(&mut self) {
         self.health.is_stopping = true;
@@ -264,7 +279,8 @@ impl<L: Link> NodeCore<L> {
         self.liveness.set_eligibility(self.hello.server, stats.eligibility);
         self.liveness.set_sync_latency(self.hello.server, stats.sync_latency);
         let usage = std::mem::take(&mut self.has_new_usage).then(|| self.usage.clone());
-        let encoded = ServerStats { usage, ..stats.clone() }.encode();
+        let usage_changes = self.usage_changes.clone().filter(|_| std::mem::take(&mut self.has_new_usage_changes));
+        let encoded = ServerStats { usage, usage_changes, ..stats.clone() }.encode();
         self.stats = stats;
         for (server, link) in self.links.members() {
             let heartbeat = self.heartbeat(context, server, encoded.clone());

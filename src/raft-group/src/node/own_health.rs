@@ -141,6 +141,7 @@ impl OwnHealth {
             is_draining,
             has_failed: self.has_log_failed,
             usage: None,
+            usage_changes: None,
         };
         Review { stats, steps_down, claims: self.review_claims(hang, members, steps_down) }
     }

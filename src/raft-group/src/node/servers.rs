@@ -71,6 +71,8 @@ pub struct ServerState {
     pub clock_offset_nanos: i64,
     /// What it has passed to [`NodeCore::set_usage`].
     pub usage: Bytes,
+    /// What it has passed to [`NodeCore::set_usage_changes`]; empty if nothing.
+    pub usage_changes: Bytes,
 }
 
 impl ServerState {
@@ -113,6 +115,9 @@ impl ServerState {
         if let Some(usage) = stats.usage {
             self.usage = usage;
         }
+        if let Some(changes) = stats.usage_changes {
+            self.usage_changes = changes;
+        }
         has_changed
     }
 
@@ -154,7 +159,7 @@ impl<L: Link> NodeCore<L> {
     pub fn own_state(&self) -> ServerState {
         let mut state = ServerState { is_linked: true, ..ServerState::default() };
         state.take_hello(self.hello.clone());
-        state.take_stats(ServerStats { usage: Some(self.usage.clone()), ..self.stats.clone() });
+        state.take_stats(self.whole_stats());
         state
     }
 
@@ -368,7 +373,7 @@ impl<L: Link> NodeCore<L> {
         }
         if let Some(link) = self.links.get(id, Lane::Log).filter(|link| link.state().is_foreign()) {
             // The server heartbeat comes first, so that the receiver learns of an old image before its groups hear anything.
-            let stats = ServerStats { time: context.now.wall, usage: Some(self.usage.clone()), ..self.stats.clone() };
+            let stats = ServerStats { time: context.now.wall, ..self.whole_stats() };
             let heartbeat = self.heartbeat(context, id, stats.encode());
             self.effects.push(NodeEffect::Send(Arc::clone(link), heartbeat));
             self.effects.push(NodeEffect::Admit(Arc::clone(link)));

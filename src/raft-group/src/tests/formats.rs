@@ -94,8 +94,12 @@ fn the_bytes_of_the_figures_in_a_heartbeat_stay() {
         is_draining: true,
         has_failed: false,
         usage: Some("u".into()),
+        usage_changes: None,
     };
     let bytes = Bytes::from_static(&[3, 4, 5, 1, 0, 1, 0, 1, 1, b'u']);
+    assert_eq!((stats.encode(), ServerStats::decode(&bytes)), (bytes.clone(), Ok(stats.clone())));
+    let stats = ServerStats { usage: None, usage_changes: Some("c".into()), ..stats };
+    let bytes = Bytes::from_static(&[3, 4, 5, 1, 0, 1, 0, 0, 1, b'c']);
     assert_eq!((stats.encode(), ServerStats::decode(&bytes)), (bytes.clone(), Ok(stats)));
 }
 
