@@ -1,14 +1,19 @@
 //! What accounts and servers use in the whole cluster. Each server puts its own figures into its server heartbeats, as JSON.
+//!
+//! A server seldom sends the whole list of its accounts, and otherwise those that differ from that list. Releases up to 0.5.0 read only
+//! the whole list, so it is sent for each change while one of them is connected.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use arc_swap::ArcSwap;
 use bytes::Bytes;
 use jetstream_api::StorageType;
+use jetstream_api::json::encode;
 use jetstream_meta::StreamRecord;
 use jetstream_node::AnnouncedRevision;
+use parking_lot::Mutex;
 use raft_group::ServerId;
 use serde::{Deserialize, Serialize};
 
@@ -21,7 +26,7 @@ use crate::usage::TierBytes;
 const EXCESS_BYTES_MIN: u64 = 1 << 20;
 
 /// The bytes that one server holds.
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 struct Held {
     /// The revision of its metadata.
@@ -31,14 +36,107 @@ struct Held {
     /// The kinds of storage for which leaders must accept no more messages. Older builds ignore it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     overfull: Vec<StorageType>,
-    /// Accounts that hold nothing are left out.
+    /// The whole list leaves out the accounts that hold nothing, and a list of changes those that are as in the whole list.
     accounts: BTreeMap<String, TierBytes>,
 }
 
-/// The last figures of each live server, as they were sent and decoded.
+/// What this server has sent.
+#[derive(Debug, Default)]
+struct Sent {
+    whole: Held,
+    /// The accounts in all lists of changes since then.
+    changes: usize,
+}
+
+impl Sent {
+    /// Returns the whole list if it is due, and the changes. `totals` has no accounts, and `accounts` are in order.
+    ///
+    /// It is due when the changes have cost as much. So it at most doubles the traffic, and idle accounts leave the changes.
+    fn update<'a>(
+        &mut self,
+        totals: &Held,
+        accounts: impl Iterator<Item = (&'a String, TierBytes)>,
+        all_read_changes: bool,
+    ) -> (Option<Bytes>, Bytes) {
+        let mut changes = totals.clone();
+        let mut known = self.whole.accounts.iter().peekable();
+        for (name, bytes) in accounts {
+            while let Some((removed, _)) = known.next_if(|(other, _)| *other < name) {
+                changes.accounts.insert(removed.clone(), TierBytes::default());
+            }
+            if bytes != known.next_if(|(other, _)| *other == name).map(|(_, old)| *old).unwrap_or_default() {
+                changes.accounts.insert(name.clone(), bytes);
+            }
+        }
+        changes.accounts.extend(known.map(|(removed, _)| (removed.clone(), TierBytes::default())));
+        self.changes += changes.accounts.len();
+        if all_read_changes && self.changes <= self.whole.accounts.len() {
+            return (None, encode(&changes).into());
+        }
+        let mut accounts = std::mem::take(&mut self.whole.accounts);
+        accounts.append(&mut changes.accounts);
+        accounts.retain(|_, bytes| *bytes != TierBytes::default());
+        *self = Self { whole: Held { accounts, ..changes }, changes: 0 };
+        (Some(encode(&self.whole).into()), encode(totals).into())
+    }
+}
+
+/// One list of another server, as it was sent and decoded.
+#[derive(Debug, Default)]
+struct List {
+    sent: Bytes,
+    held: Arc<Held>,
+}
+
+/// What the other live servers have sent.
+#[derive(Debug, Default)]
+struct Received {
+    /// The changes and the whole list of each.
+    servers: BTreeMap<ServerId, [List; 2]>,
+    sums: HashMap<String, TierBytes>,
+}
+
+impl Received {
+    /// Takes the current lists, and sums up again only the accounts of those that are new.
+    fn update(&mut self, current: BTreeMap<ServerId, [Bytes; 2]>) {
+        let lost = self.servers.extract_if(.., |server, _| !current.contains_key(server));
+        let mut touched: Vec<_> = lost.flat_map(|(_, lists)| lists.map(|list| list.held)).collect();
+        for (server, sent) in current {
+            for (list, sent) in self.servers.entry(server).or_default().iter_mut().zip(sent) {
+                // The same message of the server has the same address, which spares a comparison of all accounts.
+                if !std::ptr::eq(&*list.sent, &*sent) {
+                    let held = Arc::new(serde_json::from_slice(&sent).unwrap_or_default());
+                    touched.push(std::mem::replace(list, List { sent, held }).held);
+                    touched.push(Arc::clone(&list.held));
+                }
+            }
+        }
+        for name in BTreeSet::from_iter(touched.iter().flat_map(|held| held.accounts.keys())) {
+            let parts =
+                self.servers.values().filter_map(|lists| lists.iter().find_map(|it| it.held.accounts.get(name)));
+            let sum = parts.fold(TierBytes::default(), TierBytes::plus);
+            if sum == TierBytes::default() {
+                self.sums.remove(name);
+            } else {
+                self.sums.insert(name.clone(), sum);
+            }
+        }
+    }
+
+    fn totals(&self) -> BTreeMap<ServerId, Arc<Held>> {
+        let latest = |[changes, whole]: &[List; 2]| {
+            Arc::clone(if changes.sent.is_empty() { &whole.held } else { &changes.held })
+        };
+        self.servers.iter().map(|(server, lists)| (*server, latest(lists))).collect()
+    }
+}
+
 #[derive(Debug, Default)]
 pub(super) struct SharedUsage {
-    servers: ArcSwap<BTreeMap<ServerId, (Bytes, Arc<Held>)>>,
+    /// Only the reconciler's thread takes the lock.
+    lists: Mutex<(Sent, Received)>,
+    /// The last totals of each live server.
+    servers: ArcSwap<BTreeMap<ServerId, Arc<Held>>>,
     /// Whether any of them is overfull; each message reads it.
     has_overfull: AtomicBool,
 }
@@ -50,7 +148,7 @@ impl SharedUsage {
     /// reject messages in its place.
     pub(super) fn is_any_overfull(&self, storage: StorageType, counts: impl Fn(ServerId) -> bool) -> bool {
         self.has_overfull.load(Ordering::Relaxed)
-            && self.servers.load().iter().any(|(server, (_, held))| held.overfull.contains(&storage) && counts(*server))
+            && self.servers.load().iter().any(|(server, held)| held.overfull.contains(&storage) && counts(*server))
     }
 }
 
@@ -73,34 +171,29 @@ impl Cluster {
         if let Some(excess) = excess.filter(|_| !was_over_limit) {
             tracing::warn!("JetStream hands its leaderships to other servers: {excess}");
         }
-        let own = accounts.iter().map(|(name, account)| (name, account.usage().tier_bytes()));
+        let of_accounts = accounts.iter().map(|(name, account)| (name, account.usage().tier_bytes()));
         let own = Held {
             revision: self.metadata().revision(),
             memory: context.usage.bytes(StorageType::Memory),
             file: context.usage.bytes(StorageType::File),
             overfull: overfull(context),
-            accounts: own
-                .filter(|(_, bytes)| *bytes != TierBytes::default())
-                .map(|(name, it)| (name.clone(), it))
-                .collect(),
+            accounts: BTreeMap::new(),
         };
-        self.node.set_usage(jetstream_api::json::encode(&own).into());
-        let before = self.reconciler.usage.servers.load();
-        let mut servers = BTreeMap::new();
-        for server in self.node.servers().iter().filter(|server| self.node.is_live(server.id)) {
-            let known =
-                before.get(&server.id).filter(|(sent, _)| *sent == server.usage).map(|(_, held)| Arc::clone(held));
-            let held = known.unwrap_or_else(|| Arc::new(serde_json::from_slice(&server.usage).unwrap_or_default()));
-            servers.insert(server.id, (server.usage.clone(), held));
-        }
+        let others = self.node.servers();
+        let (sent, received) = &mut *self.reconciler.usage.lists.lock();
+        let all_read_changes = others.iter().all(|it| !it.is_linked || it.is_foreign || !it.usage_changes.is_empty());
+        let (whole, changes) = sent.update(&own, of_accounts, all_read_changes);
+        self.node.set_usage(whole, changes);
+        let live = others.iter().filter(|server| self.node.is_live(server.id));
+        received.update(live.map(|it| (it.id, [it.usage_changes.clone(), it.usage.clone()])).collect());
         let metadata = self.metadata();
         for (name, account) in accounts {
             account.scalings.review(&metadata);
-            let elsewhere = servers.values().filter_map(|(_, held)| held.accounts.get(name));
-            account.usage().set_elsewhere(elsewhere.fold(TierBytes::default(), TierBytes::plus));
+            account.usage().set_elsewhere(received.sums.get(name).copied().unwrap_or_default());
         }
-        servers.insert(self.node.id(), (Bytes::new(), Arc::new(own)));
-        let overfull = servers.iter().find(|(_, (_, held))| !held.overfull.is_empty()).map(|(server, _)| *server);
+        let mut servers = received.totals();
+        servers.insert(self.node.id(), Arc::new(own));
+        let overfull = servers.iter().find(|(_, held)| !held.overfull.is_empty()).map(|(server, _)| *server);
         if !self.reconciler.usage.has_overfull.swap(overfull.is_some(), Ordering::Relaxed)
             && let Some(server) = overfull.and_then(|server| self.node.server(server))
         {
@@ -123,8 +216,9 @@ impl Cluster {
 
     /// Returns the revision in the last server heartbeat of a server, without waiting for the next exchange.
     pub(super) fn announced_revision(&self, server: ServerId) -> u64 {
-        let held = self.node.server(server).and_then(|server| serde_json::from_slice::<Held>(&server.usage).ok());
-        held.map_or(0, |held| held.revision)
+        let Some(server) = self.node.server(server) else { return 0 };
+        let latest = if server.usage_changes.is_empty() { &server.usage } else { &server.usage_changes };
+        serde_json::from_slice::<Held>(latest).map_or(0, |held| held.revision)
     }
 
     /// Whether the other servers of a stream have room for a replica of `bytes`.
@@ -142,6 +236,46 @@ impl Cluster {
 
     /// Returns the bytes that a server holds in memory and in files.
     pub(super) fn server_usage(&self, server: ServerId) -> (u64, u64) {
-        self.reconciler.usage.servers.load().get(&server).map_or((0, 0), |(_, held)| (held.memory, held.file))
+        self.reconciler.usage.servers.load().get(&server).map_or((0, 0), |held| (held.memory, held.file))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Changes, adds or removes one of 500 accounts in each of 300 rounds. Returns the bytes that were sent.
+    fn exchange(reads_changes: bool) -> usize {
+        let bytes = |count: u64| -> TierBytes { serde_json::from_str(&format!("{:?}", [[count, 0]; 5])).unwrap() };
+        let mut accounts = BTreeMap::from_iter((0..500).map(|number| (format!("A{number}"), bytes(1))));
+        let (mut sent, mut received, mut rng) = (Sent::default(), Received::default(), clock::Rng::seeded(1));
+        let (mut whole, mut total) = (Bytes::new(), 0);
+        for revision in 1..=300 {
+            let name = ["A0", "A250", "A99", "B"][rng.below(4) as usize].to_owned();
+            match rng.below(4) {
+                3 => accounts.remove(&name),
+                count => accounts.insert(name, bytes(count)),
+            };
+            let totals = Held { revision, ..Held::default() };
+            let (new, changes) = sent.update(&totals, accounts.iter().map(|(name, it)| (name, *it)), reads_changes);
+            total += new.as_ref().map_or(0, Bytes::len) + changes.len();
+            whole = new.unwrap_or(whole);
+            // The receiver does not look at each heartbeat.
+            if rng.below(3) > 0 {
+                let changes = if reads_changes { changes } else { Bytes::new() };
+                received.update([(ServerId(1), [changes, whole.clone()])].into());
+                let expected = accounts.clone().into_iter().filter(|(_, it)| *it != TierBytes::default());
+                assert_eq!(received.sums, expected.collect());
+                assert_eq!(received.totals()[&ServerId(1)].revision, revision);
+            }
+        }
+        received.update(BTreeMap::new());
+        assert!(received.sums.is_empty());
+        total
+    }
+
+    #[test]
+    fn new_and_older_servers_learn_the_exact_usage_and_new_ones_only_what_changes() {
+        assert!(exchange(true) * 30 < exchange(false));
     }
 }
