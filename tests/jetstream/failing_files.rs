@@ -78,7 +78,7 @@ fn a_stream_whose_files_cant_be_removed_is_not_called_deleted() {
 
 /// Their number follows the memory: 128 MiB are enough for 16. nats-server takes on any number.
 #[test]
-fn backups_are_refused_when_too_many_are_under_way() {
+fn backups_wait_while_too_many_are_under_way_and_all_finish() {
     let server = Launch::new(Implementation::NatsRs)
         .config(CONFIG)
         .environment("GOMEMLIMIT", "128MiB")
@@ -92,9 +92,23 @@ fn backups_are_refused_when_too_many_are_under_way() {
     let reply = client.ask(&Sent { subject: "S".to_owned(), body, headers: Vec::new() }).expect("connected");
     client.answer(&reply, Duration::from_secs(30)).expect("connected").expect("stored");
     client.connection.subscribe("backup").expect("listening");
-    // Nobody acknowledges the pieces, so that no backup comes to its end.
-    let body = json!({ "deliver_subject": "backup", "chunk_size": 1024, "window_size": 1024 });
-    let mut take = || ask(&mut client, "STREAM.SNAPSHOT.S", &body).expect("an answer")["error"]["err_code"].as_u64();
-    let answers: Vec<Option<u64>> = (0..17).map(|_| take()).collect();
-    assert_eq!(answers, [vec![None; 16], vec![Some(10064)]].concat());
+    // No piece is acknowledged before all requests are sent, so no backup ends before that.
+    let body = json!({ "deliver_subject": "backup", "chunk_size": 1024, "window_size": 1024 }).to_string();
+    let request = Sent { subject: "$JS.API.STREAM.SNAPSHOT.S".to_owned(), body, headers: Vec::new() };
+    let mut requester = Client::connect(&server, "a").expect("connected");
+    ask(&mut client, "STREAM.INFO.S", &json!(null)).expect("the subscription has arrived");
+    for _ in 0..40 {
+        requester.ask(&request).expect("connected");
+    }
+    server.wait_for_log("Backups and restores wait: the memory budget allows 16 at a time").expect("it is logged");
+    let mut finished = 0;
+    while finished < 40 {
+        let piece = client.heard(Duration::from_secs(30)).expect("connected").expect("a piece comes");
+        if piece.payload.is_empty() {
+            assert!(piece.headers.starts_with("NATS/1.0 204"), "{}", piece.headers);
+            finished += 1;
+        } else if !piece.reply.is_empty() {
+            client.connection.publish(&piece.reply, "", &[], b"").expect("connected");
+        }
+    }
 }

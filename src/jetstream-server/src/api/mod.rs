@@ -91,6 +91,7 @@ fn run(api: &Arc<Api>, mut batch: Batch) {
         };
         if next.is_none() && creations.is_empty() {
             api.surveys().clear();
+            api.transfers().stop();
             return;
         }
         batch.begin(api.clock().now());

@@ -50,13 +50,12 @@ fn start<T: ResponseBody>(
     let api = Arc::clone(call.api);
     let deferred = call.defer();
     Answer::unless_deferred::<T>(decode(call).and_then(|request| {
-        let is_started =
-            call.api.transfers().start("orphans", &call.message.account.name, call.api.clock(), move |batch| {
-                let outcome = work(&api, &request, batch).map_err(|error| ErrorCode::StreamGeneral.because(error));
-                batch.begin(api.clock().now());
-                deferred.send(batch, Answer::of::<T>(outcome.map(Into::into)).noted(Noted::Silently));
-            });
-        is_started.then_some(()).ok_or_else(|| ErrorCode::StreamGeneral.because("too many backups and restores run"))
+        let is_started = call.api.transfers().start(call.message, call.api.clock(), move |batch| {
+            let outcome = work(&api, &request, batch).map_err(|error| ErrorCode::StreamGeneral.because(error));
+            batch.begin(api.clock().now());
+            deferred.send(batch, Answer::of::<T>(outcome.map(Into::into)).noted(Noted::Silently));
+        });
+        is_started.then_some(()).ok_or_else(|| ErrorCode::StreamGeneral.because(super::transfer::TOO_MANY))
     }))
 }
 

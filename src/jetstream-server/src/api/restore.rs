@@ -20,11 +20,11 @@ use store_backup::reader::Backup;
 use store_backup::{BackupVersion, ItemVisitor, peek_version, read_backup_within};
 use store_scan::InspectError;
 
-use super::answer::{Answer, Outcome};
+use super::answer::Answer;
 use super::call::Call;
 use super::cluster::envelope::Stage;
 use super::placement::Placement;
-use super::transfer::Listening;
+use super::transfer::{Listening, TOO_MANY};
 use super::upload::{Upload, UploadEnd, UploadReader};
 use crate::account::JsAccount;
 use crate::cluster::Cluster;
@@ -49,12 +49,12 @@ struct Restoring {
     id: String,
 }
 
-/// Answers with the subject on which the pieces are awaited.
+/// Responds with the subject on which the pieces are awaited, when the restore has a place.
 pub(super) fn begin(call: &mut Call<'_>, name: &str) -> Option<Answer> {
     let Some(cluster) = call.api.cluster() else {
         let config = decode(call)
             .and_then(|(account, request)| account.admit(name, |admission| admission.restore(&request.config, name)));
-        return Some(Answer::of(config.and_then(|config| start(call, config, None))));
+        return Answer::unless_deferred::<RestoreStarted>(config.and_then(|config| start(call, config, None)));
     };
     if !matches!(call.stage(), Stage::Restoring { .. }) {
         return Answer::unless_deferred::<RestoreStarted>(reserve(call, cluster, name));
@@ -66,7 +66,7 @@ pub(super) fn begin(call: &mut Call<'_>, name: &str) -> Option<Answer> {
     if let Err(error) = &started {
         cluster.report(record.id, StreamReport::Failed(error.clone()));
     }
-    Some(Answer::of(started))
+    Answer::unless_deferred::<RestoreStarted>(started)
 }
 
 fn decode<'a>(call: &Call<'a>) -> Result<(&'a Arc<JsAccount>, RestoreRequest), ApiError> {
@@ -84,33 +84,24 @@ fn reserve(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Result<(), Api
     Ok(())
 }
 
-fn start(call: &mut Call<'_>, config: StreamConfig, record: Option<Arc<StreamRecord>>) -> Outcome<RestoreStarted> {
-    let account = call.account()?;
-    let name = config.name.clone();
-    let id = call.batch.rng.alphanumeric(ID_LENGTH);
-    let deliver_subject = format!("$JS.SNAPSHOT.RESTORE.{name}.{id}");
-    let upload = Arc::new(Upload::default());
-    let listening = Listening::start(call.state(), &deliver_subject, Arc::<Upload>::clone(&upload));
+fn start(call: &mut Call<'_>, config: StreamConfig, record: Option<Arc<StreamRecord>>) -> Result<(), ApiError> {
+    let placement = Placement { api: Arc::clone(call.api), account: Arc::clone(call.account()?), config, record };
     let client = call.api.client_of(call.message);
-    let start = call.batch.now.wall;
-    let api = Arc::clone(call.api);
-    let account = Arc::clone(account);
-    let event =
-        Event::RestoreCreate { stream: name.clone(), client: call.api.client_of(call.message), domain: api.domain() };
-    tracing::info!("Starting restore for stream '{} > {name}'", account.name());
-    api.advise(call.batch, call.state(), event);
-    let restoring = Restoring {
-        placement: Placement { api: Arc::clone(&api), account, config, record },
-        client,
-        start,
-        upload,
-        _listening: listening,
-        id,
-    };
-    if !api.transfers().start("restore", &call.message.account.name, api.clock(), move |batch| restoring.run(batch)) {
-        return Err(ErrorCode::StreamRestore.because("too many concurrent backups and restores"));
-    }
-    Ok(RestoreStarted { deliver_subject }.into())
+    let deferred = call.defer();
+    let is_started = call.api.transfers().start(call.message, call.api.clock(), move |batch| {
+        let Placement { api, account, config: StreamConfig { name, .. }, .. } = &placement;
+        let id = batch.rng.alphanumeric(ID_LENGTH);
+        let deliver_subject = format!("$JS.SNAPSHOT.RESTORE.{name}.{id}");
+        let upload = Arc::new(Upload::default());
+        let _listening = Listening::start(account.state(), &deliver_subject, Arc::<Upload>::clone(&upload));
+        tracing::info!("Starting restore for stream '{} > {name}'", account.name());
+        let event = Event::RestoreCreate { stream: name.clone(), client: client.clone(), domain: api.domain() };
+        api.advise(batch, account.state(), event);
+        deferred.send(batch, Answer::of::<RestoreStarted>(Ok(RestoreStarted { deliver_subject }.into())));
+        batch.flush();
+        Restoring { placement, client, start: batch.now.wall, upload, _listening, id }.run(batch);
+    });
+    is_started.then_some(()).ok_or_else(|| restore_failed(TOO_MANY))
 }
 
 impl Restoring {

@@ -1,6 +1,6 @@
 //! `STREAM.SNAPSHOT`: a stream is sent piece by piece, as fast as its receiver acknowledges.
 //!
-//! The backup has the messages and consumers of the moment of the request, except messages that are erased before they are sent.
+//! The backup has the messages and consumers of the moment at which it starts, except messages that are erased before they are sent.
 
 use std::io::{self, Write};
 use std::sync::Arc;
@@ -21,7 +21,7 @@ use subject::subject::is_valid_publish_subject;
 use super::answer::{Answer, Outcome};
 use super::call::{Api, Call};
 use super::stream::find;
-use super::transfer::Listening;
+use super::transfer::{Listening, TOO_MANY};
 use crate::stream_owner::StreamOwner;
 
 /// How long the receiver may leave a piece without acknowledgement.
@@ -112,28 +112,26 @@ struct Backup {
     start: Timestamp,
 }
 
-/// Answers at once and lets the pieces follow.
+/// Responds when the backup has a place, and lets the pieces follow. One that waits holds no messages.
 pub(super) fn begin(call: &mut Call<'_>, name: &str) -> Option<Answer> {
-    match prepare(call, name) {
-        Err(error) => Some(Answer::of::<SnapshotStarted>(Err(error))),
-        Ok((answer, backup, held)) => {
-            let api = Arc::clone(call.api);
-            let account = call.account().ok().cloned();
-            let message = Arc::clone(call.message);
-            let answered = Arc::clone(&api);
-            let is_started = api.transfers().start("snapshot", &call.message.account.name, api.clock(), move |batch| {
-                let checked = if backup.request.jsck { backup.check(batch) } else { Ok(()) };
-                let is_whole = checked.is_ok();
-                let answer = checked.and(answer);
-                answered.send(batch, account.as_ref(), &message, Answer::of(answer));
-                if is_whole {
-                    backup.run(held, batch);
+    let deferred = call.defer();
+    let name = name.to_owned();
+    let is_started = call.api.transfers().start(call.message, call.api.clock(), move |batch| {
+        let mut prepared = None;
+        deferred.resume(batch, |call| {
+            Some(Answer::of(prepare(call, &name).and_then(|(answer, backup, held)| {
+                if backup.request.jsck {
+                    backup.check(call.batch)?;
                 }
-            });
-            let busy = || ErrorCode::StreamSnapshot.because("too many concurrent backups and restores");
-            (!is_started).then(|| Answer::of::<SnapshotStarted>(Err(busy())))
+                prepared = Some((backup, held));
+                answer
+            })))
+        });
+        if let Some((backup, held)) = prepared {
+            backup.run(held, batch);
         }
-    }
+    });
+    (!is_started).then(|| Answer::of::<SnapshotStarted>(Err(ErrorCode::StreamSnapshot.because(TOO_MANY))))
 }
 
 fn prepare(call: &mut Call<'_>, name: &str) -> Result<(Outcome<SnapshotStarted>, Backup, HeldMessages), ApiError> {

@@ -103,21 +103,20 @@ fn start(
     let placement = Placement { api, account, config, record };
     let deferred = call.defer();
     let who = call.requester();
-    let is_started =
-        call.api.transfers().start("undelete", &call.message.account.name, call.api.clock(), move |batch| {
-            let made = stream.ok_or_else(not_kept).and_then(|stream| undelete(&placement, &stream, batch));
-            let Placement { api, account, config: StreamConfig { name, .. }, .. } = &placement;
-            batch.begin(api.clock().now());
-            match &made {
-                Ok(_) => {
-                    tracing::info!("Stream '{} > {name}' was undeleted by {who}", account.name());
-                    api.announce_stream(batch, account.state(), name, Action::Create);
-                }
-                Err(error) => placement.release(error),
+    let is_started = call.api.transfers().start(call.message, call.api.clock(), move |batch| {
+        let made = stream.ok_or_else(not_kept).and_then(|stream| undelete(&placement, &stream, batch));
+        let Placement { api, account, config: StreamConfig { name, .. }, .. } = &placement;
+        batch.begin(api.clock().now());
+        match &made {
+            Ok(_) => {
+                tracing::info!("Stream '{} > {name}' was undeleted by {who}", account.name());
+                api.announce_stream(batch, account.state(), name, Action::Create);
             }
-            deferred.send(batch, Answer::of::<StreamCreated>(made.map(Into::into)));
-        });
-    is_started.then_some(()).ok_or_else(|| ErrorCode::StreamRestore.because("too many concurrent backups and restores"))
+            Err(error) => placement.release(error),
+        }
+        deferred.send(batch, Answer::of::<StreamCreated>(made.map(Into::into)));
+    });
+    is_started.then_some(()).ok_or_else(|| ErrorCode::StreamRestore.because(super::transfer::TOO_MANY))
 }
 
 fn undelete(placement: &Placement, stream: &DeletedStream, batch: &mut Batch) -> Result<StreamCreated, ApiError> {
