@@ -7,8 +7,10 @@ use account::AccountName;
 use clock::Moment;
 use tokio::sync::oneshot;
 
-/// Accounts that are being fetched or have just not been found; logins to further unknown accounts are rejected.
-const FETCHES_MAX: usize = 16 * 1024;
+/// Accounts that are being fetched or have just not been found; logins to further unknown accounts are rejected. A larger memory
+/// budget allows one for each of so many bytes: 32,768 with 256 MiB.
+const FETCHES_MIN: u64 = 16 * 1024;
+const BUDGET_BYTES_PER_FETCH: u64 = 8 * 1024;
 
 /// An account that was not found this often within the period is not fetched again until its end. After a single failure, the
 /// next login tries again at once; clients that reconnect in a loop cause no more requests than this.
@@ -33,6 +35,7 @@ struct Fetch {
 
 #[derive(Default)]
 pub(super) struct Fetches {
+    memory_limit: u64,
     running: BTreeMap<AccountName, Fetch>,
     deadlines: BTreeSet<(Moment, AccountName)>,
     /// When lookups are repeated, each with the pause that ends then.
@@ -43,6 +46,10 @@ pub(super) struct Fetches {
 }
 
 impl Fetches {
+    pub(super) fn new(memory_limit: u64) -> Self {
+        Self { memory_limit, ..Self::default() }
+    }
+
     pub(super) fn is_empty(&self) -> bool {
         self.running.is_empty()
     }
@@ -58,7 +65,8 @@ impl Fetches {
         }
         !self.has(key.as_str())
             && self.misses.get(key).is_none_or(|misses| *misses < MISSES_MAX)
-            && self.running.len() + self.misses.len() < FETCHES_MAX
+            && FETCHES_MIN.max(self.memory_limit / BUDGET_BYTES_PER_FETCH)
+                > (self.running.len() + self.misses.len()) as u64
     }
 
     pub(super) fn begin(&mut self, key: AccountName, until: Moment, sources: u64) {
@@ -126,6 +134,17 @@ impl Fetches {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_small_server_fetches_20_000_accounts_at_once_but_not_any_number() {
+        let (mut fetches, now) = (Fetches::new(256 << 20), Moment::default());
+        for key in (0..50_000).map(|number| AccountName::new(&number.to_string())) {
+            if fetches.allows(&key, now) {
+                fetches.begin(key, now, 1);
+            }
+        }
+        assert!(fetches.has("20000") && !fetches.has("49999"));
+    }
 
     #[test]
     fn a_missing_account_is_requested_again_at_once_but_not_without_limit() {

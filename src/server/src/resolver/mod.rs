@@ -105,6 +105,7 @@ impl Resolver {
         Self {
             published: store.loaded.clone(),
             retry_at: shared.clock.mono() + FETCH_TIMEOUT * 2,
+            fetches: Fetches::new(shared.published.memory.limit()),
             shared,
             store,
             services,
@@ -112,7 +113,6 @@ impl Resolver {
             of_peers,
             // When it is full, downloads wait.
             downloads: mpsc::channel(BATCH_MAX),
-            fetches: Fetches::default(),
             renewals: Renewals::default(),
             ready: Vec::new(),
         }

@@ -7,6 +7,7 @@ use account::AccountName;
 use clock::{Moment, Rng, Timestamp};
 use jwt::claims::Deletion;
 use jwt::{Claims, KeyKind, is_valid_public_key};
+use monitor_api::Symptom;
 use serde_json::{Value, json};
 use server_core::{AccountState, Batch, InternalMessage};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
@@ -18,9 +19,10 @@ use crate::shared::Shared;
 
 const PACK_SUBJECT: &str = "$SYS.REQ.CLAIMS.PACK";
 
-/// The messages that may wait, and their bytes. Further ones are dropped, and their senders time out.
+/// The messages that may wait, and their bytes unless a sixteenth of the memory budget is more. Further ones are dropped, and
+/// their senders time out.
 const REQUESTS_MAX: usize = 64 * 1024;
-const REQUEST_BYTES_MAX: usize = 64 * 1024 * 1024;
+const REQUEST_BYTES_MIN: usize = 64 * 1024 * 1024;
 
 /// Responses to `PACK` at a time, and how long each may take. Further requests are dropped.
 const PACKS_MAX: usize = 16;
@@ -88,7 +90,7 @@ impl Services {
             shared: Arc::clone(shared),
             system: shared.published.view().system_account.clone(),
             batch: Batch::new(RESOLVER_BATCH, Rng::from_system()),
-            queue: (sender, Arc::new(Semaphore::new(REQUEST_BYTES_MAX))),
+            queue: (sender, Arc::new(Semaphore::new(request_bytes_max(shared)))),
             inbox: new_inbox(),
             subscriptions: Vec::new(),
             pack_subscription: None,
@@ -119,19 +121,24 @@ impl Services {
 
     fn subscribe(&self, subject: &str, service: Service) -> Option<OwnSubscription> {
         let (sender, room) = self.queue.clone();
+        let bytes_max = request_bytes_max(&self.shared);
+        let symptoms = Arc::clone(&self.shared.published.symptoms);
+        let clock = self.shared.clock.clone();
         let queue = matches!(service, Service::Pack).then_some("responder");
         Some(OwnSubscription::new(self.system.as_ref()?, subject, queue, move |message| {
             if !message.may_command && !matches!(service, Service::Found | Service::Packed) {
                 return;
             }
             // A large synchronization leaves room for updates.
-            let is_busy = room.available_permits() < REQUEST_BYTES_MAX / 2 || sender.capacity() < REQUESTS_MAX / 2;
+            let is_busy = room.available_permits() < bytes_max / 2 || sender.capacity() < REQUESTS_MAX / 2;
             let bytes = message.subject.len() + message.reply.len() + message.headers.len() + message.payload.len();
             if !(is_busy && matches!(service, Service::Packed))
                 && let Ok(permit) = Arc::clone(&room).try_acquire_many_owned(u32::try_from(bytes).unwrap_or(u32::MAX))
+                && sender.try_send(Request { service, message: message.to_message(), _bytes: permit }).is_ok()
             {
-                drop(sender.try_send(Request { service, message: message.to_message(), _bytes: permit }));
+                return;
             }
+            symptoms.record(Symptom::SystemRequestDropped, "", clock.mono(), || "a message to the resolver".to_owned());
         }))
     }
 
@@ -163,7 +170,16 @@ impl Services {
                 let keys = store.directory()?.keys().cloned().collect();
                 self.packs.push(Pack { reply: reply.clone(), keys, until: self.shared.clock.mono() + PACK_TIMEOUT });
             }
-            Service::Pack => {}
+            Service::Pack if reply.is_empty() => {}
+            Service::Pack => {
+                let example = || format!("{PACK_SUBJECT}, while {PACKS_MAX} others are served");
+                self.shared.published.symptoms.record(
+                    Symptom::SystemRequestDropped,
+                    "",
+                    self.shared.clock.mono(),
+                    example,
+                );
+            }
             Service::Packed => {
                 for (key, token) in text.lines().filter_map(|line| line.split_once('|')) {
                     match store.merge(key, token, false) {
@@ -248,6 +264,11 @@ impl Services {
             OwnMessage { subject, reply, headers: "", payload }.publish(&self.shared, &mut self.batch, system);
         }
     }
+}
+
+fn request_bytes_max(shared: &Shared) -> usize {
+    let of_budget = usize::try_from(shared.published.memory.limit() / 16).unwrap_or(usize::MAX);
+    of_budget.clamp(REQUEST_BYTES_MIN, Semaphore::MAX_PERMITS)
 }
 
 fn update(store: &mut AccountStore, named: Option<&str>, token: &str, is_awaited: impl Fn(&str) -> bool) -> Value {
