@@ -19,6 +19,9 @@ pub struct Inventory {
     pub access: BTreeMap<String, String>,
     /// By the ID of the account: subscriptions with deliveries, of clients that have responded to requests.
     pub served_subjects: BTreeMap<String, BTreeSet<String>>,
+    /// By the ID of the account: how many of them are left out, because it has too many.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub served_subjects_omitted: BTreeMap<String, usize>,
 }
 
 /// The use of one limit of an account.

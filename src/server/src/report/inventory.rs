@@ -70,11 +70,18 @@ impl Reports {
             used,
             limit,
         });
+        let mut served_subjects_omitted = BTreeMap::new();
+        for (account, subjects) in &mut served_subjects {
+            if let Some(first_omitted) = subjects.iter().nth(SERVED_MAX).cloned() {
+                served_subjects_omitted.insert(account.clone(), subjects.split_off(&first_omitted).len());
+            }
+        }
         let remotes = options.leafnodes.remotes.iter().filter(|remote| !remote.is_disabled && disk::may_wait());
         Inventory {
             limits: limits.collect(),
             user_jwts: first_jwts.into_values().chain(remotes.filter_map(remote_jwt)).collect(),
             served_subjects,
+            served_subjects_omitted,
             access: super::access::access(&options),
         }
     }
@@ -86,8 +93,7 @@ fn served(account: &AccountState) -> BTreeSet<String> {
             && subscription.delivered() > 0
             && !subscription.subject().starts_with(['$', '_', '>'])
     };
-    let all: BTreeSet<String> = account.interest.collect(is_served).iter().map(|it| it.subject().to_owned()).collect();
-    all.into_iter().take(SERVED_MAX).collect()
+    account.interest.collect(is_served).iter().map(|it| it.subject().to_owned()).collect()
 }
 
 fn expiring(claims: &Claims<User>) -> Option<UserJwt> {
