@@ -146,6 +146,10 @@ fn every_request_is_answered_and_printed_unchanged() {
     }
     let id = run_as("sys", &server, &["server", "request", "id", "-o", "json"]).json();
     assert_eq!((&id[0]["name"], id[0].get("server")), (&"S1".into(), None));
+    for (limit, is_cut) in [("1", true), ("2048", false)] {
+        let page = run_as("sys", &server, &["server", "request", "subscriptions", "--detail", "--limit", limit]);
+        assert_eq!((page.status, page.stderr.contains("the report of \"S1\" omits")), (0, is_cut), "{page:?}");
+    }
     let refused = run_as("sys", &server, &["server", "request", "connections", "--sort", "stop"]);
     assert_eq!(refused.status, 1, "{refused:?}");
     assert!(refused.stdout.contains("sort by stop only valid on closed connections"), "{refused:?}");

@@ -34,8 +34,6 @@ const BATCHES_MAX: usize = 24;
 const STREAM_BATCHES_MAX: usize = 3;
 /// Requests for further streams are ignored.
 const FEEDS_MAX: usize = 100_000;
-/// Further subjects of the account are ignored.
-const INTEREST_MAX: usize = 100_000;
 const HEARTBEAT: Duration = Duration::from_secs(1);
 /// How often a stream without new messages is read.
 const IDLE_INTERVAL: Duration = Duration::from_millis(200);
@@ -228,10 +226,9 @@ async fn listen(feeds: Weak<Feeds>, mut events: mpsc::Receiver<Event>) {
                 feeds.handle_interest(subject, is_added);
             }
             Event::Interest { subject, is_added: false } => _ = feeds.account_interest.borrow_mut().remove(&subject),
-            Event::Interest { subject, is_added: true } if feeds.account_interest.borrow().len() < INTEREST_MAX => {
+            Event::Interest { subject, is_added: true } => {
                 feeds.account_interest.borrow_mut().insert(subject);
             }
-            Event::Interest { .. } => {}
             Event::Broken => feeds.interest.send_modify(BTreeSet::clear),
         }
     }

@@ -50,6 +50,17 @@ struct AnswerFields<'a> {
 }
 
 impl Answer {
+    /// How many records follow a full page that begins at `offset`.
+    fn omitted(&self, offset: i64, limit: i64) -> Option<u64> {
+        let report = self.answer.report.as_ref().ok()?;
+        let page = ["connections", "subscriptions_list", "account_details"].iter().find_map(|name| report.get(name));
+        let OrderedJson::Array(page) = page? else { return None };
+        let total = report.get("total")?.as_f64()? as u64;
+        total
+            .checked_sub(offset.max(0).unsigned_abs() + page.len() as u64)
+            .filter(|omitted| *omitted > 0 && page.len() as i64 >= limit)
+    }
+
     /// Whether a list of connections has any; a refusal is worth reading, too.
     fn has_connections(&self) -> bool {
         let Ok(report) = &self.answer.report else { return true };
@@ -118,6 +129,15 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         answers.retain(|answer| answer.has_connections());
     }
     invocation.output.show_list(&answers, lines)?;
+    for answer in &answers {
+        if let Some(omitted) = answer.omitted(args.offset, args.limit) {
+            let omitted = cmd_base::quantity::counted(omitted, "record");
+            let server = &answer.answer.server.name;
+            cmd_base::document::warn(&format!(
+                "the report of {server:?} omits {omitted}; raise --limit, or use --offset"
+            ));
+        }
+    }
     let refusals = answers.iter().filter_map(|answer| answer.answer.report.as_ref().err());
     let refusals = refusals.map(|error| CommandError::message(CommandErrorKind::Failed, error.description.clone()));
     CommandError::of_many(

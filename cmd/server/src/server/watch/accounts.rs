@@ -12,8 +12,8 @@ use monitor_api::{AccountConnectionsEvent, AccountStat, Accstatz, ServerApiRespo
 
 use super::{Known, LoadOrder, WatchArgs, Watched, follow, traffic};
 
-/// Pairs of server and account beyond this number are not remembered.
-const STATS_MAX: usize = 100_000;
+/// Pairs of server and account beyond this number are not remembered: 20,000 accounts on each of 100 servers.
+const STATS_MAX: usize = 2_000_000;
 /// The event that servers send about their accounts.
 const EVENTS: &str = "$SYS.ACCOUNT.*.SERVER.CONNS";
 
