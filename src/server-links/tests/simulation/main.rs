@@ -2,6 +2,7 @@
 
 mod network;
 mod partitions;
+mod reloads;
 mod responses;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -43,6 +43,18 @@ pub(crate) struct Server {
     to_client: Pipe,
 }
 
+/// A further client of a server.
+pub(crate) struct Client {
+    session: ClientSession,
+    received: Pipe,
+}
+
+impl Client {
+    pub(crate) fn take_text(&self) -> String {
+        String::from_utf8_lossy(&std::mem::take(&mut *self.received.0.lock())).into_owned()
+    }
+}
+
 /// One end of a connection between servers.
 struct End {
     /// `None` once it is closed.
@@ -93,29 +105,57 @@ impl Network {
 
     /// Starts a server with one client.
     pub(crate) fn start(&mut self, config: &str) {
-        let inputs =
-            options::ConfigInputs { read_file: &|_| Err(io::ErrorKind::NotFound.into()), environment: &|_| None };
-        let options = Arc::new(
-            options::load_text("test.conf", config.as_bytes(), inputs).expect("the configuration is valid").options,
-        );
+        let options = load(config);
         let directory = Arc::new(AccountDirectory::default());
         let view = view(&options, &directory, self.rng.alphanumeric(8));
         install_services(&view);
-        let listeners = PortKind::ALL.map(|kind| {
-            let port = kind.listen(&options).port?.to_bind();
-            Some(Listener { host: "127.0.0.1".to_owned(), port, bound_port: port, url: format!("127.0.0.1:{port}") })
-        });
-        let routes =
-            options.cluster.listen.port.iter().map(|port| (Ipv4Addr::LOCALHOST, port.to_bind()).into()).collect();
-        let settings =
-            PeerSettings::new(&options, &view, OwnAddresses { listeners, routes, ..OwnAddresses::default() })
-                .expect("the settings are valid");
+        let settings = peer_settings(&options, &view);
         let peering = Arc::new(Peering::new(settings, directory, Rng::seeded(self.rng.next_u64()), || {}));
         let (published, to_client) = (Arc::new(Published::new(view)), Pipe::default());
         let connection = connection(0, ConnectionKind::Client, 1, Box::new(to_client.clone()));
         let client = ClientSession::new(Arc::clone(&published), connection, String::new(), self.now);
         self.servers.push(Server { published, peering, client, to_client });
         self.send(self.servers.len() - 1, "CONNECT {\"verbose\":false}\r\n");
+    }
+
+    /// Takes the steps of the hub for a changed file. Clients notice it with their next input.
+    pub(crate) fn reload(&self, server: usize, config: &str) {
+        let Server { published, peering, .. } = &self.servers[server];
+        let options = load(config);
+        options::ReloadPlan::between(&peering.settings().options, &options).expect("the changes can be reloaded");
+        let old = published.view();
+        let view = ServerView {
+            gateways: old.gateways.clone(),
+            memory: Arc::clone(&old.memory),
+            ..view(&options, &peering.accounts, old.info.server_id.clone())
+        };
+        let settings = peer_settings(&options, &view);
+        install_services(&view);
+        published.publish(view);
+        peering.configure(settings);
+    }
+
+    pub(crate) fn log_in(&mut self, server: usize, user: &str) -> Client {
+        let received = Pipe::default();
+        let connection = connection(self.rng.next_u64(), ConnectionKind::Client, 1, Box::new(received.clone()));
+        let published = Arc::clone(&self.servers[server].published);
+        let mut client =
+            Client { session: ClientSession::new(published, connection, String::new(), self.now), received };
+        self.send_as(&mut client, &format!("CONNECT {{\"verbose\":false,\"user\":{user:?},\"pass\":\"p\"}}\r\n"));
+        client
+    }
+
+    /// Returns whether the client is still connected.
+    pub(crate) fn send_as(&mut self, Client { session, .. }: &mut Client, text: &str) -> bool {
+        if !session.is_closed() {
+            self.batch.begin(self.now);
+            session.handle_bytes(&mut self.batch, text.as_bytes());
+            if session.is_closed() {
+                session.handle_closed(&mut self.batch);
+            }
+            self.batch.flush();
+        }
+        !session.is_closed()
     }
 
     /// Sends text as the client of a server.
@@ -167,6 +207,15 @@ impl Network {
             self.tick();
             self.settle();
         }
+    }
+
+    /// The same with ten times fewer deliveries.
+    pub(crate) fn run_coarsely(&mut self, span: Duration) {
+        for _ in 0..span.as_millis() / TICK.as_millis() / 10 {
+            self.settle();
+            self.now.mono = self.now.mono + 10 * TICK;
+        }
+        self.settle();
     }
 
     pub(crate) fn tick(&mut self) {
@@ -278,6 +327,21 @@ fn close(end: &mut End, batch: &mut Batch) {
 fn connection(id: u64, kind: ConnectionKind, port: u16, link: Box<dyn Link>) -> Arc<Connection> {
     let remote = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
     Arc::new(Connection::new(ConnectionId(id), kind, remote, Timestamp::EPOCH, Outbound::new(link, 1 << 30)))
+}
+
+fn load(config: &str) -> Arc<options::Options> {
+    let inputs = options::ConfigInputs { read_file: &|_| Err(io::ErrorKind::NotFound.into()), environment: &|_| None };
+    Arc::new(options::load_text("test.conf", config.as_bytes(), inputs).expect("the configuration is valid").options)
+}
+
+fn peer_settings(options: &Arc<options::Options>, view: &ServerView) -> PeerSettings {
+    let listeners = PortKind::ALL.map(|kind| {
+        let port = kind.listen(options).port?.to_bind();
+        Some(Listener { host: "127.0.0.1".to_owned(), port, bound_port: port, url: format!("127.0.0.1:{port}") })
+    });
+    let routes = options.cluster.listen.port.iter().map(|port| (Ipv4Addr::LOCALHOST, port.to_bind()).into()).collect();
+    PeerSettings::new(options, view, OwnAddresses { listeners, routes, ..OwnAddresses::default() })
+        .expect("the settings are valid")
 }
 
 fn view(options: &options::Options, directory: &AccountDirectory, id: String) -> ServerView {
