@@ -31,6 +31,8 @@ const TIMEKEEPER_PERIOD: Duration = Duration::from_secs(1);
 /// Runs one network thread: begins with every socket it is handed, until the door closes.
 pub(crate) async fn run(context: Rc<ThreadContext>, mut accepted: mpsc::Receiver<Accepted>) {
     threads::tasks::spawn_local("timekeeper", keep_time());
+    threads::tasks::spawn_local("logins", Rc::clone(&context.login_slices).run());
+    threads::tasks::spawn_local("leafnodes", Rc::clone(&context.leafnode_slices).run());
     let flusher = Rc::clone(&context);
     threads::tasks::spawn_local("flusher", async move { flusher.run_flusher().await });
     while let Some(socket) = accepted.recv().await {

@@ -22,6 +22,7 @@ use tokio::net::TcpStream;
 use tokio::net::tcp::OwnedReadHalf;
 use tokio::time::{Instant, Sleep};
 
+use crate::admission::{Admission, WAIT_CHECK};
 use crate::client_label::ClientLabel;
 use crate::events::ClientEvent;
 use crate::network::{Accepted, READ_BYTES, READ_START, ThreadContext};
@@ -94,7 +95,8 @@ pub(crate) struct Driver {
     pub(crate) frames: Option<Box<FrameInput>>,
     /// Those against which the client's certificate was verified.
     pub(crate) authorities: Option<Arc<certificates::Authorities>>,
-    reader: OwnedReadHalf,
+    pub(crate) reader: OwnedReadHalf,
+    pub(crate) admission: Admission,
     /// Bytes of one read at the most.
     pub(crate) read_bytes: usize,
     timer: Pin<Box<Sleep>>,
@@ -105,7 +107,7 @@ pub(crate) struct Driver {
     /// What the connection has handled since it last let others have their turn.
     pub(crate) turn_bytes: usize,
     /// While the client has to log in: how many of its bytes were last told to be kept.
-    newcomer: Option<usize>,
+    pub(crate) newcomer: Option<usize>,
     /// The peer's side of the socket is closed.
     has_hung_up: bool,
     /// See [`SocketLink::limit_unsent_bytes`].
@@ -140,6 +142,7 @@ impl Driver {
             frames: None,
             authorities: None,
             reader,
+            admission: Admission::default(),
             read_bytes: READ_BYTES,
             timer: Box::pin(tokio::time::sleep_until(Instant::now())),
             timer_at: Moment::default(),
@@ -291,10 +294,16 @@ impl Driver {
         if takes_bytes && self.has_frames_left() {
             return Poll::Ready(Event::FramesLeft);
         }
-        if takes_bytes && let Poll::Ready(result) = self.poll_read(context) {
+        if takes_bytes && let Poll::Ready(result) = self.poll_admitted_read(context) {
             return Poll::Ready(Event::Read(result));
         }
         ready!(self.timer.as_mut().poll(context));
+        // Bytes that have arrived precede a timeout, also while they wait.
+        if takes_bytes && self.admission.waits_since().is_some() {
+            self.set_timer_to(self.now() + WAIT_CHECK);
+            context.waker().wake_by_ref();
+            return Poll::Pending;
+        }
         Poll::Ready(Event::Deadline)
     }
 
@@ -621,26 +630,17 @@ impl Driver {
                 SessionOutput::AuthenticationFailed(reason, denied) => {
                     self.tell(ClientEvent::Refused(reason, denied));
                 }
-                SessionOutput::FinishLogin(_) | SessionOutput::CheckPassword(_)
-                    if !self.context.shared.newcomers.begin_judging(self.connection.id) =>
-                {
-                    return Some(ClosedReason::AuthenticationTimeout);
-                }
+                // Boxed, so that the task of every other connection stays small.
                 SessionOutput::FinishLogin(decision) => {
-                    // Boxed, so that the task of every other connection stays small.
-                    let decision = Box::pin(crate::login::finish(self, *decision)).await;
-                    self.with_batch(|session, batch| session.handle_password_checked(batch, decision));
-                    self.flush_now();
+                    if let Err(reason) = Box::pin(crate::login::finish(self, *decision)).await {
+                        return Some(reason);
+                    }
                 }
                 SessionOutput::CheckPassword(check) => {
-                    let Some(decision) = threads::tasks::run_blocking(move || check.run()).await else {
-                        return Some(ClosedReason::InternalClient);
-                    };
-                    self.with_batch(|session, batch| session.handle_password_checked(batch, decision));
-                    if !self.session.has_to_log_in() {
-                        self.set_known();
+                    let decision = account::Decision::NeedsPasswordCheck(check);
+                    if let Err(reason) = Box::pin(crate::login::finish(self, decision)).await {
+                        return Some(reason);
                     }
-                    self.flush_now();
                 }
             }
         }
@@ -698,6 +698,9 @@ impl Driver {
             Session::Upgrade(_) => None,
         });
         logged.inspect(|line| self.log(line));
+        if self.connection.kind == ConnectionKind::Leafnode {
+            Box::pin(self.remove_leafnode_interest()).await;
+        }
         while self.session.peer().is_some() && self.with_batch(Session::remove_interest) {
             self.flush_now();
             tokio::task::yield_now().await;

@@ -8,6 +8,8 @@
 
 mod accept;
 mod accounts;
+mod admission;
+mod callout_window;
 mod client_label;
 mod client_port;
 mod client_sockets;
@@ -22,6 +24,7 @@ mod issuers;
 mod jwt_limits;
 mod listen;
 mod login;
+mod login_wait;
 mod memory;
 mod monitor_http;
 mod network;
@@ -42,6 +45,7 @@ mod resolver;
 mod room_wait;
 mod session;
 mod shared;
+mod slices;
 mod socket_link;
 mod start;
 mod start_error;
@@ -50,6 +54,7 @@ mod system;
 #[cfg(test)]
 mod tests;
 mod tls;
+mod turns;
 mod websocket;
 mod withheld;
 

@@ -7,8 +7,8 @@
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs};
 
-/// Connections that the kernel may hold before they are accepted.
-const BACKLOG: i32 = 1024;
+/// Connections that the kernel may hold before they are accepted. It lowers this to its own limit, `somaxconn`.
+const BACKLOG: i32 = 65_535;
 
 /// The address to use for a host: its first IPv4 address if it has one, as in nats-server.
 ///

@@ -1,13 +1,15 @@
-//! Logins that wait for an account, for OIDC keys or for an auth callout service. The authenticator makes all decisions.
+//! Logins that wait for a password hash, for an account, for OIDC keys or for an auth callout service. The authenticator makes all decisions.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use account::{CALLOUT_SUBJECT, Callout, CalloutError, CalloutReply, Decision, DenyReason, Grant, unix_seconds};
 use jwt::{KeyKind, KeyPair, TOKEN_BYTES_MAX, TOKEN_PREFIX};
+use protocol::ClosedReason;
 use serde_json::{Value, json};
 use tokio::sync::{mpsc, oneshot};
 
+use crate::callout_window::{CalloutWindow, SentRequest};
 use crate::client_label::ClientLabel;
 use crate::connection::Driver;
 use crate::own_subscription::{OwnMessage, OwnSubscription, new_inbox, secret};
@@ -17,8 +19,33 @@ use crate::shared::Shared;
 const JETSTREAM_WAIT: Duration = Duration::from_secs(1);
 const JETSTREAM_POLL: Duration = Duration::from_millis(2);
 
+/// How long the late response to a callout is awaited. It shows that the service is behind, and not silent.
+const LATE_RESPONSE_WAIT: Duration = Duration::from_mins(1);
+
+/// Finds the decision that a session waits for, and passes it on.
+///
+/// # Errors
+/// Why the connection is closed instead.
+pub(crate) async fn finish(driver: &mut Driver, decision: Decision) -> Result<(), ClosedReason> {
+    if !driver.context.shared.newcomers.begin_judging(driver.connection.id) {
+        return Err(ClosedReason::AuthenticationTimeout);
+    }
+    let decision = if let Decision::NeedsPasswordCheck(check) = decision {
+        let _turn = driver.wait_for_turn(&driver.context.password_turns, || {}).await?;
+        threads::tasks::run_blocking(move || check.run()).await.ok_or(ClosedReason::InternalClient)?
+    } else {
+        decide(driver, decision).await?
+    };
+    driver.with_batch(|session, batch| session.handle_password_checked(batch, decision));
+    if !driver.session.has_to_log_in() {
+        driver.set_known();
+    }
+    driver.flush_now();
+    Ok(())
+}
+
 /// Continues until the client is accepted or rejected: at most an account, a callout and a second account.
-pub(crate) async fn finish(driver: &Driver, mut decision: Decision) -> Decision {
+async fn decide(driver: &Driver, mut decision: Decision) -> Result<Decision, ClosedReason> {
     let context = &driver.context;
     let connection = &*driver.connection;
     let shared = &context.shared;
@@ -45,13 +72,18 @@ pub(crate) async fn finish(driver: &Driver, mut decision: Decision) -> Decision 
             }
             Decision::NeedsCallout(callout) => {
                 service = Some(callout.account.clone());
-                match call_out(driver, &callout).await {
+                let window = shared.logins.callouts.of(&callout.account);
+                let review = || window.update(|pace| pace.handle_time(driver.now()));
+                let turn = driver.wait_for_turn(&window.turns, review).await?;
+                let sent = window.update(|pace| pace.send(driver.now()));
+                drop(turn);
+                match call_out(driver, &callout, window, sent).await {
                     Ok(decision) => decision,
                     Err(error) => break error,
                 }
             }
             Decision::Denied(reason) if service.is_some() => break CalloutError::User(reason),
-            Decision::Allowed(_) | Decision::Denied(_) | Decision::NeedsPasswordCheck(_) => return decision,
+            Decision::Allowed(_) | Decision::Denied(_) | Decision::NeedsPasswordCheck(_) => return Ok(decision),
         };
     };
     if let Some(service) = &service {
@@ -77,7 +109,7 @@ pub(crate) async fn finish(driver: &Driver, mut decision: Decision) -> Decision 
         );
     }
     // Reports have a reason of their own for a missing proxy, and count accounts that are not pinned.
-    match error {
+    Ok(match error {
         CalloutError::User(reason @ (DenyReason::ProxyRequired | DenyReason::AccountNotPinned)) => {
             Decision::Denied(reason)
         }
@@ -90,7 +122,7 @@ pub(crate) async fn finish(driver: &Driver, mut decision: Decision) -> Decision 
         | CalloutError::Expired
         | CalloutError::Issuer
         | CalloutError::Rejected(_) => Decision::Denied(DenyReason::CalloutFailed),
-    }
+    })
 }
 
 /// On a server without JetStream, waits until other servers offer it to an account that has just been loaded.
@@ -115,7 +147,12 @@ async fn wait_for_jetstream(shared: &Shared, grant: &Grant) {
     }
 }
 
-async fn call_out(driver: &Driver, callout: &Callout) -> Result<Decision, CalloutError> {
+async fn call_out(
+    driver: &Driver,
+    callout: &Callout,
+    window: Arc<CalloutWindow>,
+    sent: SentRequest,
+) -> Result<Decision, CalloutError> {
     let context = &driver.context;
     let shared = &driver.context.shared;
     let identity = &shared.logins.identity;
@@ -143,15 +180,24 @@ async fn call_out(driver: &Driver, callout: &Callout) -> Result<Decision, Callou
     // The first response decides; others are dropped.
     let (sender, mut responses) = mpsc::channel(1);
     let reply = new_inbox();
-    let _subscription = OwnSubscription::new(&account, &reply, None, move |message| {
+    let clock = shared.clock.clone();
+    let subscription = OwnSubscription::new(&account, &reply, None, move |message| {
+        window.update(|pace| pace.handle_response(sent, clock.mono()));
         if message.payload.len() <= TOKEN_BYTES_MAX {
             drop(sender.try_send(message.payload.to_vec()));
         }
     });
     let message = OwnMessage { subject: CALLOUT_SUBJECT, reply: &reply, headers: &headers, payload: &payload };
     message.publish(shared, &mut context.batch.borrow_mut(), &account);
-    let mut response =
-        tokio::time::timeout(timeout, responses.recv()).await.ok().flatten().ok_or(CalloutError::Timeout)?;
+    let Ok(Some(mut response)) = tokio::time::timeout(timeout, responses.recv()).await else {
+        if let Some(place) = shared.logins.callouts.place_for_late(sent) {
+            threads::tasks::spawn_local("late callout", async move {
+                let _kept = (subscription, place);
+                tokio::time::timeout(LATE_RESPONSE_WAIT, responses.recv()).await.ok();
+            });
+        }
+        return Err(CalloutError::Timeout);
+    };
     let sender = callout.xkey.as_ref().filter(|_| !response.starts_with(TOKEN_PREFIX.as_bytes()));
     if let Some(xkey) = sender {
         response = identity.curve_pair.open(&response, xkey).ok_or(CalloutError::Encryption)?;

@@ -14,7 +14,9 @@ use tokio::sync::{Notify, mpsc};
 
 use crate::session::ConnectionSetup;
 use crate::shared::Shared;
+use crate::slices::{Order, Slices};
 use crate::tls::INCOMING_MAX;
+use crate::turns::Turns;
 
 /// Bytes of one read at the most; a large buffer makes large batches and so few wake-ups and system calls.
 pub(crate) const READ_BYTES: usize = 256 * 1024;
@@ -24,6 +26,9 @@ pub(crate) const READ_START: usize = INCOMING_MAX;
 
 /// Accepted sockets that may wait for a network thread; the accepting one waits when there are more.
 const ACCEPTED_MAX: usize = 1024;
+
+/// OCSP checks of one network thread at a time. Each has a thread, which mostly waits for the responder.
+const OCSP_CHECKS_MAX: usize = 16;
 
 /// A socket that has been accepted or opened.
 #[derive(Debug)]
@@ -83,6 +88,12 @@ pub(crate) struct ThreadContext {
     /// Where compressed WebSocket messages are inflated to; empty until it is needed, and never borrowed across an await.
     pub(crate) inflated: RefCell<Vec<u8>>,
     pub(crate) polling: RefCell<PollTrial>,
+    pub(crate) login_slices: Rc<Slices>,
+    /// For the interest of leafnodes that come and go.
+    pub(crate) leafnode_slices: Rc<Slices>,
+    /// One at a time, because there is a network thread for each core.
+    pub(crate) password_turns: Arc<Turns>,
+    pub(crate) ocsp_turns: Arc<Turns>,
     later: RefCell<Touched>,
     flush: Notify,
     flush_asked: Cell<bool>,
@@ -98,6 +109,10 @@ impl ThreadContext {
             plain: RefCell::new(Vec::new()),
             inflated: RefCell::default(),
             polling: RefCell::default(),
+            login_slices: Slices::new(Order::NewestFirst),
+            leafnode_slices: Slices::new(Order::OldestFirst),
+            password_turns: Turns::new(1),
+            ocsp_turns: Turns::new(OCSP_CHECKS_MAX),
             later: RefCell::default(),
             flush: Notify::new(),
             flush_asked: Cell::new(false),

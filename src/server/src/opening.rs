@@ -54,6 +54,10 @@ impl Driver {
         }
         self.take_mail().await?;
         let mut ahead = Vec::new();
+        // The first record may be read before it is known that TLS follows.
+        if tls.is_some() {
+            self.admission.begin(self.connection.kind);
+        }
         if let HandshakeFirst::Fallback(delay) = first
             && !self.fill(&mut ahead, 1, self.now() + delay).await?
         {
@@ -127,13 +131,18 @@ impl Driver {
 
     /// Hands the connection to its session, with the bytes that have come meanwhile.
     pub(crate) fn begin_session(&mut self, early: &[u8]) {
-        self.session.handle_opened(self.now());
+        self.admission.opened = self.now();
+        self.session.handle_opened(self.admission.opened);
         if !early.is_empty() {
             let context = std::rc::Rc::clone(&self.context);
             self.handle_bytes(&context, early);
         }
         if !self.session.has_to_log_in() {
             self.set_known();
+        } else if self.link.has_tls() || !early.is_empty() {
+            self.admission.continue_after_first_read(self.connection.kind, self.now());
+        } else {
+            self.admission.begin(self.connection.kind);
         }
     }
 
@@ -156,7 +165,7 @@ impl Driver {
     /// Reads once; `None` if nothing came in time. The bytes are in the scratch buffer.
     pub(crate) async fn receive(&mut self, until: Moment) -> Result<Option<usize>, ClosedReason> {
         loop {
-            self.set_timer_to(until);
+            self.set_timer_to(until + self.admission.waited);
             match self.next_event(true).await {
                 Event::Read(Ok(0)) => return Err(ClosedReason::ClientClosed),
                 Event::Read(Ok(count)) => return Ok(Some(count)),
@@ -255,6 +264,9 @@ impl Driver {
         }
         self.log(&LogLine::Debug("Starting TLS client connection handshake".to_owned()));
         self.authorities.clone_from(&tls.authorities);
+        if ahead.is_empty() {
+            self.admission.begin(self.connection.kind);
+        }
         self.run_handshake(|| tls.accept(), &tls.checks, greeting, ahead).await
     }
 
@@ -350,10 +362,15 @@ impl Driver {
         let Some(check) = tls.ocsp.clone() else { return Ok(()) };
         let chain = self.link.agreement(|stream| stream.peer_certificates().to_vec());
         let Some((_, chain)) = chain else { return Err(self.handshake_failed("nothing was agreed on")) };
-        let checked = threads::tasks::run_blocking(move || check.check(&chain));
-        match tokio::time::timeout(until.since(self.now()), checked).await {
-            Ok(Some(Ok(()))) => Ok(()),
-            Ok(Some(Err(rejected))) => {
+        let left = (until + self.admission.waited).since(self.now());
+        let turn = self.wait_for_turn(&self.context.ocsp_turns, || {}).await?;
+        let checked = threads::tasks::run_alone("ocsp-check", move || {
+            let _turn = turn;
+            check.check(&chain)
+        });
+        match tokio::time::timeout(left, checked).await {
+            Ok(Ok(Ok(()))) => Ok(()),
+            Ok(Ok(Err(rejected))) => {
                 let is_server = self.session.peer().is_some_and(|peer| peer.dial().is_some());
                 let verdict = if is_server { "server not OCSP valid" } else { "client not OCSP valid" };
                 let reason = self.handshake_failed(&format!("{verdict}: {}", rejected.reason));
@@ -369,7 +386,7 @@ impl Driver {
                 );
                 Err(reason)
             }
-            Ok(None) => Err(self.handshake_failed("the check of the client's certificate was cut short")),
+            Ok(Err(error)) => Err(self.handshake_failed(&format!("cannot check the certificate: {error}"))),
             Err(_) => Err(self.handshake_failed("the authorities took too long")),
         }
     }

@@ -9,6 +9,7 @@ use clock::Clock;
 use server_core::Published;
 use tokio::sync::{mpsc, oneshot};
 
+use crate::callout_window::CalloutWindows;
 use crate::events::Events;
 use crate::identity::Identity;
 use crate::issuers::Issuers;
@@ -57,6 +58,7 @@ pub(crate) struct Logins {
     /// `None` without an operator.
     pub(crate) resolver: Option<mpsc::Sender<AccountRequest>>,
     pub(crate) issuers: Issuers,
+    pub(crate) callouts: CalloutWindows,
 }
 
 /// A login's request for an account. The sender is dropped when the account is published, or was not found.

@@ -100,6 +100,9 @@ catalogue! {
     CrowdedOut = "crowded_out", NEVER, times(10), ClosedConnections,
         "connections are closed before their login, to make room for others",
         "Find what opens connections without logging in, or raise max_connections.";
+    LoginAbandoned = "login_abandoned", times(10), lasting(100, 60), ClosedConnections,
+        "clients give up while their login waits behind others",
+        "This ends by itself after a mass reconnect. If it lasts, add cores, lower the cost of bcrypt, or speed up the auth callout service.";
     Drained = "drained", NEVER, NEVER, Servers,
         "clients are refused: the server is drained", "";
     TlsRateLimit = "tls_rate_limit", NEVER, times(10), ClosedConnections,

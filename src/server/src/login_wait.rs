@@ -1,0 +1,84 @@
+//! How a connection waits while many others come or go.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::task::{Context, Poll, ready};
+
+use clock::Moment;
+use monitor_api::Symptom;
+use protocol::ClosedReason;
+
+use crate::admission::{Stage, WAIT_CHECK, has_given_up};
+use crate::connection::Driver;
+use crate::session::Session;
+use crate::turns::{Turn, Turns, Urgency};
+
+impl Driver {
+    /// As [`Self::poll_read`], but a costly read waits for a slice of the thread's time.
+    #[inline]
+    pub(crate) fn poll_admitted_read(&mut self, context: &mut Context<'_>) -> Poll<std::io::Result<usize>> {
+        if self.admission.stage == Stage::Free { self.poll_read(context) } else { self.poll_costly_read(context) }
+    }
+
+    /// A login that its client has given up reads the end at once.
+    fn poll_costly_read(&mut self, context: &mut Context<'_>) -> Poll<std::io::Result<usize>> {
+        ready!(self.reader.as_ref().poll_read_ready(context))?;
+        let now = self.now();
+        let is_login = self.admission.stage == Stage::FirstRead;
+        if !is_login && self.session.has_to_log_in() {
+            return self.poll_read(context);
+        }
+        let slices = if is_login { &self.context.login_slices } else { &self.context.leafnode_slices };
+        let since = self.admission.waits_since();
+        if is_login && slices.has_waiting() && since.is_some_and(|since| self.is_abandoned(since)) {
+            return Poll::Ready(Ok(0));
+        }
+        ready!(self.admission.poll(context.waker(), self.connection.kind, now, || slices.ticket()));
+        if let Some(since) = since.filter(|_| self.session.has_to_log_in()) {
+            self.session.handle_opened(self.admission.opened + now.since(since));
+        }
+        self.poll_read(context)
+    }
+
+    /// Each key goes to all other leafnodes, as when it was added.
+    pub(crate) async fn remove_leafnode_interest(&mut self) {
+        self.flush_now();
+        while self.connection.counters.subscriptions.load(Ordering::Relaxed) > 0 {
+            self.context.leafnode_slices.wait().await;
+            if !self.with_batch(Session::remove_interest) {
+                return;
+            }
+            self.context.flush_later(&mut self.context.batch.borrow_mut());
+        }
+    }
+
+    /// Waits for a turn. It calls `review` at first, and then from time to time.
+    ///
+    /// # Errors
+    /// The client has given up.
+    pub(crate) async fn wait_for_turn(&self, turns: &Arc<Turns>, review: impl Fn()) -> Result<Turn, ClosedReason> {
+        let is_login = self.newcomer.is_some();
+        let since = self.now();
+        let mut turn = turns.join(if is_login { Urgency::Login } else { Urgency::Recheck });
+        loop {
+            review();
+            let is_given = tokio::time::timeout(WAIT_CHECK, turn.given()).await.is_ok();
+            if is_login && turns.has_waiting() && self.is_abandoned(since) {
+                return Err(ClosedReason::ClientClosed);
+            }
+            if is_given {
+                return Ok(turn);
+            }
+        }
+    }
+
+    /// Also counts it, because the caller closes the connection.
+    fn is_abandoned(&self, since: Moment) -> bool {
+        let waited = self.now().since(since);
+        let is_abandoned = has_given_up(self.reader.as_ref(), waited);
+        if is_abandoned {
+            self.record_end(Symptom::LoginAbandoned, format_args!("it has waited for {} s", waited.as_secs()));
+        }
+        is_abandoned
+    }
+}
