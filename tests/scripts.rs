@@ -94,6 +94,16 @@ fn a_busy_server_delays_messages_and_discards_none() {
 }
 
 #[test]
+fn a_storm_spends_no_time_on_abandoned_logins() {
+    succeed(&mut script("login_storm.py"));
+}
+
+#[test]
+fn leafnodes_that_connect_at_once_learn_all_interest() {
+    succeed(script("bench/fleet/run.py").args(["--scales", "0.05", "--only", "leafnodes"]));
+}
+
+#[test]
 fn stops_and_long_requests_misreport_nothing() {
     succeed(&mut script("restarts.py"));
 }
@@ -220,6 +230,17 @@ mod repeated {
     #[test]
     fn the_official_clients_with_three_replicas() {
         succeed(script("interop/run.py").arg("--replicated"));
+    }
+
+    #[test]
+    fn storms_of_logins_end_and_grow_with_their_size() {
+        let loads = ["devices", "devices_tls", "devices_bcrypt", "devices_callout", "tenants_resolver"];
+        succeed(script("bench/fleet/run.py").arg("--only").args(loads));
+    }
+
+    #[test]
+    fn leafnodes_accounts_and_requests_cost_no_more_when_there_are_many() {
+        succeed(script("bench/fleet/run.py").args(["--only", "leafnodes", "restart", "service"]));
     }
 
     fn keep_goals(loads: &str, replicas: &[&str]) {

@@ -59,11 +59,13 @@ class Key:
 
     def sign(self, subject, expires=None, **claims):
         """Returns the JWT of `subject`."""
+        body = {"sub": subject.public, "name": subject.kind, "nats": {"type": subject.kind, "version": 2, **claims}}
+        return self.sign_body(body | ({"exp": expires} if expires else {}))
 
+    def sign_body(self, body):
         def encode(data):
             return base64.urlsafe_b64encode(data).rstrip(b"=")
 
-        body = {"iat": int(time.time()) - 60, "iss": self.public, "sub": subject.public, "name": subject.kind}
-        body |= {"nats": {"type": subject.kind, "version": 2, **claims}} | ({"exp": expires} if expires else {})
+        body = {"iat": int(time.time()) - 60, "iss": self.public, **body}
         signed = b".".join(encode(json.dumps(part).encode()) for part in [{"typ": "JWT", "alg": "ed25519-nkey"}, body])
         return (signed + b"." + encode(self.pair.sign(signed))).decode()

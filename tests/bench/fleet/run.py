@@ -1,0 +1,65 @@
+"""The loads of the bench with many devices, leafnodes, accounts and requests.
+
+NATS_RS_BIN=target/release/nats-rs tests/.venv/bin/python tests/bench/fleet/run.py --sides nats-rs nats-server
+
+It fails if nats-rs leaves work undone, or if its work for one unit is three times that at the first scale.
+"""
+
+import argparse
+import asyncio
+import itertools
+import resource
+import sys
+from pathlib import Path
+
+sys.dont_write_bytecode = True
+TESTS = Path(__file__).resolve().parents[2]
+sys.path += [str(TESTS / "mqtt"), str(TESTS)]
+
+import logins
+import tenants
+
+from support.programs import GO, OURS
+from support.server import Server, Workspace
+
+LOADS = {load.__name__: load for load in logins.LOADS + tenants.LOADS}
+GROWTH_MAX = 3
+
+
+async def measure(name: str, side: str, scale: float, goals: dict[str, float]) -> bool:
+    """Returns whether the goals are kept, and adds those for the next scales."""
+    title = f"{name:16} x{scale:<4g} {side:11}"
+    keeps_goals = True
+    with Workspace() as workspace:
+        try:
+            async for figure in LOADS[name](Server(workspace, side), scale):
+                goal = goals.setdefault(figure.name, GROWTH_MAX * figure.value) if figure.is_steady else figure.goal
+                is_missed = side == OURS and goal is not None and figure.value > goal
+                keeps_goals &= not is_missed
+                note = f"  MISSED: the goal is {goal:.1f}" if is_missed else ""
+                print(f"{title} {figure.name}: {figure.value:.1f} {figure.unit}{note}", flush=True)
+        except (AssertionError, OSError, EOFError, asyncio.TimeoutError) as error:
+            print(f"{title} FAILED: {error!r}\n{workspace.last_log_lines()}", flush=True)
+            return side != OURS
+    return keeps_goals
+
+
+def main() -> None:
+    descriptions = "\n".join(f"{name}: {load.__doc__}" for name, load in LOADS.items())
+    parser = argparse.ArgumentParser(
+        description=__doc__, epilog=descriptions, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
+    parser.add_argument("--only", nargs="+", choices=LOADS, default=LOADS, metavar="LOAD")
+    parser.add_argument("--sides", nargs="+", choices=[OURS, GO], default=[OURS])
+    parser.add_argument("--scales", nargs="+", type=float, default=[0.1, 1], help="fractions of the described sizes")
+    chosen = parser.parse_args()
+    _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
+    results = []
+    for name, side in itertools.product(chosen.only, chosen.sides):
+        goals: dict[str, float] = {}
+        results += [asyncio.run(measure(name, side, scale, goals)) for scale in chosen.scales]
+    sys.exit(not all(results))
+
+
+main()
