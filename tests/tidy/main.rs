@@ -89,6 +89,7 @@ const METHOD_COUNTS: &[(&str, &[&str], usize)] = &[
     ("server-core", &["ClientSession"], 132),
     ("client", &["JetStream"], 114),
     ("store", &["FileBacking"], 114),
+    ("server", &["Driver"], 105),
 ];
 
 /// A type with more methods needs a row in [`METHOD_COUNTS`].
