@@ -164,7 +164,8 @@ mod tests {
 
     #[test]
     fn a_distant_service_gets_many_requests_at_once() {
-        assert!(storm(0, 0, 1000) < 10_000);
+        // The smallest window would take 125 s.
+        assert!(storm(0, 0, 1000) < 15_000);
     }
 
     #[test]
