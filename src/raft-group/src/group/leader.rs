@@ -29,7 +29,7 @@ use crate::output::Output;
 /// Followers learn of a commit with the next entry. If none follows within about this time, a heartbeat carries it.
 const COMMIT_DELAY: Duration = Duration::from_millis(20);
 
-/// A transfer of the leadership that takes longer is abandoned. A successor with a slow disk gets more time.
+/// How long a successor may take to get all entries, and then to campaign. Slow disks get more time.
 const HAND_OVER_MAX: Duration = Duration::from_secs(1);
 
 /// How long a transfer waits for the leader's own disk, if its followers have committed everything.
@@ -92,6 +92,8 @@ pub(super) struct RaftLeader {
 struct Transfer {
     successor: PeerId,
     began: Moment,
+    /// When the raft crate has called on the successor to campaign.
+    called_at: Option<Moment>,
     end: Moment,
 }
 
@@ -273,8 +275,12 @@ impl RaftLeader {
         let voters = self.followers(driver, context).filter(|(it, _)| it.role.is_new_voter() && qualifies(it.server));
         let (&successor, _) = voters.max_by_key(|(_, progress)| progress.matched).ok_or(Refusal::NoSuccessor)?;
         debug_assert!(successor.peer != driver.peer(), "the successor is another peer");
-        self.hand_over =
-            Some(Transfer { successor: successor.peer, began: context.now, end: context.now + HAND_OVER_MAX });
+        self.hand_over = Some(Transfer {
+            successor: successor.peer,
+            began: context.now,
+            called_at: None,
+            end: context.now + HAND_OVER_MAX,
+        });
         Ok(successor.server)
     }
 
@@ -355,14 +361,16 @@ impl RaftLeader {
 
     fn continue_hand_over(&mut self, driver: &mut Driver, context: RaftContext<'_>) {
         let Some(transfer) = &mut self.hand_over else { return };
-        // The successor's campaign shows only when its vote is written. A leader that had given up by then would be deposed
-        // while no successor expects its messages.
-        if let Some(server) = driver.server_of(transfer.successor) {
-            let allowed = transfer.began + HAND_OVER_MAX + context.servers.disk_allowance(server, context.now);
-            transfer.end = transfer.end.max(allowed.min(context.now + HAND_OVER_MAX));
-        }
-        let Transfer { successor, began, end } = *transfer;
         let raft = &driver.node.raft;
+        let has_all = raft.prs().get(transfer.successor.0).is_some_and(|it| it.matched == driver.last());
+        if has_all && raft.lead_transferee.is_some() {
+            transfer.called_at.get_or_insert(context.now);
+        }
+        let members = driver.membership.members.iter();
+        let allowance = members.map(|it| context.servers.disk_allowance(it.server, context.now)).max();
+        let excused = transfer.called_at.unwrap_or(transfer.began) + allowance.unwrap_or_default();
+        transfer.end = transfer.end.max(excused.min(context.now) + HAND_OVER_MAX);
+        let Transfer { successor, began, called_at, end } = *transfer;
         // A voter campaigns only once it knows that it is one.
         let is_ready = raft.prs().get(successor.0).is_some_and(|it| it.committed_index >= driver.membership.index);
         // Its disk hangs, so it cannot apply what is in flight. But none of that can be lost any more.
@@ -370,7 +378,9 @@ impl RaftLeader {
             && !driver.is_log_written()
             && driver.committed() == driver.last()
             && context.now >= began + OWN_LOG_WAIT;
-        if context.now >= end && is_stuck {
+        // A successor's campaign shows only when its vote is written. A leader that had gone back to work by then would be deposed
+        // while no replica expects the messages that wait for it. So it resigns, and they go to whichever one wins.
+        if context.now >= end && (is_stuck || called_at.is_some()) {
             driver.forget_leader();
         } else if context.now >= end {
             driver.node.raft.abort_leader_transfer();

@@ -322,7 +322,7 @@ impl RaftGroup {
     /// Hands the leadership to the most up-to-date voter whose server qualifies, and returns that server.
     ///
     /// The leader stops accepting messages and first finishes those in flight. If that takes too long, it continues to lead,
-    /// unless its server avoids leadership and only its own log is not written: then it resigns.
+    /// unless the successor may be campaigning, or only its own slow log is not written: then it resigns.
     ///
     /// # Errors
     /// [`Refusal::NotLeader`], [`Refusal::Transferring`], [`Refusal::NoSuccessor`].
