@@ -121,12 +121,7 @@ impl Hub {
         let memory = crate::memory::budget(&options, start.owns_process);
         let view = build_view(&options, &identity, &told, &mut accounts, &loaded, now, memory)?;
         let (account_requests, resolver_inbox) = store.as_ref().map(|_| mpsc::channel(resolver::BATCH_MAX)).unzip();
-        let logins = Logins {
-            identity: identity.clone(),
-            resolver: account_requests.clone(),
-            issuers: Default::default(),
-            callouts: Default::default(),
-        };
+        let logins = Logins::new(identity.clone(), account_requests.clone());
         logins.issuers.configure(&options, &clock);
         let peer_ports = PeerPorts::take(&options)?;
         let topology_changed = Arc::new(Notify::new());

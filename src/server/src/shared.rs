@@ -61,5 +61,11 @@ pub(crate) struct Logins {
     pub(crate) callouts: CalloutWindows,
 }
 
+impl Logins {
+    pub(crate) fn new(identity: Identity, resolver: Option<mpsc::Sender<AccountRequest>>) -> Self {
+        Self { identity, resolver, issuers: Issuers::default(), callouts: CalloutWindows::default() }
+    }
+}
+
 /// A login's request for an account. The sender is dropped when the account is published, or was not found.
 pub(crate) type AccountRequest = (AccountName, oneshot::Sender<()>);

@@ -74,7 +74,7 @@ pub(crate) fn reports(text: &str) -> (Arc<Reports>, watch::Sender<Readiness>) {
         clock,
         tls: crate::tls::PublishedTls::default(),
         proxy_protocol: false,
-        logins: crate::shared::Logins { identity: identity.clone(), resolver: None, issuers: Default::default() },
+        logins: crate::shared::Logins::new(identity.clone(), None),
     });
     let readiness = watch::Sender::new(Readiness::Accepting);
     (
