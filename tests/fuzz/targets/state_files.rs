@@ -11,8 +11,8 @@ use store_format::snapshot::StoreSnapshot;
 use store_format::sources::Sources;
 use store_format::ttl::Expiries;
 use store_format::{message_ids, meta, sequence_set};
-use store_inspect::contents::Totals;
-use store_inspect::lost_record::LostRecord;
+use store_scan::contents::Totals;
+use store_scan::lost_record::LostRecord;
 
 /// The input is the file without its checksum, which no mutation would hit.
 pub fn run_index(body: &[u8]) {
