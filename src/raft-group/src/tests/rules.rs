@@ -95,6 +95,21 @@ fn a_transfer_goes_to_the_server_that_qualifies() {
 }
 
 #[test]
+fn a_leader_that_has_called_its_successor_does_not_continue_in_its_term() {
+    let mut world = idle_world(4);
+    let leader = world.leader().unwrap();
+    let next = (leader + 2) % 3;
+    let id = world.servers[next].id;
+    let term = world.servers[leader].group().unwrap().term();
+    world.links[leader][next].is_cut = true;
+    world.with(leader, |it, context| it.group_mut().unwrap().transfer_leadership(context, |it| it == id).unwrap());
+    world.drain(leader);
+    world.expect("a leader of a later term", 3000 * MS, |world| {
+        world.servers.iter().any(|it| it.is_serving() && it.group().unwrap().term() > term)
+    });
+}
+
+#[test]
 fn a_late_request_to_join_leaves_no_second_member_on_its_server() {
     let mut world = idle_world(5);
     let leader = world.leader().unwrap();
