@@ -113,6 +113,8 @@ impl Pace {
         self.reached = self.reached.max(request.number);
         self.silent_since = now;
         let took = now.since(request.at);
+        // One quick response, as from a cache, must not make all others seem to have waited. The smallest window shows what is usual.
+        self.quickest.take_if(|quickest| request.place <= SIZE_MIN && took > *quickest + QUEUE_TIME);
         let aim = *self.quickest.insert(self.quickest.unwrap_or(LATENCY_MAX).min(took)) + QUEUE_TIME;
         let fitting = (request.place as f64 * aim.div_duration_f64(took).min(2.0)) as u64;
         self.size = if took > aim { self.size.min(fitting) } else { self.size.max(fitting) };
@@ -139,7 +141,10 @@ mod tests {
     /// Returns when 2,000 logins have had a response within 2 s. From `start` on, the service begins a request every `period`, and
     /// responds after `latency`. All are in milliseconds.
     fn storm(start: u64, period: u64, latency: u64) -> u64 {
-        let mut pace = Pace::default();
+        storm_after(Pace::default(), start, period, latency)
+    }
+
+    fn storm_after(mut pace: Pace, start: u64, period: u64, latency: u64) -> u64 {
         let mut queue = VecDeque::new();
         let (mut free_at, mut accepted) = (start, 0);
         let end = (0..200_000).find(|&now| {
@@ -166,6 +171,14 @@ mod tests {
     fn a_distant_service_gets_many_requests_at_once() {
         // The smallest window would take 125 s.
         assert!(storm(0, 0, 1000) < 15_000);
+    }
+
+    #[test]
+    fn one_quick_response_does_not_keep_the_window_small() {
+        let mut pace = Pace::default();
+        let cached = pace.send(at(0));
+        pace.handle_response(cached, at(0));
+        assert!(storm_after(pace, 0, 0, 1000) < 15_000);
     }
 
     #[test]
