@@ -405,6 +405,14 @@ impl Connection {
         self.has_mail.load(Ordering::Relaxed) && self.has_mail.swap(false, Ordering::AcqRel)
     }
 
+    /// Why a command that waits will close the connection, for an owner that cannot take its mail yet.
+    pub fn pending_close(&self) -> Option<ClosedReason> {
+        self.commands.lock().iter().find_map(|command| match command {
+            ConnectionCommand::Close(reason) | ConnectionCommand::Refuse(_, reason) => Some(*reason),
+            ConnectionCommand::SendInfo | ConnectionCommand::LameDuck | ConnectionCommand::Reauthorize => None,
+        })
+    }
+
     /// Takes the commands that wait. Only the owner calls this.
     pub fn take_commands(&self) -> VecDeque<ConnectionCommand> {
         std::mem::take(&mut *self.commands.lock())

@@ -7,6 +7,7 @@ use std::task::{Context, Poll, ready};
 use clock::Moment;
 use monitor_api::Symptom;
 use protocol::ClosedReason;
+use server_core::ConnectionKind;
 
 use crate::admission::{Stage, WAIT_CHECK, has_given_up};
 use crate::connection::Driver;
@@ -30,7 +31,7 @@ impl Driver {
         }
         let slices = if is_login { &self.context.login_slices } else { &self.context.leafnode_slices };
         let since = self.admission.waits_since();
-        if is_login && slices.has_waiting() && since.is_some_and(|since| self.is_abandoned(since)) {
+        if is_login && since.is_some_and(|since| self.is_abandoned(since, slices.has_waiting())) {
             return Poll::Ready(Ok(0));
         }
         ready!(self.admission.poll(context.waker(), self.connection.kind, now, || slices.ticket()));
@@ -55,25 +56,40 @@ impl Driver {
     /// Waits for a turn. It calls `review` at first, and then from time to time.
     ///
     /// # Errors
-    /// The client has given up.
+    /// The client has given up, or the server closes the connection.
     pub(crate) async fn wait_for_turn(&self, turns: &Arc<Turns>, review: impl Fn()) -> Result<Turn, ClosedReason> {
         let is_login = self.newcomer.is_some();
         let since = self.now();
-        let mut turn = turns.join(if is_login { Urgency::Login } else { Urgency::Recheck });
+        let urgency = if !is_login {
+            Urgency::Recheck
+        } else if matches!(self.connection.kind, ConnectionKind::Route | ConnectionKind::Gateway) {
+            Urgency::Server
+        } else {
+            Urgency::Login
+        };
+        let mut turn = turns.join(urgency);
         loop {
             review();
             let is_given = tokio::time::timeout(WAIT_CHECK, turn.given()).await.is_ok();
-            if is_login && turns.has_waiting() && self.is_abandoned(since) {
+            if is_login && self.is_abandoned(since, turns.has_waiting()) {
                 return Err(ClosedReason::ClientClosed);
             }
+            self.context.shared.newcomers.set_in_line(self.connection.id, !is_given);
             if is_given {
                 return Ok(turn);
+            }
+            if let Some(reason) = self.connection.pending_close() {
+                return Err(reason);
             }
         }
     }
 
     /// Also counts it, because the caller closes the connection.
-    fn is_abandoned(&self, since: Moment) -> bool {
+    fn is_abandoned(&self, since: Moment, others_wait: bool) -> bool {
+        // Its work would delay nobody. But that of an MQTT client would take the session from the client's next connection.
+        if !others_wait && !matches!(self.session, Session::Mqtt(_)) {
+            return false;
+        }
         let waited = self.now().since(since);
         let is_abandoned = has_given_up(self.reader.as_ref(), waited);
         if is_abandoned {

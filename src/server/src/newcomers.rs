@@ -2,11 +2,12 @@
 //!
 //! Whoever means well logs in at once, so that the oldest of them are the ones to close when there are too many.
 //!
-//! That does not hold for logins that are being judged, as by a callout. Those are served in order, so the oldest is the next to
-//! succeed. If it gave way, none would ever succeed in a storm. So they stay, and those that come after them are closed. Strangers can
-//! get there too, so they never take more than half of the room of the others: logins that need no judge still succeed.
+//! That does not hold for logins that are being judged, as by a callout. If those gave way, none would ever succeed in a storm. So they
+//! stay, and those that come after them are closed. Only one that still waits for its turn gives way, or the clients of one slow service
+//! could keep all others out. Strangers can get there too, so these logins never take more than half of the room of the others: logins
+//! that need no judge still succeed.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -42,10 +43,13 @@ struct Waiting {
     bytes: usize,
     /// The part of that in [`Stage::Judged`].
     judged_bytes: usize,
+    /// Those in that stage that wait for a turn.
+    in_line: BTreeSet<ConnectionId>,
 }
 
 impl Waiting {
     fn remove(&mut self, id: ConnectionId) -> Option<(Stage, Newcomer)> {
+        self.in_line.remove(&id);
         let removed = [Stage::Connected, Stage::Judged]
             .into_iter()
             .find_map(|stage| Some((stage, self.newcomers.remove(&(stage, id))?)));
@@ -106,12 +110,30 @@ impl Newcomers {
         let mut waiting = self.waiting.lock();
         // A client that has logged in is judged again after a reload.
         let Some((_, newcomer)) = waiting.remove(id) else { return true };
-        if waiting.judged_bytes + newcomer.bytes > self.judged_bytes_max {
+        let has_room = |waiting: &Waiting| waiting.judged_bytes + newcomer.bytes <= self.judged_bytes_max;
+        let oldest = waiting.in_line.first().copied().filter(|_| !has_room(&waiting));
+        let displaced = oldest.and_then(|oldest| waiting.remove(oldest));
+        let is_judged = has_room(&waiting);
+        if is_judged {
+            waiting.insert(Stage::Judged, newcomer);
+        } else {
             self.closed_total.fetch_add(1, Ordering::Relaxed);
-            return false;
         }
-        waiting.insert(Stage::Judged, newcomer);
-        true
+        drop(waiting);
+        if let Some((_, displaced)) = displaced {
+            self.close(&displaced.connection);
+        }
+        is_judged
+    }
+
+    /// Notes whether a login still waits for its turn to be judged.
+    pub(crate) fn set_in_line(&self, id: ConnectionId, is_in_line: bool) {
+        let mut waiting = self.waiting.lock();
+        if is_in_line && waiting.newcomers.contains_key(&(Stage::Judged, id)) {
+            waiting.in_line.insert(id);
+        } else {
+            waiting.in_line.remove(&id);
+        }
     }
 
     fn close_excess(&self, mut waiting: MutexGuard<'_, Waiting>) {
@@ -236,6 +258,19 @@ mod tests {
         assert_eq!(waiting(&newcomers), [108, 109, 110, 1, 2, 3], "logins that need no judge have room");
         assert!((0..4).all(|_| newcomers.give_way(ConnectionId(111))));
         assert_eq!(waiting(&newcomers), [1, 2]);
+    }
+
+    #[test]
+    fn logins_that_wait_for_a_slow_service_do_not_keep_others_out() {
+        let newcomers = Newcomers::with_bytes_max(6 * EACH_BYTES);
+        let all: Vec<_> = (1..=10).map(connection).collect();
+        for connection in &all {
+            newcomers.note(connection, 0);
+            assert!(newcomers.begin_judging(connection.id));
+            newcomers.set_in_line(connection.id, connection.id.0 > 1);
+        }
+        let open = all.iter().filter(|it| it.pending_close().is_none()).map(|it| it.id.0);
+        assert_eq!(Vec::from_iter(open), [1, 9, 10]);
     }
 
     #[test]

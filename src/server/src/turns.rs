@@ -12,6 +12,8 @@ use tokio::sync::oneshot;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Urgency {
     Login,
+    /// A route or gateway. After a restart, it arrives in the storm of the clients.
+    Server,
     /// The check of a connected client after a reload. Strangers must not prolong the use of a withdrawn password.
     Recheck,
 }
