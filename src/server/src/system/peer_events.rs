@@ -88,9 +88,10 @@ impl SystemTask {
         let servers = self.shared.events.other_servers.lock().with_clients_of(&question.account);
         let inbox = format!("{}.{}", inbox_of(&view.info), self.batch.rng.alphanumeric(8));
         let (Some(system), Ok(json)) = (&view.system_account, serde_json::to_string(question)) else { return false };
-        if servers == 0 || !self.counts.begin(inbox.clone(), asked, local, servers, self.batch.now.mono) {
+        if servers == 0 {
             return false;
         }
+        self.counts.begin(inbox.clone(), asked, self.share.take(), local, servers, self.batch.now.mono);
         let body = json + "\r\n";
         let request = Message::checked(
             server_subject::ACCOUNT_SUBSCRIPTION_COUNT.as_bytes(),

@@ -1,10 +1,10 @@
 //! How many clients listen to a subject.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use clock::Moment;
-use server_core::{AccountState, InternalMessage, Matches, Subscription, SubscriptionRef};
+use server_core::{AccountState, InternalMessage, Matches, Share, Subscription, SubscriptionRef};
 
 /// Counts the subscriptions of clients in an account that `subject` reaches, or, if it has wildcards, that lie within
 /// it; those of one queue group only if it is given.
@@ -35,51 +35,62 @@ pub(super) fn parse_question(payload: &[u8]) -> (String, Option<String>) {
 
 /// How long other servers may take to send their counts.
 const COUNT_WAIT: Duration = Duration::from_millis(500);
-/// Requests that may wait for them; further ones get the count of this server.
-const COUNTS_MAX: usize = 256;
 
-/// Requests that wait for the counts of other servers, by the inbox for these.
+/// Requests that wait for the counts of other servers. Each keeps its share of the queue of requests, which bounds them.
 #[derive(Debug, Default)]
-pub(super) struct OpenCounts(BTreeMap<String, OpenCount>);
+pub(super) struct OpenCounts {
+    by_inbox: BTreeMap<String, OpenCount>,
+    deadlines: BTreeSet<(Moment, String)>,
+}
 
 #[derive(Debug)]
 struct OpenCount {
     asked: InternalMessage,
+    _share: Option<Share>,
     sum: u64,
     missing: usize,
     due: Moment,
 }
 
 impl OpenCounts {
-    /// `false` if too many wait.
     pub(super) fn begin(
         &mut self,
         inbox: String,
         asked: &InternalMessage,
+        share: Option<Share>,
         sum: u64,
         missing: usize,
         now: Moment,
-    ) -> bool {
-        self.0.len() < COUNTS_MAX
-            && self.0.insert(inbox, OpenCount { asked: asked.clone(), sum, missing, due: now + COUNT_WAIT }).is_none()
+    ) {
+        let due = now + COUNT_WAIT;
+        self.deadlines.insert((due, inbox.clone()));
+        self.by_inbox.insert(inbox, OpenCount { asked: asked.clone(), _share: share, sum, missing, due });
     }
 
     pub(super) fn add(&mut self, inbox: &str, count: u64, now: Moment) {
-        let Some(open) = self.0.get_mut(inbox) else { return };
+        let Some(open) = self.by_inbox.get_mut(inbox) else { return };
         open.sum = open.sum.saturating_add(count);
         open.missing = open.missing.saturating_sub(1);
         if open.missing == 0 {
+            self.deadlines.remove(&(open.due, inbox.to_owned()));
+            self.deadlines.insert((now, inbox.to_owned()));
             open.due = now;
         }
     }
 
     pub(super) fn due(&self) -> Option<Moment> {
-        self.0.values().map(|open| open.due).min()
+        self.deadlines.first().map(|(due, _)| *due)
     }
 
     /// The requests that are complete or overdue, with their sums.
     pub(super) fn take_due(&mut self, now: Moment) -> Vec<(InternalMessage, u64)> {
-        self.0.extract_if(.., |_, open| open.due <= now).map(|(_, open)| (open.asked, open.sum)).collect()
+        let mut ended = Vec::new();
+        while self.due().is_some_and(|due| due <= now)
+            && let Some((_, inbox)) = self.deadlines.pop_first()
+        {
+            ended.extend(self.by_inbox.remove(&inbox).map(|open| (open.asked, open.sum)));
+        }
+        ended
     }
 }
 
