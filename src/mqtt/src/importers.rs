@@ -79,6 +79,13 @@ pub(crate) fn find(account: &AccountSessions, subject: &[u8], rng: &mut Rng) -> 
         });
     }
     search.follow_services(entry, subject);
+    if search.found.len() > COPIES_MAX {
+        search.found.truncate(COPIES_MAX);
+        let name = &account.state.name;
+        account.server.report(format!(
+            "MQTT in account {name}: more than {COPIES_MAX} accounts import a message; the others receive it with QoS 0"
+        ));
+    }
     search.found
 }
 
@@ -92,7 +99,7 @@ struct Search<'a> {
 
 impl Search<'_> {
     fn add(&mut self, entry: &AccountEntry, subject: &[u8]) {
-        if self.found.len() < COPIES_MAX
+        if self.found.len() <= COPIES_MAX
             && is_valid_subject(subject)
             && !subject.starts_with(RESERVED.as_bytes())
             && !self.found.iter().any(|(state, known)| Arc::ptr_eq(state, &entry.state) && known == subject)
