@@ -15,9 +15,6 @@ use crate::error::{Error, Result};
 use crate::file::OpenBlock;
 use crate::location::StoreLocation;
 
-/// The most files that one hold keeps open.
-const KEPT_FILES_MAX: usize = 1024;
-
 /// Counts the bytes that a hold keeps of a store in memory, and returns whether it may keep them.
 pub(super) struct MemoryCount(pub(super) Box<dyn FnMut(u64) -> bool + Send>);
 
@@ -97,7 +94,7 @@ impl MessageHold {
         let is_short = |it: &StoreLocation| lacks_space || it.disk.free_bytes(&it.dir).is_some_and(|free| free < bytes);
         let needed = match &self.location {
             None if !has_memory => "memory",
-            Some(it) if self.kept.len() > KEPT_FILES_MAX.min(it.disk.open_files().reserve() / 2) => "open files",
+            Some(it) if self.kept.len() > it.disk.open_files().reserve() / 2 => "open files",
             Some(it) if is_short(it) => "disk space",
             None | Some(_) => return,
         };
