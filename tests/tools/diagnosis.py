@@ -69,6 +69,11 @@ def doubtful_set_ups_are_notices() -> None:
         }, findings(scene)
         scene.ok(DOCTOR)
         run_suggestions(scene)
+        for number in range(1000):
+            service.subscribe(f"device.{number}")
+            service.publish(f"device.{number}")
+            service.receive()
+        assert ("uncompared_services", "", "", "") in causes(scene), findings(scene)
 
 
 def the_probes_of_a_restricted_user_are_no_symptom() -> None:

@@ -25,8 +25,19 @@ pub(super) fn find(now: &Observation, _earlier: Option<&Observation>, found: &mu
             found.push(finding.of_stream(stream).run(now.stream_info(stream)).in_domain(now, now.domain_of(stream)));
         }
     }
+    found.extend(uncompared_services(now));
     found.extend(two_replicas(now));
     stored_twice(now, found);
+}
+
+fn uncompared_services(now: &Observation) -> Option<Finding> {
+    let inventories = now.servers.iter().filter_map(|server| server.inventory.as_ref());
+    let cut: BTreeSet<&String> = inventories.flat_map(|it| it.served_subjects_omitted.keys()).collect();
+    let streams = now.streams.iter().filter(|it| cut.contains(&it.account));
+    let accounts: BTreeSet<&String> = streams.map(|it| &it.account_name).collect();
+    accounts.first()?;
+    let summary = format!("too many subjects of services to compare all with the streams, in {}", listed(accounts));
+    Some(notice("uncompared_services", &summary).advise("Check that no stream stores the requests of a service."))
 }
 
 fn two_replicas(now: &Observation) -> Option<Finding> {
