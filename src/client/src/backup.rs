@@ -128,7 +128,14 @@ impl JetStream {
         let may_repeat_end =
             self.require([MESSAGE_BACKUP]).await.is_ok() && self.api_level.get().is_some_and(Option::is_some);
         let request = json!({"config": head.config, "state": head.state}).to_string();
-        let started: RestoreStarted = match self.send(&path, request.into_bytes()).await {
+        let started = if self.account.is_some() || !self.is_nats_rs() {
+            self.send(&path, request.into_bytes()).await
+        } else {
+            // The response waits while the server runs too many others.
+            let response = self.ask_raw(&path, request.into_bytes(), idle).await;
+            response.and_then(|response| self.decode(&path, response.to_string().as_bytes()))
+        };
+        let started: RestoreStarted = match started {
             Err(error) => return Err(self.name_overlap(&config, error).await),
             Ok(started) => started,
         };

@@ -198,7 +198,7 @@ impl JetStream {
         }
     }
 
-    fn decode<A: ResponseBody>(&self, path: &str, response: &[u8]) -> Result<A, Error> {
+    pub(crate) fn decode<A: ResponseBody>(&self, path: &str, response: &[u8]) -> Result<A, Error> {
         match decode_response(response) {
             Ok(Ok(body)) => Ok(body),
             Ok(Err(error)) => Err(Error::Api { error }),

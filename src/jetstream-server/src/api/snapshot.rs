@@ -114,6 +114,9 @@ struct Backup {
 
 /// Responds when the backup has a place, and lets the pieces follow. One that waits holds no messages.
 pub(super) fn begin(call: &mut Call<'_>, name: &str) -> Option<Answer> {
+    if let Err(error) = check_request(call, name) {
+        return Some(Answer::of::<SnapshotStarted>(Err(error)));
+    }
     let deferred = call.defer();
     let name = name.to_owned();
     let is_started = call.api.transfers().start(call.message, call.api.clock(), move |batch| {
@@ -134,7 +137,7 @@ pub(super) fn begin(call: &mut Call<'_>, name: &str) -> Option<Answer> {
     (!is_started).then(|| Answer::of::<SnapshotStarted>(Err(ErrorCode::StreamSnapshot.because(TOO_MANY))))
 }
 
-fn prepare(call: &mut Call<'_>, name: &str) -> Result<(Outcome<SnapshotStarted>, Backup, HeldMessages), ApiError> {
+fn check_request(call: &Call<'_>, name: &str) -> Result<(Arc<StreamOwner>, SnapshotRequest), ApiError> {
     let account = call.admit()?;
     call.check_not_empty()?;
     let owner = find(call.api.cluster(), account, name)?;
@@ -142,6 +145,11 @@ fn prepare(call: &mut Call<'_>, name: &str) -> Result<(Outcome<SnapshotStarted>,
     if !is_valid_publish_subject(request.deliver_subject.as_bytes()) {
         return Err(ErrorCode::SnapshotDeliverSubjectInvalid.error());
     }
+    Ok((owner, request))
+}
+
+fn prepare(call: &mut Call<'_>, name: &str) -> Result<(Outcome<SnapshotStarted>, Backup, HeldMessages), ApiError> {
+    let (owner, request) = check_request(call, name)?;
     let no_consumers = request.no_consumers;
     // A restore without this consumer would also remove the messages that only it needs.
     if let Some((name, reason)) = owner.offline_consumers(call.batch).pop_first().filter(|_| !no_consumers) {
