@@ -57,6 +57,11 @@ impl Admission {
         self.stage = if joins { Stage::Joining { until: now + JOINING_TIME } } else { Stage::Free };
     }
 
+    pub(crate) fn end(&mut self) {
+        self.stage = Stage::Free;
+        self.ticket = None;
+    }
+
     /// `None` unless it is in a line.
     pub(crate) fn waits_since(&self) -> Option<Moment> {
         self.ticket.as_ref().map(|waiting| waiting.1)

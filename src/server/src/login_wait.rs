@@ -5,6 +5,7 @@ use std::sync::atomic::Ordering;
 use std::task::{Context, Poll, ready};
 
 use clock::Moment;
+use memory_budget::Sender;
 use monitor_api::Symptom;
 use protocol::ClosedReason;
 use server_core::ConnectionKind;
@@ -27,6 +28,11 @@ impl Driver {
         let now = self.now();
         let is_login = self.admission.stage == Stage::FirstRead;
         if !is_login && self.session.has_to_log_in() {
+            return self.poll_read(context);
+        }
+        // A server whose Raft messages wait would look silent.
+        if self.session.peer().is_some_and(|peer| peer.sender() == Sender::Replication) {
+            self.admission.end();
             return self.poll_read(context);
         }
         let slices = if is_login { &self.context.login_slices } else { &self.context.leafnode_slices };
