@@ -84,6 +84,12 @@ def a_nightly_backup_of_an_empty_server_leaves_the_last_one_usable() -> None:
         scene.delete("ORDERS")
         scene.ok("backup create --contexts app --resume b")
         scene.fails("backup restore --contexts app b", 3, "has found none of its streams")
+        scene.stream("$MQTT_sess", subjects=["sessions"])
+        scene.ok("backup create --contexts app --resume b")
+        scene.fails("backup restore --contexts app --resume b", 3, "has found none of its streams")
+        scene.stream("NEW")
+        scene.ok("backup create --contexts app --resume b")
+        assert "b/app/ORDERS" in scene.ok("backup restore --contexts app --resume b").stderr
 
 
 def a_stream_that_was_deleted_does_not_return(how: str, directory: str) -> None:

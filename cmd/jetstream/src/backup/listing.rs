@@ -68,7 +68,8 @@ pub(super) fn check_any_is_current(
     directory: &Path,
     backups: &[(PathBuf, Option<Expected>)],
 ) -> Result<(), CommandError> {
-    if backups.is_empty() || backups.iter().any(|(_, expected)| expected.is_some()) {
+    let (current, deleted): (Vec<_>, Vec<_>) = backups.iter().partition(|(_, expected)| expected.is_some());
+    if deleted.is_empty() || current.iter().any(|(path, _)| shows_use(path)) {
         return Ok(());
     }
     let text = format!("the last backup to {} has found none of its streams", directory.display());
@@ -83,11 +84,19 @@ pub(super) fn mark_deleted(directory: &Path, exists: impl Fn(&str) -> bool) -> R
     let backups = entries_of(directory)?.into_iter().filter(|path| has_backup(path));
     let (kept, deleted): (Vec<_>, Vec<_>) =
         backups.partition(|path| exists(&path.file_name().unwrap_or_default().to_string_lossy()));
-    for path in deleted.iter().filter(|_| !kept.is_empty()) {
+    if !kept.iter().any(|path| shows_use(path)) {
+        return Ok(());
+    }
+    for path in &deleted {
         cmd_base::local_file::write(path.join(DELETED_FILE), b"")
             .map_err(|error| CommandError::unwritable(path, &error))?;
     }
     Ok(())
+}
+
+/// The streams of MQTT do not show that a server is in use: the first device creates them on an empty one too.
+fn shows_use(backup: &Path) -> bool {
+    !super::early_devices::is_mqtt(&backup.file_name().unwrap_or_default().to_string_lossy())
 }
 
 /// Removes that mark from the backup of a stream that exists again.

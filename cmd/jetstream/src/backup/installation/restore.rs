@@ -6,13 +6,13 @@ use std::path::{Path, PathBuf};
 use clock::Timestamp;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_store::backup::Expected;
 use cmd_store::backup::installation::{Manifest, Stream};
+use cmd_store::backup::{Expected, entries_of, has_backup};
 
 use super::comparison::compare_stream;
 use super::logins::{Login, Logins};
 use super::report::{FAILED, Report, Row};
-use crate::backup::early_devices::EarlyStreams;
+use crate::backup::early_devices::{EarlyStreams, is_mqtt};
 use crate::backup::listing;
 use crate::backup::restorable::Restorable;
 use crate::backup::restore::{EditArgs, HowArgs};
@@ -37,13 +37,7 @@ pub(in crate::backup) async fn restore(
     invocation: &mut Invocation,
 ) -> Result<(), CommandError> {
     let manifest = Manifest::read(root)?;
-    if manifest.streams.is_empty() {
-        // The nightly job may have run against the new, empty cluster.
-        for directory in manifest.accounts.iter().map(|account| root.join(&account.directory)).filter(|it| it.is_dir())
-        {
-            listing::check_any_is_current(&directory, &listing::backups_in(&directory, invocation)?)?;
-        }
-    }
+    check_unlisted(root, &manifest, invocation)?;
     let logins = Logins::open(contexts, invocation).await?;
     let logins = logins.assign(&manifest)?;
     let mut existing = BTreeSet::new();
@@ -96,6 +90,21 @@ pub(in crate::backup) async fn restore(
     }
     let title = if how.dry_run { "Dry run, nothing was changed" } else { "Restored, and compared with the backup" };
     Report { title, streams: rows, missing: manifest.missing }.finish(invocation)
+}
+
+/// Names the backups that the manifest does not list. The nightly job may have run against the new, empty cluster.
+fn check_unlisted(root: &Path, manifest: &Manifest, invocation: &Invocation) -> Result<(), CommandError> {
+    let is_empty = manifest.streams.iter().all(|stream| is_mqtt(&stream.name));
+    let listed: BTreeSet<PathBuf> = manifest.streams.iter().map(|stream| stream.path(root)).collect();
+    for directory in manifest.accounts.iter().map(|account| root.join(&account.directory)).filter(|it| it.is_dir()) {
+        for path in entries_of(&directory)?.iter().filter(|path| !listed.contains(*path) && has_backup(path)) {
+            if is_empty {
+                listing::check_any_is_current(&directory, &listing::backups_in(&directory, invocation)?)?;
+            }
+            invocation.remark(&format!("Skipping {}: it is not part of the last backup", path.display()));
+        }
+    }
+    Ok(())
 }
 
 /// Compares all streams of a manifest with their backups.
