@@ -22,6 +22,15 @@ impl<B: Backing> BlockStore<B> {
     pub fn purge_on_request(&mut self, what: &Purge) -> Result<Purged> {
         self.ledger.check_healthy()?;
         let before = self.catalog.msgs();
+        let first = match what {
+            _ if B::IS_VOLATILE || self.is_applying() => None,
+            Purge::All | Purge::Below(_) => Some(self.catalog.first().seq),
+            Purge::Matching { filter, below: Some(below) } => first_match(self, filter, below.saturating_sub(1))?,
+            Purge::Matching { filter, below: None } | Purge::Keeping { filter, .. } => {
+                first_match(self, filter, u64::MAX)?
+            }
+        };
+        let time = self.catalog.last().time;
         match what {
             Purge::Matching { filter, .. } | Purge::Keeping { filter, .. } if !B::IS_VOLATILE => {
                 self.find_room(filter, self.extent(what))?;
@@ -36,17 +45,8 @@ impl<B: Backing> BlockStore<B> {
             // If the clock is set back, a crash would bring back messages that had expired before the purge.
             self.write_expiry_tombstones()?;
         }
-        let first = match what {
-            _ if B::IS_VOLATILE || self.is_applying() => None,
-            Purge::All | Purge::Below(_) => Some(self.catalog.first().seq),
-            Purge::Matching { filter, below: Some(below) } => first_match(self, filter, below.saturating_sub(1))?,
-            Purge::Matching { filter, below: None } | Purge::Keeping { filter, .. } => {
-                first_match(self, filter, u64::MAX)?
-            }
-        };
-        let time = self.catalog.last().time;
         let purged = self.purge(what)?;
-        if let Some(seq) = first.filter(|seq| purged.msgs > 0 && !self.catalog.is_live(*seq)) {
+        if let Some(seq) = first.filter(|seq| before > self.catalog.msgs() && !self.catalog.is_live(*seq)) {
             self.lost.add_purged(purged.position, Edge { seq, time });
         }
         Ok(Purged { msgs: before - self.catalog.msgs(), ..purged })
