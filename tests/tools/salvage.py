@@ -269,8 +269,12 @@ def a_kept_block_follows_a_change_of_the_key() -> None:
         scene.start_servers()
         wait_until("only the quarantine has the block", lambda: not any(file.exists() for file in snapshot))
         scene.members[0].stop()
+        config = scene.members[0].config_file
+        config.write_text(config.read_text().replace("key: old", "key: middle, prev_key: old"))
+        scene.start_servers()
+        scene.members[0].stop()
         (scene.work / "new.key").write_text("new")
-        scene.ok(f"store key rotate {store} --key old --new-key-file new.key --yes")
+        scene.ok(f"store key rotate {store} --key middle --new-key-file new.key --yes")
         scene.fails(f"store verify {store} --key new", FINDINGS, "it has the lost messages")
         scene.ok(f"store key decrypt {store} --key new --yes")
         scene.fails(f"store verify {store}", FINDINGS, "no given key opens it")

@@ -62,6 +62,12 @@ fn copies(files: StreamFiles<'_>) -> disk::Result<Vec<(u64, String, Note)>> {
     Ok(copies)
 }
 
+/// Returns where the keys of the copies are, if they are encrypted, with the numbers of their blocks.
+pub fn key_files(files: StreamFiles<'_>) -> disk::Result<Vec<(u64, PathBuf)>> {
+    let Some(place) = files.own_place().map(|own| own.join(QUARANTINE)) else { return Ok(Vec::new()) };
+    Ok(copies(files)?.into_iter().map(|(number, name, _)| (number, place.join(format!("{name}.key")))).collect())
+}
+
 /// Returns the messages that a stream has given up: those in its record, or without one, those in the notes of an earlier release.
 /// A block that has any of them again was put back.
 pub fn given_up(files: StreamFiles<'_>, record: Option<&LostRecord>) -> disk::Result<Runs> {

@@ -17,6 +17,7 @@ use store_format::sources::Sources;
 use store_format::ttl::Expiries;
 use store_scan::files::{FILE_LEN_MAX, StreamFiles};
 use store_scan::paths::{INDEX, META, MSGS, SUM};
+use store_scan::quarantine::key_files;
 
 use super::block_notes::BlockNotes;
 use super::chunk_tables::ChunkTables;
@@ -204,11 +205,15 @@ impl FileBacking {
     pub(super) fn rotate_keys(&self) -> Result<u64> {
         let Some(keys) = &self.location.keys else { return Ok(0) };
         let blocks = self.list_blocks()?.into_iter().map(|number| (self.key_path(number), self.key_context(number)));
+        // A repair may need the blocks in the quarantine.
+        let kept = key_files(self.files())?.into_iter().map(|(number, path)| (path, self.key_context(number)));
         let mut written = 0;
-        for (path, context) in blocks.chain([(self.location.dir.join(META_KEY), self.stream.to_string())]) {
+        for (path, context) in blocks.chain(kept).chain([(self.location.dir.join(META_KEY), self.stream.to_string())]) {
             let file = match self.disk().read_past_damage(&path, KEY_FILE_LEN_MAX) {
                 Ok(file) => file,
-                Err(error) if error.is_not_found() => continue,
+                Err(error) if error.is_not_found() || error.source.kind() == std::io::ErrorKind::FileTooLarge => {
+                    continue;
+                }
                 Err(error) => return Err(error.into()),
             };
             match keys.rewrap(&context, &file) {
