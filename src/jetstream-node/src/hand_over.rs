@@ -74,6 +74,7 @@ pub(crate) struct HandOver {
     began: Moment,
     /// When slow disks have last stopped the timeouts.
     excused_at: Moment,
+    longest_allowance: Duration,
     /// When the other servers had confirmed what this stage has changed.
     confirmed: Option<Moment>,
     backlog: Backlog,
@@ -170,6 +171,7 @@ impl HandOver {
             until: since + HOLD_TIMEOUT,
             began: since,
             excused_at: since,
+            longest_allowance: Duration::ZERO,
             confirmed: None,
             backlog: Backlog::default(),
         })
@@ -335,8 +337,10 @@ impl HandOver {
             self.backlog.moved_at + HOLD_TIMEOUT
         };
         // With slow disks, the transfer and the election wait for syncs, and the confirmations wait in routes that are behind.
-        let is_slow = members(replica).any(|server| !host.servers().disk_allowance(server, now).is_zero());
-        if is_slow && now < self.began.max(self.backlog.moved_at) + SLOW_DISKS_WAIT_MAX {
+        let allowances = members(replica).map(|server| host.servers().disk_allowance(server, now));
+        let allowance = allowances.max().unwrap_or_default();
+        self.longest_allowance = self.longest_allowance.max(allowance);
+        if !allowance.is_zero() && now < self.began.max(self.backlog.moved_at) + SLOW_DISKS_WAIT_MAX {
             self.excused_at = now;
         }
         self.until = self.until.max(until).max(self.excused_at + HOLD_TIMEOUT);
@@ -344,7 +348,9 @@ impl HandOver {
         if is_alone || now >= self.until || !self.fits(replica, host) {
             return self.end(replica, host);
         }
-        let is_overdue = now >= self.since.max(self.excused_at) + CONFIRMATION_WAIT_MAX;
+        // A server may never confirm, while passed messages renew the excuse.
+        let waits_from = self.excused_at.clamp(self.since, self.since + self.longest_allowance);
+        let is_overdue = now >= waits_from + CONFIRMATION_WAIT_MAX;
         if self.awaits_confirmation() && (host.is_sharing_known() || is_overdue) {
             self.confirmed = Some(now);
         }
