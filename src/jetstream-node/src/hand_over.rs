@@ -72,6 +72,8 @@ pub(crate) struct HandOver {
     /// When this stage has taken too long.
     until: Moment,
     began: Moment,
+    /// When the old leader has last sent `Begin`.
+    announced_at: Moment,
     /// When slow disks have last stopped the timeouts.
     excused_at: Moment,
     longest_allowance: Duration,
@@ -170,6 +172,7 @@ impl HandOver {
             since,
             until: since + HOLD_TIMEOUT,
             began: since,
+            announced_at: since,
             excused_at: since,
             longest_allowance: Duration::ZERO,
             confirmed: None,
@@ -187,6 +190,9 @@ impl HandOver {
     ) -> bool {
         let Some(HandOverMessage { token, step }) = HandOverMessage::decode(control) else { return false };
         if let HandOverStep::Begin { group, term, is_requested } = step {
+            if current.as_ref().is_some_and(|it| it.token == token && !it.is_over()) {
+                return true;
+            }
             let is_late = replica.group().is_none_or(|it| it.term() > term.saturating_add(1));
             if is_late || leads(replica) || current.as_ref().is_some_and(|it| it.is_active()) {
                 send(from, HandOverMessage { token, step: HandOverStep::End }, host);
@@ -355,7 +361,7 @@ impl HandOver {
             self.confirmed = Some(now);
         }
         let is_quiet = self.confirmed.is_some_and(|confirmed| now >= confirmed + GRACE);
-        let Some(partner) = self.partner else { return };
+        let Some(partner) = self.partner else { return self.announce_again(replica, host) };
         let (stage, step) = match self.stage {
             Stage::Expecting if leads(replica) => {
                 // Senders that do not know the queue group yet send a copy to both leaders. The old one passes its copy on, so
@@ -389,6 +395,17 @@ impl HandOver {
         };
         send(partner, HandOverMessage { token: self.token, step }, host);
         self.enter(stage, host);
+    }
+
+    /// A transfer on slow disks takes longer than a member of release 0.5.0 expects it. As the successor, it would accept nothing
+    /// that is passed on.
+    fn announce_again(&mut self, replica: &StreamReplica, host: &mut impl Host) {
+        let now = host.context().now.mono;
+        if self.is_giving() && leads(replica) && now >= self.announced_at + HOLD_TIMEOUT / 2 {
+            self.announced_at = now;
+            let (group, term) = self.of;
+            self.send_to_members(replica, HandOverStep::Begin { group, term, is_requested: self.is_requested }, host);
+        }
     }
 
     /// Returns when [`Self::review`] is due without an input.
