@@ -368,6 +368,8 @@ impl RaftLeader {
         }
         let members = driver.membership.members.iter();
         let allowance = members.map(|it| context.servers.disk_allowance(it.server, context.now)).max();
+        let can_lead = |it: &Member| context.is_live(it.server) && !context.servers.avoids_leadership(it.server);
+        let allowance = allowance.filter(|_| driver.membership.member(transfer.successor).is_some_and(can_lead));
         let excused = transfer.called_at.unwrap_or(transfer.began) + allowance.unwrap_or_default();
         transfer.end = transfer.end.max(excused.min(context.now) + HAND_OVER_MAX);
         let Transfer { successor, began, called_at, end } = *transfer;
