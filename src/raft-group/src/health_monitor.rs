@@ -150,7 +150,7 @@ impl HealthMonitor {
         if !sync.is_zero() {
             self.others_busy_at = now;
         } else if now < self.others_busy_at + IDLE_OTHERS_PERIOD {
-            self.others_sync.1 = now + OTHERS_PERIOD;
+            self.others_sync.1 = self.others_sync.1 + now.since(self.now);
         }
         // A sync that has just begun looks short. So one of about the same length renews the period, which must not end just then.
         if sync >= self.others_sync.0 / 4 * 3 || now >= self.others_sync.1 {
@@ -290,6 +290,18 @@ mod tests {
                 assert_eq!(health_monitor.health_problem(), None, "at {millis} ms, with pauses of {pause_millis} ms");
             }
         }
+    }
+
+    #[test]
+    fn rare_quick_syncs_of_the_others_replace_their_last_stall() {
+        let mut health_monitor = HealthMonitor::default();
+        for millis in (0..30_000).step_by(200) {
+            let others = if millis == 0 { 3000 } else { u64::from(millis % 5000 < 1000) };
+            let now = at(0) + Duration::from_millis(millis);
+            health_monitor.handle_other_syncs(now, vec![Duration::from_millis(others); 2]);
+            health_monitor.handle_period(now, Duration::ZERO, &[]);
+        }
+        assert!(health_monitor.is_slow(Duration::from_secs(3)));
     }
 
     #[test]
