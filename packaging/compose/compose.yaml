@@ -7,6 +7,8 @@ x-server: &server
   read_only: true
   mem_limit: 512m
   restart: unless-stopped
+  # With slow disks, a server takes up to a minute to hand its streams over.
+  stop_grace_period: 90s
   healthcheck:
     test: [CMD, nats-rs, health]
     interval: 10s
