@@ -43,7 +43,7 @@ pub(crate) fn log_news(budget: &MemoryBudget, now: Moment) {
         match cause {
             Cause::Stalled => log_loss(&format!("the stream has stored nothing for {}s", PATIENCE.as_secs())),
             Cause::Exhausted => log_loss("the memory of the server is nearly used up"),
-            Cause::LostLeadership => log_loss("they waited when this server lost the leadership"),
+            Cause::LostLeadership => log_loss("they waited when this server lost the leadership or stopped"),
             Cause::PublishersWait => {
                 tracing::info!("JetStream stream '{account} > {stream}' is behind, so its publishers wait");
             }

@@ -282,6 +282,12 @@ async fn query(connection: &Connection, server: &mut ServerReports, detail: Deta
         let closed = report(connection, &info, ServerRequest::Connz, &super::symptoms::closed_options()).await;
         server.closed = closed.map_err(|reason| server.unread.push(reason)).ok();
     }
+    if let Some(options) = super::memory::publishers_options(server).filter(|_| detail == Detail::All) {
+        match report::<monitor_api::Connz>(connection, &info, ServerRequest::Connz, &options).await {
+            Ok(connz) => server.publishers = connz.connections.unwrap_or_default(),
+            Err(reason) => server.unread.push(reason),
+        }
+    }
     server.inventory = inventory.map_err(|reason| server.unread.push(reason)).ok().flatten();
     server.largest_subscriber = subscriber.map_err(|reason| server.unread.push(reason)).ok().flatten();
 }

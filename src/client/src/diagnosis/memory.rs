@@ -1,7 +1,9 @@
 //! The rule about the memory budget of a server.
 
+use monitor_api::{ConnectionInfo, ConnzOptions};
+
 use super::storage::nearly_full;
-use super::{Finding, Observation, Rule, Severity};
+use super::{Finding, Observation, Rule, ServerReports, Severity};
 use crate::quantity::{bytes, counted, listed, one_line};
 
 pub(super) fn find(now: &Observation, _earlier: Option<&Observation>, found: &mut Vec<Finding>) {
@@ -18,7 +20,8 @@ pub(super) fn find(now: &Observation, _earlier: Option<&Observation>, found: &mu
         let (severity, summary, advice) = match full {
             _ if dropped > 0 => (
                 Severity::Critical,
-                format!("streams on {name} have dropped {}", counted(dropped, "message")),
+                // A server lists only some of many streams.
+                format!("streams on {name} have dropped at least {}", counted(dropped, "message")),
                 "For memory_exhausted, give the server more memory. Otherwise, check the disks and the replicas.",
             ),
             Some((_, share)) => (
@@ -49,9 +52,28 @@ pub(super) fn find(now: &Observation, _earlier: Option<&Observation>, found: &mu
             });
             facts.push(format!("slowed recently: {}", listed(streams)));
         }
+        let waiting: Vec<String> = server.publishers.iter().filter_map(wait_of).collect();
+        if !waiting.is_empty() {
+            facts.push(format!("of the largest publishers, {}", listed(waiting)));
+        }
         let finding = Finding::new(severity, Rule::StorageLimit, summary).on_server(name).with_cause("memory_budget");
         found.push(
             finding.because(facts.iter().map(|it| one_line(it))).advise(advice).run(["server", "report", "storage"]),
         );
     }
+}
+
+/// Returns the request for [`ServerReports::publishers`]; `None` if it is not needed.
+pub(super) fn publishers_options(server: &ServerReports) -> Option<ConnzOptions> {
+    server.varz.as_ref()?.jetstream.memory_budget.as_ref()?.slowed.first()?;
+    Some(ConnzOptions { sort: "bytes_from".to_owned(), limit: 64, ..ConnzOptions::default() })
+}
+
+fn wait_of(client: &ConnectionInfo) -> Option<String> {
+    let wait = match (client.activity.waits_for.as_str(), client.activity.room_wait_ms) {
+        ("", 0) => return None,
+        ("", millis) => format!("has waited for {millis} ms"),
+        (awaited, millis) => format!("waits for {awaited} ({millis} ms in all)"),
+    };
+    Some(format!("client {} at {} {wait}", client.identity.cid, client.identity.ip))
 }

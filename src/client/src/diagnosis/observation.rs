@@ -43,6 +43,8 @@ pub struct ServerReports {
     pub inventory: Option<Inventory>,
     /// The client with the most subscriptions, if those are many.
     pub largest_subscriber: Option<ConnectionInfo>,
+    /// The clients that have sent the most, if streams have slowed any down.
+    pub publishers: Vec<ConnectionInfo>,
     /// Its JetStream. [`Observation::new`] takes it out.
     pub jsz: Option<Jsz>,
     /// By how many nanoseconds its clock is ahead of this machine's; the round trip leaves a range.
