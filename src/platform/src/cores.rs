@@ -21,9 +21,21 @@ pub fn cores() -> usize {
 /// Returns the cores that the process may run on, or its CPU limit if that is lower. The limit is rounded up: with 1.9 cores,
 /// one thread would leave half of them unused.
 pub fn allowed_cores() -> usize {
+    own_cpu_limit().and_then(|cores| usize::try_from(cores).ok()).unwrap_or(usize::MAX).min(machine_cores()).max(1)
+}
+
+/// Whether threads may spend CPU time on waiting for work. Under a CPU limit, that time would be missing for the work.
+pub fn may_poll() -> bool {
+    static MAY_POLL: OnceLock<bool> = OnceLock::new();
+    *MAY_POLL.get_or_init(|| {
+        let is_off = std::env::var_os("NATS_RS_NO_POLLING").is_some_and(|value| !value.is_empty() && value != "0");
+        !is_off && cores() > 1 && own_cpu_limit().is_none()
+    })
+}
+
+fn own_cpu_limit() -> Option<u64> {
     let read = |path: &Path| std::fs::read_to_string(path).ok();
-    let limit = read(Path::new("/proc/self/cgroup")).and_then(|cgroups| cpu_limit(&cgroups, read));
-    limit.and_then(|cores| usize::try_from(cores).ok()).unwrap_or(usize::MAX).min(machine_cores()).max(1)
+    cpu_limit(&read(Path::new("/proc/self/cgroup"))?, read)
 }
 
 /// Returns the cores that the process may run on, whatever its CPU limit.

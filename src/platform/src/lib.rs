@@ -13,7 +13,7 @@ mod socket;
 mod thread;
 
 pub use arguments::{restart_with_arguments, take_hidden_arguments};
-pub use cores::{CORES_MAX, allowed_cores, cores};
+pub use cores::{CORES_MAX, allowed_cores, cores, may_poll};
 pub use file::{Advice, advise, is_damaged_file_system, mount_of, raise_open_file_limit, reserve_space};
 pub use host_names::resolve_host_names_without_libraries;
 pub use machine::{boot_id, interface_addresses};

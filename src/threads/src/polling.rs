@@ -69,7 +69,7 @@ impl PollTrial {
     /// Begins a poll after the last read, if one is due.
     #[inline]
     pub fn begin_poll(&self) -> Option<Poll> {
-        if !self.polls() || platform::cores() < 2 {
+        if !self.polls() || !platform::may_poll() {
             return None;
         }
         if POLLED_SLOT.load(Ordering::Relaxed) != self.slot {
