@@ -4,7 +4,7 @@
 //! servers; what every connection received and whether it was closed is compared after ids, addresses and nonces are
 //! removed. Cases marked `split` are played again with every send cut in two at every byte. There are no expected
 //! answers in the corpus: Go's nats-server is the judge. Differences that are meant stand in
-//! `docs/internals/differences.md`.
+//! `docs/differences-reference.md`.
 //!
 //! ```text
 //! cargo run -p tests --bin wire                          ours against Go
@@ -55,7 +55,7 @@ struct Arguments {
     /// Cut sends only at every Nth byte.
     #[arg(long, value_name = "N", default_value = "1")]
     step: NonZeroUsize,
-    /// Accept further differences, named as in differences.md: `info.xkey`, `info.*` for all of INFO.
+    /// Accept further differences, named as in the list: `info.xkey`, `info.*` for all of INFO.
     #[arg(long, value_name = "ID")]
     allow: Vec<String>,
     /// Print the transcript of the second server.
@@ -92,7 +92,7 @@ fn run(arguments: &Arguments) -> Result<usize, Box<dyn std::error::Error>> {
     let allowed = if left == right {
         Allowed::default()
     } else {
-        Allowed::read(&folder.join("../docs/internals/differences.md"))?
+        Allowed::read(&folder.join("../docs/differences-reference.md"))?
     }
     .and(&arguments.allow);
     let cases: Vec<Case> = read_corpus(&folder.join("wire/corpus"))?
@@ -229,7 +229,7 @@ impl Run<'_> {
             (Some(_), true) => tally.differences += 1,
             (Some(text), false) => tally.failures.push(text),
             (None, true) => {
-                tally.failures.push(format!("{}: listed in differences.md, but there is none", case.name));
+                tally.failures.push(format!("{}: listed as a difference, but there is none", case.name));
             }
             (None, false) => {}
         }

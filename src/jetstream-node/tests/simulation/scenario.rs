@@ -319,7 +319,7 @@ impl World {
         self.oracle.healthy_since = Some(self.now);
     }
 
-    /// Does what docs/internals/edge-cases.md tells an operator about a new stream with one replica that the unreadable
+    /// Does what docs/edge-cases.md tells an operator about a new stream with one replica that the unreadable
     /// files of its predecessor keep offline, because its server has restarted since the placement.
     fn delete_blocked_streams(&mut self, deleted: &mut BTreeSet<StreamId>) {
         for record in self.records().iter().filter(|record| record.is_standalone) {
