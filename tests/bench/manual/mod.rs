@@ -210,6 +210,7 @@ fn files(root: &Path, results: &Results) -> Result<[(&'static str, String); 3], 
     let page = replace(&page, "losses", &tables::losses(results)?)?;
     let image = "![Throughput and CPU time of nats-rs and nats-server under several loads](docs/performance.svg)\n";
     let readme = replace(&fs::read_to_string(root.join("README.md"))?, "chart", image)?;
+    let readme = replace(&readme, "headline", &tables::headline(results)?)?;
     let readme = replace(&readme, "waiting", &tables::waiting(results)?)?;
     Ok([("docs/performance.md", page), ("docs/performance.svg", chart::draw(results)?), ("README.md", readme)])
 }
@@ -277,6 +278,7 @@ mod tests {
         );
         assert!(chart.contains(">3,090<") && readme.contains("(docs/performance.svg)"));
         assert!(readme.contains("| 1 | 0.50 | 2.00 | 2.00 |"), "{readme}");
+        assert!(readme.contains("| pause after a leader is killed | 0.50 |"), "{readme}");
         results.rows[0].go = None;
         assert!(files(&root, &results).is_err());
     }

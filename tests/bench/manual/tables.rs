@@ -63,6 +63,25 @@ pub(super) fn losses(results: &Results) -> Result<String, String> {
     Ok(lines.join("\n") + "\n")
 }
 
+/// Returns the ratios among the README's reasons to switch.
+pub(super) fn headline(results: &Results) -> Result<String, String> {
+    let core = results.of("1to1.128")?;
+    let fetches = results.of("daily.pull100")?;
+    let (our_bytes, go_bytes) = memory(results, "mem.conn2000")?;
+    let failover = results.of(FAILOVER)?;
+    let rows = [
+        ("core throughput, 1 publisher and 1 subscriber", core.ours.rate / core.go.rate),
+        ("JetStream throughput, fetches of 100 messages", fetches.ours.rate / fetches.go.rate),
+        ("memory of an idle connection", our_bytes / go_bytes),
+        ("pause after a leader is killed", failover.go.rate / failover.ours.rate),
+    ];
+    let mut lines = vec!["| Measure | nats-rs divided by nats-server |\n|---|--:|".to_owned()];
+    for (text, ratio) in rows {
+        lines.push(format!("| {text} | {} |", ratio_text(ratio)));
+    }
+    Ok(lines.join("\n") + "\n")
+}
+
 /// Returns the throughput of waiting publishers on each kind of disk, as ratios.
 pub(super) fn waiting(results: &Results) -> Result<String, String> {
     let mut lines =
@@ -82,9 +101,12 @@ fn memory(results: &Results, scenario: &str) -> Result<(f64, f64), String> {
 
 fn cells(ours: f64, go: f64, show: fn(f64) -> String, is_loss: bool) -> String {
     let emphasis = if is_loss { "**" } else { "" };
-    let ratio = ours / go;
+    format!("{} | {} | {emphasis}{}{emphasis}", show(ours), show(go), ratio_text(ours / go))
+}
+
+fn ratio_text(ratio: f64) -> String {
     let decimals = if ratio < 0.1 { 3 } else { 2 };
-    format!("{} | {} | {emphasis}{ratio:.decimals$}{emphasis}", show(ours), show(go))
+    format!("{ratio:.decimals$}")
 }
 
 fn bytes(count: f64) -> String {
