@@ -1,5 +1,11 @@
 //! Finds where a consumer continues, and creates it there. One that has acknowledged nothing may report the ack floor 0
 //! wherever it has started, so its start is searched in the stream.
+//!
+//! After redeliveries or many deliveries, the search may choose too early a message.
+//!
+//! In a cluster of nats-servers, a new consumer finds its start in the replica of its own leader, which may lag. So it
+//! is created again until its start is right, or the stream's leader leads it; `last_per_subject` always needs the
+//! latter.
 
 use std::cell::Cell;
 

@@ -1,4 +1,8 @@
 //! [`Inventories`]: what the stopped nats-servers had, and the choices that follow from it.
+//!
+//! Each choice is separate, because each part had its own Raft group. The latest metadata says which streams and
+//! consumers exist. The messages of a stream, and the position of each consumer, come from the replica with the latest
+//! Raft log.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;

@@ -3,6 +3,18 @@
 //! Only a leader has its waiting requests. If it dies, its successor cannot end them, and the clients wait until they miss two
 //! heartbeats. So another server remembers each request until it ends, see [`EndedBy`]. In doubt, a request counts as open: a
 //! needless status costs its client a request, but a missing one stalls it.
+//!
+//! So a request that has ended, but not expired, can get the status if:
+//!
+//! - it expects heartbeats, and has ended with 503 or `409 Server Shutdown`, after which clients continue to wait;
+//! - it shared its reply subject with another open request, and has ended with a status or by `max_bytes`;
+//! - its messages have a pin ID, and fill `max_bytes` exactly;
+//! - it was relayed again during a change of leader, or through a server of release 0.4.0;
+//! - it came through a gateway, a leafnode or a server without JetStream, and its leader runs 0.4.0 or died just after
+//!   serving it.
+//!
+//! A request on those ways gets no status if its last message was lost with the leader, but the notice of its end was
+//! not.
 
 mod filter;
 mod owed;
