@@ -1,7 +1,21 @@
 //! What stays in memory: windows, parts of maps and whole blocks, within one limit and only while they are used.
 //!
-//! Time is counted in uses. Three things always stay: what was used last, because its reader is about to look at it; what is
-//! appended to, which may not be written yet; and blocks with messages in flight, whose times the state needs.
+//! Time is counted in uses: each read advances a counter, and stamps what it has used. An eviction finds a [`Cutoff`], and drops
+//! what has an earlier stamp.
+//!
+//! | Occasion | What goes | Otherwise |
+//! |---|---|---|
+//! | a read passes the limit | the oldest | one consumer would bring the whole stream into memory |
+//! | a block is full | the oldest; all if nothing was read | a stream without readers would fill its cache |
+//! | maintenance | also what was unused since the last [`Sweep`] | a burst would keep its memory |
+//! | the stream is idle | all but a short end of the last block | each of many streams would keep a block |
+//!
+//! Three things stay even above the limit:
+//!
+//! - What was used last. Its reader is about to look at it, and would not find its message.
+//! - The last block, the *tail*. It may have the only copy of messages that are not written yet, so `evict` leaves it to
+//!   `unload_tail`, which checks that.
+//! - Blocks with messages in flight. The state needs their times, and cannot read a file.
 
 use std::time::Duration;
 
@@ -46,8 +60,67 @@ pub struct StoreMemory {
 struct Sweep {
     at: Timestamp,
     uses: u64,
-    /// The number and the length of the last block.
-    tail: (u64, usize),
+    tail: TailEnd,
+}
+
+/// Where the next message is appended. Later places compare as greater.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+struct TailEnd {
+    block: u64,
+    len: usize,
+}
+
+/// How much was appended between two sweeps.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Appends {
+    /// Less than [`QUIET_WINDOWS_MAX`] windows, to the same block.
+    Quiet,
+    /// More, or no whole interval has been observed.
+    Busy,
+}
+
+/// What an eviction drops, of that which may go.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Evict {
+    /// The oldest, until at most this number of bytes is left.
+    DownTo(usize),
+    /// What was last used before `since`, and then the oldest down to `len_max` bytes.
+    Unused { since: u64, len_max: usize },
+}
+
+/// The result of planning an eviction.
+struct Cutoff {
+    /// What was last used before this goes.
+    time: u64,
+    kept_len: usize,
+}
+
+/// The time of use that keeps a block from every eviction.
+const PINNED: u64 = u64::MAX;
+
+impl Cutoff {
+    /// `uses` has the time of the last use and the length of everything in the cache. What was used `now` stays.
+    fn find(mut uses: Vec<(u64, usize)>, what: Evict, now: u64) -> Self {
+        let (mut time, len_max) = match what {
+            Evict::DownTo(len_max) => (0, len_max),
+            Evict::Unused { since, len_max } => (since, len_max),
+        };
+        uses.sort_unstable();
+        let mut kept_len: usize = uses.iter().map(|(_, len)| len).sum();
+        for &(used_at, len) in uses.iter().filter(|(used_at, _)| *used_at < now) {
+            // Things with the same time go together, so all of them are subtracted, even below the limit.
+            if used_at < time || kept_len > len_max {
+                time = time.max(used_at + 1);
+                kept_len -= len;
+            }
+        }
+        debug_assert_eq!(
+            kept_len,
+            uses.iter().filter(|(used_at, _)| *used_at >= time.min(now)).map(|(_, len)| len).sum::<usize>(),
+            "the budget counts exactly what stays"
+        );
+        Self { time, kept_len }
+    }
 }
 
 /// What the cache of a store takes.
@@ -100,6 +173,8 @@ impl Catalog {
 
 impl<B: Backing> MessageReader<'_, B> {
     /// The most that the cache may have now.
+    ///
+    /// The tail takes at most half of the share from it. Otherwise publishers would leave consumers no cache.
     pub(super) fn cache_len_max(&self) -> usize {
         let share = self.catalog.memory.share.len_max();
         self.config.cache_len_max.min(share.saturating_sub(self.catalog.appended_len()).max(share / 2))
@@ -130,12 +205,13 @@ impl<B: Backing> MessageReader<'_, B> {
     #[inline]
     pub(crate) fn is_tail_over_budget(&mut self, len: usize) -> bool {
         let used = self.catalog.appended_len();
-        // The shared count is written about once for each window.
-        if B::IS_VOLATILE || (used ^ (used + len)) < self.config.window_len {
+        // All streams share the count, so it is written only about once for each window: when a high bit of the length changes.
+        let is_in_same_window = (used ^ (used + len)) < self.config.window_len;
+        if B::IS_VOLATILE || is_in_same_window {
             return false;
         }
         self.report_share();
-        // A gap that has no record must be within a block.
+        // A gap that has no record must be within a block, so a block may only end with the record of the last sequence.
         let last = self.catalog.tail().and_then(|(_, content)| content.slots().next_back());
         used + len + self.config.window_len > self.appended_len_max()
             && last.is_some_and(|slot| slot.seq == self.catalog.last.seq)
@@ -149,18 +225,19 @@ impl<B: Backing> MessageReader<'_, B> {
         let len_max = self.cache_len_max();
         if self.catalog.memory.len > len_max {
             // An eviction looks at all blocks, so it makes room for many windows.
-            self.evict(len_max / 4 * 3, 0);
+            self.evict(Evict::DownTo(len_max / 4 * 3));
         }
     }
 
+    /// Counts the cache and the tail in the budget. Spare room of the tail counts only as far as it is resident.
     fn report_share(&mut self) {
         let room = self.catalog.tail().map_or(0, |(_, content)| content.capacity());
         let tail_len = self.catalog.appended_len().max(room.min(self.catalog.memory.taken_len));
         self.catalog.memory.share.set(self.catalog.memory.len + tail_len);
     }
 
-    /// Drops what was last used before `time`, and then the oldest until `len_max` bytes are left. Returns the memory of a block.
-    pub(super) fn evict(&mut self, len_max: usize, mut time: u64) -> Option<Vec<u8>> {
+    /// Drops windows, parts of maps and full blocks. Returns the memory of one such block, for reuse.
+    pub(super) fn evict(&mut self, what: Evict) -> Option<Vec<u8>> {
         if B::IS_VOLATILE {
             return None;
         }
@@ -169,28 +246,23 @@ impl<B: Backing> MessageReader<'_, B> {
         let mut uses = Vec::new();
         for (index, block) in self.catalog.blocks.iter().enumerate() {
             let content = block.content.as_ref().filter(|_| index < last);
-            let used_at = if block.last.seq < in_flight { block.used_at } else { u64::MAX };
+            let used_at = if block.last.seq < in_flight { block.used_at } else { PINNED };
             uses.extend(content.map(|content| (used_at, content.memory_len())));
             uses.extend(block.windows.iter().flat_map(|windows| windows.uses()));
         }
-        uses.sort_unstable();
-        let mut total: usize = uses.iter().map(|(_, len)| len).sum();
-        for (used_at, len) in uses.into_iter().filter(|(used_at, _)| *used_at < self.catalog.cache.uses) {
-            if used_at < time || total > len_max {
-                time = time.max(used_at + 1);
-                total -= len;
-            }
-        }
+        let Cutoff { time, kept_len } = Cutoff::find(uses, what, self.catalog.cache.uses);
         let mut buffer = None;
         for index in 0..=last {
             let Some(block) = self.catalog.blocks.get_mut(index) else { break };
             block.windows.take_if(|windows| windows.used_at < time);
-            block.windows.iter_mut().for_each(|windows| windows.drop_before(time));
+            if let Some(windows) = &mut block.windows {
+                windows.drop_before(time);
+            }
             if block.content.is_some() && index < last && block.last.seq < in_flight && block.used_at < time {
                 buffer = self.unload(index);
             }
         }
-        self.catalog.memory.len = total;
+        self.catalog.memory.len = kept_len;
         self.report_share();
         buffer
     }
@@ -203,6 +275,7 @@ impl<B: Backing> MessageReader<'_, B> {
         if is_full {
             return block.unload();
         }
+        // Appends to a long tail continue in an end of their own. Otherwise the next one would read the whole block again.
         let written_len = self.backing.written_len();
         let is_long = |plain: &&[u8]| plain.len() == written_len && written_len > self.config.window_len;
         if let Some(plain) = block.intact_bytes().filter(is_long) {
@@ -241,12 +314,14 @@ impl<B: Backing> MessageReader<'_, B> {
         cache.uses += 1;
         // A stream that was not read while the block filled up needs no cache.
         let is_read = std::mem::take(&mut cache.is_read);
-        let buffer = self.evict(if is_read { self.cache_len_max() } else { 0 }, 0);
+        let len_max = if is_read { self.cache_len_max() } else { 0 };
+        let buffer = self.evict(Evict::DownTo(len_max));
         let share = self.appended_len_max();
         let mut blocks = self.catalog.blocks.iter_mut().rev();
         if let (Some(Block { content: Some(content), .. }), Some(full)) = (blocks.next(), blocks.next()) {
             // It gets as long as the last one, so it need not grow step by step.
             let len = full.raw_len.unwrap_or(0).min(self.config.block_len).min(share);
+            // A much larger buffer would stay resident without being used.
             content.take_buffer(buffer.filter(|it| it.capacity() <= share.min(2 * len)).unwrap_or_default(), len);
             self.catalog.memory.taken_len = content.capacity();
         }
@@ -259,19 +334,37 @@ impl<B: Backing> MessageReader<'_, B> {
             return self.catalog.count_overhead();
         }
         let quiet_len = QUIET_WINDOWS_MAX * self.config.window_len;
-        let tail = self.catalog.blocks.back().map_or((0, 0), |block| (block.number, block.raw_len.unwrap_or(0)));
+        let end_of = |block: &Block| TailEnd { block: block.number, len: block.raw_len.unwrap_or(0) };
+        let tail = self.catalog.blocks.back().map(end_of).unwrap_or_default();
+        // A clock that was set back ends the interval too. Otherwise nothing unused would go until it has caught up.
         let due = self.catalog.memory.sweep.take_if(|last| now < last.at || last.at + SWEEP_INTERVAL <= now);
-        let is_quiet = due.as_ref().is_some_and(|last| tail < (last.tail.0, last.tail.1 + quiet_len));
+        let appends = match &due {
+            Some(last) if tail < (TailEnd { len: last.tail.len + quiet_len, ..last.tail }) => Appends::Quiet,
+            Some(_) | None => Appends::Busy,
+        };
+
+        // No reader is at work, so what was used last may go too.
         self.catalog.cache.uses += 1;
-        self.evict(self.cache_len_max(), due.map_or(0, |last| last.uses));
-        let drops_room = is_quiet || self.catalog.memory.share.is_exceeded();
-        let kept_len = self.appended_len_max().min(if is_quiet { quiet_len } else { usize::MAX });
+        let len_max = self.cache_len_max();
+        self.evict(match due {
+            Some(last) => Evict::Unused { since: last.uses, len_max },
+            None => Evict::DownTo(len_max),
+        });
+
+        // A busy stream keeps its tail and its spare room while the budget allows, because it would allocate them again at once.
+        let drops_room = appends == Appends::Quiet || self.catalog.memory.share.is_exceeded();
+        let kept_len = match appends {
+            Appends::Quiet => self.appended_len_max().min(quiet_len),
+            Appends::Busy => self.appended_len_max(),
+        };
         if self.catalog.appended_len() > kept_len {
             self.unload_tail();
         } else if drops_room && let Some(content) = self.catalog.blocks.back_mut().and_then(Block::appended_mut) {
             content.shrink();
         }
         self.report_share();
+
+        // A stream with nothing left to drop needs no further sweep, and must not be woken for one.
         let tail_len = self.catalog.tail().map_or(0, |(_, content)| content.capacity());
         if self.catalog.memory.len > 0 || tail_len > quiet_len {
             let uses = self.catalog.cache.uses;
@@ -297,7 +390,7 @@ impl<B: Backing> MessageReader<'_, B> {
             self.unload_tail();
         }
         self.catalog.cache.uses += 1;
-        self.evict(0, self.catalog.cache.uses);
+        self.evict(Evict::Unused { since: self.catalog.cache.uses, len_max: 0 });
         self.catalog.blocks.iter_mut().for_each(|block| block.counted = None);
         self.catalog.cache.counts.clear();
         self.catalog.cache.purged = PurgedPrefixes::default();

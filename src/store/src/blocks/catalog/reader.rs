@@ -7,6 +7,7 @@ use store_scan::block_scan::Edge;
 use store_scan::filter::Filter;
 
 use super::Catalog;
+use super::eviction::Evict;
 use crate::blocks::losses::Losses;
 use crate::blocks::repair::Repair;
 use crate::blocks::{Backing, Block, BlockStore, Parsed, SideState};
@@ -89,10 +90,10 @@ impl<B: Backing> MessageReader<'_, B> {
         let number = block.number;
         let len = usize::try_from(block.bytes).unwrap_or(usize::MAX);
         // A reader goes from block to block, and memory that is new to the process costs more than what is read into it.
-        let freed = self.evict(self.cache_len_max().saturating_sub(len), 0);
+        let freed = self.evict(Evict::DownTo(self.cache_len_max().saturating_sub(len)));
         let parsed = self.parse_block(number, freed.filter(|buffer| buffer.capacity() / 2 < len))?;
         self.reconcile(index, parsed);
-        self.evict(self.cache_len_max(), 0);
+        self.evict(Evict::DownTo(self.cache_len_max()));
         Ok(())
     }
 
