@@ -26,7 +26,7 @@ const MISS_POINTS: u8 = 3;
 const PAUSING_POINTS: u8 = 8;
 const POINTS_MAX: u8 = 20;
 
-/// Pauses are tried after so many steady syncs, and then in each period.
+/// Pauses are tried after these numbers of steady syncs, and then in each period. Trials that fail delay 5 syncs of 512, or 1 %.
 const FIRST_TRIALS: [u32; 2] = [6, 24];
 const TRIAL_PERIOD: u32 = 512;
 
@@ -40,13 +40,37 @@ pub struct Gathering {
     grown: Moment,
     /// The longest pause in microseconds; 0 after a fast sync.
     pause_micros: u16,
+    /// The clients that wait now.
     waiting: u16,
     /// The clients that waited when the last syncs ended, the latest first.
     heights: [u16; 3],
     /// The syncs in a row that have ended with about the same number of clients.
     steady: u32,
+    /// Whether most clients of the last sync have returned within the length of a pause, made or not.
     has_returned: bool,
-    points: u8,
+    confidence: Confidence,
+}
+
+/// How reliably clients have returned in time, in points.
+#[derive(Clone, Copy, Debug, Default)]
+struct Confidence(u8);
+
+impl Confidence {
+    /// A trial begins with this. If no client returns, it lasts for five syncs: at 20, 17, 14, 11 and 8 points.
+    const FULL: Self = Self(POINTS_MAX);
+
+    fn after_return(self) -> Self {
+        Self(POINTS_MAX.min(self.0 + 1))
+    }
+
+    fn after_miss(self) -> Self {
+        Self(self.0.saturating_sub(MISS_POINTS))
+    }
+
+    #[inline]
+    fn allows_pauses(self) -> bool {
+        self.0 >= PAUSING_POINTS
+    }
 }
 
 impl Gathering {
@@ -57,31 +81,33 @@ impl Gathering {
 
     /// Notes that a sync has ended, before its clients are released.
     pub fn end(&mut self, now: Moment) {
-        let took = now.since(std::mem::replace(&mut self.since, now));
+        let took = now.since(self.since);
+        self.since = now;
         // It has ended together with the one before, so no client could return in between.
         if self.waiting == 0 && now == self.ended {
             return;
         }
         if took < SLOW_SYNC {
-            *self = Self { since: now, points: self.points.saturating_sub(MISS_POINTS), ..Self::default() };
+            *self = Self { since: now, confidence: self.confidence.after_miss(), ..Self::default() };
             return;
         }
         // A single client shows nothing: no other one could begin a sync before it.
         if self.heights[0] > 1 {
-            self.points = if self.has_returned {
-                POINTS_MAX.min(self.points + 1)
-            } else {
-                self.points.saturating_sub(MISS_POINTS)
-            };
+            self.confidence =
+                if self.has_returned { self.confidence.after_return() } else { self.confidence.after_miss() };
         }
         let is_steady = self.waiting > 1 && self.waiting.abs_diff(self.heights[0]) <= self.waiting / 32;
         self.steady = if is_steady { self.steady.wrapping_add(1) } else { 0 };
-        if is_steady && (FIRST_TRIALS.contains(&self.steady) || self.steady.is_multiple_of(TRIAL_PERIOD)) {
-            self.points = POINTS_MAX;
+        let is_trial_due =
+            is_steady && (FIRST_TRIALS.contains(&self.steady) || self.steady.is_multiple_of(TRIAL_PERIOD));
+        if is_trial_due {
+            self.confidence = Confidence::FULL;
         }
         self.ended = now;
         self.pause_micros = u16::try_from((took * 2 / 3).min(PAUSE_MAX).as_micros()).unwrap_or(u16::MAX);
-        self.heights = [std::mem::take(&mut self.waiting), self.heights[0], self.heights[1]];
+        debug_assert!(self.pause_micros > 0 && self.pause() < took, "a pause costs less than the sync that it saves");
+        self.heights = [self.waiting, self.heights[0], self.heights[1]];
+        self.waiting = 0;
         self.has_returned = false;
     }
 
@@ -92,7 +118,9 @@ impl Gathering {
             return;
         }
         let waiting = u16::try_from(waiting()).unwrap_or(u16::MAX);
-        if waiting > std::mem::replace(&mut self.waiting, waiting) {
+        let has_grown = waiting > self.waiting;
+        self.waiting = waiting;
+        if has_grown {
             self.grown = now;
             self.has_returned |= self.has_most_of(self.heights[0]) && now <= self.ended + self.pause();
         }
@@ -100,7 +128,7 @@ impl Gathering {
 
     /// Whether clients return so reliably that they should all share one sync at a time.
     pub fn is_active(&self) -> bool {
-        self.points >= PAUSING_POINTS && self.expected() > 1
+        self.confidence.allows_pauses() && self.expected() > 1
     }
 
     /// Returns until when the next sync waits, unless more clients arrive; `None` if it may begin.
@@ -109,8 +137,11 @@ impl Gathering {
         if !self.is_active() || self.waiting >= self.expected() {
             return None;
         }
-        let latest = self.ended + self.pause();
-        let end = if self.has_most_of(self.expected()) { latest.min(self.grown + self.pause() / 4) } else { latest };
+        let mut end = self.ended + self.pause();
+        // The last few clients may have left. The others wait for them only while clients keep arriving.
+        if self.has_most_of(self.expected()) {
+            end = end.min(self.grown + self.pause() / 4);
+        }
         (now < end).then_some(end)
     }
 
