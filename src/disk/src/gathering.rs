@@ -236,15 +236,33 @@ mod tests {
         }
     }
 
-    #[test]
-    fn pauses_are_tried_for_a_steady_number_of_clients_that_seem_late() {
+    /// Returns for each sync whether a pause follows it, if the clients always arrive too late for one.
+    fn pauses_for_late(clients_at: impl Fn(usize) -> usize) -> Vec<bool> {
         let (mut gathering, mut now) = (Gathering::default(), Moment::default());
-        let mut pauses = |_: &u32| {
+        let pauses = |sync| {
             now = now + 100 * TICK;
-            gathering.count(now, || 9);
+            gathering.count(now, || clients_at(sync));
             gathering.end(now);
             gathering.pause_end(now).is_some()
         };
-        assert_eq!(Vec::from_iter((0..200).filter(&mut pauses)), [7, 8, 9, 10, 11, 25, 26, 27, 28, 29]);
+        (0..5000).map(pauses).collect()
+    }
+
+    #[test]
+    fn pauses_are_tried_for_a_steady_number_of_clients_that_seem_late() {
+        let pauses = pauses_for_late(|_| 9);
+        // Several logs need a few pauses in a row to come into step.
+        let trials = |syncs: &[bool]| syncs.split(|pauses| !pauses).filter(|run| run.len() >= 5).count();
+        let count = |syncs: &[bool]| syncs.iter().filter(|pauses| **pauses).count();
+        assert_eq!(count(&pauses[..5]), 0, "a short burst is not delayed");
+        assert!(trials(&pauses[..15]) >= 1 && trials(&pauses[..40]) >= 2, "a steady load soon gets two trials");
+        assert!(pauses.chunks(1000).all(|syncs| trials(syncs) > 0), "logs that fall out of step later get one too");
+        assert!(count(&pauses[..200]) <= 10 && count(&pauses) < pauses.len() / 50, "trials that fail cost little");
+    }
+
+    #[test]
+    fn no_pause_is_tried_for_a_changing_number_of_clients_or_a_single_one() {
+        assert!(!pauses_for_late(|sync| 9 + sync % 3).contains(&true));
+        assert!(!pauses_for_late(|_| 1).contains(&true));
     }
 }
