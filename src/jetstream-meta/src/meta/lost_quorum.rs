@@ -3,6 +3,10 @@
 //! The server with the most up-to-date log then does what `meta rescue` would. That is safe only if no member is missing: it
 //! could have a newer log, or form the old quorum with others. The copies of the metadata may list different members, so
 //! every server checks its own copy before it agrees.
+//!
+//! 1. Members that have lost their stores may have bootstrapped another cluster. `claims_without_leader` calls them back.
+//! 2. Each server passes the result of `is_quorum_lost` to its discovery, which finds the server that all agree to.
+//! 3. That server calls `continue_without_quorum`.
 
 use raft_group::ServerId;
 
@@ -14,15 +18,19 @@ use crate::settings::MetaContext;
 impl Meta {
     /// Whether all servers of this copy of the metadata are connected, and those that have kept their stores are no quorum.
     pub(super) fn is_quorum_lost(&self, turn: MetaContext<'_>) -> bool {
+        if !self.is_hub_without_leader() {
+            return false;
+        }
         let metadata = &self.replica.metadata;
         let peers = &self.discovery.peers;
+        let is_in_cluster = |hello: &Hello| hello.cluster.as_ref().map(|cluster| cluster.id) == self.cluster_id();
+        // A server that has lost its store has a new ID, so only its name identifies it.
         let is_present = |name: &str| {
-            let follows = |hello: &Hello| hello.cluster.as_ref().map(|cluster| cluster.id) == self.cluster_id();
-            peers.iter().any(|(server, hello)| hello.info.name == name && turn.is_live(server) && follows(hello))
+            peers.iter().any(|(server, hello)| hello.info.name == name && turn.is_live(server) && is_in_cluster(hello))
         };
         // Leafnodes are often away, and can form no quorum.
         let mut of_hub = metadata.servers().filter(|server| !metadata.is_leafnode(server.id));
-        if self.end.is_none() || self.is_leafnode() || !of_hub.all(|server| is_present(&server.info.name)) {
+        if !of_hub.all(|server| is_present(&server.info.name)) {
             return false;
         }
         let has_store = |server: ServerId| self.discovery.metadata_versions().any(|(other, _)| other == server);
@@ -31,7 +39,13 @@ impl Meta {
         }
         // This server's log is untrusted, so it has no vote and no membership.
         let voters = || metadata.servers().filter(|server| server.is_voter).map(|server| server.id);
-        voters().filter(|server| *server != turn.own() && has_store(*server)).count() * 2 <= voters().count()
+        let intact_voters = voters().filter(|server| *server != turn.own() && has_store(*server)).count();
+        let quorum = voters().count() / 2 + 1;
+        intact_voters < quorum
+    }
+
+    fn is_hub_without_leader(&self) -> bool {
+        self.end.is_some() && !self.is_leafnode()
     }
 
     /// Returns claims for the members that have begun another cluster after the loss of their stores. A leader would send them,
@@ -39,18 +53,23 @@ impl Meta {
     pub(super) fn claims_without_leader(&self) -> Vec<(ServerId, MetaMessage)> {
         let metadata = &self.replica.metadata;
         let peers = &self.discovery.peers;
-        if self.end.is_none() || self.is_leafnode() || metadata.stream_count() == 0 {
+        if !self.is_hub_without_leader() || metadata.stream_count() == 0 {
             return Vec::new();
         }
         let cluster = metadata.head.cluster;
         let mut claims = Vec::new();
-        for name in metadata.servers().filter(|server| !metadata.is_leafnode(server.id)).map(|server| &server.info.name)
-        {
-            // A server of another cluster never counts as live.
-            let found = peers.direct().find(|(_, hello)| hello.info.name == *name);
-            let Some((server, hello)) = found else { return Vec::new() };
-            if hello.cluster.as_ref().is_some_and(|its| its.id != cluster && its.has_metadata && its.former.is_empty())
-            {
+        for member in metadata.servers().filter(|server| !metadata.is_leafnode(server.id)) {
+            let name = &member.info.name;
+            // A server of another cluster never counts as live, so a direct connection has to do.
+            let Some((server, hello)) = peers.direct().find(|(_, hello)| hello.info.name == *name) else {
+                // The others would leave a cluster that works for one that cannot continue.
+                return Vec::new();
+            };
+            let has_begun_another = hello
+                .cluster
+                .as_ref()
+                .is_some_and(|its| its.id != cluster && its.has_metadata && its.former.is_empty());
+            if has_begun_another {
                 claims.push((server, MetaMessage::claim(name, cluster)));
             }
         }
