@@ -1,4 +1,8 @@
 //! [`SwitchChange`]: the changes that only consumers with order by key or dead letters make, and their rules.
+//!
+//! With order by key, only the oldest unfinished message of each key, its *head*, may be delivered. The *scan position* is the
+//! sequence up to which the consumer has looked for heads; the state keeps it in `delivered.stream_seq`. A message is *dying* while
+//! it waits for its dead letter.
 
 use std::sync::Arc;
 
@@ -39,7 +43,7 @@ impl SwitchChange {
         Self::Head { scan, ended: 0, is_given_up: false, next: 0, key: Arc::default() }
     }
 
-    /// Appends the fields in their order. Returns the kind, which follows `first_kind`.
+    /// Appends the fields in their order. Returns the kind: `first_kind` for a head, and the next one for a dying message.
     pub fn encode(&self, first_kind: u8, out: &mut Vec<u8>) -> u8 {
         match self {
             Self::Head { scan, ended, is_given_up, next, key } => {
@@ -76,22 +80,31 @@ impl SwitchChange {
         Ok(Self::Head { scan, ended, is_given_up, next, key: cursor.counted("a key")?.into() })
     }
 
+    /// Changes nothing if it returns an error.
     pub(super) fn apply(&self, state: &mut ConsumerState) -> Result<(), ConsumerRefusal> {
         let switches = state.switches.as_mut().ok_or(ConsumerRefusal::NoSwitch)?;
         match self {
-            Self::Dying { seq, .. } if !state.pending.contains_key(seq) => {
-                return Err(ConsumerRefusal::NotPending { stream_seq: *seq });
+            Self::Dying { seq, reason } => {
+                if !state.pending.contains_key(seq) {
+                    return Err(ConsumerRefusal::NotPending { stream_seq: *seq });
+                }
+                switches.dying.insert(*seq, reason.clone());
             }
-            Self::Dying { seq, reason } => _ = switches.dying.insert(*seq, reason.clone()),
-            Self::Head { .. } if !switches.is_ordered => return Err(ConsumerRefusal::NoSwitch),
             Self::Head { scan, ended, is_given_up, next, key } => {
+                if !switches.is_ordered {
+                    return Err(ConsumerRefusal::NoSwitch);
+                }
                 state.delivered.stream_seq = state.delivered.stream_seq.max(*scan).max(*next);
-                if *ended > 0 && switches.heads.remove(ended).is_some() {
+                // A head ends only once. A repeated change would otherwise count another delivery.
+                let was_head = *ended > 0 && switches.heads.remove(ended).is_some();
+                if was_head {
                     switches.dying.remove(ended);
                     if let Some(pending) = state.pending.remove(ended) {
                         switches.first_deliveries.remove(pending.consumer_seq);
                     }
                     let redeliveries = state.redelivered.remove(ended).unwrap_or(0);
+                    // A count without a pending entry marks a message as given up. Without it, the message would count as
+                    // acknowledged, and its stream could remove it.
                     if *is_given_up {
                         state.redelivered.insert(*ended, redeliveries.saturating_add(1));
                     }
@@ -111,6 +124,7 @@ pub(super) fn apply_delivered_head(state: &mut ConsumerState, delivery: Delivery
     let Delivery { consumer_seq, stream_seq, count, at } = delivery;
     let switches = state.switches.as_mut().filter(|switches| switches.heads.contains_key(&stream_seq));
     let switches = switches.ok_or(ConsumerRefusal::NotPending { stream_seq })?;
+    // A redelivery keeps the consumer sequence of the first delivery, which the ack floor must not pass.
     let pending = state.pending.entry(stream_seq).or_insert_with(|| {
         switches.first_deliveries.insert(consumer_seq);
         Pending { consumer_seq, delivered_at: at }
