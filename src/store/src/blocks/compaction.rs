@@ -3,6 +3,13 @@
 //! A block is rewritten when less than half of it is needed. A tombstone is needed while its message may have a record
 //! in another file. After a start, that is assumed for each block until it has been read whole, at the latest by the
 //! scrub.
+//!
+//! There are two ways. `maintain` writes the new file itself, while the stream waits. `prepare_sealing` and `prepare_rewriting` return
+//! a [`Rewriting`], which a sync writes beside the block, and `put_rewritten` moves into place. Before a block loses records, both:
+//!
+//! - outdate the written state, or a start would take the dropped records for live messages;
+//! - keep the block for the holds, or a running backup would lack messages;
+//! - remove its map, whose offsets no longer fit.
 
 use clock::Timestamp;
 use store_format::checksum::Hasher;
@@ -44,15 +51,12 @@ impl<B: Backing> BlockStore<B> {
             return Ok(true);
         }
         let last = self.catalog.last_index();
-        let due = self.catalog.blocks().iter().take(last).position(is_mostly_dead);
-        let Some(number) = due.and_then(|index| self.catalog.blocks().get(index)).map(|block| block.number) else {
+        let due = self.catalog.blocks().iter().take(last).find(|block| is_mostly_dead(block));
+        let Some(number) = due.map(|block| block.number) else {
             return Ok(count_spent_tombstones(self));
         };
         if self.prepare_compaction(number)? {
-            let is_due = self.catalog.blocks().iter().any(|block| block.number == number && is_mostly_dead(block));
-            if is_due {
-                self.rewrite_block(number, None)?;
-            }
+            self.rewrite_block(number, None)?;
         }
         Ok(true)
     }
@@ -99,9 +103,7 @@ impl<B: Backing> BlockStore<B> {
         let Some(index) = self.catalog.index_of(number) else { return Ok(false) };
         self.ensure_loaded(index)?;
         let Some(block) = self.catalog.blocks().get(index) else { return Ok(false) };
-        let slots = block.content.iter().flat_map(|content| content.slots());
-        let dead = slots.map(|slot| slot.seq).find(|seq| !block.is_live(*seq));
-        if let Some(dead) = dead {
+        if let Some(dead) = first_dead(block) {
             self.outdate_index(dead, block.last.time)?;
         }
         Ok(self.catalog.blocks().iter().any(|block| block.number == number && is_mostly_dead(block)))
@@ -170,7 +172,7 @@ impl<B: Backing> BlockStore<B> {
                 self.ensure_loaded(index)?;
                 let content = self.catalog.blocks().get(index).filter(|block| !block.is_damaged);
                 if let Some(content) = content.and_then(|block| block.content.as_ref()) {
-                    return Ok(Some(Rewriting { number, bytes: content.bytes().to_vec(), is_same: true }));
+                    return Ok(Some(Rewriting { number, bytes: content.bytes().to_vec(), kind: RewriteKind::Seal }));
                 }
             }
             self.pending.unsealed.pop_front();
@@ -192,27 +194,27 @@ impl<B: Backing> BlockStore<B> {
         let Some(block) = self.catalog.blocks().get(index) else { return Ok(None) };
         let number = block.number;
         let time = block.last.time;
-        let slots = block.content.iter().flat_map(|content| content.slots());
-        let dead = slots.map(|slot| slot.seq).find(|seq| !block.is_live(*seq));
-        dead.map_or(Ok(()), |dead| self.write_tombstone(dead, time))?;
+        if let Some(dead) = first_dead(block) {
+            self.write_tombstone(dead, time)?;
+        }
         // Reading may have shown that it is damaged.
         if !self.catalog.blocks().get(index).is_some_and(is_mostly_dead) {
             return Ok(None);
         }
-        Ok(self.compacted(index, None)?.map(|bytes| Rewriting { number, bytes, is_same: false }))
+        Ok(self.compacted(index, None)?.map(|bytes| Rewriting { number, bytes, kind: RewriteKind::Compact }))
     }
 
     /// Moves a block that a sync has rewritten into place, unless it has changed by more than removals. If that fails,
     /// the next maintenance rewrites the block itself.
     pub(super) fn put_rewritten(&mut self, is_written: bool) {
-        let Some(Rewriting { number, bytes, is_same }) = self.maintenance.rewriting.take().map(|it| *it) else {
+        let Some(Rewriting { number, bytes, kind }) = self.maintenance.rewriting.take().map(|it| *it) else {
             return;
         };
         let full = self.catalog.last_index();
         let Some(index) = self.catalog.blocks().iter().take(full).position(|block| block.number == number) else {
             return;
         };
-        if !is_same {
+        if kind == RewriteKind::Compact {
             super::remove_map(&mut self.backing, number);
             self.message_holds.keep(self.catalog.blocks(), index, &self.backing);
         }
@@ -222,7 +224,7 @@ impl<B: Backing> BlockStore<B> {
         }
         self.pending.unsealed.retain(|unsealed| *unsealed != number);
         self.outdate_checkpoint();
-        if !is_same {
+        if kind == RewriteKind::Compact {
             self.save_for_holds(index);
             self.catalog.adopt_compacted(&self.config.name, index, bytes, B::IS_VOLATILE);
         }
@@ -235,8 +237,20 @@ pub(super) struct Rewriting {
     pub(super) number: u64,
     /// Its plain bytes.
     pub(super) bytes: Vec<u8>,
-    /// Whether only the form of its file changes.
-    pub(super) is_same: bool,
+    kind: RewriteKind,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum RewriteKind {
+    /// Only the form of the file changes, so its map and the holds are not affected.
+    Seal,
+    /// The block loses its dead records.
+    Compact,
+}
+
+/// The first removed message that still has a record in a loaded block.
+fn first_dead(block: &Block) -> Option<u64> {
+    block.content.as_ref()?.slots().map(|slot| slot.seq).find(|seq| !block.is_live(*seq))
 }
 
 /// The record that keeps a stream's last sequence used after its message was removed. nats-server takes a block to end
@@ -267,7 +281,11 @@ pub(super) fn earlier_records<B: Backing>(store: &BlockStore<B>, index: usize) -
         let in_block = move |earlier: usize| {
             let block = catalog.blocks().get(earlier)?;
             let named = tombstones.count_range(catalog.edge_before(earlier).seq + 1, block.last.seq);
-            Some(if named == 0 || block.is_damaged { named } else { block.count_records(tombstones).unwrap_or(named) })
+            // Where the records are not known, each tombstone counts. Dropping a needed one would bring its message back.
+            if named == 0 || block.is_damaged {
+                return Some(named);
+            }
+            Some(block.count_records(tombstones).unwrap_or(named))
         };
         store.pending.retired.iter().map(in_retired).chain((start..index).filter_map(in_block))
     })
@@ -292,7 +310,9 @@ pub(super) fn count_spent_tombstones<B: Backing>(store: &mut BlockStore<B>) -> b
     let own_from = catalog.edge_before(index).seq + 1;
     let in_retired = retired.iter().map(|it| all.count_range(it.lowest_seq.max(own_from), it.last_seq));
     let needed: u64 = earlier_records(store, index).chain(in_retired).sum();
-    let count = all.count_range(0, block.last.seq.min(catalog.last().seq.saturating_sub(1))).saturating_sub(needed);
+    // The tombstone of the last sequence is never spent: it may be the only record of that sequence.
+    let spendable_to = block.last.seq.min(catalog.last().seq.saturating_sub(1));
+    let count = all.count_range(0, spendable_to).saturating_sub(needed);
     let spent = SpentTombstones { count, files: (earlier_len, retired.len()) };
     store.catalog.set_spent(index, spent);
     true
