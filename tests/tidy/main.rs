@@ -86,7 +86,7 @@ const METHOD_COUNTS: &[(&str, &[&str], usize)] = &[
     ("jetstream", &["Stream"], 155),
     ("jetstream", &["Consumer"], 101),
     ("jetstream-server", &["StreamOwner"], 49),
-    ("server-core", &["ClientSession"], 132),
+    ("server-core", &["ClientSession"], 131),
     ("client", &["JetStream"], 114),
     ("store", &["FileBacking"], 114),
     ("server", &["Driver"], 105),

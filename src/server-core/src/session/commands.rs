@@ -3,6 +3,7 @@
 use account::{Decision, DenyReason, Grant, Renewal, SubscribeVerdict};
 use protocol::{ClosedReason, ServerError};
 
+use super::connect::InfoCause;
 use super::{ClientSession, Phase, SessionOutput};
 use crate::LogLine;
 use crate::batch::Batch;
@@ -53,20 +54,20 @@ impl ClientSession {
                 self.refresh_view(batch);
                 // Clients expect PONG first; the INFO that follows it is up to date.
                 if self.identity.first_pong_sent {
-                    self.send_info_if_taken(batch, false);
+                    self.send_info_if_taken(batch, InfoCause::Update);
                 }
             }
             ConnectionCommand::LameDuck => {
                 self.refresh_view(batch);
-                self.send_info_if_taken(batch, true);
+                self.send_info_if_taken(batch, InfoCause::LameDuck);
             }
             ConnectionCommand::Reauthorize => self.refresh_view(batch),
         }
     }
 
-    fn send_info_if_taken(&mut self, batch: &mut Batch, lame_duck: bool) {
+    fn send_info_if_taken(&mut self, batch: &mut Batch, cause: InfoCause) {
         if self.phase == Phase::Active && self.options.protocol >= 1 {
-            self.send_info(batch, true, lame_duck);
+            self.send_info(batch, cause);
         }
     }
 

@@ -1,4 +1,8 @@
 //! INFO and CONNECT.
+//!
+//! The server greets with INFO, and sends it again for each [`InfoCause`]. `handle_connect` takes the client's options and begins
+//! the login. `finish_connect` follows when that has succeeded, which may be later. A client may repeat CONNECT, and is then
+//! authenticated again only if it names another user or sends credentials.
 
 use std::net::IpAddr;
 use std::sync::atomic::Ordering;
@@ -21,7 +25,7 @@ const INFO_BYTES: usize = 768;
 pub struct Greeting {
     /// TLS came, or is to come, before INFO: it is required even if plain connections are accepted too.
     pub is_handshake_first: bool,
-    /// The address is that of a proxy, which is nobody's business; the client's is not known yet.
+    /// The address is that of a proxy, which clients must not learn. The client's own is not known yet.
     pub hides_address: bool,
 }
 
@@ -41,7 +45,17 @@ impl std::fmt::Debug for CookieCredentials {
     }
 }
 
-/// In what an INFO differs from what the server tells everybody.
+/// Why a client that has logged in receives another INFO.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum InfoCause {
+    /// The client learns its account and the limits of that.
+    FirstPing,
+    /// The server's INFO has changed.
+    Update,
+    LameDuck,
+}
+
+/// How an INFO differs from the one that all clients receive.
 #[derive(Debug, Clone, Copy)]
 struct InfoChange {
     requires_tls: bool,
@@ -56,11 +70,12 @@ impl ClientSession {
         self.write_info(batch, ip, None, change);
     }
 
-    /// The connection is ready for the client's first operation: from now on it has to come in time.
+    /// Starts the timeout of the login, once the connection is ready for the client's first operation.
     pub fn handle_opened(&mut self, now: Moment) {
         let settings = &self.view.settings;
         let connection_type = self.connection.connection_type;
-        // No PING finds out whether a translated client is gone that never logs in.
+        // A translated client receives no PING, so only this timeout ends one that never logs in. If it needs no credentials, it
+        // gets at least the interval of a PING.
         let is_open = self.is_translated && !self.view.authenticator.of_type(connection_type).is_required();
         let auth_timeout = settings.auth_timeout_of(connection_type);
         let auth_timeout = if is_open { auth_timeout.max(settings.ping_interval) } else { auth_timeout };
@@ -76,24 +91,23 @@ impl ClientSession {
         let Some(cookies) = self.identity.cookies.take() else { return };
         let options = &mut self.options;
         let CookieCredentials { jwt, user, password, token } = *cookies;
-        let fields = [&mut options.jwt, &mut options.user, &mut options.pass, &mut options.auth_token];
-        for (field, value) in fields.into_iter().zip([jwt, user, password, token]).filter(|(field, _)| field.is_empty())
-        {
-            *field = value;
-        }
+        let fill = |field: &mut String, cookie: String| {
+            if field.is_empty() {
+                *field = cookie;
+            }
+        };
+        fill(&mut options.jwt, jwt);
+        fill(&mut options.user, user);
+        fill(&mut options.pass, password);
+        fill(&mut options.auth_token, token);
     }
 
-    pub(super) fn send_connect_info(&mut self, batch: &mut Batch) {
-        self.send_info(batch, true, false);
-    }
-
-    pub(super) fn send_info(&mut self, batch: &mut Batch, answers_ping: bool, is_lame_duck: bool) {
-        let account = self.identity.account.as_ref().filter(|_| answers_ping);
-        let account = account.map(|account| ClientAccount {
+    pub(super) fn send_info(&mut self, batch: &mut Batch, cause: InfoCause) {
+        let account = self.identity.account.as_ref().map(|account| ClientAccount {
             name: account.name.as_str(),
             is_system: self.view.is_system_account(account),
         });
-        let change = InfoChange { requires_tls: false, is_lame_duck };
+        let change = InfoChange { requires_tls: false, is_lame_duck: cause == InfoCause::LameDuck };
         self.write_info(batch, Some(self.connection.remote.ip()), account, change);
     }
 
@@ -113,7 +127,7 @@ impl ClientSession {
         batch.append_protocol(&self.connection, &line);
     }
 
-    /// What the connection is told of the server, where that differs from what all are told.
+    /// Returns the INFO for this connection; `None` if the common one fits, which is already encoded.
     fn changed_info(&self, change: InfoChange) -> Option<Info> {
         let common = &self.view.info;
         let max_payload = i64::try_from(self.limits.payload_max).unwrap_or(i64::MAX);
@@ -139,7 +153,7 @@ impl ClientSession {
 
     pub(super) fn handle_connect(&mut self, batch: &mut Batch, json: &[u8]) {
         self.connect_received(batch);
-        let before = self.identity.grant.is_some().then(|| self.claim());
+        let logged_in_as = self.identity.grant.is_some().then(|| self.claim());
         if let Err(error) = self.options.update(json) {
             self.log(LogLine::Error(error.to_string()));
             self.fail(batch, None, ClosedReason::ProtocolViolation);
@@ -157,7 +171,8 @@ impl ClientSession {
         self.connection.headers.store(headers, Ordering::Relaxed);
         // A second CONNECT may lead into another account: nothing stays behind in the old one.
         self.remove_all_subscriptions(batch);
-        if before.is_some_and(|before| before == self.claim() && !self.brings_evidence()) {
+        let keeps_login = logged_in_as.is_some_and(|user| user == self.claim() && !self.has_new_credentials());
+        if keeps_login {
             self.record_details();
         } else {
             self.authenticate(batch);
@@ -167,21 +182,20 @@ impl ClientSession {
         }
     }
 
-    /// Whom the client says to be.
+    /// The user name and the NKey that the client has sent.
     fn claim(&self) -> (String, String) {
         (self.options.user.clone(), self.options.nkey.clone())
     }
 
-    /// Whether the last CONNECT says something that has to be checked. Secrets are put aside, so what is there is new; one
-    /// that only changes other options leaves the client who it is.
-    fn brings_evidence(&self) -> bool {
+    /// Whether the last CONNECT has anything to authenticate. `finish_connect` clears the secrets, so any in the options are new.
+    fn has_new_credentials(&self) -> bool {
         let options = &self.options;
         let texts =
             [&options.jwt, &options.pass, &options.auth_token, &options.sig, &options.proxy_sig, &options.account];
         options.new_account || texts.into_iter().any(|text| !text.is_empty())
     }
 
-    /// What is left to check once the client is known.
+    /// Checks the options of a client that has logged in, and removes its secrets from them.
     pub(super) fn finish_connect(&mut self, batch: &mut Batch) {
         if !(0..=PROTOCOL_MAX).contains(&self.options.protocol) {
             self.refuse(batch, ServerError::InvalidClientProtocol, ClosedReason::BadClientProtocolVersion);
@@ -194,7 +208,7 @@ impl ClientSession {
         if self.options.verbose {
             self.send_ok(batch);
         }
-        // Secrets have done their duty, unless a new configuration asks for them.
+        // A reload checks the password or token again, unless the login rests on claims.
         let password = std::mem::take(&mut self.options.pass);
         let token = std::mem::take(&mut self.options.auth_token);
         let has_claims = self.identity.grant.as_ref().is_some_and(|grant| grant.has_claims());

@@ -6,6 +6,7 @@ use std::time::Duration;
 use clock::Moment;
 use protocol::{ClosedReason, ServerError};
 
+use super::connect::InfoCause;
 use super::{ClientSession, LogLine, Phase};
 use crate::batch::Batch;
 
@@ -188,7 +189,7 @@ impl ClientSession {
         if self.phase == Phase::Active && !self.identity.first_pong_sent {
             self.identity.first_pong_sent = true;
             if self.options.protocol >= 1 {
-                self.send_connect_info(batch);
+                self.send_info(batch, InfoCause::FirstPing);
             }
         }
     }
