@@ -22,7 +22,7 @@ use crate::cursor::{Cursor, put_counted, put_uvarint};
 const START: &[u8] = b"NRMP\x01";
 const PAGES_MAX: usize = 256;
 const MESSAGES_PER_PAGE: usize = 256;
-/// So many bytes of a file include its head.
+/// This many bytes of a file include its head. Beside the ends of the pages, that has 43 bytes, and the nonce and tag of its seal.
 pub const HEAD_LEN_MAX: usize = 128 + 4 * PAGES_MAX;
 /// A subject with more messages in one block is found about as quickly by reading the block.
 pub const LISTED_MAX: usize = 512;
@@ -139,7 +139,13 @@ impl BlockMap {
             head.extend(u32::try_from(body.len()).ok()?.to_le_bytes());
         }
         let head = wrap(head, 0, key)?;
-        Some([START, &u16::try_from(head.len()).ok()?.to_le_bytes(), &head, &body].concat())
+        let file = [START, &u16::try_from(head.len()).ok()?.to_le_bytes(), &head, &body].concat();
+        assert!(file.len() - body.len() <= HEAD_LEN_MAX, "the first read of a map includes its head");
+        debug_assert!(
+            Self::decode(&file, key).is_some_and(|map| map.identity == identity && map.file_len() == file.len() as u64),
+            "a new map fits its block and its file"
+        );
+        Some(file)
     }
 
     /// Reads the start of a file; `None` if it is damaged, of another version, or not sealed with this key.
@@ -177,6 +183,7 @@ impl BlockMap {
 
     /// The part that has the page of a subject.
     pub fn part_of(&self, subject: &[u8]) -> usize {
+        debug_assert!(self.bounds.len() > 2, "a decoded map has a page");
         1 + page_of(crc32c::crc32c(subject), self.bounds.len() - 2)
     }
 

@@ -86,6 +86,7 @@ impl Windows {
     /// The spans to read for a message that is in no window. That is one, unless it directly follows a window. A reader in
     /// sequence gets twice as much each time, so that it never reads much more than twice what it uses.
     pub(super) fn plan(&self, seq: u64, len_max: usize) -> Option<Range<usize>> {
+        debug_assert!(self.piece(seq).is_none(), "a message in a window is not read again");
         let first = self.spans.partition_point(|span| span.first_seq <= seq).checked_sub(1)?;
         let (before, after) = self.windows.split_at(self.place_of(seq));
         let first_seq = self.spans.get(first)?.first_seq;
@@ -114,7 +115,11 @@ impl Windows {
     }
 
     pub(super) fn insert(&mut self, window: Window) {
-        self.windows.insert(self.place_of(window.from), window);
+        let place = self.place_of(window.from);
+        debug_assert!(window.from <= window.to, "the spans of a decoded map ascend");
+        debug_assert!(self.windows[..place].last().is_none_or(|before| before.to < window.from), "windows ascend");
+        debug_assert!(self.windows.get(place).is_none_or(|next| window.to < next.from), "windows do not overlap");
+        self.windows.insert(place, window);
     }
 
     /// The time of the last use and the memory of everything that can be dropped by itself.
@@ -125,6 +130,7 @@ impl Windows {
     }
 
     pub(super) fn drop_before(&mut self, time: u64) {
+        debug_assert!(self.used_at >= time, "an unused map is dropped whole, with its windows");
         self.pages.retain(|_, (_, used_at)| *used_at >= time);
         self.windows.retain(|window| window.used_at >= time);
         self.windows.shrink_to(2 * self.windows.len());
