@@ -61,10 +61,14 @@ impl MessageHold {
         Self { stream, location, ..Self::default() }
     }
 
+    /// Whether the reader still needs the store's own copy of a block.
+    fn depends_on(&self, number: u64) -> bool {
+        self.blocks.contains_key(&number) && !self.kept.contains_key(&number)
+    }
+
     /// Keeps a block if the reader still needs it. Returns whether the hold has grown.
     pub(super) fn keep(&mut self, blocks: &VecDeque<Block>, index: usize, backing: &impl Backing) -> bool {
-        let is_needed = |number| self.blocks.contains_key(&number) && !self.kept.contains_key(&number);
-        let Some(block) = blocks.get(index).filter(|block| is_needed(block.number)) else { return false };
+        let Some(block) = blocks.get(index).filter(|block| self.depends_on(block.number)) else { return false };
         let written_len = (index + 1 == blocks.len()).then(|| backing.written_len());
         let kept = match &self.location {
             None => KeptBlock::Memory(block.content.clone().unwrap_or_default()),
@@ -109,6 +113,8 @@ impl MessageHold {
     }
 
     pub(super) fn check(&self) -> Result<()> {
+        debug_assert!(self.kept.keys().all(|number| self.blocks.contains_key(number)), "only listed blocks are kept");
+        debug_assert!(self.failure.is_none() || self.blocks.is_empty(), "a hold that has ended needs no block");
         self.failure.as_deref().map_or(Ok(()), |reason| Err(Error::Backup(io::Error::other(reason))))
     }
 }
@@ -126,6 +132,10 @@ impl MessageHolds {
             if hold.keep(blocks, index, backing) {
                 hold.enforce_limits(false);
             }
+            assert!(
+                blocks.get(index).is_none_or(|block| !hold.depends_on(block.number)),
+                "a hold keeps a block or ends before the block loses records"
+            );
         }
     }
 
