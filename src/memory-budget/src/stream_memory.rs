@@ -127,7 +127,8 @@ impl StreamMemory {
             self.count_pieces(before, held.unsynced);
         }
         if let Some(before) = change(&self.indexes, held.indexes) {
-            budget.indexes.fetch_add(held.indexes.wrapping_sub(before), Relaxed);
+            let all_before = budget.indexes.fetch_add(held.indexes.wrapping_sub(before), Relaxed);
+            debug_assert!(all_before >= before, "the count of all indexes includes that of this stream");
         }
         let after = held.indexes + held.messages;
         if let Some(before) = change(&self.held, after) {
