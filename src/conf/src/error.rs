@@ -14,6 +14,15 @@ pub struct Error {
     pub kind: ErrorKind,
 }
 
+/// What would have ended the thing inside which a file ends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Closer {
+    Brace,
+    Bracket,
+    Parenthesis,
+    Quote,
+}
+
 /// What is wrong. No variant carries the text of a value, since values can be secrets.
 #[derive(Debug, thiserror::Error)]
 pub enum ErrorKind {
@@ -22,6 +31,7 @@ pub enum ErrorKind {
     UnexpectedEnd {
         /// The unfinished thing.
         what: &'static str,
+        missing: Closer,
     },
     /// A character that cannot stand here.
     #[error("expected {expected}, but found {}", Visible(*found))]
@@ -108,12 +118,12 @@ impl ErrorKind {
     /// What to do about it, as a sentence without a full stop.
     pub fn hint(&self) -> Option<&'static str> {
         match self {
-            Self::UnexpectedEnd { what } if what.starts_with("a map") => Some("a closing '}' is missing"),
-            Self::UnexpectedEnd { what } if what.starts_with("an array") => Some("a closing ']' is missing"),
-            Self::UnexpectedEnd { what } if what.starts_with("a block") => {
+            Self::UnexpectedEnd { missing: Closer::Brace, .. } => Some("a closing '}' is missing"),
+            Self::UnexpectedEnd { missing: Closer::Bracket, .. } => Some("a closing ']' is missing"),
+            Self::UnexpectedEnd { missing: Closer::Parenthesis, .. } => {
                 Some("the closing ')' must stand alone at the beginning of a line")
             }
-            Self::UnexpectedEnd { .. } => Some("a closing quote is missing"),
+            Self::UnexpectedEnd { missing: Closer::Quote, .. } => Some("a closing quote is missing"),
             Self::UnexpectedCharacter { .. } => {
                 Some("quote text that contains spaces, commas, brackets, quotes or comment signs")
             }

@@ -26,7 +26,7 @@ mod syntax;
 mod value;
 
 pub use digest::digest;
-pub use error::{Error, ErrorKind};
+pub use error::{Closer, Error, ErrorKind};
 pub use format::format;
 pub use include::{ConfigInputs, parse_file, parse_text};
 pub use position::Position;

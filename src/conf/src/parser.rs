@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use crate::cursor::{Cursor, is_blank, is_line_end};
-use crate::error::{Error, ErrorKind};
+use crate::error::{Closer, Error, ErrorKind};
 use crate::limits::NESTING_MAX;
 use crate::position::Position;
 use crate::scalar;
@@ -57,7 +57,7 @@ impl Parser<'_> {
                 });
             });
             match self.cursor.peek() {
-                None if context == Context::Map => return Err(self.end_inside("a map")),
+                None if context == Context::Map => return Err(self.end_inside("a map", Closer::Brace)),
                 None => return Ok(items),
                 Some('}') if context == Context::Top => {
                     self.cursor.bump();
@@ -96,7 +96,7 @@ impl Parser<'_> {
         let has_separator = self.separator(context);
         if self.lacks_value(context, has_separator) {
             if context == Context::Map && self.cursor.peek().is_none() {
-                return Err(self.end_inside("a map"));
+                return Err(self.end_inside("a map", Closer::Brace));
             }
             return Err(Error::new(key.position, ErrorKind::MissingValue { key: key.name }));
         }
@@ -215,7 +215,7 @@ impl Parser<'_> {
                 });
             });
             match self.cursor.peek() {
-                None => return Err(self.end_inside("an array")),
+                None => return Err(self.end_inside("an array", Closer::Bracket)),
                 Some(']') => {
                     self.take();
                     return Ok(elements);
@@ -230,7 +230,7 @@ impl Parser<'_> {
                 }
                 Some(next) if next == ']' || is_line_end(next) || self.cursor.at_comment() => {}
                 Some(_) => return Err(self.unexpected("',', a new line or ']' after a value in an array")),
-                None => return Err(self.end_inside("an array")),
+                None => return Err(self.end_inside("an array", Closer::Bracket)),
             }
         }
     }
@@ -239,7 +239,7 @@ impl Parser<'_> {
     fn end_of_entry(&mut self, context: Context) -> Result<(), Error> {
         self.cursor.skip_while(is_blank);
         match self.cursor.peek() {
-            None if context == Context::Block => Err(self.end_inside("a map")),
+            None if context == Context::Block => Err(self.end_inside("a map", Closer::Brace)),
             None => Ok(()),
             Some(';' | ',') => {
                 self.cursor.bump();
@@ -310,13 +310,13 @@ impl Parser<'_> {
         let kind = match self.cursor.peek() {
             Some('\0') => ErrorKind::NulByte,
             Some(found) => ErrorKind::UnexpectedCharacter { found, expected },
-            None => ErrorKind::UnexpectedEnd { what: expected },
+            None => ErrorKind::UnexpectedEnd { what: expected, missing: Closer::Quote },
         };
         Error::new(self.cursor.position(), kind)
     }
 
-    fn end_inside(&self, what: &'static str) -> Error {
-        Error::new(self.cursor.position(), ErrorKind::UnexpectedEnd { what })
+    fn end_inside(&self, what: &'static str, missing: Closer) -> Error {
+        Error::new(self.cursor.position(), ErrorKind::UnexpectedEnd { what, missing })
     }
 }
 

@@ -1,7 +1,7 @@
 //! Values that are neither arrays nor maps: quoted text, bare words, `( … )` blocks.
 
 use crate::cursor::{Cursor, is_blank, is_line_end};
-use crate::error::{Error, ErrorKind};
+use crate::error::{Closer, Error, ErrorKind};
 use crate::number::{Number, classify};
 use crate::syntax::{Scalar, ScalarKind};
 
@@ -37,7 +37,7 @@ pub(crate) fn quoted_plainly(cursor: &mut Cursor<'_>, what: &'static str) -> Res
             return Ok(text);
         }
         if cursor.bump().is_none() {
-            return Err(Error::new(opening, ErrorKind::UnexpectedEnd { what }));
+            return Err(Error::new(opening, ErrorKind::UnexpectedEnd { what, missing: Closer::Quote }));
         }
     }
 }
@@ -57,7 +57,12 @@ fn double_quoted(cursor: &mut Cursor<'_>) -> Result<String, Error> {
                 bytes.extend_from_slice(other.encode_utf8(&mut [0; 4]).as_bytes());
                 cursor.bump();
             }
-            None => return Err(Error::new(opening, ErrorKind::UnexpectedEnd { what: "quoted text" })),
+            None => {
+                return Err(Error::new(
+                    opening,
+                    ErrorKind::UnexpectedEnd { what: "quoted text", missing: Closer::Quote },
+                ));
+            }
         }
     }
 }
@@ -78,7 +83,7 @@ fn escape(cursor: &mut Cursor<'_>) -> Result<u8, Error> {
     }
     .ok_or_else(|| match found {
         Some(found) => Error::new(position, ErrorKind::BadEscape { found }),
-        None => Error::new(position, ErrorKind::UnexpectedEnd { what: "an escape" }),
+        None => Error::new(position, ErrorKind::UnexpectedEnd { what: "an escape", missing: Closer::Quote }),
     })
 }
 
@@ -98,7 +103,10 @@ fn block(cursor: &mut Cursor<'_>) -> Result<String, Error> {
         after.is_empty() || after.starts_with('\n') || after.starts_with("\r\n")
     });
     let Some(end) = end else {
-        return Err(Error::new(opening, ErrorKind::UnexpectedEnd { what: "a block in parentheses" }));
+        return Err(Error::new(
+            opening,
+            ErrorKind::UnexpectedEnd { what: "a block in parentheses", missing: Closer::Parenthesis },
+        ));
     };
     let text = rest.get(..end).unwrap_or_default().to_owned();
     cursor.skip_bytes(end + 1);
