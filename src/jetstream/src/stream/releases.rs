@@ -29,37 +29,60 @@ pub(super) struct Releases {
     pub(super) settled_from: Option<u64>,
     /// The removals of the last step.
     pub(super) last_step: Position,
-    /// Where the pass continues.
-    from: Option<u64>,
-    /// Its last sequence, or publishers could keep it from ending.
-    to: Option<u64>,
-    /// Whether another pass follows. If each deletion began this one again, it might never reach the end.
-    repeats: bool,
+    pass: Pass,
     is_noted: bool,
     next_at: Moment,
 }
 
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Pass {
+    #[default]
+    Idle,
+    Running(Progress),
+    /// A pass has ended, and the next step begins another.
+    Due,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Progress {
+    /// Where the pass continues.
+    from: u64,
+    /// Its last sequence, or publishers could keep it from ending.
+    to: Option<u64>,
+    /// Whether another pass follows. If each deletion began this one again, it might never reach the end.
+    repeats: bool,
+}
+
 impl Releases {
     pub(super) fn deadline(&self) -> Option<Moment> {
-        (self.is_noted || self.from.is_some() || self.has_failed()).then_some(self.next_at)
+        (self.is_noted || self.has_pass() || self.has_failed()).then_some(self.next_at)
     }
 
     fn has_failed(&self) -> bool {
         !self.unread.is_empty() || self.settled_from.is_some()
     }
 
+    fn has_pass(&self) -> bool {
+        matches!(self.pass, Pass::Running(_))
+    }
+
     fn begin_pass(&mut self, to: u64) {
-        self.repeats = self.from.is_some_and(|from| from > 1);
-        if !self.repeats {
-            self.from = Some(1);
-            self.to = Some(to);
+        if let Pass::Running(progress) = &mut self.pass
+            && progress.from > 1
+        {
+            progress.repeats = true;
+        } else {
+            self.pass = Pass::Running(Progress { from: 1, to: Some(to), repeats: false });
         }
     }
 
     /// Has all messages from this one on checked later, because it could not be read.
     pub(super) fn continue_at(&mut self, seq: u64) {
-        self.from = Some(self.from.map_or(seq, |from| from.min(seq)));
-        self.to = None;
+        self.pass = Pass::Running(match self.pass {
+            Pass::Running(progress) => Progress { from: progress.from.min(seq), to: None, ..progress },
+            Pass::Idle => Progress { from: seq, to: None, repeats: false },
+            Pass::Due => Progress { from: seq, to: None, repeats: true },
+        });
     }
 }
 
@@ -90,7 +113,7 @@ pub fn resume_releasing(stream: &mut Stream) {
 /// A stream with one replica notes only a pass. Each start removes what consumers are done with, and a needless pass would also
 /// take the messages of a consumer whose files are missing.
 pub(super) fn note_failures(stream: &mut Stream) {
-    let has_pass = stream.consumers.long_work.as_ref().is_some_and(|work| work.releases.from.is_some());
+    let has_pass = stream.consumers.long_work.as_ref().is_some_and(|work| work.releases.has_pass());
     if has_pass || stream.rounds.are_held() {
         note_unfinished(stream);
     }
@@ -100,7 +123,7 @@ pub(super) fn note_failures(stream: &mut Stream) {
 pub(super) fn note_unfinished(stream: &mut Stream) {
     let Some(work) = &mut stream.consumers.long_work else { return };
     let releases = &mut work.releases;
-    if !releases.is_noted && (releases.has_failed() || releases.from.is_some()) {
+    if !releases.is_noted && (releases.has_failed() || releases.has_pass()) {
         releases.is_noted = stream.store.set_releasing(true);
     }
 }
@@ -169,8 +192,8 @@ fn release_unread(stream: &mut Stream) -> bool {
 /// Returns false if a message cannot be read.
 fn continue_pass(stream: &mut Stream) -> bool {
     let releases = stream.consumers.releases();
-    let Some(from) = releases.from.take() else {
-        if releases.repeats {
+    let Pass::Running(mut progress) = releases.pass else {
+        if releases.pass == Pass::Due {
             releases.begin_pass(stream.last.seq);
         } else if !releases.has_failed()
             && !stream.consumers().any(crate::is_discarded)
@@ -181,17 +204,22 @@ fn continue_pass(stream: &mut Stream) -> bool {
         }
         return true;
     };
+    // The pass ends with this step, unless messages are left or a failure calls `continue_at`.
+    releases.pass = if progress.repeats { Pass::Due } else { Pass::Idle };
     let before = stream.store.assigned();
-    let (next_seq, has_more) = stream.release_unneeded(from, RELEASE_STEP);
+    let (next_seq, has_more) = stream.release_unneeded(progress.from, RELEASE_STEP);
     stream.rounds.has_stepped |= has_more;
     let releases = stream.consumers.releases();
     if stream.store.assigned() != before {
         releases.last_step = stream.store.assigned();
         stream.removed = stream.removed.max(releases.last_step);
     }
-    let has_read = releases.from.is_none();
-    if has_more && releases.to.is_none_or(|to| next_seq <= to) {
-        releases.from = Some(next_seq);
+    let has_read = !releases.has_pass();
+    if let Pass::Running(after_failure) = releases.pass {
+        progress = after_failure;
+    }
+    if has_more && progress.to.is_none_or(|to| next_seq <= to) {
+        releases.pass = Pass::Running(Progress { from: next_seq, ..progress });
     }
     has_read
 }
