@@ -56,95 +56,100 @@ pub(super) fn prepare_append<B: Backing>(
     Ok(())
 }
 
-/// Removes the torn batches of a store that has just been opened. This precedes the limits, under which their messages would push
-/// out acknowledged ones.
-///
-/// Everything up to `durable_seq` is known to have been synced. `has_hole`: damaged bytes have a sector that was never written.
-pub(crate) fn remove_torn_batches<B: Backing>(
-    store: &mut BlockStore<B>,
-    durable_seq: u64,
-    has_hole: bool,
-) -> Result<()> {
-    let mut removed = SequenceSet::new();
-    let mut reported = SequenceSet::new();
-    for (first, last) in torn_sequences(store, durable_seq, has_hole).ranges() {
-        let before = first.saturating_sub(1);
-        let head = part_at(store, before)?.filter(|part| !part.is_last && has_next_block(store, before));
-        let rest = part_at(store, last + 1)?.filter(|part| part.batch.1 <= last);
-        for (part, seq) in [(head, before), (rest, last + 1)] {
-            let Some(part) = part else { continue };
-            for member in members(store, &part, seq)? {
-                removed.insert(member);
-                // If the hole is reported, it may be damage after all.
-                if store.lost.seqs.contains(first) {
-                    reported.insert(member);
+/// The search for torn batches at a start.
+pub(crate) struct TornBatches<'a, B: Backing> {
+    pub(crate) store: &'a mut BlockStore<B>,
+    /// Everything up to this is known to have been synced.
+    pub(crate) durable_seq: u64,
+    /// Whether damaged bytes have a sector that was never written.
+    pub(crate) has_hole: bool,
+}
+
+impl<B: Backing> TornBatches<'_, B> {
+    /// Removes the torn batches of a store that has just been opened. This precedes the limits, under which their messages would push
+    /// out acknowledged ones.
+    pub(crate) fn remove(&mut self) -> Result<()> {
+        let mut removed = SequenceSet::new();
+        let mut reported = SequenceSet::new();
+        for (first, last) in self.torn_sequences().ranges() {
+            let before = first.saturating_sub(1);
+            let head = self.part_at(before)?.filter(|part| !part.is_last && self.has_next_block(before));
+            let rest = self.part_at(last + 1)?.filter(|part| part.batch.1 <= last);
+            for (part, seq) in [(head, before), (rest, last + 1)] {
+                let Some(part) = part else { continue };
+                for member in self.members(&part, seq)? {
+                    removed.insert(member);
+                    // If the hole is reported, it may be damage after all.
+                    if self.store.lost.seqs.contains(first) {
+                        reported.insert(member);
+                    }
                 }
             }
         }
-    }
-    if removed.is_empty() {
-        return Ok(());
-    }
-    // In ascending order, so that the start after another crash finds the message beside the tear.
-    for seq in removed.iter() {
-        store.remove(seq, Removal::Tombstone)?;
-    }
-    store.record_lost(&reported);
-    match store.sync_now() {
-        Err(error) if !error.is_disk_full() => Err(error),
-        Ok(_) | Err(_) => Ok(()),
-    }
-}
-
-/// Returns the sequences whose records a crash may have kept from being written, and the one after the last.
-fn torn_sequences<B: Backing>(store: &BlockStore<B>, durable_seq: u64, has_hole: bool) -> SequenceSet {
-    let lost = &store.lost.seqs;
-    let last = store.catalog.last().seq;
-    // The sequences of a torn end stay used, so their tombstones are pending.
-    let reserved = || store.pending.tombstones.iter().map(|(seq, _)| *seq);
-    // Without syncs, a power failure can also take an end that the high-water mark has, which is reported as lost.
-    let is_end_lost = store.config.durability == Durability::Written && reserved().any(|seq| seq == last);
-    let mut torn = SequenceSet::new();
-    for seq in reserved().filter(|seq| !lost.contains(*seq)) {
-        torn.insert(seq);
-    }
-    for (first, end) in lost.ranges().filter(|(_, end)| has_hole || (is_end_lost && *end == last)) {
-        torn.insert_range(first, end);
-    }
-    torn.remove_below(durable_seq.saturating_add(1));
-    torn.insert(last + 1);
-    torn
-}
-
-/// Whether the record after this message would be in a block that exists. One that was removed had only deleted messages.
-fn has_next_block<B: Backing>(store: &BlockStore<B>, seq: u64) -> bool {
-    let blocks = store.catalog.blocks();
-    let Some(index) = store.catalog.live_index(seq) else { return false };
-    let Some((block, next)) = blocks.get(index).zip(blocks.get(index + 1)) else { return true };
-    block.is_damaged || block.last.seq > seq || next.number == block.number + 1
-}
-
-/// Returns the messages of the batch to which `part`, at the sequence `known`, belongs.
-fn members<B: Backing>(store: &mut BlockStore<B>, part: &Part, known: u64) -> Result<Vec<u64>> {
-    let mut members = Vec::new();
-    let mut next = part.batch.1;
-    while let Some(seq) = store.catalog.next_live_seq(next) {
-        if part_at(store, seq)?.is_some_and(|other| other.batch == part.batch) {
-            members.push(seq);
-        } else if seq > known {
-            break;
+        if removed.is_empty() {
+            return Ok(());
         }
-        next = seq + 1;
+        // In ascending order, so that the start after another crash finds the message beside the tear.
+        for seq in removed.iter() {
+            self.store.remove(seq, Removal::Tombstone)?;
+        }
+        self.store.record_lost(&reported);
+        match self.store.sync_now() {
+            Err(error) if !error.is_disk_full() => Err(error),
+            Ok(_) | Err(_) => Ok(()),
+        }
     }
-    Ok(members)
-}
 
-fn part_at<B: Backing>(store: &mut BlockStore<B>, seq: u64) -> Result<Option<Part>> {
-    let message = if store.catalog.is_live(seq) { store.reader().load_seq(seq)? } else { None };
-    let Some(message) = message else { return Ok(None) };
-    let header = |name| header_value(&message.headers, name);
-    let place = header(SEQUENCE_HEADER).and_then(|text| str::from_utf8(text).ok()?.parse::<u64>().ok());
-    let first = place.and_then(|place| seq.checked_sub(place.checked_sub(1)?));
-    let batch = header(ID_HEADER).filter(|id| !id.is_empty()).map(<[u8]>::to_vec).zip(first);
-    Ok(batch.map(|batch| Part { batch, is_last: header(COMMIT_HEADER).is_some() }))
+    /// Returns the sequences whose records a crash may have kept from being written, and the one after the last.
+    fn torn_sequences(&self) -> SequenceSet {
+        let lost = &self.store.lost.seqs;
+        let last = self.store.catalog.last().seq;
+        // The sequences of a torn end stay used, so their tombstones are pending.
+        let reserved = || self.store.pending.tombstones.iter().map(|(seq, _)| *seq);
+        // Without syncs, a power failure can also take an end that the high-water mark has, which is reported as lost.
+        let is_end_lost = self.store.config.durability == Durability::Written && reserved().any(|seq| seq == last);
+        let mut torn = SequenceSet::new();
+        for seq in reserved().filter(|seq| !lost.contains(*seq)) {
+            torn.insert(seq);
+        }
+        for (first, end) in lost.ranges().filter(|(_, end)| self.has_hole || (is_end_lost && *end == last)) {
+            torn.insert_range(first, end);
+        }
+        torn.remove_below(self.durable_seq.saturating_add(1));
+        torn.insert(last + 1);
+        torn
+    }
+
+    /// Whether the record after this message would be in a block that exists. One that was removed had only deleted messages.
+    fn has_next_block(&self, seq: u64) -> bool {
+        let blocks = self.store.catalog.blocks();
+        let Some(index) = self.store.catalog.live_index(seq) else { return false };
+        let Some((block, next)) = blocks.get(index).zip(blocks.get(index + 1)) else { return true };
+        block.is_damaged || block.last.seq > seq || next.number == block.number + 1
+    }
+
+    /// Returns the messages of the batch to which `part`, at the sequence `known`, belongs.
+    fn members(&mut self, part: &Part, known: u64) -> Result<Vec<u64>> {
+        let mut members = Vec::new();
+        let mut next = part.batch.1;
+        while let Some(seq) = self.store.catalog.next_live_seq(next) {
+            if self.part_at(seq)?.is_some_and(|other| other.batch == part.batch) {
+                members.push(seq);
+            } else if seq > known {
+                break;
+            }
+            next = seq + 1;
+        }
+        Ok(members)
+    }
+
+    fn part_at(&mut self, seq: u64) -> Result<Option<Part>> {
+        let message = if self.store.catalog.is_live(seq) { self.store.reader().load_seq(seq)? } else { None };
+        let Some(message) = message else { return Ok(None) };
+        let header = |name| header_value(&message.headers, name);
+        let place = header(SEQUENCE_HEADER).and_then(|text| str::from_utf8(text).ok()?.parse::<u64>().ok());
+        let first = place.and_then(|place| seq.checked_sub(place.checked_sub(1)?));
+        let batch = header(ID_HEADER).filter(|id| !id.is_empty()).map(<[u8]>::to_vec).zip(first);
+        Ok(batch.map(|batch| Part { batch, is_last: header(COMMIT_HEADER).is_some() }))
+    }
 }

@@ -65,7 +65,7 @@ use crate::state::{Lost, Purge, StreamState};
 use crate::usage::{RemovedMessage, Usage, UsageChange};
 
 pub use backing::{Backing, NoBacking, SideFiles};
-pub(crate) use batches::remove_torn_batches;
+pub(crate) use batches::TornBatches;
 pub(crate) use block::Block;
 pub(crate) use catalog::Catalog;
 pub use catalog::{CacheState, CountSteps, MessageReader, STEP_LEN, Searched, StoreMemory};

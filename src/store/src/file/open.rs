@@ -33,7 +33,7 @@ use super::block_notes::BlockNotes;
 use super::recovery::Recovery;
 use super::{Evidence, FileStore};
 use crate::blocks::enforcement::Enforcer;
-use crate::blocks::{Backing, Block, BlockStore, RecoveredState, remove_torn_batches};
+use crate::blocks::{Backing, Block, BlockStore, RecoveredState, TornBatches};
 use crate::config::{Limits, StoreConfig};
 use crate::error::Result;
 use crate::location::{StoreLocation, stream_key};
@@ -65,7 +65,7 @@ pub(super) fn open(location: StoreLocation, config: StoreConfig, now: Timestamp)
     }
     if store.config().allows_batches {
         let has_hole = has_hole(&store);
-        remove_torn_batches(&mut store, found.durable_seq, has_hole)?;
+        TornBatches { store: &mut store, durable_seq: found.durable_seq, has_hole }.remove()?;
     }
     store.backing().leave_previous_key()?;
     // Before limits count by subject.
