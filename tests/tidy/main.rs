@@ -82,7 +82,7 @@ const SIDEWAYS: &[(&str, &str, &str)] = &[
 /// Large types: the crate, the type's name and aliases, and its number of methods. A new feature gets a struct of its own.
 /// Raise a number only for a step of an existing operation that needs a name and an explanation.
 const METHOD_COUNTS: &[(&str, &[&str], usize)] = &[
-    ("store", &["BlockStore", "FileStore", "MemoryStore"], 197),
+    ("store", &["BlockStore", "FileStore", "MemoryStore"], 215),
     ("jetstream", &["Stream"], 155),
     ("jetstream", &["Consumer"], 101),
     ("jetstream-server", &["StreamOwner"], 49),

@@ -171,7 +171,7 @@ macro_rules! stream_store {
             }
 
             fn mark_rollup(&mut self) {
-                crate::blocks::mark_rollup(self);
+                BlockStore::mark_rollup(self);
             }
 
             fn purge_replaced(&mut self, what: &Purge) -> Result<Option<Purged>> {
@@ -193,11 +193,11 @@ macro_rules! stream_store {
             }
 
             fn occupancy(&self, subject: &[u8]) -> Occupancy {
-                crate::blocks::occupancy(self, subject)
+                BlockStore::occupancy(self, subject)
             }
 
             fn set_time_back(&mut self, time: Timestamp) -> Result<bool> {
-                crate::blocks::set_time_back(self, time)
+                BlockStore::set_time_back(self, time)
             }
 
             fn keep_next_block(&mut self, held: &HeldMessages) {
@@ -205,15 +205,15 @@ macro_rules! stream_store {
             }
 
             fn memory(&self) -> StoreMemory {
-                crate::blocks::memory(self)
+                BlockStore::memory(self)
             }
 
             fn set_releasing(&mut self, is_releasing: bool) -> bool {
-                crate::blocks::release_note::set(self, is_releasing)
+                self.set_release_note(is_releasing)
             }
 
             fn is_releasing(&self) -> bool {
-                crate::blocks::release_note::is_set(self)
+                self.has_release_note()
             }
 
             fn cache_state(&self) -> CacheState {

@@ -62,7 +62,7 @@ impl<B: Backing> BlockStore<B> {
         self.make_room(len)?;
         if self.config.allows_batches {
             let is_in_new_block = self.catalog.blocks().len() > blocks_before;
-            super::batches::prepare_append(self, headers, seq, is_in_new_block)?;
+            self.prepare_batch_append(headers, seq, is_in_new_block)?;
         }
         let pushed = self.catalog.push_message(&self.config.name, &record);
         self.side.add(&record, pushed.has_ttl && self.config.allows_ttl);
@@ -108,7 +108,7 @@ impl<B: Backing> BlockStore<B> {
         if !limits.refuses_new {
             return Ok(());
         }
-        let held = super::occupancy(self, subject);
+        let held = self.occupancy(subject);
         let occupancy = Occupancy {
             msgs: held.msgs.saturating_add_signed(ahead.msgs),
             bytes: held.bytes.saturating_add_signed(ahead.bytes),

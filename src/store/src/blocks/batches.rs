@@ -31,29 +31,26 @@ struct Part {
     is_last: bool,
 }
 
-/// Prepares for a message that is about to be appended as `seq`. `is_in_new_block`: a block was begun for it.
-///
-/// The block before is synced, because nothing would show that a power failure has taken its last records and kept the next block.
-/// The high-water mark follows each batch, so that later damage to it is not taken for a tear.
-pub(super) fn prepare_append<B: Backing>(
-    store: &mut BlockStore<B>,
-    headers: &[u8],
-    seq: u64,
-    is_in_new_block: bool,
-) -> Result<()> {
-    let is_synced = !B::IS_VOLATILE && store.config.durability == Durability::Synced;
-    if !is_synced || header_value(headers, ID_HEADER).is_none() {
-        return Ok(());
+impl<B: Backing> BlockStore<B> {
+    /// Prepares for a message that is about to be appended as `seq`. `is_in_new_block`: a block was begun for it.
+    ///
+    /// The block before is synced, because nothing would show that a power failure has taken its last records and kept the next block.
+    /// The high-water mark follows each batch, so that later damage to it is not taken for a tear.
+    pub(super) fn prepare_batch_append(&mut self, headers: &[u8], seq: u64, is_in_new_block: bool) -> Result<()> {
+        let is_synced = !B::IS_VOLATILE && self.config.durability == Durability::Synced;
+        if !is_synced || header_value(headers, ID_HEADER).is_none() {
+            return Ok(());
+        }
+        self.high_water.follow_up_to(seq);
+        if is_in_new_block
+            && let Some(request) = self.backing.take_unsynced()
+            && let Err(error) = request.run().result
+        {
+            self.ledger.poison(error.to_string());
+            return Err(error.into());
+        }
+        Ok(())
     }
-    store.high_water.follow_up_to(seq);
-    if is_in_new_block
-        && let Some(request) = store.backing.take_unsynced()
-        && let Err(error) = request.run().result
-    {
-        store.ledger.poison(error.to_string());
-        return Err(error.into());
-    }
-    Ok(())
 }
 
 /// The search for torn batches at a start.

@@ -59,7 +59,7 @@ impl<B: Backing> BlockStore<B> {
     /// Writes the state; everything must be durable.
     fn write_state(&mut self) -> Result<()> {
         debug_assert!(self.ledger.first_in_flight().is_none());
-        write_positions(self)?;
+        self.write_positions()?;
         let Some((index, side)) = self.present_state()? else { return Ok(()) };
         self.backing.write_state(&index, &side)?;
         self.pending.obstacle = None;
@@ -74,7 +74,7 @@ impl<B: Backing> BlockStore<B> {
     /// start then notices that the existing one is outdated.
     fn present_state(&mut self) -> Result<Option<(Index, SideFiles)>> {
         self.reader().ensure_appendable()?;
-        super::damage::record_new_losses(self);
+        self.record_new_losses();
         super::keep_tail_lengths(&self.catalog, &mut self.backing, false);
         let deletions: u64 = self.catalog.blocks().iter().map(|block| sequence_set::encoded_len(&block.deleted)).sum();
         // With new stamps, the next start would not notice that such a block was put back.
@@ -143,26 +143,26 @@ impl<B: Backing> BlockStore<B> {
         self.maintenance.checkpointed_at = Some(now);
         Ok(true)
     }
-}
 
-/// Makes everything durable in a store that syncs its messages, and returns the write of that state if it has many subjects.
-/// Further messages and their syncs do not wait for that write.
-pub(super) fn stage_large_state<B: Backing>(store: &mut BlockStore<B>, now: Timestamp) -> Result<Option<SyncRequest>> {
-    let is_large = store.catalog.subjects().len() > store.config.window_len / WINDOW_LEN_PER_SUBJECT;
-    if !is_large || store.maintenance.checkpointed == Some(store.ledger.assigned()) {
-        return Ok(None);
+    /// Makes everything durable in a store that syncs its messages, and returns the write of that state if it has many subjects.
+    /// Further messages and their syncs do not wait for that write.
+    pub(super) fn stage_large_state(&mut self, now: Timestamp) -> Result<Option<SyncRequest>> {
+        let is_large = self.catalog.subjects().len() > self.config.window_len / WINDOW_LEN_PER_SUBJECT;
+        if !is_large || self.maintenance.checkpointed == Some(self.ledger.assigned()) {
+            return Ok(None);
+        }
+        self.sync_now()?;
+        // The limits may have removed messages after that sync.
+        self.sync_now()?;
+        self.write_positions()?;
+        let mut request = self.stage_state(None, now)?;
+        request.iter_mut().for_each(|request| request.is_aside = true);
+        Ok(request)
     }
-    store.sync_now()?;
-    // The limits may have removed messages after that sync.
-    store.sync_now()?;
-    write_positions(store)?;
-    let mut request = store.stage_state(None, now)?;
-    request.iter_mut().for_each(|request| request.is_aside = true);
-    Ok(request)
-}
 
-fn write_positions<B: Backing>(store: &mut BlockStore<B>) -> Result<()> {
-    let place = store.backing.location().map(|location| (location, store.config.name.as_str()));
-    let stamp = store.catalog.last().seq + 1;
-    store.side.sources.as_mut().map_or(Ok(()), |positions| positions.write_with_state(place, stamp))
+    fn write_positions(&mut self) -> Result<()> {
+        let place = self.backing.location().map(|location| (location, self.config.name.as_str()));
+        let stamp = self.catalog.last().seq + 1;
+        self.side.sources.as_mut().map_or(Ok(()), |positions| positions.write_with_state(place, stamp))
+    }
 }

@@ -53,7 +53,7 @@ impl<B: Backing> BlockStore<B> {
         let last = self.catalog.last_index();
         let due = self.catalog.blocks().iter().take(last).find(|block| is_mostly_dead(block));
         let Some(number) = due.map(|block| block.number) else {
-            return Ok(count_spent_tombstones(self));
+            return Ok(self.count_spent_tombstones());
         };
         if self.prepare_compaction(number)? {
             self.rewrite_block(number, None)?;
@@ -229,6 +229,56 @@ impl<B: Backing> BlockStore<B> {
             self.catalog.adopt_compacted(&self.config.name, index, bytes, B::IS_VOLATILE);
         }
     }
+
+    /// For each file before a block, at most how many of its records the known tombstones of that block name.
+    ///
+    /// It compares block by block. A block can have 280,000 tombstones, and publishers would wait while each is looked up.
+    pub(super) fn earlier_records(&self, index: usize) -> impl Iterator<Item = u64> {
+        let catalog = &self.catalog;
+        let tombstones = catalog.blocks().get(index).and_then(|block| block.tombstones.as_ref());
+        tombstones.into_iter().flat_map(move |tombstones| {
+            let start = tombstones.first().and_then(|seq| catalog.block_index(seq)).unwrap_or(index);
+            let before = catalog.edge_before(index).seq;
+            let in_retired = move |it: &RetiredBlock| tombstones.count_range(it.lowest_seq, it.last_seq.min(before));
+            let in_block = move |earlier: usize| {
+                let block = catalog.blocks().get(earlier)?;
+                let named = tombstones.count_range(catalog.edge_before(earlier).seq + 1, block.last.seq);
+                // Where the records are not known, each tombstone counts. Dropping a needed one would bring its message back.
+                if named == 0 || block.is_damaged {
+                    return Some(named);
+                }
+                Some(block.count_records(tombstones).unwrap_or(named))
+            };
+            self.pending.retired.iter().map(in_retired).chain((start..index).filter_map(in_block))
+        })
+    }
+
+    /// Counts the tombstones that are no longer needed, in one block that only they keep from being rewritten. Returns whether there
+    /// was such a block. Without this, one key that is never updated would keep all tombstones around it for ever.
+    pub(super) fn count_spent_tombstones(&mut self) -> bool {
+        let catalog = &self.catalog;
+        let retired = &self.pending.retired;
+        // A count holds until a file before its block is read, rewritten or removed.
+        let mut earlier_len = 0;
+        let is_due = |block: &Block| {
+            earlier_len += block.raw_len.filter(|_| block.tombstones.is_some()).unwrap_or(0);
+            let is_held = block.raw_len.is_some_and(|len| block.bytes.saturating_mul(2) < len as u64);
+            is_held && block.tombstones.is_some() && block.spent.files != (earlier_len, retired.len())
+        };
+        let Some(index) = catalog.blocks().iter().take(catalog.last_index()).position(is_due) else { return false };
+        let Some((block, all)) = catalog.blocks().get(index).and_then(|it| Some((it, it.tombstones.as_ref()?))) else {
+            return false;
+        };
+        let own_from = catalog.edge_before(index).seq + 1;
+        let in_retired = retired.iter().map(|it| all.count_range(it.lowest_seq.max(own_from), it.last_seq));
+        let needed: u64 = self.earlier_records(index).chain(in_retired).sum();
+        // The tombstone of the last sequence is never spent: it may be the only record of that sequence.
+        let spendable_to = block.last.seq.min(catalog.last().seq.saturating_sub(1));
+        let count = all.count_range(0, spendable_to).saturating_sub(needed);
+        let spent = SpentTombstones { count, files: (earlier_len, retired.len()) };
+        self.catalog.set_spent(index, spent);
+        true
+    }
 }
 
 /// A block that a sync rewrites.
@@ -266,54 +316,4 @@ pub(super) fn is_mostly_dead(block: &Block) -> bool {
         block.tombstones.as_ref().map_or(0, |all| all.len().saturating_sub(block.spent.count) * RECORD_LEN_MIN as u64);
     let wanted = block.bytes.saturating_add(tombstones_len).saturating_mul(2);
     !block.is_damaged && block.raw_len.is_some_and(|len| wanted < len as u64)
-}
-
-/// For each file before a block, at most how many of its records the known tombstones of that block name.
-///
-/// It compares block by block. A block can have 280,000 tombstones, and publishers would wait while each is looked up.
-pub(super) fn earlier_records<B: Backing>(store: &BlockStore<B>, index: usize) -> impl Iterator<Item = u64> {
-    let catalog = &store.catalog;
-    let tombstones = catalog.blocks().get(index).and_then(|block| block.tombstones.as_ref());
-    tombstones.into_iter().flat_map(move |tombstones| {
-        let start = tombstones.first().and_then(|seq| catalog.block_index(seq)).unwrap_or(index);
-        let before = catalog.edge_before(index).seq;
-        let in_retired = move |it: &RetiredBlock| tombstones.count_range(it.lowest_seq, it.last_seq.min(before));
-        let in_block = move |earlier: usize| {
-            let block = catalog.blocks().get(earlier)?;
-            let named = tombstones.count_range(catalog.edge_before(earlier).seq + 1, block.last.seq);
-            // Where the records are not known, each tombstone counts. Dropping a needed one would bring its message back.
-            if named == 0 || block.is_damaged {
-                return Some(named);
-            }
-            Some(block.count_records(tombstones).unwrap_or(named))
-        };
-        store.pending.retired.iter().map(in_retired).chain((start..index).filter_map(in_block))
-    })
-}
-
-/// Counts the tombstones that are no longer needed, in one block that only they keep from being rewritten. Returns whether there
-/// was such a block. Without this, one key that is never updated would keep all tombstones around it for ever.
-pub(super) fn count_spent_tombstones<B: Backing>(store: &mut BlockStore<B>) -> bool {
-    let catalog = &store.catalog;
-    let retired = &store.pending.retired;
-    // A count holds until a file before its block is read, rewritten or removed.
-    let mut earlier_len = 0;
-    let is_due = |block: &Block| {
-        earlier_len += block.raw_len.filter(|_| block.tombstones.is_some()).unwrap_or(0);
-        let is_held = block.raw_len.is_some_and(|len| block.bytes.saturating_mul(2) < len as u64);
-        is_held && block.tombstones.is_some() && block.spent.files != (earlier_len, retired.len())
-    };
-    let Some(index) = catalog.blocks().iter().take(catalog.last_index()).position(is_due) else { return false };
-    let Some((block, all)) = catalog.blocks().get(index).and_then(|it| Some((it, it.tombstones.as_ref()?))) else {
-        return false;
-    };
-    let own_from = catalog.edge_before(index).seq + 1;
-    let in_retired = retired.iter().map(|it| all.count_range(it.lowest_seq.max(own_from), it.last_seq));
-    let needed: u64 = earlier_records(store, index).chain(in_retired).sum();
-    // The tombstone of the last sequence is never spent: it may be the only record of that sequence.
-    let spendable_to = block.last.seq.min(catalog.last().seq.saturating_sub(1));
-    let count = all.count_range(0, spendable_to).saturating_sub(needed);
-    let spent = SpentTombstones { count, files: (earlier_len, retired.len()) };
-    store.catalog.set_spent(index, spent);
-    true
 }

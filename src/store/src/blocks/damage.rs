@@ -54,7 +54,7 @@ impl<B: Backing> BlockStore<B> {
     /// Rewrites a damaged block without the damage once its file is copied; whether there is a place for the copy.
     fn mend(&mut self, number: u64) -> Result<bool> {
         debug_assert!(B::IS_VOLATILE || !self.is_applying(), "a replica fetches damaged messages instead");
-        if let Some((files, note)) = own_files(self).zip(self.lost.uncopied(number)) {
+        if let Some((files, note)) = self.own_files().zip(self.lost.uncopied(number)) {
             super::put_back_copy::keep(files, number, note)?;
             self.lost.uncopied_mut().remove(&number);
             if self.lost.places.iter().all(|(block, ..)| *block != number) {
@@ -65,7 +65,7 @@ impl<B: Backing> BlockStore<B> {
         // What damage has taken makes room under the limits for what they took.
         self.write_limit_tombstones()?;
         self.sync_now()?;
-        record_new_losses(self);
+        self.record_new_losses();
         let note = self.damage_note(number);
         if !self.backing.quarantine(number, &note)? {
             return Ok(false);
@@ -176,83 +176,88 @@ impl<B: Backing> BlockStore<B> {
         }
         Ok(())
     }
-}
 
-/// Records the messages that were lost since the last call. Due before a state is written or removed, which would forget them.
-///
-/// The messages of the store do not depend on the record. After a failure, the next call tries again.
-pub(super) fn record_new_losses<B: Backing>(store: &mut BlockStore<B>) {
-    if (store.lost.has_unrecorded() || store.lost.record_failure.is_some())
-        && let Err(error) = change_lost_record(store, |_| {})
-    {
-        store.lost.record_failure = Some(error.to_string());
+    /// Records the messages that were lost since the last call. Due before a state is written or removed, which would forget them.
+    ///
+    /// The messages of the store do not depend on the record. After a failure, the next call tries again.
+    pub(super) fn record_new_losses(&mut self) {
+        if (self.lost.has_unrecorded() || self.lost.record_failure.is_some())
+            && let Err(error) = self.change_lost_record(|_| {})
+        {
+            self.lost.record_failure = Some(error.to_string());
+        }
     }
-}
 
-/// Notes a purge in the record before it begins, so that no repair undoes it.
-pub(super) fn record_purge_of_lost<B: Backing>(store: &mut BlockStore<B>, what: &Purge) -> Result<()> {
-    if !store.lost.has_unrecorded() && !store.lost.has_record() {
-        return Ok(());
+    /// Notes a purge in the record before it begins, so that no repair undoes it.
+    pub(super) fn record_purge_of_lost(&mut self, what: &Purge) -> Result<()> {
+        if !self.lost.has_unrecorded() && !self.lost.has_record() {
+            return Ok(());
+        }
+        let changed = self.change_lost_record(|record| match what {
+            Purge::All => record.remove(&Runs::of(0, u64::MAX)),
+            Purge::Below(seq) => record.remove(&Runs::of(0, seq.saturating_sub(1))),
+            Purge::Matching { .. } | Purge::Keeping { .. } => record.doubt_all(),
+        });
+        let Err(failure) = changed else { return Ok(()) };
+        self.lost.record_failure = Some(failure.to_string());
+        // No repair can use a damaged record.
+        if matches!(failure, Error::Format { .. }) {
+            return Ok(());
+        }
+        // A full disk must not prevent the purge that frees it, nor must a bad sector.
+        if !matches!(&failure, Error::Disk(error) if error.is_disk_full() || error.is_device_fault()) {
+            return Err(failure);
+        }
+        let Some(files) = self.own_files() else { return Ok(()) };
+        let Some(place) = files.own_place() else { return Ok(()) };
+        match files.disk.remove_file(&place.join(LOST)) {
+            Ok(()) => files.disk.sync_dir(&place)?,
+            Err(error) if error.is_not_found() => {}
+            Err(error) => return Err(error.into()),
+        }
+        self.lost.set_recorded(false);
+        self.lost.record_failure = Some(format!("a purge has removed it: {failure}"));
+        Ok(())
     }
-    let changed = change_lost_record(store, |record| match what {
-        Purge::All => record.remove(&Runs::of(0, u64::MAX)),
-        Purge::Below(seq) => record.remove(&Runs::of(0, seq.saturating_sub(1))),
-        Purge::Matching { .. } | Purge::Keeping { .. } => record.doubt_all(),
-    });
-    let Err(failure) = changed else { return Ok(()) };
-    store.lost.record_failure = Some(failure.to_string());
-    // No repair can use a damaged record.
-    if matches!(failure, Error::Format { .. }) {
-        return Ok(());
-    }
-    // A full disk must not prevent the purge that frees it, nor must a bad sector.
-    if !matches!(&failure, Error::Disk(error) if error.is_disk_full() || error.is_device_fault()) {
-        return Err(failure);
-    }
-    let Some(files) = own_files(store) else { return Ok(()) };
-    let Some(place) = files.own_place() else { return Ok(()) };
-    match files.disk.remove_file(&place.join(LOST)) {
-        Ok(()) => files.disk.sync_dir(&place)?,
-        Err(error) if error.is_not_found() => {}
-        Err(error) => return Err(error.into()),
-    }
-    store.lost.set_recorded(false);
-    store.lost.record_failure = Some(format!("a purge has removed it: {failure}"));
-    Ok(())
-}
 
-fn change_lost_record<B: Backing>(store: &mut BlockStore<B>, change: impl FnOnce(&mut LostRecord)) -> Result<()> {
-    let Some(files) = own_files(store) else { return Ok(()) };
-    let before = LostRecord::read(files)?.unwrap_or_default();
-    let mut record = before.clone();
-    let (sequences, doubtful) = store.lost.unrecorded();
-    record.add(&sequences, &doubtful, &totals(store));
-    record.advance_to(&totals(store));
-    change(&mut record);
-    if (&record.sequences, &record.doubtful) != (&before.sequences, &before.doubtful) {
-        write_lost_record(files, &record)?;
+    fn change_lost_record(&mut self, change: impl FnOnce(&mut LostRecord)) -> Result<()> {
+        let Some(files) = self.own_files() else { return Ok(()) };
+        let before = LostRecord::read(files)?.unwrap_or_default();
+        let mut record = before.clone();
+        let (sequences, doubtful) = self.lost.unrecorded();
+        record.add(&sequences, &doubtful, &self.totals());
+        record.advance_to(&self.totals());
+        change(&mut record);
+        if (&record.sequences, &record.doubtful) != (&before.sequences, &before.doubtful) {
+            write_lost_record(files, &record)?;
+        }
+        // A record in which all is doubtful cannot change for the worse.
+        self.lost.set_recorded(record.sequences != record.doubtful);
+        Ok(())
     }
-    // A record in which all is doubtful cannot change for the worse.
-    store.lost.set_recorded(record.sequences != record.doubtful);
-    Ok(())
-}
 
-/// `None` for a store in memory and for a replica.
-pub(super) fn own_files<B: Backing>(store: &BlockStore<B>) -> Option<StreamFiles<'_>> {
-    let location = store.backing.location().filter(|_| !store.is_applying())?;
-    Some(StreamFiles { disk: &*location.disk, dir: &location.dir, layout: &location.layout, name: &store.config.name })
-}
+    /// `None` for a store in memory and for a replica.
+    pub(super) fn own_files(&self) -> Option<StreamFiles<'_>> {
+        let location = self.backing.location().filter(|_| !self.is_applying())?;
+        Some(StreamFiles {
+            disk: &*location.disk,
+            dir: &location.dir,
+            layout: &location.layout,
+            name: &self.config.name,
+        })
+    }
 
-pub(super) fn totals<B: Backing>(store: &BlockStore<B>) -> Totals {
-    let first = store.catalog.first();
-    let last = store.catalog.last();
-    Totals {
-        msgs: store.catalog.msgs(),
-        bytes: 0,
-        first_seq: first.seq,
-        first_time: first.time,
-        last_seq: last.seq,
-        last_time: last.time,
+    pub(super) fn totals(&self) -> Totals {
+        let first = self.catalog.first();
+        let last = self.catalog.last();
+        Totals {
+            msgs: self.catalog.msgs(),
+            bytes: 0,
+            first_seq: first.seq,
+            first_time: first.time,
+            last_seq: last.seq,
+            last_time: last.time,
+        }
     }
 }
 

@@ -145,7 +145,7 @@ impl<B: Backing> BlockStore<B> {
         }
         let is_state_due = wants_state || self.is_checkpoint_due(now);
         if self.config.durability == Durability::Synced {
-            return if is_state_due { super::checkpoint::stage_large_state(self, now) } else { Ok(None) };
+            return if is_state_due { self.stage_large_state(now) } else { Ok(None) };
         }
         if !wants_state && !self.is_maintenance_slow(now) {
             return Ok(None);
@@ -225,7 +225,7 @@ impl<B: Backing> BlockStore<B> {
         Enforcer::of(self).settle(round)?;
         while let Some(first) = self.lost.take_purged(self.ledger.durable()) {
             // The purge has succeeded, and may be what frees a full disk.
-            if let Some(Err(error)) = super::damage::own_files(self).map(|files| super::purge_note::write(files, first))
+            if let Some(Err(error)) = self.own_files().map(|files| super::purge_note::write(files, first))
                 && !error.is_disk_full()
             {
                 self.record_other_damage(format!("could not note a purge: {error}"));

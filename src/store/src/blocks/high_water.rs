@@ -164,12 +164,12 @@ impl<B: Backing> BlockStore<B> {
         }
         Ok(())
     }
-}
 
-/// Ends the announcement of a purge whose files are gone for good. A start would otherwise repeat it on files that an operator has
-/// restored.
-pub(super) fn end_purge<B: Backing>(store: &mut BlockStore<B>) {
-    if std::mem::take(&mut store.high_water.purging_below) > 0 {
-        store.record_high_water(true);
+    /// Ends the announcement of a purge whose files are gone for good. A start would otherwise repeat it on files that an operator has
+    /// restored.
+    pub(super) fn end_purge(&mut self) {
+        if std::mem::take(&mut self.high_water.purging_below) > 0 {
+            self.record_high_water(true);
+        }
     }
 }

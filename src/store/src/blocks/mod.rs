@@ -31,7 +31,7 @@ mod purge_room;
 pub(crate) mod put_back;
 mod put_back_copy;
 mod reform;
-pub(crate) mod release_note;
+mod release_note;
 mod remove;
 mod repair;
 mod replica;
@@ -384,6 +384,37 @@ impl<B: Backing> BlockStore<B> {
     fn ensure_loaded(&mut self, index: usize) -> Result<()> {
         self.reader().ensure_loaded(index)
     }
+
+    /// See [`StreamStore::memory`](crate::StreamStore::memory).
+    #[inline]
+    pub(crate) fn memory(&self) -> StoreMemory {
+        /// What the store and its stream keep beside a message in flight.
+        const IN_FLIGHT_LEN: u64 = 160;
+        let (msgs, bytes) = self.ledger.in_flight();
+        StoreMemory { unsynced_bytes: bytes + msgs * IN_FLIGHT_LEN, ..self.catalog.held_memory(B::IS_VOLATILE) }
+    }
+
+    /// See [`StreamStore::mark_rollup`](crate::StreamStore::mark_rollup).
+    pub(crate) fn mark_rollup(&mut self) {
+        self.ledger.mark_rollup();
+    }
+
+    /// See [`StreamStore::occupancy`](crate::StreamStore::occupancy).
+    #[inline]
+    pub(crate) fn occupancy(&self, subject: &[u8]) -> Occupancy {
+        let on_subject = self.catalog.subjects().get(subject).map_or(0, |share| share.total);
+        Occupancy { msgs: self.catalog.msgs(), bytes: self.held_bytes(), on_subject }
+    }
+
+    /// See [`StreamStore::set_time_back`](crate::StreamStore::set_time_back).
+    ///
+    /// The blocks go too. Searches by time rely on the order of all their records, and an expired message has no tombstone, so a crash
+    /// would bring it back from the future.
+    pub(crate) fn set_time_back(&mut self, time: Timestamp) -> Result<bool> {
+        assert!(self.catalog.msgs() == 0 || self.is_applying(), "the purge takes no message");
+        self.catalog.restart_after(Edge { time, ..self.catalog.last() });
+        self.purge(&Purge::All).map(|_| true)
+    }
 }
 
 /// Calls [`Backing::keep_tail_lengths`]. That is due before the last block leaves the memory, and before a state or a snapshot
@@ -400,35 +431,4 @@ fn remove_map(backing: &mut impl Backing, number: u64) {
     if let Some(mut files) = backing.maps() {
         files.remove(number);
     }
-}
-
-/// See [`StreamStore::memory`](crate::StreamStore::memory).
-#[inline]
-pub(crate) fn memory<B: Backing>(store: &BlockStore<B>) -> StoreMemory {
-    /// What the store and its stream keep beside a message in flight.
-    const IN_FLIGHT_LEN: u64 = 160;
-    let (msgs, bytes) = store.ledger.in_flight();
-    StoreMemory { unsynced_bytes: bytes + msgs * IN_FLIGHT_LEN, ..store.catalog.held_memory(B::IS_VOLATILE) }
-}
-
-/// See [`StreamStore::mark_rollup`](crate::StreamStore::mark_rollup).
-pub(crate) fn mark_rollup<B: Backing>(store: &mut BlockStore<B>) {
-    store.ledger.mark_rollup();
-}
-
-/// See [`StreamStore::occupancy`](crate::StreamStore::occupancy).
-#[inline]
-pub(crate) fn occupancy<B: Backing>(store: &BlockStore<B>, subject: &[u8]) -> Occupancy {
-    let on_subject = store.catalog.subjects().get(subject).map_or(0, |share| share.total);
-    Occupancy { msgs: store.catalog.msgs(), bytes: store.held_bytes(), on_subject }
-}
-
-/// See [`StreamStore::set_time_back`](crate::StreamStore::set_time_back).
-///
-/// The blocks go too. Searches by time rely on the order of all their records, and an expired message has no tombstone, so a crash
-/// would bring it back from the future.
-pub(crate) fn set_time_back<B: Backing>(store: &mut BlockStore<B>, time: Timestamp) -> Result<bool> {
-    assert!(store.catalog.msgs() == 0 || store.is_applying(), "the purge takes no message");
-    store.catalog.restart_after(Edge { time, ..store.catalog.last() });
-    store.purge(&Purge::All).map(|_| true)
 }

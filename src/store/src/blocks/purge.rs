@@ -30,7 +30,7 @@ impl<B: Backing> BlockStore<B> {
         if !is_all {
             Enforcer::of(self).check_current()?;
         }
-        super::damage::record_purge_of_lost(self, what)?;
+        self.record_purge_of_lost(what)?;
         let before = self.catalog.msgs();
         let purged = match what {
             Purge::Below(seq) if !is_all => self.purge_below(*seq),
@@ -118,7 +118,7 @@ impl<B: Backing> BlockStore<B> {
         if bytes.is_empty() && last.seq > 0 && !B::IS_VOLATILE {
             self.pending.tombstones.push((last.seq, last.time));
         } else if is_replaced_at_once {
-            super::high_water::end_purge(self);
+            self.end_purge();
         }
         Ok(())
     }
@@ -233,7 +233,7 @@ impl<B: Backing> BlockStore<B> {
             let has_others = !self.pending.retired.is_empty() || self.ledger.is_syncing();
             match self.sync_now() {
                 Err(error) if !error.is_disk_full() => return Err(error),
-                Ok(_) if !has_others => super::high_water::end_purge(self),
+                Ok(_) if !has_others => self.end_purge(),
                 Ok(_) | Err(_) => {}
             }
         }

@@ -17,7 +17,7 @@ use store_scan::paths::BLOCK_STAMPS;
 use store_scan::quarantine::{Note, given_up};
 use store_scan::runs::Runs;
 
-use super::damage::{totals, write_lost_record};
+use super::damage::write_lost_record;
 use super::{BlockStore, purge_note, put_back_copy};
 use crate::error::Result;
 use crate::file::backing::FileBacking;
@@ -36,8 +36,8 @@ pub(crate) fn resume_lost_record(store: &mut BlockStore<FileBacking>) -> Result<
     }
     let stamps = files.stamps_of_index();
     let mut record = before.clone().unwrap_or_default();
-    record.check(&totals(store), stamps.is_some());
-    record.advance_to(&totals(store));
+    record.check(&store.totals(), stamps.is_some());
+    record.advance_to(&store.totals());
     let lost = if before.is_some() { record.sequences.clone() } else { lost };
     for (number, is_foreign) in suspects(store, &lost, &stamps.unwrap_or_default()) {
         // A block that cannot be read is neither compacted nor removed.

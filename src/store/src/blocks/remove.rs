@@ -7,7 +7,7 @@ use store_format::checksum::Hasher;
 use store_format::record::{RECORD_LEN_MIN, Record, RecordKind};
 use store_scan::block_scan::Edge;
 
-use super::compaction::{earlier_records, last_placeholder};
+use super::compaction::last_placeholder;
 use super::enforcement::Enforcer;
 use super::{Backing, Block, BlockStore, RetiredBlock};
 use crate::error::{Error, Result};
@@ -240,7 +240,7 @@ impl<B: Backing> BlockStore<B> {
             return Ok(false);
         }
         // Maintenance asks again and again about the blocks that a large removal has filled with tombstones.
-        if names_earlier_record(self, index) {
+        if self.names_earlier_record(index) {
             return Ok(false);
         }
         if block.records.is_none() {
@@ -309,7 +309,7 @@ impl<B: Backing> BlockStore<B> {
     pub(super) fn needed_tombstones(&self, index: usize) -> Vec<(u64, Timestamp)> {
         let Some(block) = self.catalog.blocks().get(index) else { return Vec::new() };
         let Some(tombstones) = &block.tombstones else { return Vec::new() };
-        let from = if names_earlier_record(self, index) { 0 } else { self.catalog.edge_before(index).seq + 1 };
+        let from = if self.names_earlier_record(index) { 0 } else { self.catalog.edge_before(index).seq + 1 };
         // What lies in the block itself goes with it.
         let is_needed = |seq: u64| {
             seq >= from && block.has_record(seq) != Some(true) && self.is_on_disk(seq) || seq == self.catalog.last().seq
@@ -328,9 +328,9 @@ impl<B: Backing> BlockStore<B> {
         };
         block.is_damaged || block.has_record(seq) != Some(false)
     }
-}
 
-/// Whether [`BlockStore::is_on_disk`] holds for a known tombstone of a block that names a sequence before it.
-fn names_earlier_record<B: Backing>(store: &BlockStore<B>, index: usize) -> bool {
-    earlier_records(store, index).any(|count| count > 0)
+    /// Whether [`BlockStore::is_on_disk`] holds for a known tombstone of a block that names a sequence before it.
+    fn names_earlier_record(&self, index: usize) -> bool {
+        self.earlier_records(index).any(|count| count > 0)
+    }
 }

@@ -21,7 +21,7 @@ use store_format::index::Index;
 use store_format::snapshot::StoreSnapshot;
 use store_scan::consumer::Durability;
 
-use super::compaction::{count_spent_tombstones, is_mostly_dead};
+use super::compaction::is_mostly_dead;
 use super::hold::Holds;
 use super::repair::Repair;
 use super::{Backing, Block, BlockStore, Catalog, RetiredBlock, SideState};
@@ -202,7 +202,7 @@ impl<B: Backing> BlockStore<B> {
             self.seal(number)?;
             return Ok(true);
         }
-        Ok(self.reform_next()? || self.drop_next_empty()? || count_spent_tombstones(self))
+        Ok(self.reform_next()? || self.drop_next_empty()? || self.count_spent_tombstones())
     }
 
     fn durable_snapshot(&mut self) -> Option<&mut Snapshotted> {
