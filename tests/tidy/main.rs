@@ -83,7 +83,7 @@ const SIDEWAYS: &[(&str, &str, &str)] = &[
 /// Raise a number only for a step of an existing operation that needs a name and an explanation.
 const METHOD_COUNTS: &[(&str, &[&str], usize)] = &[
     ("store", &["BlockStore", "FileStore", "MemoryStore"], 215),
-    ("jetstream", &["Stream"], 155),
+    ("jetstream", &["Stream"], 181),
     ("jetstream", &["Consumer"], 101),
     ("jetstream-server", &["StreamOwner"], 49),
     ("server-core", &["ClientSession"], 131),

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use clock::Timestamp;
-use jetstream::{Stream, take_redefined};
+use jetstream::Stream;
 use jetstream_api::{ConsumerConfig, DeliverPolicy, read_stored_consumer};
 use jetstream_meta::{ClusterMetadata, StreamReport};
 use jetstream_replica::consumer_meta;
@@ -39,7 +39,7 @@ fn without_position(mut config: ConsumerConfig) -> ConsumerConfig {
 /// has, because an earlier leader may have ended before its report. The copies of `offline` consumers stay.
 #[inline]
 pub(crate) fn report(stream: &mut Stream, offline: &BTreeMap<String, String>, is_complete: bool, host: &mut impl Host) {
-    let changed = take_redefined(stream);
+    let changed = stream.take_redefined();
     if changed.is_empty() && !is_complete {
         return;
     }

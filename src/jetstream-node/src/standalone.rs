@@ -202,7 +202,7 @@ impl Standalone {
         if self.past == Past::MayHaveRun {
             self.stream.renew_identity(host.context().now.wall);
         }
-        jetstream::resume_releasing(&mut self.stream);
+        self.stream.resume_releasing();
         let config = Arc::clone(self.stream.shared_config());
         self.syncs.has_changes |= config.mirror.is_some() || !config.sources.is_empty();
         host.perform(Effect::Subscribe(config));
@@ -306,7 +306,7 @@ impl Standalone {
                 self.syncs.consumers += 1;
                 host.perform(Effect::Sync(SyncTarget::Consumer(consumer), request));
             }
-            if jetstream::has_ready_consumers(stream) {
+            if stream.has_ready_consumers() {
                 delivered = Delivered::More;
             }
         }
@@ -359,7 +359,7 @@ impl Standalone {
         let now = host.context().now;
         let syncs = &mut self.syncs;
         let is_wanted = syncs.has_changes || has_answers || self.unreported.is_some() || self.stream.has_waiting();
-        syncs.gathering.count(now.mono, || jetstream::messages_in_flight(&self.stream));
+        syncs.gathering.count(now.mono, || self.stream.messages_in_flight());
         if syncs.unwritten_bytes > UNWRITTEN_BYTES_MAX || (is_wanted && !syncs.is_syncing) {
             if let Some(end) =
                 syncs.gathering.pause_end(now.mono).filter(|_| syncs.unwritten_bytes <= GATHERED_BYTES_MAX)
@@ -491,7 +491,7 @@ impl Standalone {
             request
         });
         delete_if_failed(&name, stream, context)?;
-        if let Some((request, id)) = request.flatten().zip(jetstream::consumer_id(stream, &name)) {
+        if let Some((request, id)) = request.flatten().zip(stream.consumer_id(&name)) {
             self.syncs.consumers += 1;
             self.syncs.starting.insert(id, name);
             host.perform(Effect::Sync(SyncTarget::Consumer(id), request));
@@ -501,7 +501,7 @@ impl Standalone {
 
     /// Returns the consumer of this name, if its start position is being synced.
     pub(crate) fn starting_consumer(&self, name: &str) -> Option<ConsumerId> {
-        jetstream::consumer_id(&self.stream, name).filter(|id| self.syncs.starting.contains(*id))
+        self.stream.consumer_id(name).filter(|id| self.syncs.starting.contains(*id))
     }
 
     /// Removes the files of a consumer that cannot run, durably. Returns whether there was one.
@@ -580,7 +580,7 @@ impl Standalone {
     /// Returns whether the maintenance of the store waits for the steps of a request. Each would otherwise use the pause of the
     /// other, and a message would wait for both. A full disk needs the space that maintenance frees.
     fn postpone_maintenance(&mut self, now: Timestamp) -> bool {
-        jetstream::take_stepped(&mut self.stream)
+        self.stream.take_stepped()
             && self.stream.store().obstacle().is_none()
             && now.since(*self.postponed_at.get_or_insert(now)) < POSTPONEMENT_MAX
     }

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use jetstream::{ConsumerId, Stream, StreamContext, consumer_id};
+use jetstream::{ConsumerId, Stream, StreamContext};
 use jetstream_api::{ApiError, ErrorCode};
 
 #[derive(Default)]
@@ -31,14 +31,14 @@ impl StartingConsumers {
         stream: &mut Stream,
         context: &mut StreamContext<'_>,
     ) -> Result<(), ApiError> {
-        let name = self.syncing.remove(&id).filter(|name| consumer_id(stream, name) == Some(id));
+        let name = self.syncing.remove(&id).filter(|name| stream.consumer_id(name) == Some(id));
         let checked = name.map_or(Ok(()), |name| delete_if_failed(&name, stream, context));
         checked.inspect_err(|_| self.failed = self.failed.max(Some(id)))
     }
 
     /// Returns whether a creation has succeeded, once that is known.
     pub(crate) fn has_started(&self, id: ConsumerId, stream: &Stream) -> Option<bool> {
-        let exists = || stream.consumers().any(|consumer| consumer_id(stream, consumer.name()) == Some(id));
+        let exists = || stream.consumers().any(|consumer| stream.consumer_id(consumer.name()) == Some(id));
         (!self.contains(id)).then(|| Some(id) > self.failed || exists())
     }
 }

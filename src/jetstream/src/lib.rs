@@ -46,15 +46,11 @@ pub use outputs::{OutputMessage, Outputs};
 pub use step_pace::STEP_PAUSE;
 pub use stream::count_ahead::{CountAhead, Counted};
 pub use stream::from_memory::{FromMemory, Need};
-pub use stream::leader::round_time;
 pub use stream::long_gets::{LongGet, LongGets};
-pub use stream::maintenance::{log_surplus, messages_in_flight, take_stepped};
+pub use stream::maintenance::log_surplus;
 pub use stream::purge_steps::PurgeSteps;
-pub use stream::releases::{is_releasing, resume_releasing};
-pub use stream::sourcing::identity::inherited_from;
 pub use stream::{
     BATCH_BYTES_MAX, ConsumerBackup, ConsumerCounts, ConsumerId, DirectGets, FastBatchProgress, FastBatches,
     HandedOver, Listener, OpenedStream, Purged, StateWrites, Stream, StreamOnDisk, StreamParts, SubscriptionChange,
-    TraceResult, WrittenStates, consumer_id, delete_discarded, discard_consumer, has_ready_consumers, only_key,
-    store_config, store_for_backup, store_state, take_redefined,
+    TraceResult, WrittenStates, only_key, store_config, store_state,
 };

@@ -1,6 +1,5 @@
 //! What a request does on the server that responds to it, and what its response promises.
 
-use jetstream::discard_consumer;
 use jetstream_api::request::{MsgDeleteRequest, MsgGetRequest, PurgeRequest};
 use jetstream_api::{ApiError, ConsumerConfig, RetentionPolicy};
 use jetstream_node::{ChangeKind, Generation, NewConsumer, Receipt, not_leading, successors};
@@ -161,8 +160,7 @@ impl World {
     fn discard_consumer(&mut self, slot: usize, id: OwnerId, consumer: (&'static str, usize), call: Box<Call>) {
         let (stream, (name, number)) = (self.owner(slot, id).record.id, consumer);
         self.history(stream).consumers[number].is_doomed = true;
-        let discarded =
-            self.command(slot, id, |runner, shell| runner.change(shell, |it, _| discard_consumer(it, name)));
+        let discarded = self.command(slot, id, |runner, shell| runner.change(shell, |it, _| it.discard_consumer(name)));
         if self.has_crashed(slot) {
             return;
         }

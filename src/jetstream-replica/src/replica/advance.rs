@@ -286,7 +286,7 @@ impl StreamReplica {
         leader.stream().start_sourcing(context)?;
         leader.applied_mut().store_mut().set_allows_gaps(false);
         leader.follow_spec(&self.spec, context)?;
-        jetstream::resume_releasing(leader.stream());
+        leader.stream().resume_releasing();
         leader.remove_surplus(&self.spec.account);
         if is_blank && leader.stream().consumer_counts().all == 0 {
             for (config, created) in first_consumers {

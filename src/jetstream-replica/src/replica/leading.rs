@@ -149,7 +149,7 @@ impl StreamLeader {
         }
         let has_batches = allowed >= FAST_BATCH_LEVEL && self.has_fast_batch_changes();
         let bytes = self.recorded_bytes() + usize::from(has_batches);
-        let (messages, durable) = (jetstream::messages_in_flight(self.stream()), self.stream().store().durable());
+        let (messages, durable) = (self.stream().messages_in_flight(), self.stream().store().durable());
         let Proposals { awaited, gathering, .. } = &mut self.proposals;
         awaited.retain(|position| *position > durable);
         gathering.count(now.mono, || messages + awaited.len());
@@ -175,7 +175,7 @@ impl StreamLeader {
                 if has_batches {
                     self.record_fast_batches();
                 }
-                let time = jetstream::round_time(self.stream(), context);
+                let time = self.stream().round_time(context);
                 let entries = self.take_entries(time);
                 self.proposals.taken = self.stream().store().assigned();
                 self.proposals.unproposed.extend(entries.into_iter().map(Bytes::from));

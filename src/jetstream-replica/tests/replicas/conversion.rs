@@ -265,14 +265,14 @@ fn the_messages_of_a_deleted_consumer_go_after_a_change_of_replicas() {
             if is_scaled_up {
                 stream.delete_consumer("goes", context).unwrap();
                 let mut leader = leader_of(files.adopt(stream, context).unwrap().0, context);
-                jetstream::resume_releasing(leader.stream());
+                leader.stream().resume_releasing();
                 for _ in 0..5 {
                     run_timer(leader.stream(), context);
                     commit(&mut leader, context);
                 }
                 stream = files.release(leader.resign(context).0, &Group::default(), None, context).unwrap();
             } else {
-                jetstream::resume_releasing(&mut stream);
+                stream.resume_releasing();
                 (0..5).for_each(|_| run_timer(&mut stream, context));
             }
             assert_eq!(

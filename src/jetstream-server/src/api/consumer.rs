@@ -57,7 +57,7 @@ pub(super) fn finish_deletions_if(call: &mut Call<'_>, owner: &StreamOwner, depe
         return;
     }
     call.api.context().journal.finish_removals();
-    if let Some(Err(error)) = owner.with_stream(call.batch, jetstream::delete_discarded) {
+    if let Some(Err(error)) = owner.with_stream(call.batch, Stream::delete_discarded) {
         tracing::error!("Cannot delete a consumer of '{} > {}': {error}", owner.account().name(), owner.name());
     }
 }
@@ -204,7 +204,7 @@ pub(super) fn delete(call: &mut Call<'_>, (stream, name): Names<'_>) -> Option<A
         Err(error) => return Some(Answer::of::<ConsumerDeleted>(Err(error))),
     };
     let failed_removals = call.api.context().journal.failed_removals();
-    let created = owner.with_stream(call.batch, |stream, _| jetstream::discard_consumer(stream, name)).flatten();
+    let created = owner.with_stream(call.batch, |stream, _| stream.discard_consumer(name)).flatten();
     let Some(created) = created else { return finish_deletion(call, owner, name, None) };
     let (deferred, name) = (call.defer(), name.to_owned());
     call.after_removals = Some(AfterRemovals(Box::new(move |batch| {
@@ -239,7 +239,7 @@ fn finish_deletion(
     let stream = (call.state().name.clone(), format!("{} consumers", owner.name()));
     let deferred = call.defer();
     let step = move |batch: &mut server_core::Batch| {
-        let waits = batch.now.mono < until && owner.read_stream(batch, jetstream::is_releasing) == Some(true);
+        let waits = batch.now.mono < until && owner.read_stream(batch, Stream::is_releasing) == Some(true);
         if !waits {
             deferred.resume(batch, |call| {
                 call.record_change(&owner, receipt, ChangeKind::ConsumerDeletion);
@@ -277,7 +277,7 @@ fn delete_now(
     }
     let ((deleted, is_releasing), receipt) = call.run_with_receipt(owner, |stream, turn| {
         let deleted = if is_meant(stream) { stream.delete_consumer(name, turn) } else { Ok(false) };
-        (deleted, jetstream::is_releasing(stream))
+        (deleted, stream.is_releasing())
     })?;
     drop(changing);
     if is_releasing && matches!(deleted, Ok(true)) {

@@ -120,8 +120,7 @@ fn check_identity(call: &mut Call<'_>, owner: &StreamOwner, config: &ConsumerCon
         return Ok(Vec::new());
     }
     let wanted = call.header(headers::STREAM_IDENTITY).unwrap_or_default().to_vec();
-    let (identity, inherited) =
-        call.run(owner, |core, _| (core.identity(), jetstream::inherited_from(core, &wanted)))?;
+    let (identity, inherited) = call.run(owner, |core, _| (core.identity(), core.inherited_from(&wanted)))?;
     let block = header_line(headers::STREAM_IDENTITY, &identity);
     if wanted.is_empty() || wanted == identity.as_bytes() {
         return Ok(block);

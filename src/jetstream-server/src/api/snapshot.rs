@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use clock::Timestamp;
-use jetstream::{ConsumerBackup, store_for_backup};
+use jetstream::ConsumerBackup;
 use jetstream_api::advisory::{Client, Event};
 use jetstream_api::request::SnapshotRequest;
 use jetstream_api::response::SnapshotStarted;
@@ -158,7 +158,8 @@ fn prepare(call: &mut Call<'_>, name: &str) -> Result<(Outcome<SnapshotStarted>,
     }
     let (held, state, consumers, identity) = call.run(&owner, |stream, _| {
         let mut memory = owner.memory.new_hold();
-        let held = store_for_backup(stream)
+        let held = stream
+            .store_for_backup()
             .hold_messages()
             .inspect(|held| held.count_memory(move |bytes| memory.resize(bytes)));
         let state = stream.state(false);
@@ -300,7 +301,7 @@ impl Backup {
     /// A replica keeps its store when it stops leading, so the backup continues.
     fn with_store(&self, batch: &mut Batch, act: &mut dyn FnMut(&mut dyn StreamStore)) {
         self.refresh(batch);
-        if self.owner.with_stream(batch, |stream, _| act(store_for_backup(stream))).is_none() {
+        if self.owner.with_stream(batch, |stream, _| act(stream.store_for_backup())).is_none() {
             self.owner.with_applied(batch, |applied| act(applied.store_mut()));
         }
         batch.flush();

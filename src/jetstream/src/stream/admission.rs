@@ -59,7 +59,7 @@ impl Stream {
             return Ok(());
         }
         if self.config.storage == StorageType::Memory && more.message_bytes > 0 {
-            context.environment.admit_to_memory(&|| single.is_some_and(|message| replaces_others(self, message)))?;
+            context.environment.admit_to_memory(&|| single.is_some_and(|message| self.replaces_others(message)))?;
         }
         let held = self.footprint();
         if let Some(bytes_max) = self.config.bytes_max().filter(|_| self.config.discard == DiscardPolicy::Old) {
@@ -73,15 +73,15 @@ impl Stream {
         }
         context.environment.admit(self.config.storage, held, more)
     }
-}
 
-/// Whether a message removes older ones. That is how the keys of a bucket are changed, deleted and purged, and how a full ring
-/// goes on.
-fn replaces_others(stream: &Stream, message: &Message<'_>) -> bool {
-    let config = stream.store.config();
-    let held = stream.store.occupancy(&message.subject);
-    let kept_max = if message.fields.rollup.is_empty() { config.limits.msgs_per_subject_max } else { Some(1) };
-    let is_full = config.limits.msgs_max.is_some_and(|max| held.msgs >= max)
-        || config.limits.bytes_max.is_some_and(|max| held.bytes + config.counted_len(message.contents()) > max);
-    kept_max.is_some_and(|max| held.on_subject >= max) || (is_full && !config.limits.refuses_new)
+    /// Whether a message removes older ones. That is how the keys of a bucket are changed, deleted and purged, and how a full ring
+    /// goes on.
+    fn replaces_others(&self, message: &Message<'_>) -> bool {
+        let config = self.store.config();
+        let held = self.store.occupancy(&message.subject);
+        let kept_max = if message.fields.rollup.is_empty() { config.limits.msgs_per_subject_max } else { Some(1) };
+        let is_full = config.limits.msgs_max.is_some_and(|max| held.msgs >= max)
+            || config.limits.bytes_max.is_some_and(|max| held.bytes + config.counted_len(message.contents()) > max);
+        kept_max.is_some_and(|max| held.on_subject >= max) || (is_full && !config.limits.refuses_new)
+    }
 }

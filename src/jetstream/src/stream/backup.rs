@@ -71,11 +71,6 @@ impl ShownState {
     }
 }
 
-/// Returns the store of a stream, to hold its messages and to read them. The stream would not notice a change.
-pub fn store_for_backup(stream: &mut Stream) -> &mut dyn StreamStore {
-    &mut *stream.store
-}
-
 impl Stream {
     /// The consumers as a backup of the messages up to `last_seq` holds them. Those that feed mirrors and sources are left out.
     pub fn consumer_backups(&self, last_seq: u64) -> Vec<ConsumerBackup> {
@@ -112,5 +107,10 @@ impl Stream {
             messages.push(message);
         }
         Ok(messages)
+    }
+
+    /// Returns the store of a stream, to hold its messages and to read them. The stream would not notice a change.
+    pub fn store_for_backup(&mut self) -> &mut dyn StreamStore {
+        &mut *self.store
     }
 }

@@ -14,7 +14,7 @@ use super::dead_letters::CopyInbox;
 use super::direct_get::send_no_responders;
 use super::found_lasts::FoundLasts;
 use super::pending_counts::PendingCounts;
-use super::releases::{self, RELEASE_STEP, Releases};
+use super::releases::{RELEASE_STEP, Releases};
 use crate::consumer::{Consumer, ConsumerParts, Delivered, Departure, Lifetime, Upstream, discard, is_discarded};
 use crate::environment::StreamContext;
 use crate::header_block::text;
@@ -177,7 +177,7 @@ impl Stream {
         };
         if release().is_err() {
             self.consumers.releases().unread.insert(seq);
-            releases::note_failures(self);
+            self.note_failed_releases();
         }
     }
 
@@ -213,7 +213,7 @@ impl Stream {
     /// As [`Stream::release_unneeded`], in one step. A failure leaves the rest to a pass.
     fn release_all_unneeded(&mut self, from: u64) {
         self.release_unneeded(from, u64::MAX);
-        releases::note_failures(self);
+        self.note_failed_releases();
     }
 
     /// Adds a consumer, new or recovered; one of the same name is replaced.
@@ -233,7 +233,7 @@ impl Stream {
     }
 
     /// Takes a consumer off the stream and deletes its state; whether it was there. What only it needed goes, in a
-    /// long stream [afterwards](crate::is_releasing).
+    /// long stream [afterwards](crate::Stream::is_releasing).
     ///
     /// # Errors
     /// Its store fails.
@@ -242,11 +242,11 @@ impl Stream {
         if consumer.config().is_durable() && !consumer.config().sourcing {
             self.consumers.long_work.get_or_insert_default().deleted.add(&consumer, context.now.wall);
         }
-        let is_released_later = !consumer.is_leaving() && releases::note(self);
+        let is_released_later = !consumer.is_leaving() && self.note_release_pass();
         let deleted = self.lend(context, |_, upstream, context| consumer.delete(upstream, context));
         self.follow_removals();
         if is_released_later {
-            releases::begin(self, context);
+            self.begin_release_pass(context);
         } else {
             self.release_all_unneeded(consumer.activity().kept_from());
         }
@@ -260,8 +260,8 @@ impl Stream {
     /// This is for a store that cannot [note](store::StreamStore::set_releasing) the deletion. The consumer must then go last, or a
     /// crash or a new leader would leave its other messages in the stream for good.
     pub fn prepare_consumer_deletion(&mut self, name: &str, context: &mut StreamContext<'_>) -> bool {
-        let Some(id) = self.consumers.set.id(name).filter(|_| releases::is_long(self)) else { return false };
-        if !self.consumer(name).is_some_and(Consumer::is_leaving) && releases::note(self) {
+        let Some(id) = self.consumers.set.id(name).filter(|_| self.is_release_pass_long()) else { return false };
+        if !self.consumer(name).is_some_and(Consumer::is_leaving) && self.note_release_pass() {
             return false;
         }
         let consumers = &mut self.consumers;
@@ -498,7 +498,7 @@ impl Stream {
     }
 
     /// Starts making consumers' changes durable; each request belongs to the consumer named beside it. A store that needs no sync
-    /// may [leave a consumer ready](crate::has_ready_consumers).
+    /// may [leave a consumer ready](crate::Stream::has_ready_consumers).
     pub fn start_consumer_syncs(&mut self, context: &mut StreamContext<'_>) -> Vec<(ConsumerId, SyncRequest)> {
         self.lend(context, |set, upstream, context| {
             let wanting = set.wanting_sync().to_vec().into_iter();
@@ -561,11 +561,11 @@ impl Stream {
             over
         });
         if self.consumers.next_release().is_some_and(|at| at <= now) {
-            releases::take_step(self, now);
+            self.take_release_step(now);
         }
         over.retain(|name| !self.prepare_consumer_deletion(name, context));
         for name in &over {
-            discard_consumer(self, name);
+            self.discard_consumer(name);
         }
         let mut deleted = Ok(true);
         for name in &over {
@@ -662,7 +662,7 @@ impl Stream {
     /// them.
     pub fn remove_settled(&mut self, context: &mut StreamContext<'_>) {
         self.release_settled(1, u64::MAX);
-        releases::note_failures(self);
+        self.note_failed_releases();
         self.handle_removed(context);
     }
 
@@ -701,7 +701,7 @@ impl Stream {
     /// # Errors
     /// The state of one can't be written; the others were stopped.
     pub(super) fn stop_consumers(&mut self, context: &mut StreamContext<'_>) -> Result<(), store::Error> {
-        let mut result = delete_discarded(self, context);
+        let mut result = self.delete_discarded(context);
         // One after the other, each would wait for the device.
         self.consumers.set.write_states();
         while let Some(mut consumer) = self.consumers.set.pop_first() {
@@ -709,48 +709,48 @@ impl Stream {
         }
         result
     }
-}
 
-/// Begins to delete the files of a consumer. Returns when it was created, if the caller should let
-/// [`finish_removals`](store::CreationJournal::finish_removals) run before [`Stream::delete_consumer`], which must follow.
-///
-/// Until then the consumer keeps its name and its messages, so one that a crash brings back has missed nothing.
-pub fn discard_consumer(stream: &mut Stream, name: &str) -> Option<Timestamp> {
-    let id = stream.consumers.set.id(name)?;
-    if stream.rounds.are_held()
-        || stream.consumer(name)?.is_leaving()
-        || (releases::is_long(stream) && !releases::note(stream))
-    {
-        return None;
+    /// Begins to delete the files of a consumer. Returns when it was created, if the caller should let
+    /// [`finish_removals`](store::CreationJournal::finish_removals) run before [`Stream::delete_consumer`], which must follow.
+    ///
+    /// Until then the consumer keeps its name and its messages, so one that a crash brings back has missed nothing.
+    pub fn discard_consumer(&mut self, name: &str) -> Option<Timestamp> {
+        let id = self.consumers.set.id(name)?;
+        if self.rounds.are_held()
+            || self.consumer(name)?.is_leaving()
+            || (self.is_release_pass_long() && !self.note_release_pass())
+        {
+            return None;
+        }
+        let consumer = self.consumers.set.give_out(id)?;
+        discard(consumer);
+        is_discarded(consumer).then(|| consumer.created())
     }
-    let consumer = stream.consumers.set.give_out(id)?;
-    discard(consumer);
-    is_discarded(consumer).then(|| consumer.created())
-}
 
-/// Deletes all consumers that are discarded.
-///
-/// # Errors
-/// The files of one cannot be removed.
-pub fn delete_discarded(stream: &mut Stream, context: &mut StreamContext<'_>) -> Result<(), store::Error> {
-    let names = Vec::from_iter(stream.consumers().filter(|it| is_discarded(it)).map(|it| it.name().to_owned()));
-    let deleted = Vec::from_iter(names.iter().map(|name| stream.delete_consumer(name, context).map(drop)));
-    deleted.into_iter().collect()
-}
+    /// Deletes all consumers that are discarded.
+    ///
+    /// # Errors
+    /// The files of one cannot be removed.
+    pub fn delete_discarded(&mut self, context: &mut StreamContext<'_>) -> Result<(), store::Error> {
+        let names = Vec::from_iter(self.consumers().filter(|it| is_discarded(it)).map(|it| it.name().to_owned()));
+        let deleted = Vec::from_iter(names.iter().map(|name| self.delete_consumer(name, context).map(drop)));
+        deleted.into_iter().collect()
+    }
 
-/// Returns the ID of the consumer that has this name now.
-pub fn consumer_id(stream: &Stream, name: &str) -> Option<ConsumerId> {
-    stream.consumers.set.id(name)
-}
+    /// Returns the ID of the consumer that has this name now.
+    pub fn consumer_id(&self, name: &str) -> Option<ConsumerId> {
+        self.consumers.set.id(name)
+    }
 
-/// Returns the names of the lasting consumers that were added, updated or removed since the last call. Names may repeat.
-#[inline]
-pub fn take_redefined(stream: &mut Stream) -> Vec<String> {
-    stream.consumers.set.take_redefined()
-}
+    /// Returns the names of the lasting consumers that were added, updated or removed since the last call. Names may repeat.
+    #[inline]
+    pub fn take_redefined(&mut self) -> Vec<String> {
+        self.consumers.set.take_redefined()
+    }
 
-/// Whether some consumer may have something to deliver, so that [`Stream::deliver`] is due.
-#[inline]
-pub fn has_ready_consumers(stream: &Stream) -> bool {
-    stream.consumers.set.has_ready()
+    /// Whether some consumer may have something to deliver, so that [`Stream::deliver`] is due.
+    #[inline]
+    pub fn has_ready_consumers(&self) -> bool {
+        self.consumers.set.has_ready()
+    }
 }

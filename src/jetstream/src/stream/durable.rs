@@ -95,7 +95,7 @@ impl Stream {
         self.publishing.fast.expire(context);
         self.dedupe.expire(context.now.wall);
         self.left_ids.age(self.store.as_mut(), &self.dedupe, self.created, context.now.wall);
-        super::gets::advance_long_gets(self, context);
+        self.advance_long_gets(context);
         self.repeat_removals(context);
         // A block that cannot be read must not stop redeliveries, schedules and sources.
         let expired = self.expire_messages(context);

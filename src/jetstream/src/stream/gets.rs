@@ -59,12 +59,12 @@ impl Stream {
     pub(super) fn direct_gets(&mut self) -> DirectGets<'_> {
         DirectGets { config: &self.config, store: self.store.as_mut(), loaded: &mut self.loaded }
     }
-}
 
-pub(super) fn advance_long_gets(stream: &mut Stream, context: &mut StreamContext<'_>) {
-    if stream.postponed.as_ref().is_some_and(|it| it.long_gets.deadline().is_some()) {
-        stream.handle_durable(context);
-        let gets = &mut DirectGets { config: &stream.config, store: stream.store.as_mut(), loaded: &mut stream.loaded };
-        stream.postponed.iter_mut().for_each(|it| it.long_gets.advance(gets, context));
+    pub(super) fn advance_long_gets(&mut self, context: &mut StreamContext<'_>) {
+        if self.postponed.as_ref().is_some_and(|it| it.long_gets.deadline().is_some()) {
+            self.handle_durable(context);
+            let gets = &mut DirectGets { config: &self.config, store: self.store.as_mut(), loaded: &mut self.loaded };
+            self.postponed.iter_mut().for_each(|it| it.long_gets.advance(gets, context));
+        }
     }
 }

@@ -44,7 +44,7 @@ impl Stream {
         self.read_ids(context.now.wall)?;
         // The log begins at the time of the last ID, and messages expire by it.
         self.dedupe.set_time_back(context.now.wall + std::time::Duration::from_secs(1));
-        super::releases::note_unfinished(&mut self);
+        self.note_unfinished_releases();
         let mut consumers = Vec::new();
         while let Some(mut consumer) = self.consumers.set.pop_first() {
             consumer.flush();

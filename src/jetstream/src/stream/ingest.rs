@@ -192,7 +192,7 @@ impl Stream {
         self.admit_message(&mut message, context)?;
         record_follow_ups(&self.config, &message.fields, &mut extra);
         let reply = if self.config.no_ack { b"".as_slice() } else { message.reply };
-        let mut placement = placement(self, place, context).map_err(|error| store_error(&error))?;
+        let mut placement = self.placement(place, context).map_err(|error| store_error(&error))?;
         if !self.wants(&message) {
             let position = self.store.skip(1, placement.time).map_err(|error| store_error(&error))?;
             self.rounds.clock.record(placement.time);
@@ -278,23 +278,23 @@ impl Stream {
             }
         }
     }
-}
 
-/// Returns the sequence and the time of the next message.
-#[inline]
-fn placement(stream: &mut Stream, place: Place, context: &StreamContext<'_>) -> Result<Placement, store::Error> {
-    let now = context.now.wall;
-    let next = if let Place::At { timestamp, .. } = place { timestamp.max(now) } else { now };
-    if stream.rounds.clock.recover(next, stream.store.as_mut(), context)? {
-        stream.dedupe.set_time_back(now);
-        let account = stream.consumers.account();
-        tracing::info!("JetStream stream '{account} > {}' returns from a time in the future", stream.config.name);
+    /// Returns the sequence and the time of the next message.
+    #[inline]
+    fn placement(&mut self, place: Place, context: &StreamContext<'_>) -> Result<Placement, store::Error> {
+        let now = context.now.wall;
+        let next = if let Place::At { timestamp, .. } = place { timestamp.max(now) } else { now };
+        if self.rounds.clock.recover(next, self.store.as_mut(), context)? {
+            self.dedupe.set_time_back(now);
+            let account = self.consumers.account();
+            tracing::info!("JetStream stream '{account} > {}' returns from a time in the future", self.config.name);
+        }
+        let (seq, (time, is_time_trusted)) = match place {
+            Place::Next => (None, self.rounds.clock.stamp(context)),
+            Place::At { seq, timestamp } => (Some(seq), (timestamp, false)),
+        };
+        Ok(Placement { seq, time, is_time_trusted, is_admitted: false })
     }
-    let (seq, (time, is_time_trusted)) = match place {
-        Place::Next => (None, stream.rounds.clock.stamp(context)),
-        Place::At { seq, timestamp } => (Some(seq), (timestamp, false)),
-    };
-    Ok(Placement { seq, time, is_time_trusted, is_admitted: false })
 }
 
 #[inline]

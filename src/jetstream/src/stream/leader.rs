@@ -47,7 +47,7 @@ impl Stream {
             self.publishing.fast.report_progress(context.outputs);
         }
         self.postponed.iter_mut().for_each(|it| it.long_gets.reject_all(context));
-        let mut late = late_responses(self, context);
+        let mut late = self.late_responses(context);
         self.abandon_batches(context.environment);
         while let Some(mut consumer) = self.consumers.set.pop_first() {
             consumer.resign(context).leave(self.store.assigned(), &mut late);
@@ -59,39 +59,41 @@ impl Stream {
     pub fn into_store<S: StreamStore>(self) -> Option<Box<S>> {
         (self.store as Box<dyn Any>).downcast().ok()
     }
-}
 
-/// Returns the time for the entries of a round. While clocks are in doubt, the log keeps the time that it has.
-pub fn round_time(stream: &mut Stream, context: &StreamContext<'_>) -> Timestamp {
-    if context.environment.clock_doubt().is_some() {
-        return Timestamp::EPOCH;
+    /// Takes the messages in flight, and returns what would be sent for them.
+    fn late_responses(&mut self, context: &mut StreamContext<'_>) -> LateResponses {
+        let mut late = LateResponses::default();
+        let outputs = &mut Outputs::default();
+        let context =
+            &mut StreamContext { now: context.now, outputs, rng: context.rng, environment: context.environment };
+        let in_flight = std::mem::take(&mut self.in_flight);
+        let held = self.held_acks.take();
+        let held = held.iter().map(|held| (held.position, held.seq, held.reply.as_slice(), Some(&*held.extra), None));
+        let waiting = in_flight.after(Position::default()).map(|entry| {
+            let extra = entry.extra.as_deref();
+            (entry.position, entry.seq, in_flight.reply(entry), extra, extra.and_then(|it| it.republished.as_ref()))
+        });
+        for (position, seq, reply, extra, republished) in held.chain(waiting) {
+            if let Some(republished) = republished {
+                republished.send(context);
+            }
+            self.acknowledge(seq, reply, extra, context);
+            // The flow control of a fast batch is up to the next leader.
+            for output in context.outputs.iter().filter(|it| it.header_length > 0 || self.ack_text.begins(it.payload()))
+            {
+                late.push(position, output.to, output.headers(), output.payload());
+            }
+            context.outputs.clear(usize::MAX);
+        }
+        late
     }
-    stream.rounds.clock.follow_log(context);
-    context.now.wall
-}
 
-/// Takes the messages in flight, and returns what would be sent for them.
-fn late_responses(stream: &mut Stream, context: &mut StreamContext<'_>) -> LateResponses {
-    let mut late = LateResponses::default();
-    let outputs = &mut Outputs::default();
-    let context = &mut StreamContext { now: context.now, outputs, rng: context.rng, environment: context.environment };
-    let in_flight = std::mem::take(&mut stream.in_flight);
-    let held = stream.held_acks.take();
-    let held = held.iter().map(|held| (held.position, held.seq, held.reply.as_slice(), Some(&*held.extra), None));
-    let waiting = in_flight.after(Position::default()).map(|entry| {
-        let extra = entry.extra.as_deref();
-        (entry.position, entry.seq, in_flight.reply(entry), extra, extra.and_then(|it| it.republished.as_ref()))
-    });
-    for (position, seq, reply, extra, republished) in held.chain(waiting) {
-        if let Some(republished) = republished {
-            republished.send(context);
+    /// Returns the time for the entries of a round. While clocks are in doubt, the log keeps the time that it has.
+    pub fn round_time(&mut self, context: &StreamContext<'_>) -> Timestamp {
+        if context.environment.clock_doubt().is_some() {
+            return Timestamp::EPOCH;
         }
-        stream.acknowledge(seq, reply, extra, context);
-        // The flow control of a fast batch is up to the next leader.
-        for output in context.outputs.iter().filter(|it| it.header_length > 0 || stream.ack_text.begins(it.payload())) {
-            late.push(position, output.to, output.headers(), output.payload());
-        }
-        context.outputs.clear(usize::MAX);
+        self.rounds.clock.follow_log(context);
+        context.now.wall
     }
-    late
 }

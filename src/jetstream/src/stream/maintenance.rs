@@ -93,19 +93,19 @@ impl Stream {
     pub(super) fn has_unfinished(&self) -> bool {
         !self.in_flight.is_empty() || !self.is_durable(self.removed)
     }
-}
 
-/// Returns whether a long count, purge or deletion of a consumer has taken a step since the last call.
-pub fn take_stepped(stream: &mut Stream) -> bool {
-    std::mem::take(&mut stream.rounds.has_stepped)
+    /// Returns whether a long count, purge or deletion of a consumer has taken a step since the last call.
+    pub fn take_stepped(&mut self) -> bool {
+        std::mem::take(&mut self.rounds.has_stepped)
+    }
+
+    /// Returns how many messages wait to become durable.
+    pub fn messages_in_flight(&self) -> usize {
+        self.in_flight.len()
+    }
 }
 
 /// Logs the removal of messages that a stream had above its limit per subject when it was opened.
 pub fn log_surplus(account: &str, stream: &str, msgs: u64) {
     tracing::info!("JetStream stream '{account} > {stream}' removes messages above its max_msgs_per_subject: {msgs}");
-}
-
-/// Returns how many messages wait to become durable.
-pub fn messages_in_flight(stream: &Stream) -> usize {
-    stream.in_flight.len()
 }

@@ -81,10 +81,9 @@ use sourcing::Sourcing;
 use crate::environment::StreamContext;
 use crate::input::{Input, InputKind};
 
-pub use backup::{ConsumerBackup, store_for_backup};
+pub use backup::ConsumerBackup;
 pub use batch::BATCH_BYTES_MAX;
 pub use consumer_set::{ConsumerCounts, ConsumerId};
-pub use consumers::{consumer_id, delete_discarded, discard_consumer, has_ready_consumers, take_redefined};
 pub use direct_get::{DirectGets, only_key};
 pub use fast_batch::{FastBatchProgress, FastBatches};
 pub use from_disk::{OpenedStream, StreamOnDisk};

@@ -13,7 +13,7 @@ use jetstream_api::{ApiError, ErrorCode, check_purge};
 use store::{Filter, Position};
 
 use super::Stream;
-use super::remove::{Purged, purge_part};
+use super::remove::Purged;
 use super::rounds::PurgeExtent;
 use crate::environment::StreamContext;
 
@@ -75,14 +75,15 @@ impl PurgeSteps {
         let mut to = if self.request.seq == 0 { last_seq } else { last_seq.min(self.request.seq - 1) };
         if let Some(end) = self.next_end(stream, &filter, to, keep) {
             if keep > 0 {
-                to = last_to_go(stream, &filter, end..to, keep)
+                to = stream
+                    .last_to_go(&filter, end..to, keep)
                     .map_err(|error| ErrorCode::StreamGeneral.because(error))?;
                 self.request.seq = to + 1;
                 self.request.keep = 0;
             }
             stream.rounds.hide(self.extent.get_or_insert_with(|| Arc::new(PurgeExtent { filter, last_seq: to })));
             let step = PurgeRequest { seq: end + 1, keep: 0, ..self.request.clone() };
-            self.uncounted = Some(purge_part(stream, &step, true, context)?);
+            self.uncounted = Some(stream.purge_part(&step, true, context)?);
             self.from = end + 1;
             stream.rounds.has_stepped = true;
             return Ok(None);
@@ -112,15 +113,17 @@ impl PurgeSteps {
     }
 }
 
-/// Returns the last of `seqs` after which `keep` messages match. That holds for the first.
-fn last_to_go(stream: &mut Stream, filter: &Filter, mut seqs: std::ops::Range<u64>, keep: u64) -> store::Result<u64> {
-    while seqs.start + 1 < seqs.end {
-        let middle = seqs.start.midpoint(seqs.end);
-        if stream.store.count_matches(std::slice::from_ref(filter), middle + 1)? >= keep {
-            seqs.start = middle;
-        } else {
-            seqs.end = middle;
+impl Stream {
+    /// Returns the last of `seqs` after which `keep` messages match. That holds for the first.
+    fn last_to_go(&mut self, filter: &Filter, mut seqs: std::ops::Range<u64>, keep: u64) -> store::Result<u64> {
+        while seqs.start + 1 < seqs.end {
+            let middle = seqs.start.midpoint(seqs.end);
+            if self.store.count_matches(std::slice::from_ref(filter), middle + 1)? >= keep {
+                seqs.start = middle;
+            } else {
+                seqs.end = middle;
+            }
         }
+        Ok(seqs.start)
     }
-    Ok(seqs.start)
 }

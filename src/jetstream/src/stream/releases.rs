@@ -14,7 +14,6 @@ use jetstream_api::request::PurgeRequest;
 use store::Position;
 
 use super::Stream;
-use super::remove::purge_part;
 use crate::environment::StreamContext;
 use crate::step_pace::{RETRY_PAUSE, STEP_PAUSE};
 
@@ -86,140 +85,142 @@ impl Releases {
     }
 }
 
-/// Whether the messages of a deleted consumer are still being removed.
-pub fn is_releasing(stream: &Stream) -> bool {
-    stream.consumers.long_work.as_ref().is_some_and(|work| work.releases.is_noted)
-}
-
-/// Repeats a pass that a stop, or a change of the leader or of the replicas, has interrupted. The stream must have all its consumers.
-pub fn resume_releasing(stream: &mut Stream) {
-    let retention = stream.config.retention;
-    if retention == RetentionPolicy::Limits || stream.consumers.has_absent() || !stream.store.is_releasing() {
-        return;
-    }
-    // The note may be that of a stream with one replica, which the other replicas do not have yet.
-    stream.store.set_releasing(true);
-    let releases = stream.consumers.releases();
-    releases.is_noted = true;
-    if retention == RetentionPolicy::Interest {
-        releases.begin_pass(stream.last.seq);
-    } else {
-        releases.settled_from = Some(1);
-    }
-}
-
-/// Has the store note releases that have failed. Due before the acknowledgements that caused them can become durable.
-///
-/// A stream with one replica notes only a pass. Each start removes what consumers are done with, and a needless pass would also
-/// take the messages of a consumer whose files are missing.
-pub(super) fn note_failures(stream: &mut Stream) {
-    let has_pass = stream.consumers.long_work.as_ref().is_some_and(|work| work.releases.has_pass());
-    if has_pass || stream.rounds.are_held() {
-        note_unfinished(stream);
-    }
-}
-
-/// Has the store note whatever is left, for a leader that continues it.
-pub(super) fn note_unfinished(stream: &mut Stream) {
-    let Some(work) = &mut stream.consumers.long_work else { return };
-    let releases = &mut work.releases;
-    if !releases.is_noted && (releases.has_failed() || releases.has_pass()) {
-        releases.is_noted = stream.store.set_releasing(true);
-    }
-}
-
-/// Whether a pass takes more than a step.
-pub(super) fn is_long(stream: &Stream) -> bool {
-    let state = || stream.store.state();
-    stream.consumers.decide_by_interest(&stream.config) && state().msgs + state().bytes / 4096 > RELEASE_STEP
-}
-
-/// Has the store note a long pass. Returns whether it has.
-pub(super) fn note(stream: &mut Stream) -> bool {
-    let is_noted = is_long(stream) && (is_releasing(stream) || stream.store.set_releasing(true));
-    if is_noted {
-        stream.consumers.releases().is_noted = true;
-    }
-    is_noted
-}
-
-/// Begins the pass for a deletion that is noted.
-///
-/// Without consumers, all messages go at once, as with nats-server. Applications delete and create their consumer to skip a backlog.
-pub(super) fn begin(stream: &mut Stream, context: &mut StreamContext<'_>) {
-    // If the purge fails, the pass removes the messages or reports why it cannot.
-    if stream.consumers.set.len() == 0
-        && !stream.config.allow_msg_schedules
-        && let Ok(purged) = purge_part(stream, &PurgeRequest::default(), false, context)
-    {
-        stream.consumers.releases().last_step = purged.position;
-    }
-    stream.consumers.releases().begin_pass(stream.last.seq);
-}
-
-/// [`Stream::handle_removed`] is due afterwards.
-pub(super) fn take_step(stream: &mut Stream, now: Moment) {
-    let mut has_failed = !release_unread(stream) || stream.store.obstacle().or(stream.store.failure()).is_some();
-    let last_step = stream.consumers.releases().last_step;
-    // Otherwise the steps would fill the log or the buffer, and messages would wait for all of them.
-    if stream.is_durable(last_step) {
-        if let Some(from) = stream.consumers.releases().settled_from.take() {
-            has_failed |= !stream.release_settled(from, RELEASE_STEP);
-            stream.consumers.releases().last_step = stream.store.assigned();
-            stream.removed = stream.removed.max(stream.store.assigned());
-        } else {
-            has_failed |= !continue_pass(stream);
+impl Stream {
+    /// Has the store note releases that have failed. Due before the acknowledgements that caused them can become durable.
+    ///
+    /// A stream with one replica notes only a pass. Each start removes what consumers are done with, and a needless pass would also
+    /// take the messages of a consumer whose files are missing.
+    pub(super) fn note_failed_releases(&mut self) {
+        let has_pass = self.consumers.long_work.as_ref().is_some_and(|work| work.releases.has_pass());
+        if has_pass || self.rounds.are_held() {
+            self.note_unfinished_releases();
         }
     }
-    stream.consumers.releases().next_at = now + if has_failed { RETRY_PAUSE } else { STEP_PAUSE };
-}
 
-/// Returns false if a message still cannot be read or removed.
-fn release_unread(stream: &mut Stream) -> bool {
-    for _ in 0..RELEASE_STEP {
-        let Some(seq) = stream.consumers.releases().unread.pop_first() else { break };
-        stream.release(seq);
-        if stream.consumers.releases().unread.contains(&seq) {
-            return false;
+    /// Has the store note whatever is left, for a leader that continues it.
+    pub(super) fn note_unfinished_releases(&mut self) {
+        let Some(work) = &mut self.consumers.long_work else { return };
+        let releases = &mut work.releases;
+        if !releases.is_noted && (releases.has_failed() || releases.has_pass()) {
+            releases.is_noted = self.store.set_releasing(true);
         }
-        // The note stays until this is durable.
-        stream.consumers.releases().last_step = stream.store.assigned();
-        stream.removed = stream.removed.max(stream.store.assigned());
     }
-    true
-}
 
-/// Returns false if a message cannot be read.
-fn continue_pass(stream: &mut Stream) -> bool {
-    let releases = stream.consumers.releases();
-    let Pass::Running(mut progress) = releases.pass else {
-        if releases.pass == Pass::Due {
-            releases.begin_pass(stream.last.seq);
-        } else if !releases.has_failed()
-            && !stream.consumers().any(crate::is_discarded)
-            && std::mem::take(&mut stream.consumers.releases().is_noted)
+    /// Whether a pass takes more than a step.
+    pub(super) fn is_release_pass_long(&self) -> bool {
+        let state = || self.store.state();
+        self.consumers.decide_by_interest(&self.config) && state().msgs + state().bytes / 4096 > RELEASE_STEP
+    }
+
+    /// Has the store note a long pass. Returns whether it has.
+    pub(super) fn note_release_pass(&mut self) -> bool {
+        let is_noted = self.is_release_pass_long() && (self.is_releasing() || self.store.set_releasing(true));
+        if is_noted {
+            self.consumers.releases().is_noted = true;
+        }
+        is_noted
+    }
+
+    /// Begins the pass for a deletion that is noted.
+    ///
+    /// Without consumers, all messages go at once, as with nats-server. Applications delete and create their consumer to skip a backlog.
+    pub(super) fn begin_release_pass(&mut self, context: &mut StreamContext<'_>) {
+        // If the purge fails, the pass removes the messages or reports why it cannot.
+        if self.consumers.set.len() == 0
+            && !self.config.allow_msg_schedules
+            && let Ok(purged) = self.purge_part(&PurgeRequest::default(), false, context)
         {
-            // A note that stays only costs another pass after the next start.
-            stream.store.set_releasing(false);
+            self.consumers.releases().last_step = purged.position;
         }
-        return true;
-    };
-    // The pass ends with this step, unless messages are left or a failure calls `continue_at`.
-    releases.pass = if progress.repeats { Pass::Due } else { Pass::Idle };
-    let before = stream.store.assigned();
-    let (next_seq, has_more) = stream.release_unneeded(progress.from, RELEASE_STEP);
-    stream.rounds.has_stepped |= has_more;
-    let releases = stream.consumers.releases();
-    if stream.store.assigned() != before {
-        releases.last_step = stream.store.assigned();
-        stream.removed = stream.removed.max(releases.last_step);
+        self.consumers.releases().begin_pass(self.last.seq);
     }
-    let has_read = !releases.has_pass();
-    if let Pass::Running(after_failure) = releases.pass {
-        progress = after_failure;
+
+    /// [`Stream::handle_removed`] is due afterwards.
+    pub(super) fn take_release_step(&mut self, now: Moment) {
+        let mut has_failed = !self.release_unread() || self.store.obstacle().or(self.store.failure()).is_some();
+        let last_step = self.consumers.releases().last_step;
+        // Otherwise the steps would fill the log or the buffer, and messages would wait for all of them.
+        if self.is_durable(last_step) {
+            if let Some(from) = self.consumers.releases().settled_from.take() {
+                has_failed |= !self.release_settled(from, RELEASE_STEP);
+                self.consumers.releases().last_step = self.store.assigned();
+                self.removed = self.removed.max(self.store.assigned());
+            } else {
+                has_failed |= !self.continue_release_pass();
+            }
+        }
+        self.consumers.releases().next_at = now + if has_failed { RETRY_PAUSE } else { STEP_PAUSE };
     }
-    if has_more && progress.to.is_none_or(|to| next_seq <= to) {
-        releases.pass = Pass::Running(Progress { from: next_seq, ..progress });
+
+    /// Returns false if a message still cannot be read or removed.
+    fn release_unread(&mut self) -> bool {
+        for _ in 0..RELEASE_STEP {
+            let Some(seq) = self.consumers.releases().unread.pop_first() else { break };
+            self.release(seq);
+            if self.consumers.releases().unread.contains(&seq) {
+                return false;
+            }
+            // The note stays until this is durable.
+            self.consumers.releases().last_step = self.store.assigned();
+            self.removed = self.removed.max(self.store.assigned());
+        }
+        true
     }
-    has_read
+
+    /// Returns false if a message cannot be read.
+    fn continue_release_pass(&mut self) -> bool {
+        let releases = self.consumers.releases();
+        let Pass::Running(mut progress) = releases.pass else {
+            if releases.pass == Pass::Due {
+                releases.begin_pass(self.last.seq);
+            } else if !releases.has_failed()
+                && !self.consumers().any(crate::is_discarded)
+                && std::mem::take(&mut self.consumers.releases().is_noted)
+            {
+                // A note that stays only costs another pass after the next start.
+                self.store.set_releasing(false);
+            }
+            return true;
+        };
+        // The pass ends with this step, unless messages are left or a failure calls `continue_at`.
+        releases.pass = if progress.repeats { Pass::Due } else { Pass::Idle };
+        let before = self.store.assigned();
+        let (next_seq, has_more) = self.release_unneeded(progress.from, RELEASE_STEP);
+        self.rounds.has_stepped |= has_more;
+        let releases = self.consumers.releases();
+        if self.store.assigned() != before {
+            releases.last_step = self.store.assigned();
+            self.removed = self.removed.max(releases.last_step);
+        }
+        let has_read = !releases.has_pass();
+        if let Pass::Running(after_failure) = releases.pass {
+            progress = after_failure;
+        }
+        if has_more && progress.to.is_none_or(|to| next_seq <= to) {
+            releases.pass = Pass::Running(Progress { from: next_seq, ..progress });
+        }
+        has_read
+    }
+
+    /// Whether the messages of a deleted consumer are still being removed.
+    pub fn is_releasing(&self) -> bool {
+        self.consumers.long_work.as_ref().is_some_and(|work| work.releases.is_noted)
+    }
+
+    /// Repeats a pass that a stop, or a change of the leader or of the replicas, has interrupted. The stream must have all its consumers.
+    pub fn resume_releasing(&mut self) {
+        let retention = self.config.retention;
+        if retention == RetentionPolicy::Limits || self.consumers.has_absent() || !self.store.is_releasing() {
+            return;
+        }
+        // The note may be that of a stream with one replica, which the other replicas do not have yet.
+        self.store.set_releasing(true);
+        let releases = self.consumers.releases();
+        releases.is_noted = true;
+        if retention == RetentionPolicy::Interest {
+            releases.begin_pass(self.last.seq);
+        } else {
+            releases.settled_from = Some(1);
+        }
+    }
 }

@@ -34,80 +34,6 @@ fn missing(config: &StreamConfig, store: &dyn StreamStore, seq: u64) -> ApiError
     missing_message(config.storage, &state, seq)
 }
 
-/// As [`Stream::purge`], also if the stream denies purges.
-///
-/// `is_step`: it is one of the [`PurgeSteps`](crate::PurgeSteps), and others follow.
-pub(super) fn purge_part(
-    stream: &mut Stream,
-    request: &PurgeRequest,
-    is_step: bool,
-    context: &mut StreamContext<'_>,
-) -> Result<Purged, ApiError> {
-    // Below the first sequence is nothing.
-    if request.seq == 1 && !stream.rounds.are_held() {
-        return Ok(Purged { msgs: 0, position: stream.store.assigned() });
-    }
-    let filter = Filter::new(request.filter.as_bytes());
-    let what = match (request.seq, request.keep) {
-        (0, 0) if filter.is_all() => Purge::All,
-        (0, 0) => Purge::Matching { filter: filter.clone(), below: None },
-        (0, keep) => Purge::Keeping { filter: filter.clone(), keep },
-        (seq, _) if filter.is_all() => Purge::Below(seq),
-        (seq, _) => Purge::Matching { filter: filter.clone(), below: Some(seq) },
-    };
-    let all_below =
-        (filter.is_all() && request.keep == 0).then_some(if request.seq == 0 { u64::MAX } else { request.seq });
-    if let Some(seq) = all_below {
-        // Whole blocks go at once, and the message IDs in them. So the IDs are synced first. The other way round, a
-        // power failure in between would lose them, and a repeated message would be stored again.
-        // A purge is also the way to drop a block that cannot be read, so a failure does not stop it.
-        if !stream.store.config().duplicate_window.is_zero()
-            && let Err(error) = stream.read_ids(context.now.wall)
-        {
-            let (account, name) = (stream.consumers.account(), &stream.config.name);
-            tracing::warn!("JetStream stream '{account} > {name}' may accept duplicates of purged messages: {error}");
-        }
-        stream.record_left_below(seq);
-        stream.left_ids.keep(stream.store.as_mut(), stream.created, context.now.wall, true);
-    }
-    let purged = stream.store.purge_on_request(&what).map_err(|error| ErrorCode::StreamGeneral.because(error))?;
-    stream.publishing.schedules.remove_below(all_below.unwrap_or(0));
-    let below = match (request.seq, request.keep) {
-        (0, 0) => u64::MAX,
-        (seq, 0) => seq,
-        _ => 0,
-    };
-    // Otherwise the next increment would continue from a value that the purge has removed.
-    stream.counters.retain(|subject, counter| counter.seq >= below || !filter.matches(subject));
-    let kind = match what {
-        Purge::All => PurgeKind::All,
-        _ if is_step => PurgeKind::Step,
-        Purge::Below(_) | Purge::Matching { .. } | Purge::Keeping { .. } => PurgeKind::Some,
-    };
-    if stream.rounds.are_held() {
-        stream.last.seq = what.last_seq_after(stream.last.seq).unwrap_or(stream.last.seq);
-        let below = below.min(stream.last.seq + 1);
-        stream.rounds.push_purge(PendingPurge { position: purged.position, filter, below, kind });
-        return Ok(Purged { msgs: 0, position: purged.position });
-    }
-    stream.in_flight.purge(|seq, subject| seq < below && filter.matches(subject));
-    // A purge beyond the end moves the end.
-    stream.last.seq = stream.last.seq.max(request.seq.saturating_sub(1).min(stream.store.state().last_seq));
-    if purged.msgs > 0 {
-        stream.removed = purged.position;
-    }
-    let position = stream.store.durable();
-    if stream.in_flight.first_position().is_some_and(|first| first <= position) {
-        // The purge has synced messages. Consumers must hear of them first, or they would count them twice.
-        stream.rounds.push_purge(PendingPurge { position, filter, below: 0, kind });
-        stream.handle_durable(context);
-    } else {
-        stream.finish_purge(&filter, kind, context);
-    }
-    stream.left_ids.keep(stream.store.as_mut(), stream.created, context.now.wall, true);
-    Ok(Purged { msgs: purged.msgs, position: purged.position })
-}
-
 impl Stream {
     /// Purges what a request names, at once.
     ///
@@ -117,7 +43,7 @@ impl Stream {
     /// Source: NATS documentation, "JetStream wire API reference", purging.
     pub fn purge(&mut self, request: &PurgeRequest, context: &mut StreamContext<'_>) -> Result<Purged, ApiError> {
         check_purge(&self.config, request)?;
-        purge_part(self, request, false, context)
+        self.purge_part(request, false, context)
     }
 
     /// Does what follows from a purge that has taken effect.
@@ -257,5 +183,81 @@ impl Stream {
             );
         }
         consumers
+    }
+
+    /// As [`Stream::purge`], also if the stream denies purges.
+    ///
+    /// `is_step`: it is one of the [`PurgeSteps`](crate::PurgeSteps), and others follow.
+    pub(super) fn purge_part(
+        &mut self,
+        request: &PurgeRequest,
+        is_step: bool,
+        context: &mut StreamContext<'_>,
+    ) -> Result<Purged, ApiError> {
+        // Below the first sequence is nothing.
+        if request.seq == 1 && !self.rounds.are_held() {
+            return Ok(Purged { msgs: 0, position: self.store.assigned() });
+        }
+        let filter = Filter::new(request.filter.as_bytes());
+        let what = match (request.seq, request.keep) {
+            (0, 0) if filter.is_all() => Purge::All,
+            (0, 0) => Purge::Matching { filter: filter.clone(), below: None },
+            (0, keep) => Purge::Keeping { filter: filter.clone(), keep },
+            (seq, _) if filter.is_all() => Purge::Below(seq),
+            (seq, _) => Purge::Matching { filter: filter.clone(), below: Some(seq) },
+        };
+        let all_below =
+            (filter.is_all() && request.keep == 0).then_some(if request.seq == 0 { u64::MAX } else { request.seq });
+        if let Some(seq) = all_below {
+            // Whole blocks go at once, and the message IDs in them. So the IDs are synced first. The other way round, a
+            // power failure in between would lose them, and a repeated message would be stored again.
+            // A purge is also the way to drop a block that cannot be read, so a failure does not stop it.
+            if !self.store.config().duplicate_window.is_zero()
+                && let Err(error) = self.read_ids(context.now.wall)
+            {
+                let (account, name) = (self.consumers.account(), &self.config.name);
+                tracing::warn!(
+                    "JetStream stream '{account} > {name}' may accept duplicates of purged messages: {error}"
+                );
+            }
+            self.record_left_below(seq);
+            self.left_ids.keep(self.store.as_mut(), self.created, context.now.wall, true);
+        }
+        let purged = self.store.purge_on_request(&what).map_err(|error| ErrorCode::StreamGeneral.because(error))?;
+        self.publishing.schedules.remove_below(all_below.unwrap_or(0));
+        let below = match (request.seq, request.keep) {
+            (0, 0) => u64::MAX,
+            (seq, 0) => seq,
+            _ => 0,
+        };
+        // Otherwise the next increment would continue from a value that the purge has removed.
+        self.counters.retain(|subject, counter| counter.seq >= below || !filter.matches(subject));
+        let kind = match what {
+            Purge::All => PurgeKind::All,
+            _ if is_step => PurgeKind::Step,
+            Purge::Below(_) | Purge::Matching { .. } | Purge::Keeping { .. } => PurgeKind::Some,
+        };
+        if self.rounds.are_held() {
+            self.last.seq = what.last_seq_after(self.last.seq).unwrap_or(self.last.seq);
+            let below = below.min(self.last.seq + 1);
+            self.rounds.push_purge(PendingPurge { position: purged.position, filter, below, kind });
+            return Ok(Purged { msgs: 0, position: purged.position });
+        }
+        self.in_flight.purge(|seq, subject| seq < below && filter.matches(subject));
+        // A purge beyond the end moves the end.
+        self.last.seq = self.last.seq.max(request.seq.saturating_sub(1).min(self.store.state().last_seq));
+        if purged.msgs > 0 {
+            self.removed = purged.position;
+        }
+        let position = self.store.durable();
+        if self.in_flight.first_position().is_some_and(|first| first <= position) {
+            // The purge has synced messages. Consumers must hear of them first, or they would count them twice.
+            self.rounds.push_purge(PendingPurge { position, filter, below: 0, kind });
+            self.handle_durable(context);
+        } else {
+            self.finish_purge(&filter, kind, context);
+        }
+        self.left_ids.keep(self.store.as_mut(), self.created, context.now.wall, true);
+        Ok(Purged { msgs: purged.msgs, position: purged.position })
     }
 }

@@ -41,9 +41,9 @@ impl Stream {
         Record { emptied: Some(now.to_string()), ..Record::read(&*self.store) }.write(&mut *self.store);
         self.sourcing.has_unsaved_identity = true;
     }
-}
 
-/// Returns the sequence up to which a stream has the messages of the one with another identity; `None` if it has none.
-pub fn inherited_from(stream: &Stream, identity: &[u8]) -> Option<u64> {
-    Record::read(&*stream.store).predecessor.filter(|it| it.identity == identity).map(|it| it.seq)
+    /// Returns the sequence up to which a stream has the messages of the one with another identity; `None` if it has none.
+    pub fn inherited_from(&self, identity: &[u8]) -> Option<u64> {
+        Record::read(&*self.store).predecessor.filter(|it| it.identity == identity).map(|it| it.seq)
+    }
 }

@@ -160,7 +160,7 @@ fn the_messages_of_a_deleted_consumer_go_afterwards_also_if_the_stream_is_opened
         turn(&mut bench, |stream, context| delete("3", stream, context));
         assert_eq!((bench.stream.state(false).messages, bench.stream.consumer_counts().all), (MESSAGES, SHOPS));
         bench.stream.consumers.long_work = None;
-        crate::resume_releasing(&mut bench.stream);
+        bench.stream.resume_releasing();
         for number in 0..8 {
             bench.now.mono = bench.now.mono + crate::STEP_PAUSE;
             turn(&mut bench, |stream, context| _ = stream.handle_timer(context).unwrap());
@@ -169,7 +169,7 @@ fn the_messages_of_a_deleted_consumer_go_afterwards_also_if_the_stream_is_opened
             }
         }
         assert_eq!(bench.stream.state(false).messages, MESSAGES - 2 * MESSAGES / SHOPS);
-        assert!(!crate::is_releasing(&bench.stream) && !bench.stream.store.is_releasing());
+        assert!(!bench.stream.is_releasing() && !bench.stream.store.is_releasing());
     };
     test();
     as_leader(test);

@@ -271,9 +271,9 @@ fn an_acknowledged_job_goes_when_it_can_be_read() {
     assert_eq!(site.seqs()[0], 1);
     assert!(!site.bench.stream.store.is_releasing());
     // After a change of replicas, the leader knows only what the store has noted.
-    crate::stream::releases::note_unfinished(&mut site.bench.stream);
+    site.bench.stream.note_unfinished_releases();
     site.bench.stream.consumers.long_work = None;
-    crate::resume_releasing(&mut site.bench.stream);
+    site.bench.stream.resume_releasing();
     site.disk.heal();
     site.run_timer();
     assert_eq!(site.seqs(), Vec::from_iter(21..=30));

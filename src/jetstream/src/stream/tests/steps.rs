@@ -51,7 +51,7 @@ fn purge_in_steps(bench: &mut Bench, request: PurgeRequest) -> (u64, u64) {
         let (_, sent) = turn(bench, |stream, context| done = steps.step(stream, context).expect("it may"));
         assert_eq!(sent, [], "a purge publishes no advisory for the messages that are out");
         assert!(before - bench.stream.state(false).messages <= 1 << 14);
-        assert_eq!(crate::take_stepped(&mut bench.stream), done.is_none(), "maintenance waits for further steps");
+        assert_eq!(bench.stream.take_stepped(), done.is_none(), "maintenance waits for further steps");
         if let Some(purged) = done {
             return (bench.stream.purged_msgs(purged), number);
         }
