@@ -80,16 +80,17 @@ const SIDEWAYS: &[(&str, &str, &str)] = &[
 ];
 
 /// Large types: the crate, the type's name and aliases, and its number of methods. A new feature gets a struct of its own.
+/// Free functions of the crate that take the type first count as methods.
 /// Raise a number only for a step of an existing operation that needs a name and an explanation.
 const METHOD_COUNTS: &[(&str, &[&str], usize)] = &[
-    ("store", &["BlockStore", "FileStore", "MemoryStore"], 215),
+    ("store", &["BlockStore", "FileStore", "MemoryStore"], 223),
     ("jetstream", &["Stream"], 181),
-    ("jetstream", &["Consumer"], 101),
-    ("jetstream-server", &["StreamOwner"], 49),
-    ("server-core", &["ClientSession"], 131),
-    ("client", &["JetStream"], 114),
-    ("store", &["FileBacking"], 114),
-    ("server", &["Driver"], 105),
+    ("jetstream", &["Consumer"], 107),
+    ("jetstream-server", &["StreamOwner"], 59),
+    ("server-core", &["ClientSession"], 132),
+    ("client", &["JetStream"], 115),
+    ("store", &["FileBacking"], 116),
+    ("server", &["Driver"], 106),
 ];
 
 /// A type with more methods needs a row in [`METHOD_COUNTS`].
@@ -442,17 +443,31 @@ fn count_methods(text: &str, counts: &mut BTreeMap<String, usize>) {
     }
 }
 
+/// Counts the free functions whose first parameter refers to one of these types. They are methods in all but syntax.
+fn count_disguised_methods(text: &str, types: &[&str]) -> usize {
+    let starts = ["\nfn ", "\nconst fn ", "\npub fn ", "\npub const fn ", "\npub(crate) fn ", "\npub(super) fn "];
+    let takes_type = |function: &str| {
+        let (_, parameters) = function.split_once('(')?;
+        let (_, referred) = parameters.split([',', ')', '<']).next()?.split_once(": &")?;
+        Some(types.contains(&referred.split_whitespace().last()?))
+    };
+    starts.iter().flat_map(|start| text.split(start).skip(1)).filter(|it| takes_type(it) == Some(true)).count()
+}
+
 #[test]
 fn large_types_only_lose_methods() {
     let mut wrong = Vec::new();
     for (package, folder) in crates() {
         let mut counts = BTreeMap::new();
-        for path in sources_without_tests(&folder) {
-            count_methods(&fs::read_to_string(path).expect("sources are UTF-8"), &mut counts);
+        let read = |path| fs::read_to_string(path).expect("sources are UTF-8");
+        let texts: Vec<String> = sources_without_tests(&folder).into_iter().map(read).collect();
+        for text in &texts {
+            count_methods(text, &mut counts);
         }
         for (_, names, listed) in METHOD_COUNTS.iter().filter(|(owner, _, _)| *owner == package) {
             let name = names[0];
-            let count: usize = names.iter().filter_map(|name| counts.remove(*name)).sum();
+            let methods: usize = names.iter().filter_map(|name| counts.remove(*name)).sum();
+            let count = methods + texts.iter().map(|text| count_disguised_methods(text, names)).sum::<usize>();
             if count > *listed {
                 wrong
                     .push(format!("{name} has {count} methods, {listed} are allowed: give the feature its own struct"));
