@@ -88,10 +88,12 @@ impl JournalFlusher {
         let mut warnings = Vec::from_iter(self.set_aside.iter().cloned());
         warnings.extend(self.journal.failed_blocks().iter().map(|error| format!("JetStream {error}")));
         if self.is_apart {
-            let text = "JetStream has its streams on another file system than the directory nats-rs beside them, which has the \
-                        latest states of consumers and the Raft log; a new container would lose them, and no journal is used. \
-                        Stop the server, and run 'nats-rs store move-state' with its store_dir";
-            warnings.push(text.to_owned());
+            warnings.push(format!(
+                "JetStream has its streams on another file system than the directory nats-rs beside them, which has the \
+                 latest states of consumers and the Raft log; a new container would lose them, and no journal is used. \
+                 Stop the server, and run 'nats-rs {}' with its store_dir",
+                monitor_api::HealthFinding::MOVE_STATE
+            ));
         }
         if let Some(reason) = self.journal.failure() {
             warnings.push(format!("JetStream cannot use its journal, so each stream syncs its own files: {reason}"));

@@ -45,6 +45,15 @@ pub struct HealthFinding {
     pub error: String,
 }
 
+/// Parts of [`HealthFinding::error`] by which tools recognise a finding, since the response has no code for it. Tools and servers of
+/// different versions meet, so these must not be reworded.
+impl HealthFinding {
+    /// A replica is behind its leader.
+    pub const NOT_CURRENT: &str = "is not current";
+    /// The command that brings the server's own state to the file system of its streams.
+    pub const MOVE_STATE: &str = "store move-state";
+}
+
 /// What a [`HealthFinding`] is about.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]

@@ -310,8 +310,8 @@ fn health(now: &Observation, server: &ServerReports, before: Option<&ServerRepor
     let judged: BTreeSet<[&str; 2]> =
         now.placed.iter().filter(is_judged).map(|it| [it.account.as_str(), it.name.as_str()]).collect();
     let is_new = |it: &&HealthFinding| {
-        let is_judged =
-            it.error.contains("is not current") && judged.contains(&[it.account.as_str(), it.stream.as_str()]);
+        let is_judged = it.error.contains(HealthFinding::NOT_CURRENT)
+            && judged.contains(&[it.account.as_str(), it.stream.as_str()]);
         !is_judged && !EXPLAINED.iter().any(|(part, rule)| rules.contains(rule) && it.error.contains(part))
     };
     let failed_before: Option<BTreeSet<_>> =
@@ -321,8 +321,12 @@ fn health(now: &Observation, server: &ServerReports, before: Option<&ServerRepor
     if health.errors.is_empty() && has_failed(health) {
         errors.push(if health.error.is_empty() { &health.status } else { &health.error }.clone());
     }
-    let (apart, warnings): (Vec<String>, Vec<String>) =
-        health.warnings.iter().filter(is_new).map(ToString::to_string).partition(|it| it.contains("store move-state"));
+    let (apart, warnings): (Vec<String>, Vec<String>) = health
+        .warnings
+        .iter()
+        .filter(is_new)
+        .map(ToString::to_string)
+        .partition(|it| it.contains(HealthFinding::MOVE_STATE));
     if !apart.is_empty() {
         found.push(state_outside_volume(server));
     }

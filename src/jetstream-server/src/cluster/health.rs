@@ -129,7 +129,7 @@ impl Cluster {
                     }
                     "does not vote yet".to_owned()
                 }
-                Some(Availability::Behind) => "is not current".to_owned(),
+                Some(Availability::Behind) => monitor_api::HealthFinding::NOT_CURRENT.to_owned(),
                 Some(Availability::Ended) => "has stopped".to_owned(),
                 None if self.lacks_account(record) => continue,
                 None => {

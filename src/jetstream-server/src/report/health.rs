@@ -200,7 +200,7 @@ impl Search<'_> {
         }
         let Self { asked, batch, warnings, has_consumer, .. } = self;
         if asked.consumer.is_empty() && is_occupied(owner, batch) {
-            return (owner.availability() == Availability::Behind).then(|| "is not current".to_owned());
+            return (owner.availability() == Availability::Behind).then(|| HealthFinding::NOT_CURRENT.to_owned());
         }
         let mut warn_of = |lost: &store::Lost| {
             if lost.bytes > 0 || !lost.seqs.is_empty() {
@@ -231,7 +231,7 @@ impl Search<'_> {
                     let what = format!("has {damaged} damaged messages, which it fetches from other replicas");
                     warnings.push(stream_fault(account.name(), owner.name(), &what));
                 }
-                condition.map(|condition| format!("is not current: {condition}"))
+                condition.map(|condition| format!("{}: {condition}", HealthFinding::NOT_CURRENT))
             }
             Some(Found::Standalone(failure)) => {
                 warnings.extend(missing.iter().map(|name| consumer_loss(account.name(), owner.name(), name)));
@@ -253,7 +253,11 @@ impl Search<'_> {
             if is_expected && cluster.owner(record.id).is_none() {
                 let reason = cluster.local_fault(record.id).unwrap_or_else(|| "starting".to_owned());
                 let findings = if cluster.lacks_account(record) { &mut self.warnings } else { &mut self.faults };
-                findings.push(stream_fault(&record.account, record.name(), &format!("is not current: {reason}")));
+                findings.push(stream_fault(
+                    &record.account,
+                    record.name(),
+                    &format!("{}: {reason}", HealthFinding::NOT_CURRENT),
+                ));
             }
         }
     }
