@@ -5,7 +5,7 @@ use std::io;
 use std::path::Path;
 
 use client::{ConnectFailure, LoginKind, NoticeKind};
-use jetstream_api::{ApiError, ErrorCode};
+use jetstream_api::{ApiError, ErrorCode, PlacementFailure};
 use serde::Serialize;
 
 use crate::connection_flags::ConnectionFlags;
@@ -442,7 +442,7 @@ fn lookup_for(error: &client::Error) -> Option<Lookup> {
 
 /// Whether too few servers can take the replicas of a stream. The same code reports other problems of groups, too.
 fn is_unplaced(error: &ApiError) -> bool {
-    error.is(ErrorCode::ClusterNoPeers) && error.description.contains("no suitable peers")
+    PlacementFailure::NoSuitablePeers.is_cause_of(error)
 }
 
 /// The command that helps with an error, if it needs a name that the error knows.
@@ -602,7 +602,7 @@ fn api_hint(error: &ApiError) -> Option<&'static str> {
         Some(
             "log in to an account with 'jetstream: enabled', for example with another --context; the system account has no JetStream",
         )
-    } else if error.is(ErrorCode::ClusterNoPeers) && !error.description.contains("miscellaneous") {
+    } else if error.is(ErrorCode::ClusterNoPeers) && !PlacementFailure::TooManyGroups.is_cause_of(error) {
         // The catalogue's help explains that word.
         is_unplaced(error)
             .then_some("each replica needs a server of its own, with the wanted cluster and tags, and with room")

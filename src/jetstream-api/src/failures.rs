@@ -48,6 +48,28 @@ impl ApiError {
     }
 }
 
+/// The causes of error 10005 whose remedies differ. One error can have both.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PlacementFailure {
+    NoSuitablePeers,
+    /// A server has reached its limit of Raft groups.
+    TooManyGroups,
+}
+
+impl PlacementFailure {
+    /// The words of the description that identify it.
+    pub const fn words(self) -> &'static str {
+        match self {
+            Self::NoSuitablePeers => "no suitable peers",
+            Self::TooManyGroups => "miscellaneous",
+        }
+    }
+
+    pub fn is_cause_of(self, error: &ApiError) -> bool {
+        error.is(ErrorCode::ClusterNoPeers) && error.description.contains(self.words())
+    }
+}
+
 /// Why a dead letter was not copied, as far as the remedies differ.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CopyFailure {
@@ -108,6 +130,15 @@ mod tests {
         ] {
             let error = ErrorCode::StreamStoreFailed.because(text);
             assert_eq!((error.store_failure(), error.leaves_outcome_open()), (failure, is_open), "{text}");
+        }
+    }
+
+    #[test]
+    fn the_placement_failures_of_other_servers_are_recognised() {
+        for (reason, has_too_many) in [("peer offline", false), ("miscellaneous issue", true)] {
+            let error = ErrorCode::ClusterNoPeers.because(format!("no suitable peers for placement, {reason}"));
+            assert!(PlacementFailure::NoSuitablePeers.is_cause_of(&error));
+            assert_eq!(PlacementFailure::TooManyGroups.is_cause_of(&error), has_too_many);
         }
     }
 

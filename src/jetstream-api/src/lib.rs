@@ -69,7 +69,7 @@ pub use consumer_update::{
 };
 pub use error::Error;
 pub use error_code::ErrorCode;
-pub use failures::{CopyFailure, StoreFailure};
+pub use failures::{CopyFailure, PlacementFailure, StoreFailure};
 pub use go_json::{self as json, Nanos, base64, time};
 pub use metadata::Metadata;
 pub use names::{ConsumerName, ConsumerSeq, NAME_LEN_MAX, StreamName, StreamSeq, is_valid_name};

@@ -12,7 +12,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use clock::Rng;
-use jetstream_api::{ApiError, ErrorCode, StorageType, StreamConfig};
+use jetstream_api::{ApiError, ErrorCode, PlacementFailure, StorageType, StreamConfig};
 use raft_group::{BootstrapServer, ServerId};
 
 use super::Planner;
@@ -66,15 +66,15 @@ enum Reason {
 
 impl fmt::Display for Reasons {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        out.write_str("no suitable peers for placement")?;
+        write!(out, "{} for placement", PlacementFailure::NoSuitablePeers.words())?;
         for reason in &self.plain {
-            out.write_str(match reason {
-                Reason::Offline => ", peer offline",
-                Reason::ExcludingTag => ", exclude tag set",
-                Reason::NoRoom => ", insufficient storage",
-                Reason::TagNotUnique => ", server tag not unique",
-                Reason::TooManyGroups => ", miscellaneous issue",
-            })?;
+            match reason {
+                Reason::Offline => out.write_str(", peer offline")?,
+                Reason::ExcludingTag => out.write_str(", exclude tag set")?,
+                Reason::NoRoom => out.write_str(", insufficient storage")?,
+                Reason::TagNotUnique => out.write_str(", server tag not unique")?,
+                Reason::TooManyGroups => write!(out, ", {} issue", PlacementFailure::TooManyGroups.words())?,
+            }
         }
         for (what, tags) in [("not matched", &self.missing_tags), ("excluded", &self.excluded_tags)] {
             let quoted: Vec<_> = tags.iter().map(|tag| format!("'{tag}'")).collect();
