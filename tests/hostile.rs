@@ -282,7 +282,7 @@ fn subscribers_that_take_nothing_are_dropped_and_others_are_served() {
     for peer in &mut deaf {
         sockopt::set_socket_recv_buffer_size(peer.stream().expect("open").socket(), 4096).expect("set");
         peer.send("SUB flood 1\r\nPING\r\n").expect("sent");
-        peer.expect("PONG\r\n").expect("subscribed");
+        peer.expect_lines("PONG\r\n").expect("subscribed");
     }
     let mut producer = log_in(&server);
     let message =

@@ -17,7 +17,9 @@ LOGIN = b'CONNECT {"verbose":false,"user":"u","pass":"U*U"}\r\nPING\r\n'
 
 def expect(client: socket.socket, start: bytes) -> None:
     with client.makefile("rb") as lines:
-        assert (line := lines.readline()).startswith(start), line
+        while (line := lines.readline()) == b"PING\r\n":
+            pass
+        assert line.startswith(start), line
 
 
 os.environ["GOMAXPROCS"] = "1"

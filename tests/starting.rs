@@ -13,7 +13,7 @@ fn a_server_starts_answers_and_stops() -> Result<()> {
     let mut server = launch("http: \"127.0.0.1:@HTTP_PORT@\"").start()?;
     let mut peer = server.connect()?;
     peer.send("SUB greet.* 1\r\nPUB greet.joe 5\r\nhello\r\n")?;
-    peer.expect("MSG greet.joe 1 5\r\nhello\r\n")?;
+    peer.expect_lines("MSG greet.joe 1 5\r\nhello\r\n")?;
     peer.expect_nothing()?;
     let varz = server.monitor("/varz")?;
     assert_eq!((varz.status, varz.json()?["server_name"].as_str()), (200, Some("S1")));

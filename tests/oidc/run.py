@@ -37,7 +37,9 @@ def response(server, **login):
     with open_socket(HOST, server.nats_port) as connection, connection.makefile("rb") as file:
         file.readline()
         connection.sendall(f"CONNECT {json.dumps({'verbose': False, **login})}\r\nPING\r\n".encode())
-        return file.readline().decode().strip()
+        while (line := file.readline()) == b"PING\r\n":
+            pass
+        return line.decode().strip()
 
 
 def assert_refused(server, token, reason, error="Authorization Violation"):

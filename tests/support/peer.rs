@@ -270,12 +270,30 @@ impl Peer {
         Ok(())
     }
 
-    /// Reads one line, compares it with a pattern in which `*` stands for any text, and returns it.
+    /// Expects these lines, and passes over the server's own PINGs. On a slow machine, the first of them can precede any response.
+    ///
+    /// # Errors
+    /// [`Error::Unexpected`] when another line comes.
+    pub fn expect_lines(&mut self, lines: &str) -> Result<()> {
+        for line in lines.split_inclusive('\n') {
+            let mut got = self.read_until(b"\n")?;
+            while got == b"PING\r\n" {
+                got = self.read_until(b"\n")?;
+            }
+            if got != line.as_bytes() {
+                let expected = line.as_bytes().escape_ascii().to_string();
+                return Err(Error::Unexpected { expected, got: got.escape_ascii().to_string() });
+            }
+        }
+        Ok(())
+    }
+
+    /// Reads one line other than PING, compares it with a pattern in which `*` stands for any text, and returns it.
     ///
     /// # Errors
     /// [`Error::Unexpected`] when it is another line.
     pub fn expect_line(&mut self, pattern: &str) -> Result<String> {
-        let line = self.read_line()?;
+        let line = self.next_line()?;
         if matches_pattern(pattern, &line) {
             return Ok(line);
         }

@@ -14,7 +14,7 @@ fn talk(server: &Server) -> Result<()> {
     peer.send("SUB s.* q 1\r\n")?;
     peer.ping()?;
     peer.send("PUB s.a r 5\r\nhello\r\nHPUB s.b 17 19\r\nNATS/1.0\r\nA:1\r\n\r\nhi\r\nUNSUB 1\r\n")?;
-    peer.expect("MSG s.a 1 r 5\r\nhello\r\nHMSG s.b 1 17 19\r\nNATS/1.0\r\nA:1\r\n\r\nhi\r\n")?;
+    peer.expect_lines("MSG s.a 1 r 5\r\nhello\r\nHMSG s.b 1 17 19\r\nNATS/1.0\r\nA:1\r\n\r\nhi\r\n")?;
     peer.ping()?;
     // The log is written in order, so this line shows that it has all others.
     peer.send("SUB end 2\r\n")?;

@@ -68,7 +68,7 @@ fn a_subscription_that_is_withdrawn_is_named() -> Result<()> {
         peer.send("SUB a q 3\r\nSUB b 4\r\n")?;
         peer.ping()?;
         reload(&server, &with("b"))?;
-        peer.expect("-ERR 'Permissions Violation for Subscription to \"a\" using queue \"q\" (sid \"3\")'\r\n")?;
+        peer.expect_lines("-ERR 'Permissions Violation for Subscription to \"a\" using queue \"q\" (sid \"3\")'\r\n")?;
         peer.ping()?;
     }
     Ok(())

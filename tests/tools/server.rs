@@ -59,7 +59,7 @@ fn reports_are_tables_and_lists() {
     let mut peer = server.open().expect("the server listens");
     peer.handshake(r#"{"user":"a","pass":"a","name":"worker","verbose":false}"#).expect("accepted");
     peer.send("SUB orders.* 1\r\nPUB orders.new 5\r\nhello\r\n").expect("connected");
-    peer.expect("MSG orders.new 1 5\r\nhello\r\n").expect("delivered");
+    peer.expect_lines("MSG orders.new 1 5\r\nhello\r\n").expect("delivered");
     let accounts = run_as("sys", &server, &["server", "report", "accounts", "A", "-o", "json"]).json();
     assert_eq!((&accounts[0]["account"], &accounts[0]["in_msgs"]), (&"A".into(), &1.into()));
     assert_eq!(accounts[0]["out_bytes"], 5);
@@ -231,9 +231,9 @@ fn requests_are_checked_by_answer_and_time() {
     let mut peer = server.open().expect("the server listens");
     peer.handshake(r#"{"user":"a","pass":"a","verbose":false,"headers":true}"#).expect("accepted");
     peer.send("SUB echo 1\r\nPING\r\n").expect("connected");
-    peer.expect("PONG\r\n").expect("subscribed");
+    peer.expect_lines("PONG\r\n").expect("subscribed");
     let answering = std::thread::spawn(move || {
-        let line = peer.read_line().expect("a request");
+        let line = peer.next_line().expect("a request");
         let reply = line.split(' ').nth(3).expect("a reply subject").to_owned();
         peer.send(format!("PUB {reply} 4\r\nfine\r\n")).expect("connected");
         peer

@@ -15,7 +15,7 @@ fn one_look_has_the_lines_of_nats_top() {
     peer.handshake(r#"{"user":"a","pass":"a","name":"worker","lang":"raw","version":"1","verbose":false}"#)
         .expect("accepted");
     peer.send("SUB orders.* 1\r\nPING\r\n").expect("connected");
-    peer.expect("PONG\r\n").expect("subscribed");
+    peer.expect_lines("PONG\r\n").expect("subscribed");
     let port = server.http_port().to_string();
     let once = run(&["top", "-s", "127.0.0.1", "-m", &port, "--once", "-u"]);
     assert_eq!(once.status, 0, "{once:?}");
