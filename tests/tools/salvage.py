@@ -27,6 +27,8 @@ from support.wait import wait_until
 COUNT = 110
 # With this limit, a block has 32 kB.
 SMALL_BLOCKS = {"max_bytes": 127_000}
+RECORD_BYTES = 1036
+BLOCK_RECORDS = 30
 FINDINGS = 4
 RECORD = "nats-rs/APP/streams/ORDERS/lost"
 # A purge by subject and a crash leave the same files.
@@ -41,14 +43,15 @@ def blocks_of(store: Path, stream: str = "ORDERS") -> Path:
     return store / "jetstream/APP/streams" / stream / "msgs"
 
 
+def block_contents(store: Path) -> dict[str, bytes]:
+    return {block.name: block.read_bytes() for block in blocks_of(store).glob("*.blk")}
+
+
 def records_in(block: Path) -> dict[int, range]:
-    """Returns the bytes that each sequence has."""
-    content, found, offset = block.read_bytes(), {}, 0
-    while offset < len(content):
-        length, sequence = struct.unpack_from("<IQ", content, offset)
-        found[sequence] = range(offset, offset + length)
-        offset += length
-    return found
+    """Returns the bytes that each sequence has. Encryption does not move them."""
+    before = (int(block.stem) - 1) * BLOCK_RECORDS
+    count = min(BLOCK_RECORDS, COUNT - before)
+    return {before + at + 1: range(at * RECORD_BYTES, (at + 1) * RECORD_BYTES) for at in range(count)}
 
 
 def overwrite(block: Path, offset: int, content: bytes) -> set[int]:
@@ -58,6 +61,16 @@ def overwrite(block: Path, offset: int, content: bytes) -> set[int]:
         file.seek(offset)
         file.write(content)
     return hit
+
+
+def flip(block: Path, offset: int) -> set[int]:
+    return overwrite(block, offset, bytes([block.read_bytes()[offset] ^ 1]))
+
+
+def flip_last_checksum(block: Path) -> set[int]:
+    """A compressed block also ends with the checksum of its last record."""
+    flip(block, block.stat().st_size - 1)
+    return {max(records_in(block))}
 
 
 def remove(block: Path) -> set[int]:
@@ -79,7 +92,7 @@ def drop_index(blocks: Path) -> set[int]:
 
 def tear_end(blocks: Path) -> set[int]:
     last = blocks / "4.blk"
-    last.write_bytes(last.read_bytes() + struct.pack("<IQ", 1036, COUNT + 1) + b"x" * 300)
+    last.write_bytes(last.read_bytes() + struct.pack("<IQ", RECORD_BYTES, COUNT + 1) + b"x" * 300)
     return set()
 
 
@@ -87,17 +100,20 @@ DAMAGE: dict[str, Callable[[Path], set[int]]] = {
     "none": lambda _: set(),
     "no index": drop_index,
     "a torn end": tear_end,
-    "a wrong byte": lambda blocks: overwrite(blocks / "2.blk", 5500, b"!"),
-    "a wrong byte and no index": lambda blocks: overwrite(blocks / "2.blk", 5500, b"!") | drop_index(blocks),
+    "a wrong byte": lambda blocks: flip(blocks / "2.blk", 5500),
+    "a wrong byte and no index": lambda blocks: flip(blocks / "2.blk", 5500) | drop_index(blocks),
     "a page of zeros": lambda blocks: overwrite(blocks / "1.blk", 8192, bytes(4096)),
     "a short block": lambda blocks: cut(blocks / "2.blk", 20_000),
     "an empty block": lambda blocks: cut(blocks / "2.blk", 0),
     "a missing block": lambda blocks: remove(blocks / "2.blk"),
     UNPROVEN: lambda blocks: remove(blocks / "2.blk") | drop_index(blocks),
     "a missing first block": lambda blocks: remove(blocks / "1.blk"),
+    "a missing last block": lambda blocks: remove(blocks / "4.blk"),
     "zeros and a missing block": lambda it: overwrite(it / "1.blk", 8192, bytes(4096)) | remove(it / "3.blk"),
 }
 SAMPLE = ["a torn end", "a short block", UNPROVEN, "zeros and a missing block"]
+WHOLE_BLOCKS = {name: DAMAGE[name] for name in ("none", "a missing block", "a missing last block")}
+PARTS_OF_BLOCKS = {name: DAMAGE[name] for name in ("a wrong byte", "a short block")}
 
 
 def ranges_of(sequences: set[int]) -> list[str]:
@@ -130,15 +146,23 @@ class Row:
         assert not names_losses or all(each in text for each in ranges_of(self.lost)), f"{self.lost}: {run}"
         return run
 
+    def check_messages(self, store: Path) -> list[int]:
+        readable = [each for each in range(1, COUNT + 1) if each not in self.lost]
+        assert sequences_in(self.run("store", "cat", store, "ORDERS", "-o", "jsonl").stdout) == readable
+        return readable
+
     def check_readers(self) -> None:
         store, beside = self.store, self.store.with_name(f"{self.store.name}, {self.status}")
         beside.mkdir()
-        readable = [each for each in range(1, COUNT + 1) if each not in self.lost]
-        assert sequences_in(self.run("store", "cat", store, "ORDERS", "-o", "jsonl").stdout) == readable
+        readable = self.check_messages(store)
         self.run("store", "export", store, "ORDERS", "--to-file", beside / "export")
         assert sequences_in((beside / "export").read_text()) == readable
-        end = self.run("store", "cat", store, "ORDERS", "-o", "jsonl", "--from", "100", status=0, names_losses=False)
-        assert sequences_in(end.stdout) == list(range(100, COUNT + 1)) and "lost" not in end.stderr, str(end)
+        if readable[-1] == COUNT:
+            bound, intact = "--from=100", range(100, COUNT + 1)
+        else:
+            bound, intact = "--to=10", range(1, 11)
+        part = self.run("store", "cat", store, "ORDERS", "-o", "jsonl", bound, status=0, names_losses=False)
+        assert sequences_in(part.stdout) == list(intact) and "lost" not in part.stderr, str(part)
         self.run("store", "hash", store, "ORDERS")
         self.run("store", "diff", store, store, "ORDERS")
         self.run("store", "du", store)
@@ -147,6 +171,17 @@ class Row:
         self.run("backup", "to-store", beside / "backup", beside / "store", status=0)
         saved = self.run("backup", "cat", beside / "backup", "-o", "jsonl", status=0, names_losses=False)
         assert sequences_in(saved.stdout) == readable
+
+    def check_snapshot_and_compaction(self) -> None:
+        """Neither loses a readable message, or hides a loss."""
+        copy = self.store.with_name(f"{self.store.name}, {self.status}, snapshot")
+        # It copies files, and reads no messages.
+        self.run("store", "snapshot", self.store, copy, status=0, names_losses=False)
+        assert block_contents(copy) == block_contents(self.store)
+        self.check_messages(copy)
+        self.run("store", "compact", copy, "--yes")
+        assert self.status == 0 or block_contents(copy) == block_contents(self.store)
+        self.check_messages(copy)
 
     def check_repair(self) -> None:
         plan = self.store.with_suffix(".plan")
@@ -159,21 +194,57 @@ def fill(scene: Scene, **config: object) -> Path:
     """Returns the store of a stopped server."""
     scene.stream("ORDERS", **SMALL_BLOCKS, **config)
     scene.publish("ORDERS", *map(text_of, range(1, COUNT + 1)))
-    scene.members[0].stop()
-    return scene.members[0].directory / "store"
+    store = scene.leader("ORDERS").directory / "store"
+    if "compression" in config:
+        full = [blocks_of(store) / f"{number}.blk" for number in (1, 2, 3)]
+        wait_until("the full blocks are compressed", lambda: all(it.read_bytes().startswith(b"cmp") for it in full))
+    for server in scene.members:
+        server.stop()
+    return store
+
+
+def check_table(scene: Scene, intact: Path, kinds: dict[str, Callable[[Path], set[int]]]) -> None:
+    for name, damage in kinds.items():
+        store = shutil.copytree(intact, scene.work / name)
+        lost = damage(blocks_of(store))
+        row = Row(scene, store, lost, FINDINGS if lost else 0)
+        row.check_readers()
+        if is_long() or name == SAMPLE[-1]:
+            row.check_snapshot_and_compaction()
+        if lost and len(scene.members) > 1:
+            # Only the other servers repair a replica.
+            row.run("store", "verify", store)
+        elif lost:
+            row.check_repair()
+            repaired = dataclasses.replace(row, status=0)
+            repaired.check_readers()
+            if is_long():
+                repaired.check_snapshot_and_compaction()
 
 
 def all_that_is_readable_comes_out_and_the_rest_is_named() -> None:
     with Scene() as scene:
-        intact = fill(scene)
-        for name in DAMAGE if is_long() else SAMPLE:
-            store = shutil.copytree(intact, scene.work / name)
-            lost = DAMAGE[name](blocks_of(store))
-            row = Row(scene, store, lost, FINDINGS if lost else 0)
-            row.check_readers()
-            if lost:
-                row.check_repair()
-                dataclasses.replace(row, status=0).check_readers()
+        check_table(scene, fill(scene), DAMAGE if is_long() else {name: DAMAGE[name] for name in SAMPLE})
+
+
+def an_encrypted_store_is_salvaged() -> None:
+    with Scene(jetstream_options="key: secret") as scene:
+        scene.environment["NATS_RS_STORE_KEY"] = "secret"
+        check_table(scene, fill(scene), WHOLE_BLOCKS | PARTS_OF_BLOCKS)
+
+
+def a_compressed_stream_is_salvaged() -> None:
+    with Scene() as scene:
+        kinds = WHOLE_BLOCKS | {
+            "a wrong byte": lambda blocks: flip_last_checksum(blocks / "2.blk"),
+            "a cut in the first record": lambda blocks: cut(blocks / "2.blk", 40),
+        }
+        check_table(scene, fill(scene, compression="s2"), kinds)
+
+
+def a_replica_is_salvaged() -> None:
+    with Scene(server_count=3) as scene:
+        check_table(scene, fill(scene), WHOLE_BLOCKS | PARTS_OF_BLOCKS)
 
 
 def missing_messages(scene: Scene) -> set[int]:
@@ -360,7 +431,7 @@ def compaction_reads_a_stream_about_twice_and_reclaims_what_du_reports() -> None
 
 
 def main() -> None:
-    for test in [
+    tests = [
         all_that_is_readable_comes_out_and_the_rest_is_named,
         only_a_repair_revives_lost_messages_and_no_deleted_ones,
         a_block_is_kept_and_explained_if_its_messages_may_have_been_purged,
@@ -369,7 +440,10 @@ def main() -> None:
         a_damaged_record_of_losses_is_reported_and_never_replaced,
         a_copy_of_the_jetstream_directory_brings_jobs_back,
         compaction_reads_a_stream_about_twice_and_reclaims_what_du_reports,
-    ]:
+    ]
+    if is_long():
+        tests += [an_encrypted_store_is_salvaged, a_compressed_stream_is_salvaged, a_replica_is_salvaged]
+    for test in tests:
         if "".join(sys.argv[1:]) in test.__name__:
             test()
             print("ok", test.__name__)
