@@ -13,7 +13,7 @@ import time
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+sys.path[:0] = [str(Path(__file__).resolve().parents[1] / each) for each in ("mqtt", ".")]
 
 from backups.scene import Scene
 from support.busy.applications import Sizes
@@ -184,6 +184,31 @@ def jobs_that_nobody_takes_are_named_after_a_restart() -> None:
         scene.members[0].restart()
         await_cause(scene, "never_taken", "APP", "JOBS", "")
         run_suggestions(scene)
+
+
+def the_oldest_waiting_message_is_known_after_a_restart() -> None:
+    with Scene() as scene:
+        [server] = scene.members
+        scene.stream("JOBS", subjects=["jobs.*"])
+        scene.consumer("JOBS", "mail", filter_subject="jobs.mail")
+
+        def oldest_waiting() -> str | None:
+            info = server.nats(**APP).request("$JS.API.CONSUMER.INFO.JOBS.mail", headers=[("Nats-Rs-History", "1")])
+            return json.loads(info.payload)["nats_rs_history"].get("oldest_waiting")
+
+        assert oldest_waiting() is None
+        for kind in ["sms", "mail"] * 3:
+            scene.publish(f"jobs.{kind}", "job")
+        assert oldest_waiting() == scene.time_of("JOBS", 2)
+        scene.take("JOBS", "mail", 1)
+        assert oldest_waiting() == scene.time_of("JOBS", 4)
+        server.stop()
+        scene.start_servers()
+        assert oldest_waiting() == scene.time_of("JOBS", 4)
+        scene.api("STREAM.MSG.DELETE.JOBS", {"seq": 4})
+        assert oldest_waiting() == scene.time_of("JOBS", 6), "a deleted message does not wait"
+        scene.take("JOBS", "mail", 1)
+        assert oldest_waiting() is None
 
 
 class Later(Relay):
@@ -381,6 +406,7 @@ def main() -> None:
         a_system_user_sees_the_consumers_and_clients_of_a_cluster,
         consumers_that_their_applications_misuse_are_named,
         jobs_that_nobody_takes_are_named_after_a_restart,
+        the_oldest_waiting_message_is_known_after_a_restart,
         leftovers_in_buckets_are_notices,
         faults_of_leafnodes_and_queue_groups_are_named,
         a_source_that_its_origin_overtakes_is_named,
