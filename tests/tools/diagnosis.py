@@ -5,6 +5,7 @@ NATS_RS_BIN=… tests/tools/diagnosis.py [PART_OF_A_NAME]
 
 import json
 import re
+import resource
 import shlex
 import signal
 import socket
@@ -16,6 +17,7 @@ sys.dont_write_bytecode = True
 sys.path[:0] = [str(Path(__file__).resolve().parents[1] / each) for each in ("mqtt", ".")]
 
 from backups.scene import Scene
+from operator_mode import LIMITS, Operator
 from support.busy.applications import Sizes
 from support.busy.connection import Json, Request
 from support.busy.site import BusySite
@@ -209,6 +211,30 @@ def the_oldest_waiting_message_is_known_after_a_restart() -> None:
         assert oldest_waiting() == scene.time_of("JOBS", 6), "a deleted message does not wait"
         scene.take("JOBS", "mail", 1)
         assert oldest_waiting() is None
+
+
+def an_expiring_jwt_is_the_only_warning_among_2100_accounts() -> None:
+    _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
+    with Scene() as scene:
+        [server], operator = scene.members, Operator(scene.directory)
+        # A list of accounts that is cut lacks the last key.
+        names = sorted((f"T{number}" for number in range(2100)), key=operator.public)
+        for name in names:
+            operator.add_account(name, limits=LIMITS)
+        last = operator.public(names[-1])
+        claims = {"type": "account", "version": 2, "limits": LIMITS}
+        body = {"sub": last, "name": "EXPIRING", "exp": int(time.time()) + 86400, "nats": claims}
+        operator.jwts[last] = operator.key.sign_body(body)
+        server.configure(operator.translate(""))
+        server.restart()
+        for name in names:
+            server.nats(jwt=operator.user(name))
+        context = {"url": f"nats://{HOST}:{server.nats_port}", "creds": str(operator.credentials("SYS"))}
+        (scene.directory / "config/nats/context/system.json").write_text(json.dumps(context))
+        run = scene.run(*DOCTOR.replace("admin", "system").split(), "-o", "json")
+        warnings = [each for each in json.loads(run.stdout)["findings"] if each["severity"] != "notice"]
+        assert [(each["rule"], each["account"]) for each in warnings] == [("jwt", "EXPIRING")], str(run)
 
 
 class Later(Relay):
@@ -414,6 +440,7 @@ def main() -> None:
         streams_with_two_replicas_are_named_and_all_rescued,
     ]
     if is_long():
+        tests.append(an_expiring_jwt_is_the_only_warning_among_2100_accounts)
         tests.append(a_source_whose_export_is_gone_is_named)
         tests.append(a_rolling_restart_of_the_busy_site_causes_no_false_warning)
     for test in tests:
