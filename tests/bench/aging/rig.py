@@ -23,6 +23,7 @@ no_auth_user: a
 accounts {
   A { jetstream: enabled, users: [{ user: a, password: a }] }
   B { jetstream: enabled, users: [{ user: b, password: b }] }
+  $SYS { users: [{ user: admin, password: admin }] }
 }
 """
 ACK_SUBJECT = re.compile(rb" (\$JS\.ACK\.[^ ]+) [ 0-9]+\r\n")

@@ -6,6 +6,7 @@ NATS_RS_BIN=… tests/bench/aging/room.py [PART_OF_A_NAME]
 import json
 import re
 import signal
+import subprocess
 import sys
 import threading
 from collections.abc import Callable
@@ -13,16 +14,16 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-sys.path.append(str(Path(__file__).resolve().parents[2]))
+sys.path += [str(Path(__file__).resolve().parents[2] / each) for each in (".", "mqtt")]
 
 from memory_loads import flood
 from rig import ACCOUNTS, MIB, Rig, api, in_threads, store
 
 from support.client import NatsClient
-from support.programs import OURS
+from support.programs import OURS, program
 from support.server import HOST, Server
 from support.slow_disk import slow_sync_environment
-from support.wait import wait_until
+from support.wait import PATIENCE_SECONDS, wait_until
 
 LIMIT_MIB = 96
 HANG_SECONDS = 1000
@@ -49,6 +50,17 @@ def send(client: NatsClient, subject: str, count: int, size: int) -> None:
 
 def waiting(server: Server) -> set[str]:
     return {it["waits_for"] for it in server.monitor("/connz")["connections"] if "waits_for" in it}
+
+
+def budget_finding(server: Server) -> dict:
+    """Returns what `doctor` reports about the memory budget."""
+    line = f"doctor -s {HOST}:{server.nats_port} --user admin --password admin --timeout 60s --interval 0 -o json"
+    command, environment = [program("NATS_RS_BIN"), *line.split()], {"XDG_CONFIG_HOME": str(server.directory)}
+    run = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=PATIENCE_SECONDS)
+    assert run.stdout, run
+    found = [it for it in json.loads(run.stdout)["findings"] if it["cause"] == "memory_budget"]
+    assert len(found) == 1, run
+    return found[0]
 
 
 def assert_stored(rig: Rig, client: NatsClient, stream: str, count: int) -> None:
@@ -80,6 +92,10 @@ def publishers_wait_for_a_disk_that_hangs_and_others_do_not(rig: Rig) -> None:
     store(other, [b"M.x"] * 10, 100_000)
     client.subscribe("echo").publish("echo")
     client.receive()
+    (publisher,) = [it["cid"] for it in rig.servers[0].monitor("/connz")["connections"] if "waits_for" in it]
+    finding = budget_finding(rig.servers[0])
+    assert finding["severity"] == "notice", finding
+    assert f"client {publisher} at {HOST} waits for stream S0" in str(finding["evidence"]), finding
     assert not sending.done()
     switch.unlink()
     assert_stored(rig, client, "S0", 1 + sending.result())
@@ -104,6 +120,9 @@ def a_stream_that_stores_nothing_for_long_drops_messages_and_logs_how_many(rig: 
     assert 0 < sent + 2 - last_seq <= dropped < sent, (sent, last_seq, dropped)
     pattern = r"Dropping messages .* 'A' > 'S0': (\d+) dropped, because the stream has stored nothing"
     wait_until("the log has the count", lambda: sum(map(int, re.findall(pattern, rig.servers[0].log()))) == dropped)
+    finding = budget_finding(rig.servers[0])
+    assert finding["severity"] == "critical", finding
+    assert f"have dropped at least {dropped} messages" in finding["summary"], finding
 
 
 def a_reload_closes_a_publisher_that_waits(rig: Rig) -> None:
