@@ -16,12 +16,14 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 sys.path += [str(Path(__file__).resolve().parents[2] / each) for each in (".", "mqtt")]
 
+from device import Device
 from memory_loads import flood
 from rig import ACCOUNTS, MIB, Rig, api, in_threads, store
 
-from support.client import NatsClient
+from support.client import NatsClient, open_socket
 from support.programs import OURS, program
 from support.server import HOST, Server
+from support.size import is_long
 from support.slow_disk import slow_sync_environment
 from support.wait import PATIENCE_SECONDS, wait_until
 
@@ -144,6 +146,28 @@ def many_large_messages_at_once_stay_within_the_limit(rig: Rig) -> None:
     switch.touch()
     in_threads(lambda number: store(publishers[number], [b"S.x"], 1_000_000), len(publishers))
     assert_stored(rig, client, "S", len(publishers))
+
+
+def a_flood_of_mqtt_publishers_is_stored_and_all_stay_connected(rig: Rig) -> None:
+    server, port, switch = Server(rig, OURS), rig.reserve_port(), rig.directory / "slow"
+    server.configure(f'jetstream {{ store_dir: "$STORE/js" }}\nmqtt {{ listen: "{HOST}:{port}", js_api_timeout: 60s }}')
+    rig.set_environment(LIMIT_MIB, **slow_sync_environment(rig.directory, 0.2, switch))
+    server.start()
+
+    def connect(name: str, clean: bool = True) -> Device:
+        device = Device(rig.enter_context(open_socket(HOST, port)))
+        assert device.connect(name, clean=clean).code == 0
+        return device
+
+    connect("backend", clean=False).subscribe("camera/+", 1).transport.close()
+    wait_until("the subscriber is offline", lambda: server.monitor("/varz")["connections"] == 0)
+    cameras, pictures = [connect(f"camera{number}") for number in range(100)], 3
+    switch.touch()
+    in_threads(lambda at: cameras[at].publish_many([(f"camera/{at}", b"x" * 400_000)] * pictures), len(cameras))
+    switch.unlink()
+    assert server.monitor("/varz")["connections"] == len(cameras)
+    assert [it["reason"] for it in rig.budgets()[0]["slowed"]] == ["publishers_slowed"], rig.budgets()
+    assert_stored(rig, server.nats(), "$MQTT_msgs", len(cameras) * pictures)
 
 
 def acknowledgements_do_not_count_against_the_limit_of_publishes(rig: Rig) -> None:
@@ -327,6 +351,8 @@ CLUSTERED = [
     a_leader_waits_for_a_worker_on_another_server,
     a_flood_that_is_republished_through_a_route_reaches_its_archive,
 ]
+if is_long():
+    SINGLE.append(a_flood_of_mqtt_publishers_is_stored_and_all_stay_connected)
 
 for test in SINGLE + CLUSTERED:
     if "".join(sys.argv[1:]) not in test.__name__:
