@@ -238,6 +238,29 @@ def a_flood_from_a_leafnode_waits_at_the_leafnode(rig: Rig) -> None:
     assert_stored(rig, client, "S", 1 + 1500)
 
 
+def a_leafnode_that_pauses_within_max_pending_gets_all(rig: Rig) -> None:
+    address, limits = f"{HOST}:{rig.reserve_port()}", 'max_pending: 1GB, write_deadline: "1000s"'
+    hub, edge = Server(rig, OURS, "hub"), Server(rig, OURS, "edge")
+    hub.configure(f'{limits}, leafnodes {{ listen: "{address}", compression: off }}')
+    edge.configure(f'{limits}, leafnodes {{ remotes: [{{ url: "nats://{address}", compression: off }}] }}')
+    hub.start()
+    edge.start()
+    reader, publisher = edge.nats().subscribe("images.*"), hub.nats()
+    wait_until("the hub knows the reader", lambda: "images.*" in str(hub.monitor("/leafz?subs=1")))
+    edge.process.send_signal(signal.SIGSTOP)
+    # Of these 320 MiB, more than 256 do not fit into the sockets.
+    subjects, image = [f"images.{number}" for number in range(640)], b"x" * (MIB // 2)
+    for subject in subjects:
+        publisher.publish(subject, image)
+    publisher.flush()
+    edge.process.send_signal(signal.SIGCONT)
+    for subject in subjects:
+        message = reader.receive()
+        assert (message.subject, message.payload) == (subject, image), subject
+    varz = hub.monitor("/varz")
+    assert (varz["leafnodes"], varz["slow_consumers"]) == (1, 0), varz
+
+
 def a_flood_that_is_republished_through_a_route_reaches_its_archive(rig: Rig) -> None:
     client, switch = start(rig, 0.5)
     rig.stream(client, "ARCHIVE")
@@ -353,6 +376,7 @@ CLUSTERED = [
 ]
 if is_long():
     SINGLE.append(a_flood_of_mqtt_publishers_is_stored_and_all_stay_connected)
+    SINGLE.append(a_leafnode_that_pauses_within_max_pending_gets_all)
 
 for test in SINGLE + CLUSTERED:
     if "".join(sys.argv[1:]) not in test.__name__:
