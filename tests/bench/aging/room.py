@@ -9,6 +9,7 @@ import signal
 import subprocess
 import sys
 import threading
+from collections import Counter
 from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
@@ -261,6 +262,21 @@ def a_leafnode_that_pauses_within_max_pending_gets_all(rig: Rig) -> None:
     assert (varz["leafnodes"], varz["slow_consumers"]) == (1, 0), varz
 
 
+def a_burst_of_requests_counts_the_subscribers_of_all_servers(rig: Rig) -> None:
+    subject = "$SYS.DEBUG.SUBSCRIBERS"
+    accounts = ACCOUNTS.replace("A { ", f'A {{ imports: [{{ service {{ account: SYS, subject: "{subject}" }} }}], ')
+    accounts = accounts.replace("$SYS { ", f'SYS {{ exports: [{{ service: "{subject}" }}], ')
+    for number, block in enumerate(rig.cluster_blocks()):
+        Server(rig, OURS, f"S{number}").configure(f"{accounts}system_account: SYS\n{block}")
+        rig.servers[-1].start()
+    wait_until("the routes exist", lambda: all(it.monitor("/varz")["routes"] == 8 for it in rig.servers))
+    client, _, _ = [server.nats(**LOGIN).subscribe("work") for server in rig.servers]
+    wait_until("the servers know each other's clients", lambda: client.request(subject, "work").payload == b"3")
+    client.transport.sendall(f"PUB {subject} {client.inbox} 4\r\nwork\r\n".encode() * 1000)
+    counts = Counter(client.wait_for("inbox").payload for _ in range(1000))
+    assert counts == {b"3": 1000}, counts
+
+
 def a_flood_that_is_republished_through_a_route_reaches_its_archive(rig: Rig) -> None:
     client, switch = start(rig, 0.5)
     rig.stream(client, "ARCHIVE")
@@ -377,6 +393,8 @@ CLUSTERED = [
 if is_long():
     SINGLE.append(a_flood_of_mqtt_publishers_is_stored_and_all_stay_connected)
     SINGLE.append(a_leafnode_that_pauses_within_max_pending_gets_all)
+    # A server waits for the counts of the others for 500 ms, which is too short for an unoptimised build.
+    CLUSTERED.append(a_burst_of_requests_counts_the_subscribers_of_all_servers)
 
 for test in SINGLE + CLUSTERED:
     if "".join(sys.argv[1:]) not in test.__name__:
