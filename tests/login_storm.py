@@ -1,6 +1,10 @@
-"""Of many logins that wait for bcrypt, the abandoned ones are dropped, and all others succeed."""
+"""Of many logins that wait for bcrypt, the abandoned ones are dropped, and all others succeed.
+
+NATS_RS_BIN=… tests/login_storm.py [PART_OF_A_NAME]
+"""
 
 import os
+import select
 import socket
 import sys
 
@@ -22,8 +26,7 @@ def expect(client: socket.socket, start: bytes) -> None:
         assert line.startswith(start), line
 
 
-os.environ["GOMAXPROCS"] = "1"
-with Workspace() as workspace:
+def abandoned_logins_are_dropped(workspace: Workspace) -> None:
     server = Server(workspace, OURS)
     # No password matches it. All attempts together take seconds, also in an optimised build.
     slow_hash = PASSWORD_HASH.replace("$05$", "$07$")
@@ -48,3 +51,36 @@ with Workspace() as workspace:
         expect(client, b"PONG")
     wait_until("the others have left", lambda: server.monitor("/varz")["connections"] == len(patient))
     assert counts().get("login_abandoned", 0) > counts().get("login_failed", 0), counts()
+
+
+def logins_that_give_way_at_max_connections_are_closed(workspace: Workspace) -> None:
+    server = Server(workspace, OURS)
+    # The first check outlasts the test, so the other logins never get a turn.
+    endless_hash = PASSWORD_HASH.replace("$05$", "$24$")
+    users = f'{{ user: u, password: "{endless_hash}" }}, {{ user: plain, password: p }}'
+    server.configure(f"max_connections: 10\nauthorization {{ timeout: 1000, users: [{users}] }}")
+    server.start()
+    plain = {"user": "plain", "pass": "p"}
+    inside = server.nats(**plain)
+    clients = []
+    for _ in range(30):
+        clients.append(workspace.enter_context(open_socket(HOST, server.nats_port)))
+        expect(clients[-1], b"INFO")
+        clients[-1].sendall(LOGIN)
+        # The only network thread reads this login before it accepts the next connection.
+        inside.flush()
+    server.nats(**plain)
+    closed = select.poll()
+    for client in clients:
+        closed.register(client, select.POLLRDHUP)
+    wait_until("only 8 logins are open beside the 2 clients", lambda: len(clients) - len(closed.poll(0)) == 8)
+    wait_until("the server counts no others", lambda: server.monitor("/varz")["connections"] == 10)
+    inside.flush()
+
+
+os.environ["GOMAXPROCS"] = "1"
+for test in abandoned_logins_are_dropped, logins_that_give_way_at_max_connections_are_closed:
+    if "".join(sys.argv[1:]) in test.__name__:
+        with Workspace() as site:
+            test(site)
+        print("ok", test.__name__)
