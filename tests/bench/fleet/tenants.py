@@ -67,9 +67,12 @@ async def leafnodes(server: Server, scale: float) -> AsyncIterator[Figure]:
     storm = asyncio.create_task(asyncio.wait_for(joins, 5 * PATIENCE_SECONDS))
     longest = await asyncio.to_thread(probe)
     writers = storm.result()
-    yield Figure("length", time.monotonic() - begin, "s")
+    length = time.monotonic() - begin
+    yield Figure("length", length, "s")
     yield Figure("CPU for a pair", 1e6 * (cpu_seconds(server) - cpu) / count**2, "µs", is_steady=True)
-    yield Figure("longest wait of another client", 1000 * longest, "ms")
+    # A fifth of a smaller storm is no longer than a pause of the scheduler.
+    goal = 1000 * length / 5 if count >= 400 else None
+    yield Figure("longest wait of another client", 1000 * longest, "ms", goal=goal)
     yield peak(server)
     for writer in writers:
         writer.transport.abort()
