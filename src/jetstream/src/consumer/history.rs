@@ -45,8 +45,8 @@ struct Events {
     counted: ConsumerHistory,
     /// The next delivery when a message was too large for a whole pull request.
     too_large_after: Option<u64>,
-    /// A sequence that is next, with the time of the first message for the consumer from there on.
-    oldest_unread: Option<(u64, Timestamp)>,
+    /// A sequence that is next, with the sequence and time of the first message for the consumer from there on.
+    oldest_unread: Option<(u64, (u64, Timestamp))>,
     /// The size of the backlog at two times, the earlier one first.
     backlog_samples: [Option<(Moment, u64)>; 2],
     /// The configuration before the last change.
@@ -121,15 +121,18 @@ impl History {
         self.last_pull.is_none() && next_seq <= self.opened_at_seq
     }
 
-    /// Returns when the next message to deliver was stored. `read` is called once for a `next_seq`, unless it fails.
+    /// Returns when the next message to deliver was stored. It calls `read` only if that message may have changed.
     pub(super) fn oldest_waiting(
         &mut self,
         next_seq: u64,
-        read: impl FnOnce() -> Option<Timestamp>,
+        store: &mut dyn store::StreamStore,
+        read: impl FnOnce(&mut dyn store::StreamStore) -> Option<(u64, Timestamp)>,
     ) -> Option<Timestamp> {
         let known = &mut self.events.get_or_insert_default().oldest_unread;
-        *known = known.filter(|(seq, _)| *seq == next_seq).or_else(|| Some((next_seq, read()?)));
-        known.map(|(_, time)| time)
+        if known.is_none_or(|(from, (seq, _))| from != next_seq || !store.is_stored(seq)) {
+            *known = read(store).map(|message| (next_seq, message));
+        }
+        known.map(|(_, (_, time))| time)
     }
 
     pub(super) fn record_timeout(&mut self, now: Timestamp) {

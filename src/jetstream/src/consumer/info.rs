@@ -100,12 +100,12 @@ impl Consumer {
         if has_backlog {
             let next_seq = state.delivered.stream_seq.max(self.skipped_to()).saturating_add(1);
             // One step bounds the work. The store reports a failed read.
-            let read = || {
+            let read = |store: &mut dyn store::StreamStore| {
                 let mut message = StoredMessage::default();
-                let searched = upstream.store.load_next_in_step(&self.settings.filters, next_seq, &mut message);
-                matches!(searched, Ok(Searched::Found)).then_some(message.timestamp)
+                let searched = store.load_next_in_step(&self.settings.filters, next_seq, &mut message);
+                matches!(searched, Ok(Searched::Found)).then_some((message.seq, message.timestamp))
             };
-            history.oldest_waiting = self.history.oldest_waiting(next_seq, read);
+            history.oldest_waiting = self.history.oldest_waiting(next_seq, upstream.store, read);
             if state.pending.is_empty() && !self.push.is_active() && self.history.has_inherited(next_seq) {
                 history.backlog_since = history.oldest_waiting.or(history.backlog_since);
             }
