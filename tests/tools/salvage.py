@@ -179,7 +179,8 @@ class Row:
         self.run("store", "snapshot", self.store, copy, status=0, names_losses=False)
         assert block_contents(copy) == block_contents(self.store)
         self.check_messages(copy)
-        self.run("store", "compact", copy, "--yes")
+        # It writes no messages out, so recorded losses are missing from no result.
+        self.run("store", "compact", copy, "--yes", names_losses=self.status != 0)
         assert self.status == 0 or block_contents(copy) == block_contents(self.store)
         self.check_messages(copy)
 
