@@ -335,6 +335,27 @@ def a_leader_that_stops_on_slow_disks_passes_on_all_that_waits(rig: Rig) -> None
     assert_stored(rig, info, "S", 1 + sending.result())
 
 
+def a_stream_that_gets_replicas_on_slow_disks_keeps_all_that_waits(rig: Rig) -> None:
+    client, switch = start(rig, 0.7)
+    rig.stream(client, "S", num_replicas=1)
+    leader, _ = leader_and_follower(rig, client, "S")
+    publisher = leader.nats(**LOGIN)
+    store(publisher, [b"S.x"], 10)
+    config = api(client, "STREAM.INFO.S")["config"] | {"num_replicas": 3}
+    switch.touch()
+    client.publish("$JS.API.STREAM.UPDATE.S", json.dumps(config), "unheard")
+    sent = []
+
+    def publish_and_look() -> bool:
+        send(publisher, "S.x", 1, 10)
+        sent.append(True)
+        return all(server.monitor("/jsz")["messages"] > 0 for server in rig.servers)
+
+    wait_until("all have a replica", publish_and_look)
+    switch.unlink()
+    assert_stored(rig, client, "S", 1 + len(sent))
+
+
 def a_leader_that_loses_its_quorum_logs_how_many_messages_waited(rig: Rig) -> None:
     client, switch = start(rig, HANG_SECONDS)
     rig.stream(client, "S")
@@ -391,6 +412,7 @@ CLUSTERED = [
     a_flood_that_is_republished_through_a_route_reaches_its_archive,
 ]
 if is_long():
+    CLUSTERED.append(a_stream_that_gets_replicas_on_slow_disks_keeps_all_that_waits)
     SINGLE.append(a_flood_of_mqtt_publishers_is_stored_and_all_stay_connected)
     SINGLE.append(a_leafnode_that_pauses_within_max_pending_gets_all)
     # A server waits for the counts of the others for 500 ms, which is too short for an unoptimised build.
