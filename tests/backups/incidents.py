@@ -201,6 +201,7 @@ def an_early_device_does_not_block_the_sessions_of_the_others(restorer: str) -> 
         scene.replace_servers(restorer)
         connect_device(scene, port, "early").subscribe("other", 1).disconnect()
         assert scene.run("backup", "restore", "--contexts", "app", "b").status != 0, "nobody has confirmed it"
+        scene.fails("backup restore --contexts app b --resume", 4, "delete all streams $MQTT_")
         assert "Restart the servers" in scene.ok("backup restore --contexts app b --yes").stderr
         scene.members[0].restart()
         returned = connect_device(scene, port, "away")

@@ -11,12 +11,15 @@ use cmd_store::backup::{Expected, entries_of, has_backup};
 
 use super::comparison::compare_stream;
 use super::logins::{Login, Logins};
-use super::report::{FAILED, Report, Row};
+use super::report::{DIFFERENT, FAILED, Report, Row};
 use crate::backup::early_devices::{EarlyStreams, is_mqtt};
 use crate::backup::listing;
 use crate::backup::restorable::Restorable;
 use crate::backup::restore::{EditArgs, HowArgs};
 use crate::backup::together::{Member, Together};
+
+const WRONG_EXISTING: &str = "existing streams were only compared. If an interrupted restore or an early client has created one, \
+                              delete it and resume; for MQTT, delete all streams $MQTT_*, and restart the servers at the end";
 
 /// Arguments of `backup compare`.
 #[derive(Debug, clap::Args)]
@@ -72,9 +75,10 @@ pub(in crate::backup) async fn restore(
     edits.explain_until(members.iter().map(|member| &member.backup), invocation);
     let mut together = Together::new(members);
     let mut rows = Vec::new();
+    let mut has_wrong_existing = false;
     for index in together.order.clone() {
         let restored = together.restore(index, how).await;
-        let Member { account, backup, .. } = &together.members[index];
+        let Member { account, backup, exists, .. } = &together.members[index];
         let outcome = match restored {
             Ok(None) if how.dry_run => Ok(("skipped", Vec::new())),
             Ok(Some(_)) if how.dry_run => Ok(("planned", Vec::new())),
@@ -82,6 +86,7 @@ pub(in crate::backup) async fn restore(
             Err(error) => Err(error),
         };
         let mut row = row(logins[account], &manifest.streams[index], outcome);
+        has_wrong_existing |= *exists && [DIFFERENT, FAILED].contains(&row.result);
         row.messages = backup.adaptation.survey.kept.msgs;
         row.notes.extend_from_slice(&backup.warnings);
         row.notes.extend(backup.readers_warning(&logins[account].jetstream));
@@ -89,7 +94,8 @@ pub(in crate::backup) async fn restore(
         rows.push(row);
     }
     let title = if how.dry_run { "Dry run, nothing was changed" } else { "Restored, and compared with the backup" };
-    Report { title, streams: rows, missing: manifest.missing }.finish(invocation)
+    let finished = Report { title, streams: rows, missing: manifest.missing }.finish(invocation);
+    finished.map_err(|error| if has_wrong_existing { error.hint(WRONG_EXISTING) } else { error })
 }
 
 /// Names the backups that the manifest does not list. The nightly job may have run against the new, empty cluster.
