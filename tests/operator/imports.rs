@@ -1,10 +1,10 @@
-//! JetStream and traces through the imports of an account.
+//! Requests, JetStream and traces through the imports of an account.
 
 use serde_json::{Value, json};
 use support::{Implementation, Result};
 
 use crate::operator::client::Client;
-use crate::operator::tokens::{Operator, account_keys, merged};
+use crate::operator::tokens::{Operator, account_keys, merged, user};
 use crate::operator::{OURS, Running, eventually, on_both, start};
 
 /// A server, a client of an account with the stream `S`, and one of an account without JetStream that has these imports.
@@ -86,6 +86,33 @@ fn a_trace_names_an_importing_subscription_by_the_exported_subject() {
         owner.0.send(format!("SUB traces 1\r\nHPUB news.today {0} {0}\r\n{headers}\r\n", headers.len()))?;
         let trace = owner.0.read_message()?.json();
         assert_eq!(trace["events"].as_array().unwrap().last().unwrap()["sub"], "news.*", "{trace}");
+        Ok(())
+    });
+}
+
+#[test]
+fn a_service_sees_the_issuer_name_and_tags_of_a_user_only_if_the_import_shares_them() {
+    on_both(|implementation| {
+        let (operator, [owner, guest]) = (Operator::new(), account_keys());
+        let imports = json!([
+            {"account": owner.public_key(), "subject": "ask.shared", "type": "service", "share": true},
+            {"account": owner.public_key(), "subject": "ask.plain", "type": "service"},
+        ]);
+        let accounts = [
+            operator.account(&owner, json!({"exports": [{"subject": "ask.*", "type": "service"}]})),
+            operator.account(&guest, json!({"imports": imports})),
+        ];
+        let server = start(implementation, &operator.config("resolver: MEM", &accounts))?;
+        let mut service = Client::of(&server, &owner)?;
+        service.run("SUB ask.* 1\r\n")?;
+        let mut requester = Client::login(&server, &user(&guest, json!({"name": "ann", "tags": ["team:a"]})))?;
+        let shared = json!([guest.public_key(), "ann", ["team:a"]]);
+        for (subject, expected) in [("ask.shared", shared), ("ask.plain", json!([null, null, null]))] {
+            requester.publish(&format!("{subject} reply"), b"x")?;
+            let request = service.0.read_message()?;
+            let info: Value = serde_json::from_str(request.header("Nats-Request-Info")).unwrap();
+            assert_eq!(json!([info["issuer_key"], info["name_tag"], info["tags"]]), expected, "{info}");
+        }
         Ok(())
     });
 }

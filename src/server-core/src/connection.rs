@@ -436,6 +436,13 @@ impl Connection {
         if let Some(server) = server {
             let details = self.details();
             details.shown_jwt().clone_into(&mut info.credentials.jwt);
+            if let Some(user) = details.jwt_user.as_ref().filter(|user| user.account.is_some()) {
+                let claims = user.claims();
+                info.credentials.issuer_key.clone_from(&claims.issuer);
+                // As with nats-server, this is the name of the user, although events have that of the account.
+                info.credentials.name_tag.clone_from(&claims.name);
+                info.credentials.tags.clone_from(&claims.nats.tags);
+            }
             info.connection.start = Some(self.start);
             info.connection.host = self.remote.ip().to_string();
             info.connection.id = self.id.0;
