@@ -96,6 +96,7 @@ def publishers_wait_for_a_disk_that_hangs_and_others_do_not(rig: Rig) -> None:
     client.subscribe("echo").publish("echo")
     client.receive()
     (publisher,) = [it["cid"] for it in rig.servers[0].monitor("/connz")["connections"] if "waits_for" in it]
+    wait_until("the wait is long enough to be listed", lambda: rig.budgets()[0].get("slowed"))
     finding = budget_finding(rig.servers[0])
     assert finding["severity"] == "notice", finding
     assert f"client {publisher} at {HOST} waits for stream S0" in str(finding["evidence"]), finding
