@@ -363,7 +363,7 @@ def a_damaged_record_of_losses_is_reported_and_never_replaced() -> None:
         put_back, intact = (blocks_of(store) / "2.blk").read_bytes(), (store / RECORD).read_bytes()
         damaged = intact.replace(b"[[", b"[ ")
         (store / RECORD).write_bytes(damaged)
-        for line in "verify {}", "export {} ORDERS", "compact {} --yes", "repair plan {}":
+        for line in "verify {}", "export {} ORDERS --to-file out", "compact {} --yes", "repair plan {}":
             scene.fails(f"store {line.format(store)}", FINDINGS, "lost: the checksum does not fit")
         newly_lost = overwrite(blocks_of(store) / "3.blk", 5500, b"!")
         scene.start_servers()
