@@ -20,6 +20,7 @@ impl Check<'_> {
     /// Reports the losses of a stream whose blocks were read.
     pub(super) fn report_losses(&mut self, contents: &StreamContents, blocks: &[BlockSeen], mut losses: Vec<Loss>) {
         attribute_missing_end(blocks, &mut losses);
+        narrow_gaps(contents, &mut losses);
         for block in blocks {
             self.block_fault(contents, block, &mut losses);
         }
@@ -284,4 +285,17 @@ fn listed_msgs(contents: &StreamContents, number: u64) -> u64 {
 /// A set as runs that do not touch.
 pub(crate) fn runs_of(set: &SequenceSet) -> Vec<(u64, u64)> {
     set.ranges().collect::<Runs>().to_vec()
+}
+
+/// A block without a valid record also leaves a gap. Its messages must not count twice.
+fn narrow_gaps(contents: &StreamContents, losses: &mut Vec<Loss>) {
+    let is_gap = |loss: &Loss| matches!(loss.cause, Cause::Gap { .. });
+    let mut explained = SequenceSet::new();
+    for loss in losses.iter().filter(|loss| !is_gap(loss)) {
+        loss.seqs.add_to(&mut explained);
+    }
+    for gap in losses.iter_mut().filter(|loss| is_gap(loss)) {
+        gap.seqs = gap.seqs.without(&explained);
+    }
+    losses.retain(|loss| !is_gap(loss) || !loss.seqs.without(contents.scan().tombstones()).is_empty());
 }
