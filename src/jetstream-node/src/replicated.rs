@@ -22,9 +22,9 @@ use crate::standalone::{MAINTENANCE_DELAY, MAINTENANCE_PAUSE};
 use crate::waiters::{Awaited, Waiter, Waiters};
 
 /// How long the messages of a stream that was standalone wait for it to lead its new group.
-const LEAD_WAIT_MAX: Duration = Duration::from_secs(5);
-/// The same on slow disks. A new group takes about fifteen syncs until it serves.
-const SLOW_LEAD_WAIT_MAX: Duration = Duration::from_secs(90);
+///
+/// Its first snapshot and the group take about twenty syncs in series, which is a minute if each takes 3 s.
+const LEAD_WAIT_MAX: Duration = Duration::from_secs(90);
 
 pub(crate) struct Replicated {
     pub(crate) replica: StreamReplica,
@@ -37,7 +37,6 @@ pub(crate) struct Replicated {
     pub(crate) next_reads: Vec<Waiter>,
     /// A stream that was standalone keeps its subjects until this time, and its messages wait for it to lead.
     pub(crate) awaits_lead_until: Option<Moment>,
-    opened_at: Moment,
     /// What the configuration and the subscriptions of the host were last derived from.
     compared: Option<ConfigBasis>,
     pub(crate) hand_over: Option<Box<HandOver>>,
@@ -80,7 +79,6 @@ impl Replicated {
             reading: None,
             next_reads: Vec::new(),
             awaits_lead_until,
-            opened_at: now,
             compared: None,
             hand_over: None,
             is_step_down_requested: false,
@@ -295,14 +293,10 @@ impl Replicated {
         };
         let leads = self.replica.role() == ReplicaRole::Leading;
         let now = host.context().now.mono;
-        if let Some(until) = &mut self.awaits_lead_until {
-            let voters = self.replica.spec().assignment.voters.iter();
-            let allowance = voters.map(|server| host.servers().disk_allowance(*server, now)).max().unwrap_or_default();
-            if !allowance.is_zero() {
-                *until = (now + LEAD_WAIT_MAX + allowance).clamp(*until, self.opened_at + SLOW_LEAD_WAIT_MAX);
-            }
-        }
-        let has_waited = self.awaits_lead_until.take_if(|until| leads || *until <= now).is_some();
+        let leader =
+            self.replica.group().filter(|_| self.awaits_lead_until.is_some()).and_then(raft_group::RaftGroup::leader);
+        let is_decided = leads || leader.is_some_and(|leader| leader != host.servers().server());
+        let has_waited = self.awaits_lead_until.take_if(|until| is_decided || *until <= now).is_some();
         if availability != Availability::Serving {
             host.perform(Effect::Availability(availability));
         }
