@@ -18,7 +18,7 @@ use store_inspect::layout::{StoreRoot, StreamEntry};
 use store_inspect::messages::{Selection, for_each};
 use store_inspect::stream::StreamReader;
 use store_inspect::verify::{Depth, verify_stream};
-use store_scan::loss::Certainty;
+use store_scan::loss::{Cause, Certainty};
 
 use crate::fixtures::{Fixture, mutilate};
 use crate::stream_store::StreamStore;
@@ -59,11 +59,16 @@ fn by_tools(disk: &SimDisk, dir: &Path, keys: Option<&StoreKeys>) -> Option<(Ver
     let lost = losses.flat_map(|finding| &finding.sequences).flat_map(|(first, last)| *first..=*last);
     // `verify` also shows what is normal after a kill, as where a power cut has torn the stamps that mark the index as ours.
     let mut doubtful = SequenceSet::new();
-    for loss in contents.scan().conclude(&[]).losses.iter().filter(|loss| loss.certainty == Certainty::IfStoppedCleanly)
-    {
-        loss.seqs.add_to(&mut doubtful);
+    let [mut in_gaps, mut proven] = [SequenceSet::new(), SequenceSet::new()];
+    for loss in contents.scan().conclude(&[]).losses {
+        loss.seqs.add_to(match (&loss.cause, loss.certainty) {
+            (Cause::Gap { .. }, _) => &mut in_gaps,
+            (_, Certainty::IfStoppedCleanly) => &mut doubtful,
+            _ => &mut proven,
+        });
     }
-    let lost = lost.filter(|seq| !doubtful.contains(*seq));
+    // It also warns of a gap between blocks that nothing explains, which a purge by subject can leave.
+    let lost = lost.filter(|seq| !doubtful.contains(*seq) && (proven.contains(*seq) || !in_gaps.contains(*seq)));
     let verdict = Verdict { live: runs(live), last_seq: contents.totals.last_seq, lost: runs(lost) };
     Some((verdict, verified.findings))
 }
