@@ -22,6 +22,10 @@ const IDENTITY_REFUSED: &str = "consumer's stream identity does not match: ";
 /// The type of the response to `$JS.API.INFO`.
 const ACCOUNT_INFO: &str = "io.nats.jetstream.api.v1.account_info_response";
 
+/// The types of the responses to requests that start mirrors and sources.
+const STARTING: [&str; 2] =
+    ["io.nats.jetstream.api.v1.stream_create_response", "io.nats.jetstream.api.v1.stream_update_response"];
+
 /// The first time there is, which Go has for none.
 const NO_TIME: &str = "0001-01-01T00:00:00Z";
 
@@ -98,6 +102,9 @@ fn normalise(value: &mut Value) {
                 // The features that only nats-rs has; `tests/queues` checks them.
                 members.remove("nats_rs");
             }
+            if members.get("type").and_then(Value::as_str).is_some_and(|kind| STARTING.contains(&kind)) {
+                remove_progress(members);
+            }
             normalise_cluster(members);
             for (name, member) in members.iter_mut() {
                 let is_time = TIMES.contains(&name.as_str()) && member.as_str().is_some_and(|text| text != NO_TIME);
@@ -125,6 +132,26 @@ fn normalise(value: &mut Value) {
         }
         Value::Array(items) => items.iter_mut().for_each(normalise),
         Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {}
+    }
+}
+
+/// A mirror or source starts while the response is made, so it may have failed or copied messages already. The responses to
+/// `STREAM.INFO` keep these fields.
+fn remove_progress(response: &mut Map<String, Value>) {
+    let mut has_upstream = false;
+    for (name, member) in response.iter_mut() {
+        let upstreams = match (name.as_str(), member) {
+            ("sources", Value::Array(sources)) => sources.as_mut_slice(),
+            ("mirror", mirror) => std::slice::from_mut(mirror),
+            _ => continue,
+        };
+        for upstream in upstreams.iter_mut().filter_map(Value::as_object_mut) {
+            upstream.retain(|name, _| !["error", "lag", "seq"].contains(&name.as_str()));
+            has_upstream = true;
+        }
+    }
+    if has_upstream && let Some(Value::Object(state)) = response.get_mut("state") {
+        state.retain(|name, _| name == "consumer_count");
     }
 }
 
@@ -185,4 +212,24 @@ fn without_field(text: &str, field: &str) -> String {
         rest = rest.strip_prefix(',').unwrap_or(rest);
     }
     left + rest
+}
+
+#[test]
+fn the_progress_of_mirrors_and_sources_counts_only_in_the_stream_info() {
+    use serde_json::json;
+
+    let early = json!({"name": "U", "lag": 0});
+    let late = json!({"name": "U", "lag": 2, "error": {"err_code": 10059}});
+    let other = json!({"name": "V", "lag": 0});
+    for (verb, is_equal) in [("create", true), ("update", true), ("info", false)] {
+        let kind = format!("io.nats.jetstream.api.v1.stream_{verb}_response");
+        let response = |upstream: &Value, messages: u64| {
+            self::json(
+                json!({"type": kind, "mirror": upstream, "sources": [upstream], "state": {"messages": messages}}),
+            )
+        };
+        assert_eq!(response(&early, 0) == response(&late, 0), is_equal, "{verb}");
+        assert_eq!(response(&early, 0) == response(&early, 1), is_equal, "{verb}");
+        assert_ne!(response(&early, 0), response(&other, 0), "{verb}");
+    }
 }
