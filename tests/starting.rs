@@ -38,7 +38,11 @@ fn a_refused_configuration_shows_the_log() {
 #[test]
 fn what_the_server_says_instead_is_in_the_error() -> Result<()> {
     let server = launch("").start()?;
-    let mut peer = server.connect()?;
+    let mut peer = server.open()?;
+    peer.info()?;
+    peer.send("CONNECT {\"verbose\":false}\r\n")?;
+    // The server's first PING could arrive at any of the next steps. Its second takes two minutes.
+    peer.expect("PING\r\n")?;
     peer.send("SUB a..b 1\r\n")?;
     let error = peer.expect("PONG\r\n").expect_err("an -ERR comes instead").to_string();
     assert!(error.contains("Invalid Subject"), "{error}");

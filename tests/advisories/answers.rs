@@ -142,10 +142,10 @@ fn a_verbose_service_gets_ok_for_a_response_that_only_allow_responses_permits() 
     let mut service = server.open().expect("accepted");
     service.info().expect("the greeting");
     service.send("CONNECT {\"verbose\":true,\"user\":\"service\",\"pass\":\"p\"}\r\nSUB help 1\r\n").expect("sent");
-    service.expect("+OK\r\n+OK\r\n").expect("subscribed");
+    service.expect_lines("+OK\r\n+OK\r\n").expect("subscribed");
     let mut asker = connect(&server, "asker");
     asker.publish("help", "back", &[], b"").unwrap();
     service.read_message().expect("the request");
     service.send("PUB back 0\r\n\r\n").expect("sent");
-    service.expect("+OK\r\n").expect("the response is confirmed");
+    service.expect_lines("+OK\r\n").expect("the response is confirmed");
 }

@@ -39,7 +39,9 @@ def micros_per_login(server, credentials):
         with open_socket(HOST, server.nats_port) as connection, connection.makefile("rb") as file:
             login = credentials(json.loads(file.readline()[5:]).get("nonce", ""))
             connection.sendall(f"CONNECT {json.dumps({'verbose': False, **login})}\r\nPING\r\n".encode())
-            assert file.readline() == b"PONG\r\n"
+            while (line := file.readline()) == b"PING\r\n":
+                pass
+            assert line == b"PONG\r\n", line
     return (cpu_nanos(server) - before) / LOGINS / 1000
 
 

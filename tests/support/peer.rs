@@ -312,14 +312,14 @@ impl Peer {
         Err(Error::Unexpected { expected: "nothing".into(), got: before.escape_ascii().to_string() })
     }
 
-    /// Expects these bytes and then the end of the connection.
+    /// Expects these bytes and then the end of the connection. The server's own first PING may precede them.
     ///
     /// # Errors
     /// [`Error::Unexpected`] when something else came, [`Error::Deadline`] when it stays open.
     pub fn expect_closed(&mut self, last_bytes: impl AsRef<[u8]>) -> Result<()> {
         let got = self.read_to_close()?;
         let expected = last_bytes.as_ref();
-        if got == expected {
+        if got == expected || got.strip_prefix(b"PING\r\n") == Some(expected) {
             return Ok(());
         }
         let expected = format!("{} and the end", expected.escape_ascii());
