@@ -1,13 +1,17 @@
 //! What other threads have for a session: responses of JetStream, and news about its client ID and its deliveries.
 
 use std::sync::Weak;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use server_core::{Batch, Connection, Owner};
 
 use crate::requests::{RemoteMailbox, Response};
 
-/// Mail that may wait; more is dropped, and requests time out or messages are delivered again. A session causes less.
+/// Mail that may wait; more is dropped and logged, and requests time out or messages are delivered again.
+///
+/// A session causes less, since its requests and its unacknowledged deliveries are limited. So the sender does not wait: it is
+/// a stream that all sessions of the account need.
 const WAITING_MAX: usize = 1 << 17;
 const WAITING_BYTES_MAX: usize = 128 << 20;
 
@@ -50,6 +54,7 @@ pub(crate) struct Mailbox {
     /// Random, so that no response finds the session of a later start.
     pub(crate) id: u64,
     state: Mutex<State>,
+    dropped: AtomicU64,
 }
 
 #[derive(Debug)]
@@ -61,13 +66,15 @@ struct State {
 
 impl Mailbox {
     pub(crate) fn new(id: u64, reader: Reader) -> Self {
-        Self { id, state: Mutex::new(State { waiting: Vec::new(), waiting_bytes: 0, reader }) }
+        let state = Mutex::new(State { waiting: Vec::new(), waiting_bytes: 0, reader });
+        Self { id, state, dropped: AtomicU64::new(0) }
     }
 
     pub(crate) fn post(&self, batch: &mut Batch, mail: Mail) {
         let mut state = self.state.lock();
         let is_full = state.waiting.len() >= WAITING_MAX || state.waiting_bytes >= WAITING_BYTES_MAX;
         if is_full && !matches!(mail, Mail::Granted | Mail::TakenOver { .. }) {
+            self.dropped.fetch_add(1, Ordering::Relaxed);
             return;
         }
         if let Mail::Response(response) = &mail {
@@ -103,6 +110,11 @@ impl Mailbox {
         std::mem::take(&mut state.waiting)
     }
 
+    /// Returns how much mail was dropped since the last call.
+    pub(crate) fn take_dropped(&self) -> u64 {
+        self.dropped.swap(0, Ordering::Relaxed)
+    }
+
     /// The new reader has to take what waits already.
     pub(crate) fn set_reader(&self, reader: Reader) {
         self.state.lock().reader = reader;
@@ -110,5 +122,25 @@ impl Mailbox {
 
     pub(crate) fn is_connected(&self) -> bool {
         matches!(self.state.lock().reader, Reader::Connection(_))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clock::Rng;
+
+    use super::*;
+
+    #[test]
+    fn mail_is_either_kept_or_counted_once() {
+        let mailbox = Mailbox::new(1, Reader::Unknown);
+        let mut batch = Batch::new(0, Rng::seeded(1));
+        for _ in 0..WAITING_MAX + 3 {
+            mailbox.post(&mut batch, Mail::Held);
+        }
+        mailbox.post(&mut batch, Mail::Granted);
+        assert_eq!((mailbox.take().len(), mailbox.take_dropped()), (WAITING_MAX + 1, 3));
+        mailbox.post(&mut batch, Mail::Held);
+        assert_eq!((mailbox.take().len(), mailbox.take_dropped()), (1, 0));
     }
 }

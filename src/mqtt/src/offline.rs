@@ -292,7 +292,7 @@ impl Offline {
 
     /// Does what is due; `true` if nothing is left.
     fn advance(&mut self, batch: &mut Batch) -> bool {
-        for mail in self.stored.requests.mailbox.take() {
+        for mail in self.stored.requests.take_mail() {
             let failure = self.handle_mail(batch, mail);
             self.report(failure);
         }

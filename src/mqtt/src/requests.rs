@@ -10,7 +10,7 @@ use server_core::{Batch, Message, publish_all};
 use subject::subject::token_at;
 
 use crate::account_sessions::AccountSessions;
-use crate::mailbox::{Mailbox, Reader};
+use crate::mailbox::{Mail, Mailbox, Reader};
 use crate::names::RESPONSES;
 use crate::properties::{LINE_END, number};
 
@@ -208,6 +208,20 @@ impl Requests {
         let mailbox = Arc::new(Mailbox::new(batch.rng.next_u64(), reader));
         account.directory.add_mailbox(&mailbox);
         Self { account, mailbox }
+    }
+
+    /// Takes the mail that waits, and logs how much was dropped.
+    pub(crate) fn take_mail(&self) -> Vec<Mail> {
+        let mail = self.mailbox.take();
+        // Only a full mailbox drops mail.
+        let dropped = if mail.is_empty() { 0 } else { self.mailbox.take_dropped() };
+        if dropped > 0 {
+            let name = &self.account.state.name;
+            self.account.server.report(format!(
+                "MQTT in account {name}: dropped {dropped} responses and deliveries, because too many wait for a session"
+            ));
+        }
+        mail
     }
 
     /// Calls the JetStream API; `request` is the subject after `$JS.API.`.

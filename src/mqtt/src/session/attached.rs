@@ -360,7 +360,7 @@ impl Attached {
     /// Handles all mail, also after the first that ends the connection.
     pub(super) fn handle_mail(&mut self, batch: &mut Batch, client: &mut ClientSession) -> Result<(), Refusal> {
         let mut result = Ok(());
-        let mail = self.stored.requests.mailbox.take();
+        let mail = self.stored.requests.take_mail();
         if !mail.is_empty() && !self.takes_packets() {
             self.last_input = batch.now.mono;
         }

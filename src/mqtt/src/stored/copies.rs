@@ -162,7 +162,7 @@ impl Queue {
 
     fn advance(&mut self, batch: &mut Batch, ended: &mut Vec<u64>) {
         let now = batch.now.mono;
-        for mail in self.requests.mailbox.take() {
+        for mail in self.requests.take_mail() {
             let Mail::Response(response) = mail else { continue };
             let Ok(place) = self.copies.binary_search_by_key(&response.tag.number, |copy| copy.number) else {
                 continue;
