@@ -16,6 +16,7 @@ from support.server import HOST, Server, Workspace
 from support.wait import wait_until
 
 PASSWORD_HASH = "$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW"
+ISSUER = "ABJHLOVMPA4CI6R5KLNGOB4GSLNIY7IOUPAJC4YFNDLQVIOBYQGUWVLA"
 LOGIN = b'CONNECT {"verbose":false,"user":"u","pass":"U*U"}\r\nPING\r\n'
 
 
@@ -78,8 +79,33 @@ def logins_that_give_way_at_max_connections_are_closed(workspace: Workspace) -> 
     inside.flush()
 
 
+def a_login_gives_way_during_its_callout(workspace: Workspace) -> None:
+    server = Server(workspace, OURS)
+    callout = f"auth_callout {{ issuer: {ISSUER}, auth_users: [auth] }}"
+    server.configure(
+        f"max_connections: 2\nauthorization {{ timeout: 1000, users: [{{ user: auth, password: p }}], {callout} }}"
+    )
+    server.start()
+    auth = {"user": "auth", "pass": "p"}
+    service = server.nats(**auth).subscribe("$SYS.REQ.USER.AUTH")
+    wait_until("only the service is connected", lambda: server.monitor("/varz")["connections"] == 1)
+    client = workspace.enter_context(open_socket(HOST, server.nats_port))
+    expect(client, b"INFO")
+    client.sendall(LOGIN)
+    service.receive()
+    server.nats(**auth)
+    closed = select.poll()
+    closed.register(client, select.POLLRDHUP)
+    wait_until("the login is closed", lambda: closed.poll(0))
+    assert "Auth callout in account" not in server.log(), "the service is not at fault"
+
+
 os.environ["GOMAXPROCS"] = "1"
-for test in abandoned_logins_are_dropped, logins_that_give_way_at_max_connections_are_closed:
+for test in (
+    abandoned_logins_are_dropped,
+    logins_that_give_way_at_max_connections_are_closed,
+    a_login_gives_way_during_its_callout,
+):
     if "".join(sys.argv[1:]) in test.__name__:
         with Workspace() as site:
             test(site)

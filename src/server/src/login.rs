@@ -9,6 +9,7 @@ use protocol::ClosedReason;
 use serde_json::{Value, json};
 use tokio::sync::{mpsc, oneshot};
 
+use crate::admission::WAIT_CHECK;
 use crate::callout_window::{CalloutWindow, SentRequest};
 use crate::client_label::ClientLabel;
 use crate::connection::Driver;
@@ -79,6 +80,10 @@ async fn decide(driver: &Driver, mut decision: Decision) -> Result<Decision, Clo
                 drop(turn);
                 match call_out(driver, &callout, window, sent).await {
                     Ok(decision) => decision,
+                    Err(CalloutError::Timeout) => match connection.pending_close() {
+                        Some(reason) => return Err(reason),
+                        None => break CalloutError::Timeout,
+                    },
                     Err(error) => break error,
                 }
             }
@@ -189,7 +194,7 @@ async fn call_out(
     });
     let message = OwnMessage { subject: CALLOUT_SUBJECT, reply: &reply, headers: &headers, payload: &payload };
     message.publish(shared, &mut context.batch.borrow_mut(), &account);
-    let Ok(Some(mut response)) = tokio::time::timeout(timeout, responses.recv()).await else {
+    let Ok(Some(mut response)) = tokio::time::timeout(timeout, next_response(driver, &mut responses)).await else {
         if let Some(place) = shared.logins.callouts.place_for_late(sent) {
             threads::tasks::spawn_local("late callout", async move {
                 let _kept = (subscription, place);
@@ -210,6 +215,16 @@ async fn call_out(
         server_id: &identity.id,
     };
     shared.published.view().authenticator.finish_callout(callout, reply, shared.clock.wall())
+}
+
+/// Returns `None` if the server closes the connection first, as when the login gives way at `max_connections`.
+async fn next_response(driver: &Driver, responses: &mut mpsc::Receiver<Vec<u8>>) -> Option<Vec<u8>> {
+    while driver.connection.pending_close().is_none() {
+        if let Ok(response) = tokio::time::timeout(WAIT_CHECK, responses.recv()).await {
+            return response;
+        }
+    }
+    None
 }
 
 fn request(driver: &Driver, callout: &Callout, user_key: &str) -> Value {
