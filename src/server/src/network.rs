@@ -94,6 +94,8 @@ pub(crate) struct ThreadContext {
     /// One at a time, because there is a network thread for each core.
     pub(crate) password_turns: Arc<Turns>,
     pub(crate) ocsp_turns: Arc<Turns>,
+    /// Separate, so that a responder that hangs delays no peer whose status is cached.
+    pub(crate) ocsp_cache_turns: Arc<Turns>,
     later: RefCell<Touched>,
     flush: Notify,
     flush_asked: Cell<bool>,
@@ -113,6 +115,7 @@ impl ThreadContext {
             leafnode_slices: Slices::new(Order::OldestFirst),
             password_turns: Turns::new(1),
             ocsp_turns: Turns::new(OCSP_CHECKS_MAX),
+            ocsp_cache_turns: Turns::new(OCSP_CHECKS_MAX),
             later: RefCell::default(),
             flush: Notify::new(),
             flush_asked: Cell::new(false),

@@ -363,6 +363,15 @@ impl Driver {
         let chain = self.link.agreement(|stream| stream.peer_certificates().to_vec());
         let Some((_, chain)) = chain else { return Err(self.handshake_failed("nothing was agreed on")) };
         let left = (until + self.admission.waited).since(self.now());
+        let turn = self.wait_for_turn(&self.context.ocsp_cache_turns, || {}).await?;
+        let (lookup, shown) = (check.clone(), chain.clone());
+        let is_known_good = threads::tasks::run_alone("ocsp-check", move || {
+            let _turn = turn;
+            lookup.is_known_good(&shown)
+        });
+        if matches!(tokio::time::timeout(left, is_known_good).await, Ok(Ok(true))) {
+            return Ok(());
+        }
         let turn = self.wait_for_turn(&self.context.ocsp_turns, || {}).await?;
         let checked = threads::tasks::run_alone("ocsp-check", move || {
             let _turn = turn;

@@ -59,6 +59,37 @@ impl PeerCheck {
     /// # Errors
     /// The first certificate that is not good.
     pub(crate) fn check(&self, shown: &[CertificateDer<'_>]) -> Result<(), Box<PeerRejected>> {
+        self.check_chain(shown, |certificate, issuer| self.check_link(certificate, issuer))
+    }
+
+    /// Whether the cache alone shows that [`Self::check`] would succeed. It may read files, but contacts no responder.
+    pub(crate) fn is_known_good(&self, shown: &[CertificateDer<'_>]) -> bool {
+        let mut hits = Vec::new();
+        let checked = self.check_chain(shown, |certificate, issuer| {
+            if answer::responders(certificate).iter().any(|url| responder::is_web_address(url)) {
+                let remembered = self.remembered(certificate, issuer);
+                let good = remembered.filter(|(answer, _)| answer.status == Status::Good && self.is_current(answer));
+                let Some((_, bytes)) = good else { return Err("it is not cached as good".to_owned()) };
+                hits.push((cache_name(certificate), bytes));
+            }
+            Ok(())
+        });
+        // The whole check follows then, and counts its own hits.
+        if checked.is_err() {
+            return false;
+        }
+        for (name, bytes) in hits {
+            self.cache.record_hit(&name, bytes, Status::Good, self.clock.wall());
+        }
+        true
+    }
+
+    /// Calls `check_link` with each certificate below the root and its issuer.
+    fn check_chain(
+        &self,
+        shown: &[CertificateDer<'_>],
+        mut check_link: impl FnMut(&X509Certificate<'_>, &X509Certificate<'_>) -> Result<(), String>,
+    ) -> Result<(), Box<PeerRejected>> {
         let parse = |der| x509_parser::parse_x509_certificate(der).ok().map(|(_, parsed)| parsed);
         let own = shown.first().and_then(|own| parse(&own[..]));
         let reject = |link: Option<&X509Certificate<'_>>, reason: String| {
@@ -76,7 +107,7 @@ impl PeerCheck {
             let Some(issuer) = issuer else {
                 return reject(None, format!("the issuer of {} is not known", current.subject()));
             };
-            if let Err(reason) = self.check_link(current, issuer) {
+            if let Err(reason) = check_link(current, issuer) {
                 return reject(Some(current), reason);
             }
             current = issuer;
@@ -117,24 +148,28 @@ impl PeerCheck {
         if self.options.warns_only || (is_excused && self.options.allows_unreachable) { Ok(()) } else { Err(reason) }
     }
 
+    /// Returns the cached answer with its bytes, if its signature is valid. It may be outdated.
+    fn remembered(&self, certificate: &X509Certificate<'_>, issuer: &X509Certificate<'_>) -> Option<(Answer, Vec<u8>)> {
+        let of_older_cache = || self.cache.get(&fingerprint(&certificate.as_raw().into()));
+        let bytes = self.cache.get(&cache_name(certificate)).or_else(of_older_cache)?;
+        Some((answer::read(&bytes, certificate, issuer, &self.algorithms, None).ok()?, bytes))
+    }
+
+    fn is_current(&self, answer: &Answer) -> bool {
+        answer.is_current(self.clock.wall(), self.options.clock_skew, self.options.ttl_without_next_update)
+    }
+
     fn status(
         &self,
         certificate: &X509Certificate<'_>,
         issuer: &X509Certificate<'_>,
         responders: &[&String],
     ) -> Result<Status, Unanswered> {
-        // The name leaves the signature out: anybody can make a second valid one from an ECDSA signature. Older caches include it.
-        let [name, old_name] =
-            [certificate.tbs_certificate.as_ref(), certificate.as_raw()].map(|bytes| fingerprint(&bytes.into()));
-        let read = |bytes: &[u8], received| answer::read(bytes, certificate, issuer, &self.algorithms, received);
-        let skew = self.options.clock_skew;
-        let ttl = self.options.ttl_without_next_update;
-        let is_current = |answer: &Answer| answer.is_current(self.clock.wall(), skew, ttl);
-        let remembered = self.cache.get(&name).or_else(|| self.cache.get(&old_name));
-        let remembered = remembered.and_then(|bytes| Some((read(&bytes, None).ok()?, bytes)));
+        let name = cache_name(certificate);
+        let remembered = self.remembered(certificate, issuer);
         let was_revoked = remembered.as_ref().is_some_and(|(answer, _)| answer.status == Status::Revoked);
         let is_final = was_revoked && self.cache.preserves_revoked;
-        if let Some((answer, bytes)) = remembered.filter(|(answer, _)| is_final || is_current(answer)) {
+        if let Some((answer, bytes)) = remembered.filter(|(answer, _)| is_final || self.is_current(answer)) {
             self.cache.record_hit(&name, bytes, answer.status, self.clock.wall());
             return Ok(answer.status);
         }
@@ -146,8 +181,9 @@ impl PeerCheck {
         let asking =
             Asking { methods, roots: &self.roots, timeout: self.options.responder_timeout, clock: &self.clock };
         let read_current = |bytes: &[u8]| {
-            let answer = read(bytes, Some(self.clock.wall())).map_err(Unanswered::Invalid)?;
-            if is_current(&answer) { Ok(answer) } else { Err(Unanswered::Outdated) }
+            let answer = answer::read(bytes, certificate, issuer, &self.algorithms, Some(self.clock.wall()))
+                .map_err(Unanswered::Invalid)?;
+            if self.is_current(&answer) { Ok(answer) } else { Err(Unanswered::Outdated) }
         };
         for url in responders {
             match asking.ask(url, &request, read_current) {
@@ -162,4 +198,10 @@ impl PeerCheck {
         }
         Err(invalid.unwrap_or(Unanswered::Unreachable { why, was_revoked }))
     }
+}
+
+/// The name leaves the signature out: anybody can make a second valid one from an ECDSA signature. Older caches include it.
+fn cache_name(certificate: &X509Certificate<'_>) -> String {
+    let signed: &[u8] = certificate.tbs_certificate.as_ref();
+    fingerprint(&signed.into())
 }

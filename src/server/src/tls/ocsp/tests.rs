@@ -287,6 +287,26 @@ fn answers_outlive_the_server_and_are_counted_unless_the_cache_is_off() {
 }
 
 #[test]
+fn only_a_current_good_answer_in_the_cache_spares_the_whole_check() {
+    for (status, is_good) in [(GOOD, true), (REVOKED, false), (UNKNOWN, false)] {
+        let (authority, folder) = (Arc::new(Authority::new()), tempfile::tempdir().expect("a folder"));
+        let answering = Arc::clone(&authority);
+        let (url, asked, thread) = respond(1, move |request| answering.answer(request, status, PAST, SOON));
+        let chain = [authority.issue(&url, |_| ()).0];
+        let cache = cache_in(folder.path());
+        let check = lenient(&authority, &cache, &Clock::simulated(now()));
+        assert!(!check.is_known_good(&chain));
+        assert_eq!(asked.load(Ordering::Relaxed), 0);
+        assert_eq!(check.check(&chain).is_ok(), is_good);
+        thread.join().expect("asked once");
+        assert_eq!(check.is_known_good(&chain), is_good);
+        let later = Clock::simulated(now() + Duration::from_hours(25));
+        assert!(!lenient(&authority, &cache, &later).is_known_good(&chain));
+        assert_eq!(cache.varz().map(|varz| (varz.cache_hits, varz.cache_misses)), Some((u64::from(is_good), 1)));
+    }
+}
+
+#[test]
 fn a_forged_or_outdated_answer_is_not_taken_for_an_unreachable_responder() {
     let authority = Arc::new(Authority::new());
     for (signer, end, cause) in [(Arc::new(Authority::new()), SOON, "not signed"), (authority.clone(), PAST, "window")]
