@@ -23,6 +23,12 @@ const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(120);
 /// Waiting requests where nothing is configured.
 const BATCHES_MAX: u64 = 1000;
 
+/// Enough for 10,000 MQTT subscriptions, since a filter that ends with `/#` has two consumers.
+const MQTT_CONSUMERS_MIN: i64 = 20_000;
+
+/// A consumer takes 6 KB, of the fifth of the budget that is left for what is not counted.
+const BUDGET_BYTES_PER_MQTT_CONSUMER: u64 = 32 * 1024;
+
 /// What JetStream takes from the configuration; made at the start and anew with each reload.
 #[derive(Debug, Clone)]
 pub(crate) struct Settings {
@@ -154,7 +160,7 @@ impl Settings {
             catchup_bytes_max: jetstream.tuning.catchup_bytes_max,
             keys: keys(jetstream),
             limits: limits(jetstream),
-            mqtt_consumers_default_max: jetstream.limits.mqtt_consumers_default_max,
+            mqtt_consumers_default_max: mqtt_consumers_max(jetstream, memory),
             publish: publish_limits(options),
             queues: queues(jetstream),
         }
@@ -204,6 +210,11 @@ fn limits(jetstream: &JetStreamOptions) -> ServerLimits {
     }
 }
 
+fn mqtt_consumers_max(jetstream: &JetStreamOptions, memory: MemoryLimit) -> i64 {
+    let of_budget = i64::try_from(memory.bytes / BUDGET_BYTES_PER_MQTT_CONSUMER).unwrap_or(i64::MAX);
+    jetstream.limits.mqtt_consumers_default_max.unwrap_or(of_budget.max(MQTT_CONSUMERS_MIN))
+}
+
 fn publish_limits(options: &Options) -> PublishLimits {
     let batch = &options.jetstream.limits.batch;
     let defaults = PublishLimits::default();
@@ -250,6 +261,16 @@ fn stored_bytes(paths: &StorePaths) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_large_server_has_consumers_for_200_000_devices_unless_a_limit_is_set() {
+        let mut options = Options::default();
+        let [small, large] = [128 << 20, 16 << 30].map(|bytes| MemoryLimit::find(Some(bytes)));
+        assert_eq!(Settings::new(&options, small).mqtt_consumers_default_max, 20_000);
+        assert!(Settings::new(&options, large).mqtt_consumers_default_max >= 2 * 200_000);
+        options.jetstream.limits.mqtt_consumers_default_max = Some(70);
+        assert_eq!(Settings::new(&options, large).mqtt_consumers_default_max, 70);
+    }
 
     #[test]
     fn stored_blocks_count_as_free_only_for_the_default_limit() {

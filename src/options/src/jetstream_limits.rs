@@ -7,9 +7,6 @@ use crate::field::{Field, FieldKind};
 /// Consumers of a stream, unless something else is configured.
 const CONSUMERS_DEFAULT_MAX: i64 = 1000;
 
-/// The same for the streams of MQTT: enough for 10,000 subscriptions, since a filter that ends with `/#` has two consumers.
-const MQTT_CONSUMERS_DEFAULT_MAX: i64 = 20_000;
-
 /// `jetstream.limits`; `None` is no limit of the server's own.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct JetStreamLimitOptions {
@@ -23,8 +20,8 @@ pub struct JetStreamLimitOptions {
     pub duplicate_window_max: Option<Duration>,
     /// Consumers of a stream that names no number, in an account that names none (1000); a negative number is no limit.
     pub consumers_default_max: i64,
-    /// The same for the streams of MQTT sessions (20,000).
-    pub mqtt_consumers_default_max: i64,
+    /// The same for the streams of MQTT sessions; with `None`, it follows the memory budget.
+    pub mqtt_consumers_default_max: Option<i64>,
     /// Batches that are published at once.
     pub batch: BatchLimitOptions,
 }
@@ -37,7 +34,7 @@ impl Default for JetStreamLimitOptions {
             request_batch_max: None,
             duplicate_window_max: None,
             consumers_default_max: CONSUMERS_DEFAULT_MAX,
-            mqtt_consumers_default_max: MQTT_CONSUMERS_DEFAULT_MAX,
+            mqtt_consumers_default_max: None,
             batch: BatchLimitOptions::default(),
         }
     }
@@ -110,10 +107,10 @@ pub(crate) const LIMITS: &[Field<JetStreamLimitOptions>] = &[
     }),
     Field::from_integer(
         &["default_max_consumers"],
-        "Default maximum number of consumers per stream; for those of MQTT, 20000 unless this is set (1000; -1: no limit).",
+        "Default maximum number of consumers per stream; for those of MQTT, at least 20000 unless this is set (1000; -1: no limit).",
         |o, max| {
             o.consumers_default_max = if max == 0 { CONSUMERS_DEFAULT_MAX } else { max };
-            o.mqtt_consumers_default_max = if max == 0 { MQTT_CONSUMERS_DEFAULT_MAX } else { max };
+            o.mqtt_consumers_default_max = (max != 0).then_some(max);
         },
     ),
     Field::new(&["batch"], FieldKind::Map, "Limits of atomic batches.", |o, e, r| {
