@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use client::diagnosis::Finding;
 pub use client::diagnosis::Severity;
+use client::diagnosis::{Finding, Rule};
 use client::health;
 use clock::Moment;
 
@@ -77,7 +77,10 @@ pub(crate) fn find_for_servers(board: &Board, link: &Link, interval: Duration, n
     find_silent(board, &mut found);
     // The list of groups is newer than the diagnosis.
     let is_new = board.servers.groups_taken >= board.servers.taken;
-    if is_new && !found.iter().any(|warning| warning.text.contains("no leader")) {
+    let diagnosis = board.findings.as_ref().and_then(|findings| findings.diagnosis.as_ref().ok());
+    let is_about_leader = |finding: &Finding| matches!(finding.rule, Rule::NoLeader | Rule::MetaLeader);
+    let is_diagnosed = diagnosis.is_some_and(|diagnosis| diagnosis.findings.iter().any(is_about_leader));
+    if is_new && !is_diagnosed {
         for group in board.servers.groups.iter().flatten().filter(|group| group.leader.is_empty()) {
             found.push(critical(format!("the Raft group of {} has no leader", clean(&group.asset()))));
         }
