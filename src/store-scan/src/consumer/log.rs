@@ -4,6 +4,7 @@
 //! |---|---|
 //! | 8 bytes | `NRSOLOG1`; `NRSQLOG1` if the state has switches |
 //! | frames | u32 length of the body, 8 bytes checksum, body |
+//! | zeros | optional: room for the next frames |
 //!
 //! The first frame's body is the [`Head`]: what the log extends, the rules it was written under, and the whole state at
 //! its beginning. Every other body is a run of changes. Checksums are HighwayHash under `STREAM/CONSUMER/log` of the

@@ -81,7 +81,7 @@ pub struct Found {
     /// Where the log goes on, and the rules it was written under.
     pub tail: Option<Tail>,
     pub config: Option<ConsumerStoreConfig>,
-    /// Whether the log has bytes after its last valid frame.
+    /// Whether the log has bytes other than zeros after its last valid frame.
     pub is_torn: bool,
     /// Whether a crash does not explain them.
     pub is_log_damaged: bool,
@@ -101,7 +101,8 @@ pub fn recover(
     let log = location.read(&location.log_path())?;
     let has_state_file = state_file.is_some();
     let replayed = log.as_deref().and_then(|bytes| codec.replay(bytes));
-    let torn = log.filter(|bytes| replayed.as_ref().is_none_or(|it| it.tail.len < bytes.len() as u64));
+    let has_more = |bytes: &[u8], tail: Tail| bytes.iter().skip(tail.len as usize).any(|byte| *byte != 0);
+    let torn = log.filter(|bytes| replayed.as_ref().is_none_or(|it| has_more(bytes, it.tail)));
     let is_torn = torn.is_some();
     let is_log_damaged = torn.as_deref().is_some_and(|bytes| codec.is_damaged(bytes));
     if let Some(bytes) = torn {

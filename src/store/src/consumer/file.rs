@@ -23,6 +23,7 @@ use store_scan::meta_files::MetaProblem;
 
 use super::fold_pace::FoldPace;
 use super::location::ConsumerLocation;
+use super::log_filling::append_and_fill;
 use super::memory::DELETED;
 use super::state_write::StateWrite;
 use crate::consumer_store::ConsumerStore;
@@ -317,7 +318,11 @@ impl FileConsumerStore {
             file.sync_data()?;
             self.log.is_torn = false;
         }
-        file.write_all_at(&frame, tail.len)?;
+        if self.config.durability == Durability::Synced {
+            append_and_fill(&*file, &frame, tail.len)?;
+        } else {
+            file.write_all_at(&frame, tail.len)?;
+        }
         self.log.tail = Some(after);
         self.log.buffer.clear();
         self.log.buffer.shrink_to(BUFFER_KEPT);

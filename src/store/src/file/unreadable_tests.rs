@@ -177,5 +177,8 @@ fn damage_to_the_log_of_a_consumer_is_told_from_a_crash() {
         assert!(is_damaged(&|disk| disk.flip(&path, at, 4)), "flipped at {at}");
     }
     assert!(with_zeros(PAGE_LEN, PAGE_LEN));
-    assert!(!with_zeros(0, 0) && !with_zeros(log.len() - 5, 5) && !with_zeros(log.len() - 90, 30));
+    let codec = store_scan::consumer::log::LogCodec::new("S", "C", None);
+    let end = codec.replay(&log).expect("it is whole").tail.len as usize;
+    assert!(end < log.len() && is_damaged(&|disk| disk.flip(&path, end - 21, 4)), "in the frame before the last");
+    assert!(!with_zeros(0, 0) && !with_zeros(end - 5, 5) && !with_zeros(end - 90, 30));
 }
