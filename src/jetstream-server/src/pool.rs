@@ -122,7 +122,9 @@ impl Pool {
         let are_threads_busy = usize::from(state.jobs_under_way) + state.jobs.len() >= usize::from(self.plan.jobs);
         match job {
             Job::Sync(SyncTarget::Messages, request)
-                if request.can_be_shared() && state.shared.wants(are_threads_busy) =>
+                if request.can_be_shared()
+                    && (state.shared.wants(are_threads_busy)
+                        || (request.keeps_growing() && state.shared.wants_growing(batch.now.mono))) =>
             {
                 state.shared.push((owner, request), batch.now.mono);
             }

@@ -2,12 +2,22 @@
 //!
 //! A few streams are fastest when each syncs its own block at once: they write their bytes only once, and none waits for the sync of
 //! another. So sharing begins when a sync would have to wait for a thread, and ends when few streams are busy again.
+//!
+//! The exception is a block that grows with each append. On ext4 and XFS, its sync flushes the device twice, and that of the journal
+//! once. So the journal takes such syncs even from a single stream, if they are frequent.
+
+use std::time::Duration;
 
 use clock::Moment;
 use disk::Gathering;
 
 /// Sharing ends after so many commits in a row in which few streams were busy.
 const QUIET_COMMITS_MAX: u8 = 16;
+
+/// Freeing the journal flushes the device three times a second, so it takes the syncs of growing blocks only above ten a second.
+const GROWING_INTERVAL: Duration = Duration::from_millis(100);
+/// They must be 20 ahead of that pace, because a short burst saves less than the creation of the journal's files costs.
+const GROWING_LEAD: Duration = Duration::from_secs(2);
 
 /// The syncs that wait. Each stream has at most one.
 #[derive(Debug)]
@@ -21,6 +31,8 @@ pub(crate) struct SharedSyncs<T> {
     last_len: usize,
     /// How many quiet commits are left; 0 while nothing is shared.
     commits_left: u8,
+    /// When the recent syncs of growing blocks would have ended, with one in each [`GROWING_INTERVAL`].
+    growing_until: Moment,
 }
 
 impl<T> Default for SharedSyncs<T> {
@@ -32,6 +44,7 @@ impl<T> Default for SharedSyncs<T> {
             is_paused: false,
             last_len: 0,
             commits_left: 0,
+            growing_until: Moment::default(),
         }
     }
 }
@@ -43,6 +56,12 @@ impl<T> SharedSyncs<T> {
             self.commits_left = QUIET_COMMITS_MAX;
         }
         self.commits_left > 0
+    }
+
+    /// Counts the sync of a block that keeps growing, and returns whether it is to be shared although threads are free.
+    pub(crate) fn wants_growing(&mut self, now: Moment) -> bool {
+        self.growing_until = (self.growing_until.max(now) + GROWING_INTERVAL).min(now + GROWING_LEAD * 2);
+        self.growing_until > now + GROWING_LEAD
     }
 
     pub(crate) fn push(&mut self, sync: T, now: Moment) {
@@ -110,13 +129,32 @@ mod tests {
     }
 
     #[test]
+    fn growing_blocks_use_the_journal_only_while_their_syncs_are_frequent() {
+        let (mut syncs, mut now) = (SharedSyncs::<()>::default(), Moment::default());
+        let mut count_shared = |count: usize, millis: u64| {
+            let mut shared = 0;
+            for _ in 0..count {
+                now = now + Duration::from_millis(millis);
+                shared += usize::from(syncs.wants_growing(now));
+            }
+            shared
+        };
+        assert_eq!(count_shared(100, 500), 0, "a trickle");
+        assert_eq!(count_shared(10, 1), 0, "a short burst");
+        assert!(count_shared(1000, 10) > 950);
+        assert_eq!(count_shared(1, 1000), 1, "one stall");
+        assert!(count_shared(100, 500) < 10);
+        assert!(!syncs.wants(false), "other streams still sync their own blocks");
+    }
+
+    #[test]
     fn a_slow_commit_waits_for_the_streams_of_the_last_one_but_not_for_ever() {
         let (mut syncs, mut now) = (SharedSyncs::default(), Moment::default());
         for _ in 0..20 {
             (0..5).for_each(|_| syncs.push((), now));
             assert!(syncs.is_commit_due());
             syncs.begin_commit(4, now);
-            now = now + std::time::Duration::from_millis(3);
+            now = now + Duration::from_millis(3);
             syncs.end_commit(now);
         }
         syncs.push((), now);

@@ -28,6 +28,7 @@ pub struct SyncRequest {
     staged: Vec<(PathBuf, Staged)>,
     /// All that the first of `files` has got since its last sync.
     copy: Option<Weak<BlockWrite>>,
+    keeps_growing: bool,
     position: Position,
     /// Whether it only writes a state that is durable already, so that other syncs need not wait for it.
     pub(crate) is_aside: bool,
@@ -77,6 +78,7 @@ impl SyncRequest {
             dirs,
             staged: Vec::new(),
             copy: None,
+            keeps_growing: false,
             position: Position::default(),
             is_aside: false,
         }
@@ -108,9 +110,15 @@ impl SyncRequest {
         self
     }
 
-    pub(crate) fn with_copy(mut self, copy: Option<Weak<BlockWrite>>) -> Self {
+    pub(crate) fn with_copy(mut self, copy: Option<Weak<BlockWrite>>, keeps_growing: bool) -> Self {
         self.copy = copy;
+        self.keeps_growing = keeps_growing;
         self
+    }
+
+    /// Whether its block grows with each such append, because that is encrypted or too long to go over zeros.
+    pub fn keeps_growing(&self) -> bool {
+        self.keeps_growing
     }
 
     /// Whether a [`MessageJournal`](crate::MessageJournal) could make it durable: it has only a small append to sync.

@@ -624,7 +624,8 @@ impl Backing for FileBacking {
         let is_only_current = files.iter().all(is_current);
         let copy = self.current.copies.offer(self.current.written_len()).filter(|_| is_only_current);
         let disk = Arc::clone(&self.location.disk);
-        has_work.then(|| SyncRequest::new(disk, files, dirs).with_closed(closed).with_copy(copy))
+        let keeps_growing = self.current.keeps_growing;
+        has_work.then(|| SyncRequest::new(disk, files, dirs).with_closed(closed).with_copy(copy, keeps_growing))
     }
 
     fn write_state(&mut self, index: &Index, side: &SideFiles) -> Result<()> {

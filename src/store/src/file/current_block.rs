@@ -34,6 +34,8 @@ pub(super) struct CurrentBlock {
     /// Where the file ends: what lies behind the written bytes is zero.
     filled_len: usize,
     short_writes: u32,
+    /// Whether the last append was of a kind that never goes over zeros.
+    pub(super) keeps_growing: bool,
     /// The checksum of the last record whose lengths have their second copy.
     pub(super) lengths_end: Option<Checksum>,
     /// How many of its bytes its own file of lengths is known to cover.
@@ -91,7 +93,8 @@ impl CurrentBlock {
         debug_assert!(!self.is_to_be_made && self.written_len <= self.filled_len);
         let start = self.written_len;
         let end = self.written_len + bytes.len();
-        let is_short = may_fill && self.key.is_none() && bytes.len() <= SHORT_LEN;
+        self.keeps_growing = self.key.is_some() || bytes.len() > SHORT_LEN;
+        let is_short = may_fill && !self.keeps_growing;
         self.short_writes = if is_short { self.short_writes.saturating_add(1) } else { 0 };
         if self.has_filling() && !is_short {
             self.cut(file)?;

@@ -121,6 +121,17 @@ fn one_sync_makes_many_streams_durable_and_a_clean_stop_leaves_no_file() {
 }
 
 #[test]
+fn only_encrypted_and_long_appends_keep_growing_their_block() {
+    for (cipher, len, keeps_growing) in [(None, 128, false), (None, 16 << 10, true), (Some(Cipher::ChaCha), 128, true)]
+    {
+        let server = Server { cipher, ..Server::start(&SimDisk::new(1)) };
+        let mut store = server.filled("S");
+        let request = request_for(&mut store, &"x".repeat(len)).expect("there is space");
+        assert_eq!((request.can_be_shared(), request.keeps_growing()), (true, keeps_growing), "{len}");
+    }
+}
+
+#[test]
 fn a_flush_overwrites_the_entries_and_an_idle_journal_frees_its_space() {
     let server = Server::start(&SimDisk::new(1));
     let _store = server.filled("S");
