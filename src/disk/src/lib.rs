@@ -33,4 +33,4 @@ pub use sim::{CrashOutcome, Fault, FaultKind, SimDisk};
 pub use thread_group::ThreadGroup;
 pub use unreadable::{FILLER, Salvaged, read_past_damage, unreadable_reads};
 pub use waits::{ClosedAside, Diskless, assert_may_wait, hanging_for, hangs, may_wait, wait_for};
-pub use workers::work_in_order;
+pub use workers::{in_busy_pool, work_in_order};
