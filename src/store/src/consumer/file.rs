@@ -402,6 +402,12 @@ impl FileConsumerStore {
         if self.has_switches() {
             return self.fold_log_first();
         }
+        self.replace_state_file()?;
+        self.replace_log()
+    }
+
+    /// Writes `o.dat` durably, for a state without switches. The log no longer fits it, so the next change begins another one.
+    fn replace_state_file(&mut self) -> Result<()> {
         self.disk().replace(&self.location.dir.join(STATE), &self.state_file()?)?;
         self.is_name_unsynced = false;
         self.is_name_inherited = false;
@@ -409,8 +415,9 @@ impl FileConsumerStore {
         self.is_state_file_old = false;
         self.has_state_file = true;
         self.fold_pace = None;
+        self.writing = None;
         self.ledger.advance(self.ledger.assigned());
-        self.replace_log()
+        Ok(())
     }
 
     /// Writes a log that fits both the present `o.dat` and the next one, then that one.
@@ -561,7 +568,11 @@ impl ConsumerStore for FileConsumerStore {
         if config == self.config && self.location.meta_pair().read().is_ok_and(|found| found.is_ok_and(is_stored)) {
             return Ok(self.ledger.assigned());
         }
-        self.fold_if_old()?;
+        if self.is_state_file_old {
+            // The log is replaced below, when it can name the new metadata.
+            let written = if self.has_switches() { self.fold() } else { self.replace_state_file() };
+            written.map_err(|error| self.poison_unless_full(error))?;
+        }
         // The log names the old metadata. If a power cut took the first `o.dat`, nothing would tie the log to this consumer.
         self.is_name_unsynced |= std::mem::take(&mut self.is_name_inherited);
         self.sync_name().map_err(|error| self.poison_unless_full(error))?;
