@@ -77,6 +77,51 @@ fn the_reset_of_a_consumer_holds_after_a_kill() {
     );
 }
 
+/// A pause writes the whole configuration, so it must not undo an update of its consumer that is under way, nor the reverse.
+#[test]
+fn changes_of_many_consumers_at_once_hold_after_a_kill() {
+    const CONSUMERS: u64 = 12;
+    let mut server = start(Implementation::NatsRs, "store_dir: \"@DIR@/js\"");
+    let mut client = Client::connect(&server);
+    client.api("STREAM.CREATE.K", &json!({ "name": "K", "subjects": ["k.>"] }));
+    let declaration = |number: u64, limit: u64| {
+        let config =
+            json!({ "durable_name": format!("C{number}"), "ack_policy": "explicit", "max_ack_pending": limit });
+        json!({ "stream_name": "K", "config": config })
+    };
+    let mut requests = Vec::new();
+    for number in 1..=CONSUMERS {
+        client.publish("k.a", "Some: header\r\n");
+        client.api(&format!("CONSUMER.CREATE.K.C{number}"), &declaration(number, 100));
+        requests.push(("CREATE", number, declaration(number, number)));
+        requests.push(("PAUSE", number, json!({ "pause_until": "2100-01-01T00:00:00Z" })));
+        requests.push(("RESET", number, json!({ "seq": number })));
+    }
+    requests.sort_by_key(|(verb, ..)| *verb);
+    let mut bytes = Vec::new();
+    for (verb, number, body) in &requests {
+        let subject = format!("$JS.API.CONSUMER.{verb}.K.C{number}");
+        bytes.extend(support::publication(&subject, &client.0.new_reply(), b"", body.to_string().as_bytes()));
+    }
+    client.0.peer().send(bytes).expect("the connection is open");
+    for _ in &requests {
+        let response = client.0.next_message().expect("a response").json();
+        assert!(response["error"].is_null(), "{response}");
+    }
+    let check = |server: &Server| {
+        let mut client = Client::connect(server);
+        for number in 1..=CONSUMERS {
+            let info = client.api(&format!("CONSUMER.INFO.K.C{number}"), &json!({}));
+            let found = json!([info["config"]["max_ack_pending"], info["paused"], info["delivered"]["stream_seq"]]);
+            assert_eq!(found, json!([number, true, number - 1]));
+        }
+    };
+    check(&server);
+    server.kill().expect("it runs");
+    server.restart().expect("it starts again");
+    check(&server);
+}
+
 /// What is compared of a stream.
 fn facts(state: &Value) -> Value {
     let keys = ["messages", "bytes", "first_seq", "last_seq", "num_subjects", "num_deleted", "consumer_count"];

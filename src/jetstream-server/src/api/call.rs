@@ -22,6 +22,7 @@ use super::cluster::survey::Surveys;
 use super::context::ApiContext;
 use super::for_account::request_of;
 use super::queue::RequestQueue;
+use super::staged_changes::StagedChanges;
 use super::transfer::Transfers;
 use crate::account::{JsAccount, JsAccounts};
 use crate::cluster::Cluster;
@@ -36,6 +37,7 @@ pub(crate) struct Api {
     /// Requests that wait for the meta group: half of what its leader takes, so that the shares of other accounts fit.
     pub(super) submitted: Arc<server_core::Shares>,
     surveys: Surveys,
+    pub(super) staged: StagedChanges,
 }
 
 impl Api {
@@ -46,6 +48,7 @@ impl Api {
             accounts,
             submitted: server_core::Shares::new(32_768),
             surveys: Surveys::default(),
+            staged: StagedChanges::default(),
         })
     }
 
@@ -202,6 +205,11 @@ impl Deferred {
             let answer = Answer { waits_for: call.changed, ..answer };
             self.api.send(batch, self.account.as_ref(), &self.message, answer);
         }
+    }
+
+    /// Puts the request at the end of this server's queue.
+    pub(super) fn repeat(self) {
+        self.api.requests().push(self.account.as_ref(), &self.message.as_delivery());
     }
 
     /// Repeats the request with this state after a pause. Never waits.

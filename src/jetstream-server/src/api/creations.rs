@@ -1,5 +1,5 @@
 //! [`Creations`]: the responses to requests that create streams and consumers, which wait for one sync of the journal.
-//! Deletions of consumers wait here too, and share the syncs of their directories.
+//! Deletions of consumers wait here too, and share the syncs of their directories. So do [staged changes](super::staged_changes).
 
 use std::sync::Arc;
 
@@ -30,6 +30,8 @@ pub(super) struct Waiting {
 pub(super) struct Creations {
     waiting: Vec<Waiting>,
     deletions: Vec<AfterRemovals>,
+    /// Whether a request has passed those that wait, as the pause of a consumer in memory does. A flood must not hold them up.
+    is_overtaken: bool,
 }
 
 impl Creations {
@@ -38,7 +40,11 @@ impl Creations {
     }
 
     pub(super) fn has_room(&self) -> bool {
-        self.waiting.len() < WAITING_MAX && self.deletions.len() < DELETIONS_MAX
+        !self.is_overtaken && self.waiting.len() < WAITING_MAX && self.deletions.len() < DELETIONS_MAX
+    }
+
+    pub(super) fn record_overtaken(&mut self) {
+        self.is_overtaken = !self.is_empty();
     }
 
     pub(super) fn push(&mut self, waiting: Waiting) {
@@ -51,6 +57,7 @@ impl Creations {
 
     /// Syncs the journal and sends the responses.
     pub(super) fn commit(&mut self, api: &Arc<Api>, batch: &mut Batch) {
+        self.is_overtaken = false;
         if !self.waiting.is_empty() {
             self.commit_creations(api, batch);
             batch.flush();

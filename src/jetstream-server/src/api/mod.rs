@@ -25,6 +25,7 @@ mod queue;
 mod restore;
 mod settle;
 mod snapshot;
+mod staged_changes;
 mod stream;
 mod stream_list;
 mod symptoms;
@@ -81,13 +82,19 @@ fn shares_syncs(request: &ApiRequest<'_>) -> bool {
         || matches!(request, ApiRequest::Consumer(ConsumerVerb::Delete, ..))
 }
 
+/// The same on a single server, which also writes the changes of consumers together.
+fn shares_syncs_alone(request: &ApiRequest<'_>) -> bool {
+    shares_syncs(request) || matches!(request, ApiRequest::Consumer(ConsumerVerb::Pause | ConsumerVerb::Reset, ..))
+}
+
 fn run(api: &Arc<Api>, mut batch: Batch) {
     let mut creations = Creations::default();
+    let shares: fn(&ApiRequest<'_>) -> bool = if api.cluster().is_some() { shares_syncs } else { shares_syncs_alone };
     loop {
         // Creations that wait in the queue share one sync with those that are done.
         let next = match creations.is_empty() {
             true => api.requests().next(),
-            false => creations.has_room().then(|| api.requests().next_sharing(shares_syncs)).flatten(),
+            false => creations.has_room().then(|| api.requests().next_sharing(shares)).flatten(),
         };
         if next.is_none() && creations.is_empty() {
             api.surveys().clear();

@@ -152,7 +152,7 @@ pub(super) fn update(call: &mut Call<'_>, name: &str) -> Outcome<StreamUpdated> 
     let _creating = account.lock_changes()?;
     let config = account.admit(name, |admission| admission.update(&request, name))?;
     let owner = find(call.api.cluster(), account, name)?;
-    let changing = owner.lock_changes();
+    let changing = call.api.staged.lock_changes(&owner, None, call.batch);
     call.read_stream(&owner, |stream| check_consumers(stream, &config))??;
     changing.write_config(&owner, call.batch, |runner, shell| runner.start_config_write(&config, shell))?;
     let receipt = owner

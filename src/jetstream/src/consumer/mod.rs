@@ -45,7 +45,7 @@ mod tests;
 mod timer;
 mod uncommitted;
 mod upcoming;
-mod update;
+pub(crate) mod update;
 mod upstream;
 mod waiting;
 
