@@ -225,7 +225,7 @@ fn the_commands_of_the_manual_work_as_written() {
 
 /// Whole suites once more, with other servers. `.config/nextest.toml` leaves them to a long run.
 mod repeated {
-    use super::{has_programs, rerun, script, succeed};
+    use super::{has_namespaces, has_programs, rerun, script, succeed};
 
     #[test]
     fn the_official_clients_with_three_replicas() {
@@ -303,6 +303,20 @@ mod repeated {
     #[test]
     fn requests_wait_for_the_recorded_syncs() {
         succeed(&mut script("syncs_in_series.py"));
+    }
+
+    #[test]
+    fn a_change_flushes_the_device_once_on_ext4() {
+        if has_namespaces() && has_programs(&["mkfs.ext4"]) {
+            succeed(script("device_flushes.py").arg("ext4"));
+        }
+    }
+
+    #[test]
+    fn a_change_flushes_the_device_once_on_xfs() {
+        if has_namespaces() && has_programs(&["mkfs.xfs"]) {
+            succeed(script("device_flushes.py").arg("xfs"));
+        }
     }
 
     #[test]

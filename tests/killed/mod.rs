@@ -84,6 +84,19 @@ fn a_killed_server_has_what_many_streams_acknowledged() {
     many_streams::run(&mut start("@DIR@/js"), size(2, 50, 200), 11, || {});
 }
 
+/// Its streams use the journal even if few of them are busy.
+#[test]
+fn an_encrypted_server_that_loses_its_power_has_what_it_acknowledged() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let Some(mut disk) = MountedImage::new(folder.path(), 256 << 20).expect("the folder can be written") else {
+        return;
+    };
+    let config = format!("jetstream {{ store_dir: \"{}/js\", key: secret }}", disk.place().display());
+    let launch = Launch::new(Implementation::NatsRs).config(config).ready_patience(Duration::from_secs(60));
+    let mut server = launch.start().expect("the server starts");
+    run(&mut server, power_cuts(), 13, || disk.cut_power().expect("it was mounted before"));
+}
+
 #[test]
 fn a_server_that_loses_its_power_has_what_it_acknowledged() {
     let folder = tempfile::tempdir().expect("a temporary folder");

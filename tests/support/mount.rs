@@ -9,7 +9,7 @@ use crate::{Error, Result, skip};
 
 /// An ext4 file system in an image, mounted at a folder; unmounted when dropped.
 ///
-/// Needs the right to mount, and `mkfs.ext4`.
+/// Needs the right to mount, and `mkfs.ext4`. With `TEST_FILE_SYSTEM=xfs`, it is XFS, which takes at least 300 MiB.
 pub struct MountedImage {
     image: PathBuf,
     place: PathBuf,
@@ -35,13 +35,15 @@ impl MountedImage {
     pub fn new(folder: &Path, bytes: u64) -> Result<Option<Self>> {
         let (image, place) = (folder.join("disk.img"), folder.join("mounted"));
         fs::create_dir_all(&place).map_err(Error::io("making the place of a mount"))?;
+        let is_xfs = std::env::var_os("TEST_FILE_SYSTEM").is_some_and(|kind| kind == "xfs");
+        let (mkfs, bytes) = if is_xfs { ("mkfs.xfs", bytes.max(300 << 20)) } else { ("mkfs.ext4", bytes) };
         File::create(&image).and_then(|file| file.set_len(bytes)).map_err(Error::io("making an image"))?;
         let mut mounted = Self { image, place, is_mounted: false };
-        if is_done("mkfs.ext4", &[OsStr::new("-q"), mounted.image.as_os_str()]) {
+        if is_done(mkfs, &[OsStr::new("-q"), mounted.image.as_os_str()]) {
             mounted.mount();
         }
         if !mounted.is_mounted {
-            skip("it needs mkfs.ext4 and the right to mount an image");
+            skip(&format!("it needs {mkfs} and the right to mount an image"));
         }
         Ok(mounted.is_mounted.then_some(mounted))
     }
