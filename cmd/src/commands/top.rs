@@ -239,6 +239,9 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
             return Ok(invocation.output.show(&Told(Snapshot::of(&app)))?);
         }
     };
+    for line in snapshot::room_waits(&app) {
+        invocation.remark(&line);
+    }
     match &args.snapshot {
         Some(path) if path.as_os_str() != "-" => local_file::write(path, text).map_err(|error| {
             let error = std::io::Error::new(error.kind(), format!("cannot write {}: {error}", path.display()));

@@ -147,6 +147,17 @@ pub fn to_text(app: &App) -> String {
     text
 }
 
+/// One line for each listed connection that waits for room. The text has no such column, which would break its readers.
+pub fn room_waits(app: &App) -> Vec<String> {
+    let describe = |row: &Row| {
+        let Connection { cid, waits_for, room_wait, .. } = &row.connection;
+        let seconds = room_wait.as_secs_f64();
+        let line = format!("connection {cid} from {} waits for {waits_for} ({seconds:.1}s in all)", app.host_of(row));
+        clean(&line).into_owned()
+    };
+    app.visible_rows().into_iter().filter(|row| !row.connection.waits_for.is_empty()).map(describe).collect()
+}
+
 /// What the list of streams, consumers or servers is called, how many there are, and its columns; none on other screens.
 fn asset_table(app: &App) -> Option<(&'static str, usize, Vec<FilledColumn>)> {
     match app.screen() {
@@ -575,6 +586,18 @@ mod tests {
     fn the_text_has_the_lines_and_columns_of_nats_top() {
         insta::assert_snapshot!("text", to_text(&app(&options())));
         insta::assert_snapshot!("text_raw", to_text(&app(&Options { is_raw: true, ..Options::default() })));
+    }
+
+    #[test]
+    fn a_connection_that_waits_is_named_beside_the_text() {
+        let mut app = app(&Options::default());
+        assert!(room_waits(&app).is_empty());
+        let mut sample = crate::fixture::sample(64);
+        sample.connections.list[0].waits_for = "ORDERS".to_owned();
+        sample.connections.list[0].room_wait = Duration::from_millis(2500);
+        app.handle_sample(sample);
+        let lines = room_waits(&app);
+        assert!(lines.len() == 1 && lines[0].ends_with("waits for ORDERS (2.5s in all)"), "{lines:?}");
     }
 
     #[test]
