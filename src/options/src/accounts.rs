@@ -212,18 +212,20 @@ pub(crate) const LIMITS: &[Field<AccountLimits>] = &[
             l.leafnodes_max = read_limit(e, r);
         },
     ),
-    Field::new(
+    Field::<AccountLimits>::new(
         &[Rates::MESSAGES],
         FieldKind::Integer,
         "Messages that the account may publish in a second on each server; -1: no limit; not in nats-server (-1).",
         |l, e, r| l.rates.messages = read_rate(e, r),
-    ),
-    Field::new(
+    )
+    .own(),
+    Field::<AccountLimits>::new(
         &[Rates::BYTES],
         FieldKind::Size,
         "Bytes that the account may publish in a second on each server; -1: no limit; not in nats-server (-1).",
         |l, e, r| l.rates.bytes = read_rate(e, r),
-    ),
+    )
+    .own(),
 ];
 
 /// Negative is no limit; 0 is none at all.

@@ -165,7 +165,10 @@ pub(crate) const USER: &[Field<UserDraft>] = &[
         "STANDARD, WEBSOCKET, LEAFNODE, LEAFNODE_WS, MQTT, MQTT_WS, IN_PROCESS (all).",
         |d, e, r| read_connection_types(&mut d.connection_types, e, r),
     ),
-    Field::new(&["limits"], FieldKind::Map, user_limits::ABOUT, |d, e, r| d.limits = user_limits::read(e, r)),
+    Field::<UserDraft>::new(&["limits"], FieldKind::Map, user_limits::ABOUT, |d, e, r| {
+        d.limits = user_limits::read(e, r)
+    })
+    .own(),
     Field::boolean(&["proxy_required"], "Require a trusted proxy for this user (false).", |d| &mut d.proxy_required),
 ];
 

@@ -112,115 +112,123 @@ pub(crate) struct Field<T: 'static> {
     pub(crate) kind: FieldKind,
     /// One sentence for `config explain`, with the default.
     pub(crate) about: &'static str,
+    /// Whether nats-server rejects the key.
+    pub(crate) is_own: bool,
     read: Read<T>,
 }
 
 impl<T> Field<T> {
     /// A key that no other constructor fits. `read` must accept what `kind` says.
     pub(crate) const fn new(names: Names, kind: FieldKind, about: &'static str, read: ReadEntry<T>) -> Self {
-        Self { names, kind, about, read: Read::Entry(read) }
+        Self { names, kind, about, is_own: false, read: Read::Entry(read) }
+    }
+
+    /// Marks a key that only nats-rs has.
+    pub(crate) const fn own(mut self) -> Self {
+        self.is_own = true;
+        self
     }
 
     /// Text that `read` checks or converts.
     pub(crate) const fn from_text(names: Names, about: &'static str, read: ReadText<T>) -> Self {
-        Self { names, kind: FieldKind::Text, about, read: Read::FromText(read) }
+        Self { names, kind: FieldKind::Text, about, is_own: false, read: Read::FromText(read) }
     }
 
     /// An integer that `read` converts.
     pub(crate) const fn from_integer(names: Names, about: &'static str, read: fn(&mut T, i64)) -> Self {
-        Self { names, kind: FieldKind::Integer, about, read: Read::FromInteger(read) }
+        Self { names, kind: FieldKind::Integer, about, is_own: false, read: Read::FromInteger(read) }
     }
 
     pub(crate) const fn boolean(names: Names, about: &'static str, slot: Slot<T, bool>) -> Self {
-        Self { names, kind: FieldKind::Boolean, about, read: Read::Boolean(slot) }
+        Self { names, kind: FieldKind::Boolean, about, is_own: false, read: Read::Boolean(slot) }
     }
 
     /// A boolean whose key says the opposite of its setting.
     pub(crate) const fn opposite(names: Names, about: &'static str, slot: Slot<T, bool>) -> Self {
-        Self { names, kind: FieldKind::Boolean, about, read: Read::Opposite(slot) }
+        Self { names, kind: FieldKind::Boolean, about, is_own: false, read: Read::Opposite(slot) }
     }
 
     /// A boolean for which it matters whether the key is given.
     pub(crate) const fn optional_boolean(names: Names, about: &'static str, slot: Slot<T, Option<bool>>) -> Self {
-        Self { names, kind: FieldKind::Boolean, about, read: Read::OptionalBoolean(slot) }
+        Self { names, kind: FieldKind::Boolean, about, is_own: false, read: Read::OptionalBoolean(slot) }
     }
 
     pub(crate) const fn text(names: Names, about: &'static str, slot: Slot<T, String>) -> Self {
-        Self { names, kind: FieldKind::Text, about, read: Read::Text(slot) }
+        Self { names, kind: FieldKind::Text, about, is_own: false, read: Read::Text(slot) }
     }
 
     /// Empty text is none.
     pub(crate) const fn optional_text(names: Names, about: &'static str, slot: Slot<T, Option<String>>) -> Self {
-        Self { names, kind: FieldKind::Text, about, read: Read::OptionalText(slot) }
+        Self { names, kind: FieldKind::Text, about, is_own: false, read: Read::OptionalText(slot) }
     }
 
     /// A password or token; empty text is none.
     pub(crate) const fn secret(names: Names, about: &'static str, slot: Slot<T, Option<String>>) -> Self {
-        Self { names, kind: FieldKind::Text, about, read: Read::Secret(slot) }
+        Self { names, kind: FieldKind::Text, about, is_own: false, read: Read::Secret(slot) }
     }
 
     /// Text, or an array of it.
     pub(crate) const fn texts(names: Names, about: &'static str, slot: Slot<T, Vec<String>>) -> Self {
-        Self { names, kind: FieldKind::Texts, about, read: Read::Texts(slot) }
+        Self { names, kind: FieldKind::Texts, about, is_own: false, read: Read::Texts(slot) }
     }
 
     /// A map with free keys whose values are text.
     pub(crate) const fn text_map(names: Names, about: &'static str, slot: Slot<T, BTreeMap<String, String>>) -> Self {
-        Self { names, kind: FieldKind::Map, about, read: Read::TextMap(slot) }
+        Self { names, kind: FieldKind::Map, about, is_own: false, read: Read::TextMap(slot) }
     }
 
     /// 0 is none.
     pub(crate) const fn port(names: Names, about: &'static str, slot: Slot<T, Option<Port>>) -> Self {
-        Self { names, kind: FieldKind::Port, about, read: Read::Port(slot) }
+        Self { names, kind: FieldKind::Port, about, is_own: false, read: Read::Port(slot) }
     }
 
     /// Up to [`INT32_MAX`]; 0 leaves the default.
     pub(crate) const fn count(names: Names, about: &'static str, slot: Slot<T, u64>) -> Self {
-        Self { names, kind: FieldKind::Integer, about, read: Read::Count(slot) }
+        Self { names, kind: FieldKind::Integer, about, is_own: false, read: Read::Count(slot) }
     }
 
     /// 0 and negative numbers mean no limit.
     pub(crate) const fn limit(names: Names, about: &'static str, slot: Slot<T, Option<u64>>) -> Self {
-        Self { names, kind: FieldKind::Integer, about, read: Read::Limit(slot) }
+        Self { names, kind: FieldKind::Integer, about, is_own: false, read: Read::Limit(slot) }
     }
 
     /// Negative numbers mean no limit, and 0 allows nothing.
     pub(crate) const fn quota(names: Names, about: &'static str, slot: Slot<T, Option<u64>>) -> Self {
-        Self { names, kind: FieldKind::Integer, about, read: Read::Quota(slot) }
+        Self { names, kind: FieldKind::Integer, about, is_own: false, read: Read::Quota(slot) }
     }
 
     /// 0 leaves the default.
     pub(crate) const fn duration(names: Names, about: &'static str, slot: Slot<T, Duration>) -> Self {
-        Self { names, kind: FieldKind::Duration, about, read: Read::Duration(slot) }
+        Self { names, kind: FieldKind::Duration, about, is_own: false, read: Read::Duration(slot) }
     }
 
     /// 0 is none.
     pub(crate) const fn optional_duration(names: Names, about: &'static str, slot: Slot<T, Option<Duration>>) -> Self {
-        Self { names, kind: FieldKind::Duration, about, read: Read::OptionalDuration(slot) }
+        Self { names, kind: FieldKind::Duration, about, is_own: false, read: Read::OptionalDuration(slot) }
     }
 
     /// It needs a unit; 0 is none.
     pub(crate) const fn strict_duration(names: Names, about: &'static str, slot: Slot<T, Option<Duration>>) -> Self {
-        Self { names, kind: FieldKind::StrictDuration, about, read: Read::StrictDuration(slot) }
+        Self { names, kind: FieldKind::StrictDuration, about, is_own: false, read: Read::StrictDuration(slot) }
     }
 
     pub(crate) const fn seconds(names: Names, about: &'static str, slot: Slot<T, Duration>) -> Self {
-        Self { names, kind: FieldKind::Seconds, about, read: Read::Seconds(slot) }
+        Self { names, kind: FieldKind::Seconds, about, is_own: false, read: Read::Seconds(slot) }
     }
 
     /// A [`Field::count`] of bytes.
     pub(crate) const fn size(names: Names, about: &'static str, slot: Slot<T, u64>) -> Self {
-        Self { names, kind: FieldKind::Size, about, read: Read::Count(slot) }
+        Self { names, kind: FieldKind::Size, about, is_own: false, read: Read::Count(slot) }
     }
 
     /// A [`Field::limit`] of bytes.
     pub(crate) const fn size_limit(names: Names, about: &'static str, slot: Slot<T, Option<u64>>) -> Self {
-        Self { names, kind: FieldKind::Size, about, read: Read::Limit(slot) }
+        Self { names, kind: FieldKind::Size, about, is_own: false, read: Read::Limit(slot) }
     }
 
     /// A [`Field::quota`] of bytes.
     pub(crate) const fn size_quota(names: Names, about: &'static str, slot: Slot<T, Option<u64>>) -> Self {
-        Self { names, kind: FieldKind::Size, about, read: Read::Quota(slot) }
+        Self { names, kind: FieldKind::Size, about, is_own: false, read: Read::Quota(slot) }
     }
 
     /// Reads the value of `entry` into `target`, or reports to `reader` what is wrong with it.
@@ -268,11 +276,6 @@ fn set<V>(slot: &mut V, value: Option<V>) {
     if let Some(value) = value {
         *slot = value;
     }
-}
-
-/// Whether the description of a key says that nats-server does not know it.
-pub fn is_own_setting(about: &str) -> bool {
-    about.contains("not in nats-server")
 }
 
 /// Finds a key in a table; case does not matter.

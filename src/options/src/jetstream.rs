@@ -267,7 +267,7 @@ pub(crate) const JETSTREAM: &[Field<JetStreamOptions>] = &[
             }
         },
     ),
-    Field::new(
+    Field::<JetStreamOptions>::new(
         &["memory_budget"],
         FieldKind::Size,
         "Memory that the server may use; not in nats-server (that of the machine, the cgroup or GOMEMLIMIT).",
@@ -276,12 +276,14 @@ pub(crate) const JETSTREAM: &[Field<JetStreamOptions>] = &[
             Some(_) => r.bad_value(e, "it must be at least 32MB; use a size such as 512MB or 2GB"),
             None => {}
         },
-    ),
-    Field::duration(
+    )
+    .own(),
+    Field::<JetStreamOptions>::duration(
         &["keep_deleted"],
         "How long a deleted stream can be undeleted, while there is space; not in nats-server (0s).",
         |o| &mut o.keep_deleted,
-    ),
+    )
+    .own(),
     Field::optional_text(&["domain"], "JetStream domain.", |o| &mut o.domain),
     Field::optional_text(&["key", "ek", "encryption_key"], "Encryption key of the stores.", |o| &mut o.encryption.key),
     Field::optional_text(&["prev_key", "prev_ek", "prev_encryption_key"], "Previous encryption key.", |o| {

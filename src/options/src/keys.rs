@@ -19,6 +19,8 @@ pub struct KeyHelp {
     pub kind: FieldKind,
     /// One sentence, with the default in parentheses.
     pub about: &'static str,
+    /// Whether nats-server rejects the key.
+    pub is_own: bool,
 }
 
 impl KeyHelp {
@@ -65,6 +67,7 @@ impl Keys {
             names: field.names,
             kind: field.kind,
             about: field.about,
+            is_own: field.is_own,
         }));
     }
 

@@ -209,7 +209,10 @@ pub(crate) const USER: &[Field<LeafUser>] = &[
         u.account = (!name.is_empty()).then(|| AccountName::new(&name))
     }),
     Field::boolean(&["proxy_required"], "Require a trusted proxy (false).", |u| &mut u.proxy_required),
-    Field::new(&["limits"], FieldKind::Map, user_limits::ABOUT, |u, e, r| u.limits = user_limits::read(e, r)),
+    Field::<LeafUser>::new(&["limits"], FieldKind::Map, user_limits::ABOUT, |u, e, r| {
+        u.limits = user_limits::read(e, r)
+    })
+    .own(),
 ];
 
 fn read_user(map: &Map, _position: &Position, reader: &mut Reader<'_>) -> LeafUser {

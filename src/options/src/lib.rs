@@ -66,7 +66,7 @@ pub use cluster::{ClusterOptions, PeerLivenessOptions, RoutePermissions, RoutePo
 pub use compression::Compression;
 pub use conf::{ConfigInputs, Position};
 pub use error::{Errors, Problem, ProblemKind, Warning};
-pub use field::{FieldKind, is_own_setting};
+pub use field::FieldKind;
 pub use flags::{FlagConflict, FlagOverrides};
 pub use flatten::{Setting, flatten};
 pub use gateway::{GatewayOptions, RemoteGatewayOptions};

@@ -96,7 +96,12 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
     Field::limit(&["max_traced_msg_len"], "Maximum number of bytes of a message in protocol logs; 0: all (0).", |o| {
         &mut o.logging.level.traced_message_bytes_max
     }),
-    Field::from_text(&["log_format"], "text, or json for one object per line; not in nats-server (text).", read_format),
+    Field::<Options>::from_text(
+        &["log_format"],
+        "text, or json for one object per line; not in nats-server (text).",
+        read_format,
+    )
+    .own(),
     Field::boolean(&["logtime"], "Log with timestamps (true).", |o| &mut o.logging.has_time),
     Field::boolean(&["logtime_utc"], "Log timestamps in UTC (false).", |o| &mut o.logging.is_utc),
     Field::optional_text(&["log_file", "logfile"], "Log file.", |o| &mut o.logging.file),

@@ -107,11 +107,12 @@ pub(crate) const MQTT: &[Field<MqttOptions>] = &[
         "Remove consumers after this time without use (never).",
         |o| &mut o.consumer_inactive_threshold,
     ),
-    Field::optional_duration(
+    Field::<MqttOptions>::optional_duration(
         &["max_keep_alive"],
         "Longest keep alive that clients with MQTT 5 are granted; not in nats-server (no limit).",
         |o| &mut o.keep_alive_max,
-    ),
+    )
+    .own(),
     Field::boolean(&["reject_qos2_publish"], "Reject messages with QoS 2 (false).", |o| &mut o.rejects_qos2_publish),
     Field::boolean(&["downgrade_qos2_subscribe"], "Downgrade subscriptions from QoS 2 to QoS 1 (false).", |o| {
         &mut o.downgrades_qos2_subscribe

@@ -11,12 +11,13 @@ use crate::{auth, permissions, tls, user_limits};
 const URL_RULE: &str = "must start with https://, or with http:// for localhost";
 
 /// What only the `authorization` of clients has.
-pub(crate) const FIELDS: &[Field<auth::AuthDraft>] = &[Field::new(
+pub(crate) const FIELDS: &[Field<auth::AuthDraft>] = &[Field::<auth::AuthDraft>::new(
     &["oidc"],
     FieldKind::Maps,
     "Issuers whose tokens clients may log in with; not in nats-server (none).",
     |d, e, r| d.oidc = read(e, r),
-)];
+)
+.own()];
 
 pub(crate) const ISSUER: &[Field<OidcConfig>] = &[
     Field::text(&["issuer"], "The iss of its tokens, exactly; required.", |c| &mut c.issuer),

@@ -68,7 +68,7 @@ impl<'a> Reader<'a> {
                 let message = format!("{:?} is set again here; the one at {earlier} is overridden", field.name());
                 self.warn(Some(entry.key_position.clone()), message, false);
             }
-            if crate::is_own_setting(field.about) {
+            if field.is_own {
                 let path = [self.path.as_slice(), &[field.name().to_owned()]].concat().join(".");
                 self.own_settings.push((path, entry.key_position.clone()));
             }

@@ -20,7 +20,7 @@ pub(super) fn warn_of_own_settings(config: Option<&Path>, invocation: &Invocatio
         }
     } else {
         let keys = options::known_keys();
-        let own = keys.iter().filter(|key| options::is_own_setting(key.about));
+        let own = keys.iter().filter(|key| key.is_own);
         // The same user limits are in three blocks.
         let names: BTreeSet<String> = own
             .map(|key| {

@@ -423,6 +423,7 @@ fn keys_are_unique_within_their_block() {
     let mut seen = std::collections::BTreeSet::new();
     for key in known_keys() {
         assert!(!key.about.is_empty() && key.about.ends_with(['.', ')']), "{}", key.path());
+        assert_eq!(key.is_own, key.about.contains("not in nats-server"), "{}", key.path());
         for name in key.names {
             assert!(seen.insert(format!("{}.{name}", key.block)), "{}.{name}", key.block);
         }
