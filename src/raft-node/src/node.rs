@@ -37,6 +37,7 @@ pub(crate) const LOG_BATCHES: [u16; 2] = [u16::MAX - 200, u16::MAX - 199];
 const HEARTBEAT_BATCH: u16 = u16::MAX - 198;
 pub(crate) const EVENTS_BATCH: u16 = u16::MAX - 197;
 const MAINTENANCE_BATCH: u16 = u16::MAX - 196;
+const READ_BATCH: u16 = u16::MAX - 195;
 
 /// Why a server cannot take part in a JetStream cluster.
 #[derive(Debug, thiserror::Error)]
@@ -238,6 +239,7 @@ impl Node {
         self.start_thread("raft-log-1", LOG_BATCHES[1], |node, batch| node.logs.disk.serve(node, batch))?;
         self.start_thread("raft-heartbeat", HEARTBEAT_BATCH, Self::run_heartbeats)?;
         self.start_thread("raft-events", EVENTS_BATCH, Self::run_events)?;
+        self.start_thread("raft-read", READ_BATCH, Self::run_read)?;
         self.start_thread("raft-maintain", MAINTENANCE_BATCH, Self::run_maintenance)?;
         *self.published.replication_host.lock() = Some(Arc::clone(self) as _);
         Ok(())

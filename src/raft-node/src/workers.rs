@@ -1,5 +1,8 @@
-//! Two threads for what would delay a network thread or the server heartbeats: events for many groups, and the
-//! maintenance of the log.
+//! Three threads for what would delay a network thread or the server heartbeats: events for many groups, reads of old entries,
+//! and the maintenance of the log.
+//!
+//! Maintenance waits for syncs, and on a slow disk it does little else. A follower whose entries were read in between would get
+//! one append for each sync, and never catch up.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Weak};
@@ -30,8 +33,10 @@ const ERASE_SLOTS: usize = 5;
 pub(crate) struct Workers {
     events: Mutex<ServerEvent>,
     has_events: Condvar,
-    maintenance: Mutex<Maintenance>,
+    reads: Mutex<Reads>,
     has_reads: Condvar,
+    maintenance: Mutex<Maintenance>,
+    is_maintenance_due: Condvar,
     /// Only the maintenance thread takes it.
     purger: Mutex<Purger>,
 }
@@ -47,9 +52,14 @@ struct ServerEvent {
 }
 
 #[derive(Default)]
-struct Maintenance {
+struct Reads {
     /// A group has one read at a time.
-    reads: VecDeque<(LogRead, Weak<dyn GroupOwner>)>,
+    waiting: VecDeque<(LogRead, Weak<dyn GroupOwner>)>,
+    has_stopped: bool,
+}
+
+#[derive(Default)]
+struct Maintenance {
     due: Moment,
     wanted_erasure: Option<Urgency>,
     /// When the record of the synced position is next synced.
@@ -73,8 +83,10 @@ impl Workers {
                 has_stopped: false,
             }),
             has_events: Condvar::new(),
-            maintenance: Mutex::default(),
+            reads: Mutex::default(),
             has_reads: Condvar::new(),
+            maintenance: Mutex::default(),
+            is_maintenance_due: Condvar::new(),
             purger: Mutex::default(),
         }
     }
@@ -95,7 +107,7 @@ impl Workers {
     }
 
     pub(crate) fn read(&self, read: LogRead, owner: Weak<dyn GroupOwner>) {
-        self.maintenance.lock().reads.push_back((read, owner));
+        self.reads.lock().waiting.push_back((read, owner));
         self.has_reads.notify_one();
     }
 
@@ -107,14 +119,16 @@ impl Workers {
     /// Ends the pause of the maintenance thread, because the log grows quickly.
     pub(crate) fn maintain_now(&self) {
         self.maintenance.lock().due = Moment::default();
-        self.has_reads.notify_one();
+        self.is_maintenance_due.notify_one();
     }
 
     pub(crate) fn stop(&self) {
         self.events.lock().has_stopped = true;
+        self.reads.lock().has_stopped = true;
         self.maintenance.lock().has_stopped = true;
         self.has_events.notify_one();
         self.has_reads.notify_one();
+        self.is_maintenance_due.notify_one();
     }
 }
 
@@ -177,29 +191,35 @@ impl Node {
         true
     }
 
+    /// One step of the `raft-read` thread. Returns false after the stop.
+    pub(crate) fn run_read(&self, batch: &mut Batch) -> bool {
+        let mut reads = self.workers.reads.lock();
+        self.workers.has_reads.wait_while(&mut reads, |reads| reads.waiting.is_empty() && !reads.has_stopped);
+        let Some((read, owner)) = reads.waiting.pop_front().filter(|_| !reads.has_stopped) else { return false };
+        drop(reads);
+        let entries = self.logs.disk.log().read(&read);
+        batch.begin(self.clock.now());
+        if let Some(owner) = owner.upgrade() {
+            owner.receive(HostInput::Read(read, entries), batch);
+        }
+        batch.flush();
+        true
+    }
+
     /// One step of the maintenance thread. Returns false after the stop.
     pub(crate) fn run_maintenance(&self, batch: &mut Batch) -> bool {
         let mut maintenance = self.workers.maintenance.lock();
         let wait = maintenance.due.since(self.clock.mono());
-        if maintenance.reads.is_empty() && !maintenance.has_stopped {
-            self.workers.has_reads.wait_for(&mut maintenance, wait);
+        if !maintenance.has_stopped {
+            self.workers.is_maintenance_due.wait_for(&mut maintenance, wait);
         }
         let now = self.clock.mono();
         let has_stopped = maintenance.has_stopped;
-        let read = maintenance.reads.pop_front();
         let is_due = now >= maintenance.due;
         if is_due {
             maintenance.due = now + MAINTENANCE_INTERVAL;
         }
         drop(maintenance);
-        if let Some((read, owner)) = read.filter(|_| !has_stopped) {
-            let entries = self.logs.disk.log().read(&read);
-            batch.begin(self.clock.now());
-            if let Some(owner) = owner.upgrade() {
-                owner.receive(HostInput::Read(read, entries), batch);
-            }
-            batch.flush();
-        }
         if is_due || has_stopped {
             let space = self.measure_space();
             if !self.has_failed() {
