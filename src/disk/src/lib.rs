@@ -32,5 +32,5 @@ pub use removal::remove_left_open;
 pub use sim::{CrashOutcome, Fault, FaultKind, SimDisk};
 pub use thread_group::ThreadGroup;
 pub use unreadable::{FILLER, Salvaged, read_past_damage, unreadable_reads};
-pub use waits::{ClosedAside, Diskless, assert_may_wait, hanging_for, hangs, may_wait, wait_for};
+pub use waits::{ClosedAside, Diskless, assert_may_wait, hanging_for, hangs, last_sync_time, may_wait, wait_for};
 pub use workers::{in_busy_pool, work_in_order};

@@ -12,7 +12,7 @@ use clock::Timestamp;
 use crate::access::{Advice, DirEntry, Disk, File, Metadata, OpenMode};
 use crate::error::{Error, Operation, Result, is_out_of_files};
 use crate::open_files::{Counted, OpenFiles};
-use crate::waits::wait_for;
+use crate::waits::{wait_for, wait_for_sync};
 
 /// Files are for their owner alone, as in stores of other servers.
 const FILE_MODE: u32 = 0o600;
@@ -166,7 +166,7 @@ impl RealFile {
     /// device lacks, sync the file without an error, and acknowledge their repetitions as duplicates. A power failure would then lose
     /// them. Without those pages, it finds what a power failure leaves.
     fn sync(&self, sync: fn(&fs::File) -> io::Result<()>) -> Result<()> {
-        wait_for(|| sync(&self.file).inspect_err(|_| self.advise(Advice::NotCached)))
+        wait_for_sync(|| sync(&self.file).inspect_err(|_| self.advise(Advice::NotCached)))
             .map_err(self.error(Operation::Sync))
     }
 

@@ -19,6 +19,7 @@ static ORIGIN: LazyLock<Instant> = LazyLock::new(Instant::now);
 
 thread_local! {
     static IS_DISKLESS: Cell<bool> = const { Cell::new(false) };
+    static LAST_SYNC_TIME: Cell<Duration> = const { Cell::new(Duration::ZERO) };
 }
 
 /// While it exists, its thread must wait neither for a file nor for a lock whose holder may do so.
@@ -63,6 +64,20 @@ pub fn wait_for<T>(operation: impl FnOnce() -> T) -> T {
     let outcome = operation();
     set_waits_since(NOT_WAITING);
     outcome
+}
+
+/// The same for the sync of a file.
+#[track_caller]
+pub(crate) fn wait_for_sync<T>(sync: impl FnOnce() -> T) -> T {
+    let began = Instant::now();
+    let outcome = wait_for(sync);
+    LAST_SYNC_TIME.set(began.elapsed());
+    outcome
+}
+
+/// Returns how long the calling thread's last sync of a file took. Those of a simulated disk take no time.
+pub fn last_sync_time() -> Duration {
+    LAST_SYNC_TIME.get()
 }
 
 /// Whether a thread of the caller's [`ThreadGroup`] has been in one operation for more than two seconds.

@@ -11,8 +11,8 @@ use crate::thread_group::ThreadGroup;
 /// How many outcomes of a worker may wait for the one who takes them, beside the one it works on.
 const WAITING_MAX: usize = 1;
 
-/// The longest list that a thread [`in_busy_pool`] takes alone. A new stream has five files and directories to sync.
-const SHORT_LEN_MAX: usize = 8;
+/// The longest list that a thread [`in_busy_pool`] takes alone. A new replica has ten files and directories to sync.
+const SHORT_LEN_MAX: usize = 10;
 
 thread_local! {
     static IS_IN_BUSY_POOL: Cell<bool> = const { Cell::new(false) };

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use disk::{Disk, OpenMode};
+use disk::Disk;
 use store_format::FormatError;
 use store_format::checksum::Hasher;
 use store_format::cipher::AssetKey;
@@ -13,7 +13,7 @@ use store_scan::paths::{META, SUM};
 use crate::error::{Error, Result};
 use crate::location::StoreLocation;
 use crate::permit::Permit;
-use crate::sync_request::SyncRequest;
+use crate::sync_request::{SyncRequest, Unsynced, sync_side_by_side};
 
 /// The name of the file, in our own directory of the stream.
 pub(crate) const SNAPSHOT: &str = "mark";
@@ -76,16 +76,10 @@ impl SnapshotWrite {
 /// A replica is created without a sync, because its log rebuilds it. With a snapshot that ends. `own_dir` is where the snapshot is.
 pub(crate) fn sync_new_replica(disk: &dyn Disk, stream_dir: &Path, own_dir: &Path) -> Result<()> {
     disk.create_dir_all(own_dir)?;
-    for name in [META, SUM] {
-        match disk.open(&stream_dir.join(name), OpenMode::Read) {
-            Err(error) if error.is_not_found() => {}
-            file => file?.sync_data()?,
-        }
-    }
-    for above in stream_dir.ancestors().take(OWN_DEPTH).chain(own_dir.ancestors().skip(1).take(OWN_DEPTH)) {
-        disk.sync_dir(if above.as_os_str().is_empty() { Path::new(".") } else { above })?;
-    }
-    Ok(())
+    let files = [META, SUM].map(|name| stream_dir.join(name));
+    let dirs = stream_dir.ancestors().take(OWN_DEPTH).chain(own_dir.ancestors().skip(1).take(OWN_DEPTH));
+    let dirs = dirs.map(|above| Unsynced::Dir(if above.as_os_str().is_empty() { Path::new(".") } else { above }));
+    Ok(sync_side_by_side(disk, files.iter().map(|path| Unsynced::Closed(path)).chain(dirs))?)
 }
 
 /// The directory of a stream's snapshot.

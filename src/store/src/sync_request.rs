@@ -3,6 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Weak};
+use std::time::Duration;
 
 use disk::{Disk, File, OpenMode, work_in_order};
 
@@ -12,6 +13,11 @@ use crate::staged::Staged;
 
 /// A longer file is synced in parts. The syncs of messages may wait for what the device has to write before.
 const STAGED_PART_LEN: usize = 8 << 20;
+
+/// A few syncs that take no longer than this are not worth a thread each.
+const QUICK_SYNC_MAX: Duration = Duration::from_millis(5);
+/// So many stores can sync at once, at a stop. Their threads each open a file, and must stay within the reserve together.
+const SYNCING_STORES_MAX: usize = 32;
 
 /// Files and directories that have to be synced for a store to be durable up to a position.
 ///
@@ -58,6 +64,29 @@ pub(crate) fn sync_closed(disk: &dyn Disk, path: &Path) -> Result<(), disk::Erro
         Err(error) if error.is_not_found() => Ok(()),
         opened => opened?.sync_data(),
     }
+}
+
+/// Something that waits for a sync.
+pub(crate) enum Unsynced<'a> {
+    Open(&'a dyn File),
+    Closed(&'a Path),
+    Dir(&'a Path),
+}
+
+/// Syncs all in any order. One after the other, the blocks of a busy stream could take longer than it needs to fill the next ones.
+pub(crate) fn sync_side_by_side<'a>(
+    disk: &dyn Disk,
+    all: impl Iterator<Item = Unsynced<'a>>,
+) -> Result<(), disk::Error> {
+    let sync = |unsynced: &Unsynced<'_>| match unsynced {
+        Unsynced::Open(file) => file.sync_data(),
+        Unsynced::Closed(path) => sync_closed(disk, path),
+        Unsynced::Dir(dir) => disk.sync_dir(dir),
+    };
+    let all = Vec::from_iter(all);
+    let is_long = all.len() > disk.syncs_at_once() || disk::last_sync_time() > QUICK_SYNC_MAX;
+    let threads = if is_long { (disk.open_files().reserve() / SYNCING_STORES_MAX).max(2) } else { 2 };
+    work_in_order(threads.min(disk.syncs_at_once()), &all, sync, |synced| synced)
 }
 
 /// Syncs a file while its owner waits. What has failed counts as a failing device even if space was lacking: the bytes may be gone,
@@ -146,16 +175,20 @@ impl SyncRequest {
         self.files.is_empty() && self.has_only_open_files()
     }
 
-    /// Syncs the files, and beside them the directories. The first failure ends it: a failed sync is never repeated.
+    /// Syncs the files and the directories side by side. The first failure ends it: a failed sync is never repeated.
     pub fn run(mut self) -> SyncOutcome {
-        let files = || self.files.iter().try_for_each(|file| file.sync_data());
-        let dirs = || self.dirs.iter().try_for_each(|dir| self.disk.sync_dir(dir));
-        let closed = || self.closed.iter().try_for_each(|path| sync_closed(&*self.disk, path));
-        let contents = || files().and_then(|()| closed());
-        let has_both = !self.dirs.is_empty() && self.files.len() + self.closed.len() > 0;
-        let threads = if has_both { self.disk.syncs_at_once() } else { 1 };
-        let parts: [&(dyn Fn() -> Result<(), disk::Error> + Sync); 2] = [&contents, &dirs];
-        let result = work_in_order(threads, &parts, |sync| sync(), |synced| synced);
+        let result = match self.files.as_slice() {
+            // Nearly all requests have only a block, and perhaps the positions of sources.
+            files if files.len() <= 2 && self.has_only_open_files() => {
+                files.iter().try_for_each(|file| file.sync_data())
+            }
+            files => {
+                let open = files.iter().map(|file| Unsynced::Open(&**file));
+                let closed = self.closed.iter().map(|path| Unsynced::Closed(path));
+                let dirs = self.dirs.iter().map(|dir| Unsynced::Dir(dir));
+                sync_side_by_side(&*self.disk, open.chain(closed).chain(dirs))
+            }
+        };
         let is_staged = (!self.staged.is_empty()).then(|| result.is_ok() && self.stage());
         SyncOutcome { position: self.position, result, is_staged, is_aside: self.is_aside }
     }
