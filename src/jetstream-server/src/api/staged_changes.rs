@@ -10,6 +10,7 @@
 use std::convert::Infallible;
 use std::sync::{Arc, OnceLock};
 
+use disk::{Disk, RealDisk};
 use jetstream::{Consumer, ConsumerChange, ConsumerId, Stream, StreamContext};
 use jetstream_api::{ApiError, StorageType};
 use parking_lot::Mutex;
@@ -161,5 +162,7 @@ fn write_side_by_side(begun: &[Begun], stream: &mut Stream) {
     let write = |(consumer, change, written): &Write<'_>| {
         written.get_or_init(|| change.write(&mut consumer.lock()));
     };
-    let Ok(()) = disk::work_in_order(CHANGES_MAX, &writes, write, Ok::<(), Infallible>);
+    // Each thread opens two files, and other streams need their part of the reserve.
+    let threads = RealDisk.open_files().reserve() / 8;
+    let Ok(()) = disk::work_in_order(threads, &writes, write, Ok::<(), Infallible>);
 }
