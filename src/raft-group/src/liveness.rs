@@ -193,8 +193,8 @@ impl Liveness {
         if self.avoids_leadership(server) { Duration::ZERO } else { self.allowance_if_needed(server, now) }
     }
 
-    /// The same for a server without which there is no quorum.
-    pub(crate) fn allowance_if_needed(&self, server: ServerId, now: Moment) -> Duration {
+    /// The same for a server that no other can replace: one without which there is no quorum, or the receiver of a transfer.
+    pub fn allowance_if_needed(&self, server: ServerId, now: Moment) -> Duration {
         let latency = if server == self.server {
             self.sync_latency
         } else {

@@ -357,6 +357,42 @@ def a_stream_that_gets_replicas_on_slow_disks_keeps_all_that_waits(rig: Rig) -> 
     assert_stored(rig, client, "S", 1 + len(sent))
 
 
+def catch_up_on_slow_disks(rig: Rig, missed_mib: int) -> str:
+    """A follower misses messages, and has to fetch them while a client writes. Returns its log."""
+    client, switch = start(rig, 3)
+    rig.stream(client, "S")
+    leader, follower = leader_and_follower(rig, client, "S")
+    publisher = leader.nats(**LOGIN)
+    store(publisher, [b"S.x"], 10)
+    follower.process.send_signal(signal.SIGSTOP)
+    try:
+        store(publisher, [b"S.x"] * missed_mib * 16, MIB // 16)
+        switch.touch()
+    finally:
+        follower.process.send_signal(signal.SIGCONT)
+    sent = []
+
+    def publish_and_look() -> bool:
+        store(publisher, [b"S.x"], 10)
+        sent.append(True)
+        return follower.monitor("/jsz")["messages"] > missed_mib * 16
+
+    wait_until(
+        "the follower has caught up", publish_and_look, 2 * PATIENCE_SECONDS if missed_mib > 64 else PATIENCE_SECONDS
+    )
+    switch.unlink()
+    assert_stored(rig, publisher, "S", 1 + missed_mib * 16 + len(sent))
+    return follower.log()
+
+
+def a_follower_catches_up_from_the_log_on_slow_disks(rig: Rig) -> None:
+    assert "has caught up with its leader" not in catch_up_on_slow_disks(rig, 62)
+
+
+def a_follower_fetches_blocks_on_slow_disks(rig: Rig) -> None:
+    assert "has caught up with its leader" in catch_up_on_slow_disks(rig, 160)
+
+
 def a_leader_that_loses_its_quorum_logs_how_many_messages_waited(rig: Rig) -> None:
     client, switch = start(rig, HANG_SECONDS)
     rig.stream(client, "S")
@@ -413,6 +449,8 @@ CLUSTERED = [
     a_flood_that_is_republished_through_a_route_reaches_its_archive,
 ]
 if is_long():
+    CLUSTERED.append(a_follower_catches_up_from_the_log_on_slow_disks)
+    CLUSTERED.append(a_follower_fetches_blocks_on_slow_disks)
     CLUSTERED.append(a_stream_that_gets_replicas_on_slow_disks_keeps_all_that_waits)
     SINGLE.append(a_flood_of_mqtt_publishers_is_stored_and_all_stay_connected)
     SINGLE.append(a_leafnode_that_pauses_within_max_pending_gets_all)

@@ -44,7 +44,7 @@ pub(crate) use work::{SyncDone, SyncWork};
 
 /// How many blocks of a transfer are under way at once.
 const BLOCKS_AHEAD_MAX: usize = 3;
-/// A transfer ends when nothing has happened for this long.
+/// A transfer ends when nothing has happened for this long. A receiver with a slow disk gets more time.
 const SILENCE_MAX: Duration = Duration::from_secs(30);
 
 /// How far a transfer has come, in bytes of messages. Those that the receiver already had count too.
@@ -330,6 +330,11 @@ impl Context<'_> {
 
     fn work(&mut self, transfer: u64, job: Job) {
         self.outputs.push(SyncOutput::Work(SyncWork(transfer, job)));
+    }
+
+    /// Returns when a transfer to `receiver` ends if nothing happens from now on.
+    fn silence_end(&self, receiver: ServerId) -> Moment {
+        self.turn.now + SILENCE_MAX + self.turn.servers.allowance_if_needed(receiver, self.turn.now)
     }
 
     fn is_live(&self, server: ServerId) -> bool {

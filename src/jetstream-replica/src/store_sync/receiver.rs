@@ -23,7 +23,7 @@ use store_format::compression::BLOCK_LEN_MAX;
 use super::message::{Chunk, SNAPSHOT_PART, Step};
 use super::settings::Slot;
 use super::work::{Fetching, Job, Progressed, Stored};
-use super::{BLOCKS_AHEAD_MAX, Context, Progress, SILENCE_MAX, SyncOutput};
+use super::{BLOCKS_AHEAD_MAX, Context, Progress, SyncOutput};
 use crate::applied::{GroupPoint, configured};
 use crate::{Applied, LocalFault, ReplicaFiles};
 
@@ -107,7 +107,7 @@ impl Receiver {
             peer: context.group.identity().peer,
             slot: Some(slot),
             hold: context.applied.as_mut().map(|applied| applied.store_mut().hold_files()),
-            deadline: context.turn.now + SILENCE_MAX,
+            deadline: context.silence_end(context.turn.servers.server()),
             fetching: None,
             awaited: BTreeMap::from([(SNAPSHOT_PART, Default::default())]),
             blocks: (0, 0),
@@ -148,7 +148,7 @@ impl Receiver {
             rest.reserve_exact(chunk.len.min(RESERVED_MAX) as usize);
         }
         rest.extend_from_slice(chunk.bytes);
-        incoming.deadline = context.turn.now + SILENCE_MAX;
+        incoming.deadline = context.silence_end(context.turn.servers.server());
         incoming.received_bytes += chunk.bytes.len() as u64;
         context.send_step(origin.0, origin.1, Step::Credit(incoming.received_bytes));
         if (rest.len() as u64) < chunk.len {
@@ -168,7 +168,7 @@ impl Receiver {
         }
         let Some(incoming) = self.incoming.as_mut().filter(|incoming| incoming.id == id) else { return };
         let (from, transfer) = incoming.origin;
-        incoming.deadline = context.turn.now + SILENCE_MAX;
+        incoming.deadline = context.silence_end(context.turn.servers.server());
         match (stored.map(|stored| stored.0), &incoming.fetching) {
             (Ok(Progressed::Begun(fetching)), _) => {
                 let end = GroupPoint { group: fetching.snapshot.group, point: fetching.snapshot.point };

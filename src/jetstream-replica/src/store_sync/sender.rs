@@ -25,7 +25,7 @@ use super::repair::Repair;
 use super::settings::Slot;
 use super::spacing::Spacing;
 use super::work::Job;
-use super::{BLOCKS_AHEAD_MAX, Context, Progress, SILENCE_MAX, SyncOutput};
+use super::{BLOCKS_AHEAD_MAX, Context, Progress, SyncOutput};
 use crate::{Group, LocalFault};
 
 /// The interval in which a transfer that waits looks for a free place.
@@ -121,7 +121,7 @@ impl Sender {
         let Some(transfer) = self.transfers.iter_mut().find(|it| it.id == id && it.to.server == from) else {
             return context.send_step(from, id, Step::Cancel);
         };
-        transfer.deadline = context.turn.now + SILENCE_MAX;
+        transfer.deadline = context.silence_end(transfer.to.server);
         match (step, &mut transfer.phase) {
             (Step::Accept, Phase::Offered) => transfer.phase = Phase::Accepted,
             (Step::Credit(bytes), Phase::Sending(sending)) => {
@@ -155,7 +155,7 @@ impl Sender {
                 context.group.handle_snapshot_progress(transfer.to.peer, kept);
                 sending.parts.push_back(Part { number, kept, rest, offset: 0 });
                 transfer.progress.add(sending.held.snapshot(), number);
-                transfer.deadline = context.turn.now + SILENCE_MAX;
+                transfer.deadline = context.silence_end(transfer.to.server);
             }
             Err(fault) => {
                 tracing::warn!("JetStream stream '{}' cannot be sent to another server: {fault}", context.label());

@@ -6,7 +6,7 @@
 
 use std::path::{Path, PathBuf};
 
-use disk::{Advice, Disk, OpenMode};
+use disk::{Advice, Disk, File, OpenMode};
 use store_format::checksum::Hasher;
 use store_format::snapshot::StoreSnapshot;
 use store_scan::paths::INDEX;
@@ -24,6 +24,10 @@ use crate::staging::{Base, Origin};
 /// The directory of fetched blocks, in that of the stream.
 pub const CATCH_UP: &str = "catch-up";
 const INSTALLING: &str = "installing";
+
+/// A piece grows by [`PIECE_LEN`] for each such time that the last sync took. So a thread writes at least 2.5 MiB a second, however
+/// long syncs take. With pieces of one length and syncs of a second, a block would take longer than the leader waits for it.
+const PIECE_MILLIS: u128 = 100;
 
 /// The fetched blocks of one stream.
 #[derive(Clone, Debug)]
@@ -130,13 +134,7 @@ impl StagedFiles {
         let disk = self.disk();
         let unfinished = path.with_extension("blk.tmp");
         let file = disk.open(&unfinished, OpenMode::CreateOrEmpty)?;
-        let written = bytes.chunks(PIECE_LEN).enumerate().try_for_each(|(number, piece)| {
-            if number > 0 {
-                file.sync_data()?;
-            }
-            file.write_all_at(piece, (number * PIECE_LEN) as u64)
-        });
-        if let Err(error) = written.and_then(|()| file.sync_all()) {
+        if let Err(error) = write_in_pieces(&*file, bytes) {
             // On a full disk it would take what others need to free some space.
             let _ = disk.remove_file(&unfinished);
             return Err(error);
@@ -193,5 +191,20 @@ impl StagedFiles {
         disk.remove_file(&self.dir().join(INSTALLING))?;
         disk.sync_dir(&self.dir())?;
         Ok(disk.remove_tree(&self.dir())?)
+    }
+}
+
+fn write_in_pieces(file: &dyn File, bytes: &[u8]) -> disk::Result<()> {
+    let mut rest = bytes;
+    loop {
+        let factor = usize::try_from(1 + disk::last_sync_time().as_millis() / PIECE_MILLIS).unwrap_or(usize::MAX);
+        let offset = bytes.len() - rest.len();
+        let (piece, later) = rest.split_at(rest.len().min(PIECE_LEN.saturating_mul(factor)));
+        file.write_all_at(piece, offset as u64)?;
+        if later.is_empty() {
+            return file.sync_all();
+        }
+        file.sync_data()?;
+        rest = later;
     }
 }
