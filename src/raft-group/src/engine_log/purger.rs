@@ -19,6 +19,7 @@ use super::scan::Place;
 use crate::error::Result;
 use crate::group::Retention;
 use crate::ids::PeerId;
+use crate::liveness::QUICK_SYNC_MAX;
 
 /// An erasure costs a snapshot of every stream that was written to, so the requests of this period share one.
 const ERASE_INTERVAL: Duration = Duration::from_secs(30);
@@ -46,6 +47,9 @@ const REPEAT_PAUSE: Duration = Duration::from_secs(1);
 const SNAPSHOT_WAIT: Duration = Duration::from_secs(5);
 /// How long a purge asks further peers.
 const ASKING_MAX: Duration = Duration::from_secs(20);
+/// The syncs in series until a log is compacted: four of a snapshot that is under way, four of the next, and five of a new file.
+const SYNCS_OF_SNAPSHOT: u32 = 13;
+const ALLOWANCE_MAX: Duration = Duration::from_secs(60);
 
 /// One step drops one file, or several up to this size.
 const STEP_BYTES: u64 = 64 << 20;
@@ -85,6 +89,20 @@ pub struct PurgeContext {
     pub may_grow: bool,
     /// Whether changes wait for the disk. A log that has not grown for that reason is not idle.
     pub is_behind: bool,
+    /// How long a sync has taken lately.
+    pub sync_time: Duration,
+}
+
+impl PurgeContext {
+    /// Returns how much longer a snapshot may take on this disk, and a busy log may pause.
+    ///
+    /// A purge that gave up too early would copy the entries, with a sync for each 512 KiB.
+    fn allowance(self) -> Duration {
+        if self.sync_time <= QUICK_SYNC_MAX {
+            return Duration::ZERO;
+        }
+        self.sync_time.saturating_mul(SYNCS_OF_SNAPSHOT).min(ALLOWANCE_MAX)
+    }
 }
 
 /// Decides when old files of an [`EngineLog`] are dropped, and drops them. A log has one purger.
@@ -197,7 +215,7 @@ impl Purger {
         });
         // A leader that keeps entries for a member can mostly drop them a moment later.
         let pause = if lacks_room { Duration::ZERO } else { REPEAT_PAUSE };
-        let wanted = requests.advance(now, pause, |peer| log.has_entries_in(peer, &places));
+        let wanted = requests.advance(now, pause, context.allowance(), |peer| log.has_entries_in(peer, &places));
         if requests.asked.is_empty() && requests.unasked.is_empty() {
             self.drop_next(log, context, between_writes)?;
         }
@@ -284,7 +302,8 @@ impl Purger {
             return Ok(None);
         }
         let bytes = log.used_bytes();
-        let (_, bytes_before) = std::mem::replace(&mut self.idle_check, (now + IDLE_PERIOD, bytes));
+        let (_, bytes_before) =
+            std::mem::replace(&mut self.idle_check, (now + IDLE_PERIOD + context.allowance(), bytes));
         let is_idle = bytes.abs_diff(bytes_before) < IDLE_BYTES && !context.has_claims && !context.is_behind;
         if !is_idle || bytes <= kept_bytes || bytes <= kept_bytes + IDLE_BYTES * log.peers().len() as u64 {
             return Ok(None);
@@ -314,7 +333,7 @@ impl Purger {
                     log.record_erased(purge.last_file, between_writes)?;
                 }
                 self.purge = None;
-                self.idle_check = (now + IDLE_PERIOD, log.used_bytes());
+                self.idle_check = (now + IDLE_PERIOD + context.allowance(), log.used_bytes());
                 return Ok(());
             }
         };
@@ -361,15 +380,16 @@ impl Requests {
         &mut self,
         now: Moment,
         pause: Duration,
+        allowance: Duration,
         has_old_entries: impl Fn(PeerId) -> bool,
     ) -> Vec<(PeerId, bool)> {
         let mut wanted = Vec::new();
-        self.asked.retain(|&(peer, first, _)| now < first + SNAPSHOT_WAIT && has_old_entries(peer));
+        self.asked.retain(|&(peer, first, _)| now < first + SNAPSHOT_WAIT + allowance && has_old_entries(peer));
         for (peer, first, last) in self.asked.iter_mut().filter(|(_, _, last)| now >= *last + pause) {
             *last = now;
             wanted.push((*peer, now >= *first + REPEAT_PAUSE));
         }
-        if now >= self.began + ASKING_MAX {
+        if now >= self.began + ASKING_MAX + allowance {
             self.unasked.clear();
         }
         let mut in_round = self.asked.iter().filter(|(_, first, _)| now < *first + ROUND_MAX).count();

@@ -11,7 +11,15 @@ use crate::files::{Place, append, change, entry, load};
 
 fn at(second: u64) -> PurgeContext {
     let now = Moment::from_nanos(second * 1_000_000_000);
-    PurgeContext { now, free_bytes: 1 << 40, room_bytes: 1 << 38, has_claims: false, may_grow: true, is_behind: false }
+    PurgeContext {
+        now,
+        free_bytes: 1 << 40,
+        room_bytes: 1 << 38,
+        has_claims: false,
+        may_grow: true,
+        is_behind: false,
+        sync_time: Duration::ZERO,
+    }
 }
 
 fn step(purger: &mut Purger, log: &EngineLog, context: PurgeContext) -> Vec<(PeerId, Retention)> {
@@ -204,6 +212,21 @@ fn the_space_of_a_large_file_is_freed_in_steps_unless_the_disk_needs_it() {
         assert_eq!(lengths, expected);
         assert!(log.used_bytes() < 1000);
     }
+}
+
+#[test]
+fn a_purge_on_a_slow_disk_waits_for_a_slow_snapshot_and_copies_nothing() {
+    let (place, mut purger) = (Place::new(), Purger::default());
+    let log = place.open();
+    interleave(&log, 1, 100);
+    let slow = |second| PurgeContext { sync_time: Duration::from_secs(3), ..at(second) };
+    let (used, read) = (log.used_bytes(), place.switches.read_bytes.load(SeqCst));
+    let wanted = settle(&mut purger, &log, slow(0));
+    assert_eq!(settle(&mut purger, &log, slow(20)), wanted);
+    compact(&log, &wanted, 100);
+    settle(&mut purger, &log, slow(20));
+    assert!(log.used_bytes() < used / 3);
+    assert_eq!(place.switches.read_bytes.load(SeqCst), read);
 }
 
 #[test]
