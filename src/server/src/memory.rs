@@ -41,7 +41,7 @@ pub(crate) fn log_news(budget: &MemoryBudget, now: Moment) {
             );
         };
         match cause {
-            Cause::Stalled => log_loss(&format!("the stream has stored nothing for {}s", PATIENCE.as_secs())),
+            Cause::Stalled => log_loss(&format!("the stream has stored nothing for {}s or more", PATIENCE.as_secs())),
             Cause::Exhausted => log_loss("the memory of the server is nearly used up"),
             Cause::LostLeadership => log_loss("they waited when this server lost the leadership or stopped"),
             Cause::PublishersWait => {
