@@ -372,13 +372,14 @@ def catch_up_on_slow_disks(rig: Rig, missed_mib: int) -> str:
         follower.process.send_signal(signal.SIGCONT)
     sent = []
 
-    def publish_and_look() -> bool:
+    def publish_and_count() -> int:
         store(publisher, [b"S.x"], 10)
         sent.append(True)
-        return follower.monitor("/jsz")["messages"] > missed_mib * 16
+        return len(list(follower.directory.glob("js/jetstream/A/streams/S/**/*.blk")))
 
+    wait_until("the follower has the blocks", lambda: publish_and_count() > missed_mib // 8)
     wait_until(
-        "the follower has caught up", publish_and_look, 2 * PATIENCE_SECONDS if missed_mib > 64 else PATIENCE_SECONDS
+        "it has caught up", lambda: publish_and_count() and follower.monitor("/jsz")["messages"] > missed_mib * 16
     )
     switch.unlink()
     assert_stored(rig, publisher, "S", 1 + missed_mib * 16 + len(sent))
