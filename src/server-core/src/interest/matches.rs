@@ -81,6 +81,13 @@ impl Matches {
         &self.remote[..self.remote.partition_point(|found| found.queue.is_none())]
     }
 
+    /// Removes everything but the plain interest of other servers.
+    pub(crate) fn keep_remote_plain(&mut self) {
+        self.local.clear();
+        self.remote.retain(|found| found.queue.is_none());
+        self.redirect = None;
+    }
+
     /// Each queue group with its local and remote members.
     pub(crate) fn groups(&self) -> impl Iterator<Item = (&str, &[SubscriptionRef], &[RemoteMatch])> {
         let mut local = self.queues.iter().peekable();

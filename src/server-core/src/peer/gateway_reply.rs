@@ -25,7 +25,7 @@ use protocol::{Queues, Word, WordBuf};
 use super::{Ingress, Peer, PeerKind, to_peer};
 use crate::account_state::AccountState;
 use crate::batch::Batch;
-use crate::deliver::{Message, Publisher};
+use crate::deliver::{Message, Publisher, deliver};
 use crate::imports::deliver_matching;
 
 pub(crate) const GATEWAY_REPLIES: &[u8] = b"_GR_.";
@@ -211,7 +211,7 @@ pub(crate) fn prefixed(from: &Publisher<'_>, reply: &Word, now: Moment) -> Optio
 /// Passes a message whose subject has the prefix towards the server that it names, or delivers it here.
 pub(crate) fn forward(batch: &mut Batch, from: &Publisher<'_>, message: &Message<'_>) -> bool {
     // A leafnode leaves it to its hub, which has announced the prefix.
-    let Some(own) = &from.view.gateways else { return deliver_matching(batch, from, message) };
+    let Some(own) = &from.view.gateways else { return to_interested_peers(batch, from, message) };
     let hashes: &[u8] = &message.subject[GATEWAY_REPLIES.len()..PREFIX_LENGTH];
     let cluster = &hashes[..HASH_LENGTH];
     let server = &hashes[HASH_LENGTH + 1..][..HASH_LENGTH];
@@ -220,7 +220,7 @@ pub(crate) fn forward(batch: &mut Batch, from: &Publisher<'_>, message: &Message
         let gateway = own.outbound.load().iter().find(|peer| peer.traits.hash == cluster).cloned();
         match gateway {
             _ if came_by.is_some_and(|kind| !kind.is_leafnode()) => return false,
-            None => return deliver_matching(batch, from, message),
+            None => return to_interested_peers(batch, from, message),
             Some(gateway) => Some(gateway),
         }
     } else if server != own.server && came_by != Some(PeerKind::Route) {
@@ -235,6 +235,21 @@ pub(crate) fn forward(batch: &mut Batch, from: &Publisher<'_>, message: &Message
     let ingress = from.ingress.map(|ingress| Ingress { queues: None, is_redirected: true, ..*ingress });
     let from = Publisher { ingress: ingress.as_ref(), follows_redirects: false, ..*from };
     deliver_matching(batch, &from, &message.moved_to(without_prefix(message.subject)))
+}
+
+/// Passes a message whose subject has the prefix to the servers with interest in it.
+///
+/// A subscription to `>` matches that subject too, but must not receive it: its deny rules name subjects without the prefix.
+/// It receives the response when the requesting server publishes it, which also serves the queue groups.
+fn to_interested_peers(batch: &mut Batch, from: &Publisher<'_>, message: &Message<'_>) -> bool {
+    let mut matches = std::mem::take(&mut batch.import_matches);
+    matches.clear();
+    from.account.interest.matches(message.subject, &mut matches);
+    matches.keep_remote_plain();
+    let delivered = batch.count_in(from.account, |batch| deliver(batch, from, message, &matches));
+    matches.clear();
+    batch.import_matches = matches;
+    delivered
 }
 
 #[cfg(test)]
