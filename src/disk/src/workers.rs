@@ -52,21 +52,22 @@ pub fn work_in_order<I: Sync, O: Send, E>(
         return items.iter().try_for_each(|item| take(work(item)));
     }
     thread::scope(|scope| {
-        let mut outcomes: Vec<Receiver<O>> = Vec::with_capacity(lanes);
+        let mut outcomes: Vec<Option<Receiver<O>>> = Vec::with_capacity(lanes);
         for lane in 0..lanes {
             let (sender, receiver) = sync_channel(WAITING_MAX);
             let work = &work;
             let run = move || fill(items.iter().skip(lane).step_by(lanes), work, &sender);
-            if thread::Builder::new().spawn_scoped(scope, ThreadGroup::current().enlist(run)).is_err() {
-                // No more threads to be had: those that run end as soon as nobody takes what they made.
-                outcomes.clear();
-                return items.iter().try_for_each(|item| take(work(item)));
-            }
-            outcomes.push(receiver);
+            let started = thread::Builder::new().spawn_scoped(scope, ThreadGroup::current().enlist(run));
+            outcomes.push(started.is_ok().then_some(receiver));
         }
-        for receiver in outcomes.iter().cycle().take(items.len()) {
-            // A worker that is gone has panicked; leaving the scope passes that on.
-            let Ok(outcome) = receiver.recv() else { break };
+        for (item, receiver) in items.iter().zip(outcomes.iter().cycle()) {
+            let outcome = match receiver.as_ref().map(Receiver::recv) {
+                Some(Ok(outcome)) => outcome,
+                // A worker that is gone has panicked; leaving the scope passes that on.
+                Some(Err(_)) => break,
+                // The system has refused its thread. No item is worked on twice: a second sync would hide the failure of the first.
+                None => work(item),
+            };
             take(outcome)?;
         }
         Ok(())

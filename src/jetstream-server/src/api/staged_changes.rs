@@ -146,7 +146,6 @@ struct Begun {
     written: Written,
 }
 
-/// Without enough threads, an item is worked on twice. A second write must not hide the failure of the first.
 type Written = OnceLock<Result<(), ApiError>>;
 
 type Write<'a> = (Mutex<&'a mut Consumer>, &'a ConsumerChange, &'a Written);
