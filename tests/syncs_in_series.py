@@ -1,6 +1,7 @@
 """Counts the syncs that each request waits for, one after the other: alone, and 100 at once.
 
 Each sync takes so long that the rest hardly matters. docs/internals/measurements.md has the results.
+The limits for changes of consumers need a hard limit of at least 4,096 open files.
 
 NATS_RS_BIN=target/release/nats-rs tests/.venv/bin/python tests/syncs_in_series.py [--only ROW...] [--replicas 1 3]
 """
