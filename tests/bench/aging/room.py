@@ -377,10 +377,11 @@ def catch_up_on_slow_disks(rig: Rig, missed_mib: int) -> str:
         sent.append(True)
         return len(list(follower.directory.glob("js/jetstream/A/streams/S/**/*.blk")))
 
+    def are_current() -> bool:
+        return all(it["current"] for it in api(publisher, "STREAM.INFO.S")["cluster"]["replicas"])
+
     wait_until("the follower has the blocks", lambda: publish_and_count() > missed_mib // 8)
-    wait_until(
-        "it has caught up", lambda: publish_and_count() and follower.monitor("/jsz")["messages"] > missed_mib * 16
-    )
+    wait_until("it has caught up", lambda: publish_and_count() and are_current())
     switch.unlink()
     assert_stored(rig, publisher, "S", 1 + missed_mib * 16 + len(sent))
     return follower.log()
