@@ -16,7 +16,6 @@ use clock::Moment;
 use parking_lot::Mutex;
 
 use crate::budget::{AccountMemory, MemoryBudget};
-use crate::plan::PATIENCE;
 
 /// Smaller messages arrive in one read, or take little.
 pub(crate) const LARGE_BYTES: usize = 64 << 10;
@@ -28,6 +27,8 @@ const RESERVED_TIME: Duration = Duration::from_millis(250);
 pub(crate) struct Arrivals {
     /// What has been read of incomplete messages without a reservation.
     slow_bytes: AtomicU64,
+    /// The reservations of the messages that are being read.
+    reserved_bytes: AtomicU64,
     /// Whether the line has a `stuck_since`.
     is_contended: AtomicBool,
     line: Mutex<Line>,
@@ -40,6 +41,8 @@ struct Line {
     tickets: u64,
     /// Since when no message has found room, or has advanced in its room.
     stuck_since: Option<Moment>,
+    /// Whether a queue that keeps much of the room has made progress since the first in line was last polled.
+    has_queue_moved: bool,
 }
 
 /// One large message, from its first bytes to its last.
@@ -74,6 +77,13 @@ enum State {
 impl Arrivals {
     pub(crate) fn slow_bytes(&self) -> u64 {
         self.slow_bytes.load(SeqCst)
+    }
+
+    /// Notes that a queue which keeps much of the room has made progress.
+    pub(crate) fn handle_progress(&self) {
+        if self.is_contended.load(SeqCst) {
+            self.line.lock().has_queue_moved = true;
+        }
     }
 
     /// Lets the first in line check for room.
@@ -128,24 +138,31 @@ impl Arrival {
         match std::mem::replace(&mut self.state, State::New) {
             State::New | State::Slow | State::Passed => {}
             State::Waiting { ticket } => drop(arrivals.line.lock().waiters.remove(&ticket)),
-            State::Admitted { .. } => self.account.publishes.release(self.bytes as u64),
+            State::Admitted { .. } => {
+                arrivals.reserved_bytes.fetch_sub(self.bytes as u64, SeqCst);
+                self.account.publishes.release(self.bytes as u64);
+            }
         }
         arrivals.wake_first();
     }
 
     /// Admits the message, or returns when its patience ends. It is woken earlier if it may find room.
     ///
-    /// Clients that never finish their messages, or a disk that hangs, can keep the room. Once no message has advanced for
-    /// [`PATIENCE`], none waits until there is room again.
+    /// Clients that never finish their messages, or a disk that hangs, can keep the room. Once no message has advanced within the
+    /// patience, none waits until there is room again.
+    ///
+    /// Queues that move slowly can keep it for as long. If all in line passed then, their messages could exceed the memory. So the
+    /// line counts as moving, and its first message gets in after half of the patience, because such queues may never get short.
     pub(crate) fn poll(&mut self, now: Moment, waker: &Waker) -> Option<Moment> {
         if self.is_admitted() {
             return None;
         }
         let arrivals = &self.budget.arrivals;
-        let has_room = || self.budget.has_room_for_arrival();
+        let has_room = || self.budget.has_room_for_arrival(0);
         let is_free =
             (has_room() && !arrivals.is_contended.load(SeqCst)) || self.budget.has_share_for_arrival(&self.account);
         if self.state != State::New || !is_free {
+            let patience = self.budget.patience(now);
             let mut line = arrivals.line.lock();
             arrivals.is_contended.store(true, SeqCst);
             let ticket = match self.state {
@@ -153,8 +170,13 @@ impl Arrival {
                 State::New | State::Admitted { .. } | State::Slow | State::Passed => line.tickets,
             };
             let is_first = line.waiters.first_key_value().is_none_or(|(first, _)| *first == ticket);
-            let until = *line.stuck_since.get_or_insert(now) + PATIENCE;
-            let has_turn = is_first && has_room();
+            let since = *line.stuck_since.get_or_insert(now);
+            let until = since + patience;
+            let follows_queues = is_first
+                && std::mem::take(&mut line.has_queue_moved)
+                && (since + patience / 2..until).contains(&now)
+                && !self.budget.has_room_for_arrival(arrivals.reserved_bytes.load(SeqCst));
+            let has_turn = follows_queues || (is_first && has_room());
             if !has_turn && now < until {
                 line.tickets = line.tickets.max(ticket + 1);
                 line.waiters.insert(ticket, waker.clone());
@@ -170,6 +192,7 @@ impl Arrival {
             arrivals.is_contended.store(line.stuck_since.is_some(), SeqCst);
         }
         self.account.publishes.take(self.bytes as u64);
+        arrivals.reserved_bytes.fetch_add(self.bytes as u64, SeqCst);
         self.budget.record_movement(self.bytes as u64);
         self.state = State::Admitted { since: now };
         arrivals.wake_first();

@@ -221,9 +221,10 @@ impl MemoryBudget {
         self.publishes.used() + self.deliveries.used() > self.publishes.max() / 2
     }
 
-    /// Whether the rest of a further large message may be read. The mark is above what one stream that hangs can hold.
-    pub(crate) fn has_room_for_arrival(&self) -> bool {
-        self.publishes.used() + self.link_bytes.load(Relaxed) < self.limit / 4
+    /// Whether the rest of a further large message may be read, if `ignored_bytes` do not count. The mark is above what one stream
+    /// that hangs can hold.
+    pub(crate) fn has_room_for_arrival(&self, ignored_bytes: u64) -> bool {
+        self.publishes.used() + self.link_bytes.load(Relaxed) < self.limit / 4 + ignored_bytes
     }
 
     /// The same for an account within its share. What waits for a link counts for no account, so it may be this one's.

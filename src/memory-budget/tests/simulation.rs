@@ -394,7 +394,8 @@ impl World {
 /// The world has one account, which has a part on each server.
 #[expect(clippy::print_stdout, reason = "a failure shows its seed")]
 fn for_each_seed(run: impl Fn(&mut World, &[AccountMemory; SERVERS])) {
-    for seed in test_size::seeds(12, 300, 3000) {
+    // With the last one, slow links keep the room of large messages for longer than the patience.
+    for seed in test_size::seeds(12, 300, 3000).chain([282]) {
         println!("TEST_SEED={seed}");
         let mut world = World::new(seed);
         let account = world.budgets.each_ref().map(|budget| budget.new_account());
