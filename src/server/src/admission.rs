@@ -26,6 +26,8 @@ const JOINING_TIME: Duration = Duration::from_secs(5);
 #[derive(Debug, Default)]
 pub(crate) struct Admission {
     pub(crate) stage: Stage,
+    /// Whether it has waited before it began, so that its first read need not.
+    pub(crate) has_had_slice: bool,
     /// Set while bytes wait in the socket, with the time since when they do.
     ticket: Option<Box<(Ticket, Moment)>>,
     /// All its waits. They are the server's fault, so they count towards no timeout.
@@ -47,7 +49,9 @@ pub(crate) enum Stage {
 impl Admission {
     /// Makes the next read of an accepted connection wait. The servers of a cluster must not wait behind clients.
     pub(crate) fn begin(&mut self, kind: ConnectionKind) {
-        if matches!(kind, ConnectionKind::Client | ConnectionKind::Upgrading | ConnectionKind::Leafnode) {
+        if !self.has_had_slice
+            && matches!(kind, ConnectionKind::Client | ConnectionKind::Upgrading | ConnectionKind::Leafnode)
+        {
             self.stage = Stage::FirstRead;
         }
     }

@@ -1,5 +1,7 @@
 //! How a connection waits while many others come or go.
 
+use std::net::SocketAddr;
+use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::task::{Context, Poll, ready};
@@ -9,11 +11,35 @@ use memory_budget::Sender;
 use monitor_api::Symptom;
 use protocol::ClosedReason;
 use server_core::ConnectionKind;
+use tokio::net::TcpStream;
 
 use crate::admission::{Stage, WAIT_CHECK, has_given_up};
 use crate::connection::Driver;
+use crate::network::ThreadContext;
 use crate::session::Session;
 use crate::turns::{Turn, Turns, Urgency};
+
+/// Lets a socket of the MQTT port wait in the line of logins before it gets a session. Returns false if its client has given up.
+///
+/// A fleet that tries again every few seconds can take all of a thread's time with sessions that only begin and end. The sockets would
+/// then wait in the kernel, which returns the oldest first, and each login would start when its client is about to leave.
+pub(crate) async fn wait_to_begin(context: &ThreadContext, socket: &TcpStream, remote: SocketAddr) -> bool {
+    let clock = &context.shared.clock;
+    let since = clock.mono();
+    let mut slice = pin!(context.login_slices.wait());
+    loop {
+        let has_slice = tokio::time::timeout(WAIT_CHECK, &mut slice).await.is_ok();
+        let waited = clock.mono().since(since);
+        if has_given_up(socket, waited) {
+            let example = || format!("MQTT client at {remote}: it has waited for {} s", waited.as_secs());
+            context.shared.published.symptoms.record(Symptom::LoginAbandoned, "", clock.mono(), example);
+            return false;
+        }
+        if has_slice {
+            return true;
+        }
+    }
+}
 
 impl Driver {
     /// As [`Self::poll_read`], but a costly read waits for a slice of the thread's time.
