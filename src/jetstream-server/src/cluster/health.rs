@@ -56,7 +56,16 @@ impl Cluster {
         for (name, account) in accounts {
             let interest = &account.state().interest;
             for record in metadata.streams_of(name).filter(|record| record.phase != Phase::Restoring) {
-                let leader = self.leader_of(record).filter(|leader| *leader != own).and_then(|it| metadata.server(it));
+                // Right after a start, the leader in another cluster may not have been heard yet. Any replica there needs the same links.
+                let replica_behind_new_gateway = || {
+                    let replica = metadata.server(*record.assignment.voters.first()?)?;
+                    view.gateways.as_ref()?.to(&replica.info.cluster)?.is_new(now).then_some(replica.id)
+                };
+                let leader = self
+                    .leader_of(record)
+                    .or_else(replica_behind_new_gateway)
+                    .filter(|leader| *leader != own)
+                    .and_then(|it| metadata.server(it));
                 let Some(leader) = leader else { continue };
                 let info = &leader.info;
                 let subjects = &record.config.subjects;
@@ -72,7 +81,7 @@ impl Cluster {
                         // Right after a start, a server that was not heard yet may well be running.
                         let running = neighbours.iter().filter(|server| gateway.is_new(now) || self.is_live(server.id));
                         let mut names = running.map(|server| &server.info.name);
-                        names.find(|name| !interest.has_route_to(name, &[], now)).map(|name| ("route", name))
+                        names.find(|name| !interest.has_route_from(name, now)).map(|name| ("route", name))
                     } else {
                         Some(("gateway", &info.cluster))
                     }

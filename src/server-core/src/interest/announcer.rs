@@ -170,6 +170,13 @@ impl Interest {
         routes.iter().find(|route| !route.is_closed()).is_some_and(|route| self.has_arrived(route, subjects, now))
     }
 
+    /// Whether a server can send the messages of this account here. It registers a new route later than this server may.
+    pub fn has_route_from(&self, server: &str, now: Timestamp) -> bool {
+        let routes = self.audiences(|peer| peer.kind == PeerKind::Route && peer.traits.name == server);
+        let open = routes.iter().find(|route| !route.is_closed());
+        open.is_some_and(|route| if route.is_new(now) { route.has_responded() } else { !route.is_in_doubt() })
+    }
+
     /// Whether a connection has brought its interest in `subjects`.
     ///
     /// Nothing marks the end of the interest that a new connection brings. On an older one, what is missing is missing for another

@@ -58,6 +58,15 @@ impl Peer {
         ping
     }
 
+    /// Whether it has responded to any PING. Sends the first one if that has not happened yet.
+    pub(crate) fn has_responded(&self) -> bool {
+        let sent = *self.pings.sent.lock();
+        if sent == 0 {
+            self.ping();
+        }
+        self.pings.answered.load(Ordering::Relaxed) > 0
+    }
+
     /// Counts a PONG, unless no PING waits for one.
     pub fn handle_pong(&self) {
         let sent = *self.pings.sent.lock();
