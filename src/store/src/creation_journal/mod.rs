@@ -261,6 +261,10 @@ impl CreationJournal {
         }
         self.sync_files(numbers)?;
         let mut file = self.file.lock();
+        // The sync of another thread may have ended them while this one waited for the lock.
+        if numbers.iter().all(|number| self.pending.lock().get(*number).is_none()) {
+            return Ok(());
+        }
         if !file.append(&*self.disk, &[], true) {
             return self.empty(&mut file);
         }
