@@ -12,6 +12,7 @@ use disk::{Advice, DirEntry, Disk, File, Metadata, OpenFiles, OpenMode, Operatio
 use super::MessageJournal;
 use super::block::JournaledBlock;
 use super::entry::block_number;
+use super::segment::Held;
 
 /// An open block.
 #[derive(Debug)]
@@ -50,8 +51,13 @@ impl MessageJournal {
                 synced => synced?,
             }
         }
+        let is_released = |held: &Held| blocks.iter().any(|block| Arc::ptr_eq(block, &held.block));
         for segment in &self.segments {
-            self.free(&mut segment.lock(), |held| blocks.iter().any(|block| Arc::ptr_eq(block, &held.block)))?;
+            let mut segment = segment.lock();
+            if segment.held().iter().any(is_released) {
+                // Threads that have synced their blocks and wait for this lock then need no sync of their own.
+                self.free(&mut segment, |held| is_released(held) || held.is_needless())?;
+            }
         }
         Ok(())
     }
