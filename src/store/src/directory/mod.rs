@@ -351,10 +351,13 @@ impl StoreDirectory {
     fn remove_account_if_empty(&self, account: &str) -> Result<()> {
         let dir = self.account_dir(account);
         for part in [self.streams_dir(account), dir.clone()] {
-            if !self.disk.exists(&part)? || !self.disk.list(&part)?.is_empty() {
-                return Ok(());
-            }
-            match self.disk.remove_dir(&part) {
+            let removed = match self.disk.list(&part) {
+                Ok(entries) if !entries.is_empty() => return Ok(()),
+                listed => listed.and_then(|_| self.disk.remove_dir(&part)),
+            };
+            match removed {
+                // Another deletion may be removing the directories at the same time.
+                Err(error) if error.is_not_found() => return Ok(()),
                 // A link to a place on another disk, which is to stay in use.
                 Err(error) if error.source.kind() == ErrorKind::NotADirectory => return Ok(()),
                 removed => removed?,
