@@ -15,6 +15,7 @@ mod open_files;
 mod scrub;
 mod side;
 mod slow_recovery;
+mod stream_changes;
 mod switched;
 mod takeover;
 pub(crate) mod truth;

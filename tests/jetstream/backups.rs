@@ -200,3 +200,25 @@ fn others_create_streams_while_a_large_backup_is_restored() {
     let made: Value = serde_json::from_slice(&made.payload).expect("an answer is JSON");
     assert_eq!(made["state"]["messages"], 30_000, "{made}");
 }
+
+#[test]
+fn a_deletion_beside_a_restore_leaves_the_whole_stream_or_none() -> Result<()> {
+    let server = start(Implementation::NatsRs);
+    let mut restorer = Client::connect(&server, "a")?;
+    let mut deleter = Client::connect(&server, "a")?;
+    fill(&mut restorer, "file")?;
+    let (backup, pieces) = snapshot(&mut restorer)?;
+    let before = picture(&mut deleter)?;
+    ask(&mut deleter, "STREAM.DELETE.S", &Value::Null)?;
+    let reply = upload(&mut restorer, &backup, &pieces)?;
+    let deleted = ask(&mut deleter, "STREAM.DELETE.S", &Value::Null)?;
+    restorer.answer(&reply, PATIENCE)?.expect("the end is answered");
+    if deleted["error"].is_null() {
+        let made = restore(&mut restorer, &backup, &pieces)?;
+        assert!(made["error"].is_null(), "{made}");
+    } else {
+        assert_eq!(deleted["error"]["err_code"], 10059, "{deleted}");
+    }
+    assert_eq!(picture(&mut deleter)?, before);
+    Ok(())
+}

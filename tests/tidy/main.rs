@@ -86,7 +86,7 @@ const METHOD_COUNTS: &[(&str, &[&str], usize)] = &[
     ("store", &["BlockStore", "FileStore", "MemoryStore"], 223),
     ("jetstream", &["Stream"], 182),
     ("jetstream", &["Consumer"], 108),
-    ("jetstream-server", &["StreamOwner"], 59),
+    ("jetstream-server", &["StreamOwner"], 60),
     ("server-core", &["ClientSession"], 132),
     ("client", &["JetStream"], 115),
     ("store", &["FileBacking"], 116),

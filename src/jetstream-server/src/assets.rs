@@ -39,13 +39,16 @@ impl JsAccount {
     /// 10050 if the files can't be removed; the stream stays offline then, and can be deleted again.
     pub(crate) fn delete_stream(&self, name: &str, batch: &mut Batch) -> Result<bool, ApiError> {
         let Some(owner) = self.stream(name) else { return Ok(false) };
-        if let Err(error) = owner.end(EndKind::Drop, batch) {
-            let config = Some((*owner.config()).clone());
-            let reason = format!("it can't be deleted: {error}");
-            self.insert_offline(name, OfflineStream { config, reason });
-            return Err(ErrorCode::StreamDelete.because(error));
-        }
+        owner.end(EndKind::Drop, batch).map_err(|error| self.keep_undeletable(&owner, &error.to_string()))?;
         Ok(true)
+    }
+
+    /// Keeps a stream offline that has ended, but whose files can't be removed. Returns the error for the client.
+    pub(crate) fn keep_undeletable(&self, owner: &StreamOwner, error: &str) -> ApiError {
+        let config = Some((*owner.config()).clone());
+        let reason = format!("it can't be deleted: {error}");
+        self.insert_offline(owner.name(), OfflineStream { config, reason });
+        ErrorCode::StreamDelete.because(error)
     }
 
     /// Removes the files of a stream that can't be run. Durable on return.

@@ -13,7 +13,7 @@
 //! - A handler that creates, changes or deletes a stream holds `lock_changes` of the account from its first check on.
 //!   One that creates a consumer holds that of the stream.
 //! - Only the runner knows a stream's role. Checks and positions that outlast the claim carry their `Generation`.
-//! - `StreamOwner::end` is the one way in which a stream ends. When it returns, no thread uses the stream's files.
+//! - `StreamOwner::end_runner` is the one way in which a stream ends. When it returns, no thread uses the stream's files.
 //! - In a cluster, only the holder of the reconciler's lock starts or ends a stream.
 //! - A response includes every message that the server received before the request. A consumer that a request creates
 //!   or changes sends its messages after the response (`Consumer::hold`).

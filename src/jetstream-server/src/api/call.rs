@@ -23,6 +23,7 @@ use super::context::ApiContext;
 use super::for_account::request_of;
 use super::queue::RequestQueue;
 use super::staged_changes::StagedChanges;
+use super::stream_requests::StreamRequests;
 use super::transfer::Transfers;
 use crate::account::{JsAccount, JsAccounts};
 use crate::cluster::Cluster;
@@ -38,6 +39,7 @@ pub(crate) struct Api {
     pub(super) submitted: Arc<server_core::Shares>,
     surveys: Surveys,
     pub(super) staged: StagedChanges,
+    pub(super) stream_requests: StreamRequests,
 }
 
 impl Api {
@@ -49,6 +51,7 @@ impl Api {
             submitted: server_core::Shares::new(32_768),
             surveys: Surveys::default(),
             staged: StagedChanges::default(),
+            stream_requests: StreamRequests::default(),
         })
     }
 

@@ -22,8 +22,8 @@ use super::cluster::envelope::Stage;
 use super::cluster::{lists, members, streams};
 use super::creations::{Creations, Waiting};
 use super::{
-    account, consumer, consumer_create, for_account, message, orphans, restore, snapshot, stream, stream_list,
-    undelete, unknown,
+    account, consumer, consumer_create, for_account, message, orphans, restore, snapshot, stream, stream_changes,
+    stream_list, undelete, unknown,
 };
 use crate::account::JsAccount;
 use crate::cluster::Cluster;
@@ -170,9 +170,9 @@ fn pass_to_stream(call: &mut Call<'_>) -> Option<Answer> {
 fn answer_stream(call: &mut Call<'_>, verb: StreamVerb, name: &str) -> Option<Answer> {
     match verb {
         StreamVerb::Create => Some(Answer::of(stream::create(call, name))),
-        StreamVerb::Update => Some(Answer::of(stream::update(call, name))),
+        StreamVerb::Update => stream_changes::update(call, name),
         StreamVerb::Info => Some(stream::info(call, name)),
-        StreamVerb::Delete => Some(Answer::of(stream::delete(call, name))),
+        StreamVerb::Delete => stream_changes::delete(call, name),
         StreamVerb::Purge => stream::purge(call, name),
         StreamVerb::Snapshot => snapshot::begin(call, name),
         StreamVerb::Restore => restore::begin(call, name),

@@ -27,7 +27,9 @@ mod settle;
 mod snapshot;
 mod staged_changes;
 mod stream;
+mod stream_changes;
 mod stream_list;
+mod stream_requests;
 mod symptoms;
 mod tasks;
 mod transfer;
@@ -45,7 +47,7 @@ use server_core::Batch;
 use crate::account::JsAccounts;
 use call::Api;
 use creations::Creations;
-use queue::Next;
+use queue::{Next, Queued};
 use threads::fault;
 use threads::tasks::Threads;
 
@@ -87,6 +89,21 @@ fn shares_syncs_alone(request: &ApiRequest<'_>) -> bool {
     shares_syncs(request) || matches!(request, ApiRequest::Consumer(ConsumerVerb::Pause | ConsumerVerb::Reset, ..))
 }
 
+/// Handles a request. On a single server, an update or deletion of a stream takes along those that follow it in its line. That
+/// happens within the turn of the account, so that it still leaves one thread to the others.
+fn take_turn(api: &Arc<Api>, batch: &mut Batch, first: Box<Queued>, creations: &mut Creations) {
+    let changed = first.account.as_ref().filter(|_| api.cluster().is_none() && first.changes_stream()).cloned();
+    let following = std::iter::from_fn(|| api.requests().next_stream_change(changed.as_ref()?));
+    for queued in std::iter::once(first).chain(following).take(stream_changes::GROUP_MAX) {
+        if let Some(queued) = api.settle(batch, queued) {
+            api.handle(batch, queued.account.as_ref(), queued.message, creations);
+        }
+    }
+    if let Some(account) = &changed {
+        stream_changes::finish(api, account, batch);
+    }
+}
+
 fn run(api: &Arc<Api>, mut batch: Batch) {
     let mut creations = Creations::default();
     let shares: fn(&ApiRequest<'_>) -> bool = if api.cluster().is_some() { shares_syncs } else { shares_syncs_alone };
@@ -107,11 +124,7 @@ fn run(api: &Arc<Api>, mut batch: Batch) {
         let mut unfinished = None;
         let handled = fault::catch(|| {
             match next {
-                Some(Next::Request(queued)) => {
-                    if let Some(queued) = api.settle(&mut batch, queued) {
-                        api.handle(&mut batch, queued.account.as_ref(), queued.message, &mut creations);
-                    }
-                }
+                Some(Next::Request(queued)) => take_turn(api, &mut batch, queued, &mut creations),
                 Some(Next::Task(task)) => (task.run)(api, &mut batch),
                 Some(Next::Step(mut request)) => unfinished = (request.step)(&mut batch).then_some(request),
                 Some(Next::Dropped(count)) => api.report_dropped(&mut batch, count),

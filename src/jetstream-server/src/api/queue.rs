@@ -61,6 +61,12 @@ struct Lines {
 }
 
 impl Queued {
+    /// Whether it updates or deletes a stream.
+    pub(super) fn changes_stream(&self) -> bool {
+        let subject = plain_subject(self.message.subject.as_bytes()).unwrap_or_default();
+        matches!(ApiRequest::parse(&subject), Some(ApiRequest::Stream(StreamVerb::Update | StreamVerb::Delete, _)))
+    }
+
     fn len_bytes(&self) -> usize {
         let InternalMessage { subject, reply, headers, payload, .. } = &self.message;
         subject.len() + reply.len() + headers.len() + payload.len()
@@ -166,6 +172,8 @@ pub(crate) struct RequestQueue {
 /// Returns the subject of a request without its domain.
 fn plain_subject(subject: &[u8]) -> Option<String> {
     let (_, rest) = std::str::from_utf8(subject).ok()?.split_once(".API.")?;
+    // The domain may be called API.
+    let rest = rest.strip_prefix("API.").unwrap_or(rest);
     Some(format!("{API_PREFIX}.{rest}"))
 }
 
@@ -324,6 +332,18 @@ impl RequestQueue {
         let subject = plain_subject(waiting.changing.of.get(&account)?.front()?.message.subject.as_bytes())?;
         ApiRequest::parse(&subject).filter(|request| shares_syncs(request) && !waiting.has_stopped)?;
         waiting.take_turn(account)
+    }
+
+    /// Returns the next request of an account if it updates or deletes a stream. The caller has a turn of that account.
+    pub(super) fn next_stream_change(&self, account: &Arc<JsAccount>) -> Option<Box<Queued>> {
+        let name = &account.state().name;
+        let mut waiting = self.waiting.lock();
+        let next = waiting.changing.of.get(name)?.front()?;
+        // A reload may have closed the account and opened it again.
+        if waiting.has_stopped || !next.changes_stream() || !Arc::ptr_eq(next.account.as_ref()?, account) {
+            return None;
+        }
+        waiting.changing.pop(name).map(Box::new)
     }
 
     /// Counts a request that waits elsewhere until [`RequestQueue::resume`].

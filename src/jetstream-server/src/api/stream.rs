@@ -1,16 +1,14 @@
-//! Requests about one stream: create, update, show, delete, purge.
+//! Requests about one stream: create, show, delete, purge.
 
 use std::sync::Arc;
 
 use jetstream::{Outputs, PurgeSteps, Stream, StreamContext};
 use jetstream_api::advisory::Action;
-use jetstream_api::request::{PurgeRequest, StreamConfigRequest, StreamInfoRequest, check_empty};
-use jetstream_api::response::{
-    Page, ResponseBody, SUBJECTS_MAX, StreamCreated, StreamDeleted, StreamInfoGiven, StreamPurged, StreamUpdated,
-};
+use jetstream_api::request::{PurgeRequest, StreamConfigRequest, StreamInfoRequest};
+use jetstream_api::response::{Page, ResponseBody, SUBJECTS_MAX, StreamCreated, StreamInfoGiven, StreamPurged};
 use jetstream_api::{ApiError, ClusterInfo, ErrorCode, StreamInfo, add_answer_metadata, headers};
 use jetstream_meta::admission::Admitted;
-use jetstream_node::{ChangeKind, ClusterView, Receipt, check_consumers, no_stream_store, visible};
+use jetstream_node::{ChangeKind, ClusterView, Receipt, no_stream_store, visible};
 
 use super::answer::{Answer, Done, Outcome};
 use super::call::Call;
@@ -145,25 +143,6 @@ pub(super) fn described(call: &mut Call<'_>, owner: &Arc<StreamOwner>) -> Result
     Ok(info)
 }
 
-/// `STREAM.UPDATE`.
-pub(super) fn update(call: &mut Call<'_>, name: &str) -> Outcome<StreamUpdated> {
-    let account = call.admit()?;
-    let request = StreamConfigRequest::decode(call.body(), call.strictness())?;
-    let _creating = account.lock_changes()?;
-    let config = account.admit(name, |admission| admission.update(&request, name))?;
-    let owner = find(call.api.cluster(), account, name)?;
-    let changing = call.api.staged.lock_changes(&owner, None, call.batch);
-    call.read_stream(&owner, |stream| check_consumers(stream, &config))??;
-    changing.write_config(&owner, call.batch, |runner, shell| runner.start_config_write(&config, shell))?;
-    let receipt = owner
-        .command(call.batch, |runner, shell| runner.update(&config, shell))
-        .ok_or_else(|| absent(&call.api.context()))??;
-    call.api.announce_stream(call.batch, call.state(), name, Action::Modify);
-    let body = StreamUpdated { info: Some(described(call, &owner)?) };
-    call.record_change(&owner, receipt, ChangeKind::Stream);
-    Ok(body.into())
-}
-
 /// `STREAM.INFO`.
 pub(super) fn info(call: &mut Call<'_>, name: &str) -> Answer {
     let outcome = show(call, name);
@@ -211,15 +190,6 @@ fn list_subjects(stream: &Stream, request: &StreamInfoRequest, info: &mut Stream
     Page { total, offset: asked.unsigned_abs(), limit: SUBJECTS_MAX as u64 }
 }
 
-/// `STREAM.DELETE`.
-pub(super) fn delete(call: &mut Call<'_>, name: &str) -> Outcome<StreamDeleted> {
-    let account = call.admit()?;
-    check_empty(call.body())?;
-    let _creating = account.lock_changes()?;
-    remove(call, account, name)?;
-    Ok(StreamDeleted::DONE.into())
-}
-
 /// Removes a stream with all that belongs to it; its creation lock is held.
 pub(super) fn remove(call: &mut Call<'_>, account: &Arc<JsAccount>, name: &str) -> Result<(), ApiError> {
     if let Some(owner) = account.stream(name) {
@@ -231,9 +201,13 @@ pub(super) fn remove(call: &mut Call<'_>, account: &Arc<JsAccount>, name: &str) 
     } else if !account.delete_stream(name, call.batch)? {
         return Err(absent(&call.api.context()));
     }
+    announce_deleted(call, account, name);
+    Ok(())
+}
+
+pub(super) fn announce_deleted(call: &mut Call<'_>, account: &JsAccount, name: &str) {
     call.log_action(account.state(), name, "deleted");
     call.api.announce_stream(call.batch, account.state(), name, Action::Delete);
-    Ok(())
 }
 
 /// `STREAM.PURGE`.

@@ -531,11 +531,24 @@ impl StreamOwner {
     /// # Errors
     /// The files cannot be removed. The stream has ended all the same.
     pub(crate) fn end(&self, end_kind: EndKind, batch: &mut Batch) -> Result<(), LocalFault> {
+        let (ending, _changing) = self.end_runner(end_kind, batch);
+        if let Some(kept) = ending.map_or(Ok(None), jetstream_node::Ending::finish)? {
+            self.context.deleted.add(kept, &self.context.directory);
+        }
+        Ok(())
+    }
+
+    /// The part of [`Self::end`] that needs the claim. The caller keeps the name from other streams until it has finished the rest.
+    pub(crate) fn end_runner(
+        &self,
+        end_kind: EndKind,
+        batch: &mut Batch,
+    ) -> (Option<jetstream_node::Ending>, Changing<'_>) {
         if self.context.is_stopping() && self.subjects.is_subscribed() {
             self.memory.queue().close();
         }
         self.retire();
-        let _changing = self.lock_changes();
+        let changing = self.lock_changes();
         let clock = &self.context.clock;
         let until = clock.mono() + SYNC_WAIT_MAX;
         let end = |runner: &mut StreamRunner, shell: &mut Shell<'_>| runner.end(end_kind, clock.mono() >= until, shell);
@@ -547,10 +560,7 @@ impl StreamOwner {
         });
         self.account.usage().uncount(&self.usage, self.config().storage);
         self.account.remove(self);
-        if let Some(kept) = ending.map_or(Ok(None), jetstream_node::Ending::finish)? {
-            self.context.deleted.add(kept, &self.context.directory);
-        }
-        Ok(())
+        (ending, changing)
     }
 
     /// Runs what is due at a time that was asked for. The timers of all streams share one thread, so a worker does that for a

@@ -1,0 +1,232 @@
+//! Updates and deletions of streams on a single server. Those that wait together change their files side by side.
+//!
+//! The thread that gets the account's `lock_changes` carries out all that wait, in groups, and holds the lock until their files are
+//! written. So no creation or restore meets a change that is half done. A group ends before a request that depends on one of its
+//! members. So each response is the one that the request would get alone, and the streams fit together whichever writes of a group
+//! fail or are lost in a crash.
+
+use std::convert::Infallible;
+use std::sync::Arc;
+
+use disk::{Disk, RealDisk};
+use jetstream_api::advisory::Action;
+use jetstream_api::request::{StreamConfigRequest, check_empty};
+use jetstream_api::response::{ResponseBody, StreamDeleted, StreamUpdated};
+use jetstream_api::{ApiError, ErrorCode, StreamConfig};
+use jetstream_node::{ChangeKind, ConfigWrite, EndKind, Ending, check_consumers};
+use parking_lot::Mutex;
+use server_core::Batch;
+use threads::fault;
+
+use super::answer::{Answer, Outcome};
+use super::call::{Api, Call};
+use super::stream::{announce_deleted, described, find, remove};
+use super::stream_requests::{StreamChange, StreamRequest};
+use crate::account::JsAccount;
+use crate::stored_subjects::StoredSubjects;
+
+/// The requests of a group. Each has a thread.
+pub(super) const GROUP_MAX: usize = 64;
+
+/// `STREAM.UPDATE`. [`finish`] responds.
+pub(super) fn update(call: &Call<'_>, name: &str) -> Option<Answer> {
+    let decoded = StreamConfigRequest::decode(call.body(), call.strictness());
+    let change = decoded.map(|request| StreamChange::Update(Box::new(request)));
+    Answer::unless_deferred::<StreamUpdated>(enqueue(call, name, change))
+}
+
+/// `STREAM.DELETE`. [`finish`] responds.
+pub(super) fn delete(call: &Call<'_>, name: &str) -> Option<Answer> {
+    let change = check_empty(call.body()).map(|()| StreamChange::Delete);
+    Answer::unless_deferred::<StreamDeleted>(enqueue(call, name, change))
+}
+
+/// Carries out the requests of an account that wait.
+pub(super) fn finish(api: &Arc<Api>, account: &Arc<JsAccount>, batch: &mut Batch) {
+    batch.flush();
+    let locked = account.lock_changes();
+    let requests = api.stream_requests.take(account);
+    let mut rest = requests.as_slice();
+    while let Some(first) = rest.first() {
+        batch.begin(api.clock().now());
+        let group = &rest[..rest.len().min(GROUP_MAX)];
+        let count = match (&locked, &first.change) {
+            (Ok(_), StreamChange::Update(_)) => update_group(api, account, group, batch),
+            (Ok(_), StreamChange::Delete) => delete_group(api, account, group, batch),
+            (Err(error), _) => {
+                refuse(api, first, error.clone(), batch);
+                1
+            }
+        };
+        rest = &rest[count..];
+    }
+}
+
+fn enqueue(call: &Call<'_>, name: &str, change: Result<StreamChange, ApiError>) -> Result<(), ApiError> {
+    let account = Arc::clone(call.admit()?);
+    let message = Arc::clone(call.message);
+    call.api.stream_requests.push(StreamRequest { account, message, name: name.to_owned(), change: change? });
+    Ok(())
+}
+
+/// Carries out the first update, and those after it that are independent. Returns their number.
+fn update_group(api: &Arc<Api>, account: &Arc<JsAccount>, requests: &[StreamRequest], batch: &mut Batch) -> usize {
+    let owners: Vec<_> = requests.iter().map(|request| find(None, account, &request.name)).collect();
+    let claimed = StoredSubjects::<u64>::default();
+    let mut begun = Vec::new();
+    let mut writes = Vec::new();
+    for (index, (request, owner)) in requests.iter().zip(&owners).enumerate() {
+        let StreamChange::Update(update) = &request.change else { break };
+        let name = request.name.as_str();
+        // The checks of a mirror or source read the configurations of other streams.
+        let has_upstreams = update.config.mirror.is_some() || !update.config.sources.is_empty();
+        if requests[..index].iter().any(|earlier| has_upstreams || earlier.name == name) {
+            break;
+        }
+        let checked = account.admit(name, |admission| admission.update(update, name)).and_then(|config| {
+            let owner = owner.as_ref().map_err(ApiError::clone)?;
+            let changing = api.staged.lock_changes(owner, None, batch);
+            let mut call = Call::new(api, batch, Some(account), &request.message);
+            call.read_stream(owner, |stream| check_consumers(stream, &config))??;
+            Ok((owner, changing, config))
+        });
+        let (owner, changing, config) = match checked {
+            Ok(checked) => checked,
+            // The updates before it may free the subjects or bytes that it lacks.
+            Err(_) if index > 0 => break,
+            Err(error) => {
+                refuse(api, request, error, batch);
+                return 1;
+            }
+        };
+        if claimed.overlap(&config.subjects, |_| true) {
+            break;
+        }
+        claimed.insert(&0, &config.subjects);
+        let growth = Growth::reserve(account, &owner.config(), &config);
+        writes.push(owner.query(batch, |runner, shell| runner.start_config_write(&config, shell)).flatten());
+        begun.push((request, owner, changing, config, growth));
+    }
+    let count = begun.len();
+    let written = side_by_side(writes, ConfigWrite::run, &ErrorCode::StreamUpdate.because(INTERNAL_FAULT));
+    for ((request, owner, _changing, config, growth), written) in begun.into_iter().zip(written) {
+        drop(growth);
+        respond::<StreamUpdated>(api, request, batch, |call| {
+            if let Some(written) = written.transpose()? {
+                owner.query(call.batch, |runner, _| runner.handle_config_written(written));
+            }
+            let updated = owner.command(call.batch, |runner, shell| runner.update(&config, shell));
+            let receipt = updated.ok_or_else(|| call.ended())??;
+            api.announce_stream(call.batch, account.state(), &request.name, Action::Modify);
+            let body = StreamUpdated { info: Some(described(call, owner)?) };
+            call.record_change(owner, receipt, ChangeKind::Stream);
+            Ok(body.into())
+        });
+    }
+    count
+}
+
+/// The bytes that an update adds to `max_bytes`. They are reserved while it is written, so that the next check counts them.
+struct Growth<'a> {
+    account: &'a JsAccount,
+    added: StreamConfig,
+}
+
+impl<'a> Growth<'a> {
+    fn reserve(account: &'a JsAccount, old: &StreamConfig, new: &StreamConfig) -> Self {
+        let max_bytes = (new.max_bytes.max(0) - old.max_bytes.max(0)).max(0);
+        let added = StreamConfig { storage: new.storage, max_bytes, ..StreamConfig::default() };
+        account.usage().reserve(&added);
+        Self { account, added }
+    }
+}
+
+impl Drop for Growth<'_> {
+    fn drop(&mut self) {
+        self.account.usage().release(&self.added);
+    }
+}
+
+/// Carries out the first deletion, and those after it whose streams run. Returns their number.
+fn delete_group(api: &Arc<Api>, account: &Arc<JsAccount>, requests: &[StreamRequest], batch: &mut Batch) -> usize {
+    let context = account.context();
+    let mut ended = Vec::new();
+    let mut endings = Vec::new();
+    for request in requests.iter().take_while(|request| matches!(request.change, StreamChange::Delete)) {
+        // A stream that is kept syncs the directory of its account after leaving it. Another deletion could remove that first.
+        if context.storage().keeps(EndKind::Drop) || account.offline_stream(&request.name).is_some() {
+            break;
+        }
+        let Some(owner) = account.stream(&request.name) else { break };
+        // They would be repeated otherwise, perhaps in the next stream of this name.
+        api.staged.finish_for(&owner, None, batch);
+        endings.push(owner.end_runner(EndKind::Drop, batch).0);
+        ended.push((request, owner));
+    }
+    if ended.is_empty() {
+        respond::<StreamDeleted>(api, &requests[0], batch, |call| {
+            remove(call, account, &requests[0].name)?;
+            Ok(StreamDeleted::DONE.into())
+        });
+        return 1;
+    }
+    let remove_files = |ending: Ending| ending.finish().map_err(|error| error.to_string());
+    let removed = side_by_side(endings, remove_files, &INTERNAL_FAULT.to_owned());
+    for ((request, owner), removed) in ended.iter().zip(removed) {
+        respond::<StreamDeleted>(api, request, batch, |call| {
+            if let Some(kept) = removed.transpose().map_err(|error| account.keep_undeletable(owner, &error))?.flatten()
+            {
+                context.deleted.add(kept, &context.directory);
+            }
+            announce_deleted(call, account, &request.name);
+            Ok(StreamDeleted::DONE.into())
+        });
+    }
+    ended.len()
+}
+
+const INTERNAL_FAULT: &str = "internal fault";
+
+/// Returns the outcome of each job in its place. One that panics fails with `after_panic`.
+fn side_by_side<J: Send, T: Send, E: Clone + Send + Sync>(
+    jobs: Vec<Option<J>>,
+    run: impl Fn(J) -> Result<T, E> + Sync,
+    after_panic: &E,
+) -> Vec<Option<Result<T, E>>> {
+    let mut outcomes: Vec<Option<Result<T, E>>> = jobs.iter().map(|_| None).collect();
+    let jobs = jobs.into_iter().enumerate().filter(|(_, job)| job.is_some());
+    let jobs: Vec<_> = jobs.map(|(index, job)| (index, Mutex::new(job))).collect();
+    let work = |(index, job): &(usize, Mutex<Option<J>>)| {
+        let job = job.lock().take();
+        let outcome = fault::catch(|| job.map(&run)).unwrap_or_else(|fault| {
+            fault.report("the change of a stream fails");
+            Some(Err(after_panic.clone()))
+        });
+        (*index, outcome)
+    };
+    // Each thread opens a few files, and other streams need their part of the reserve.
+    let threads = RealDisk.open_files().reserve() / 8;
+    let Ok(()) = disk::work_in_order(threads, &jobs, work, |(index, outcome)| {
+        outcomes[index] = outcome;
+        Ok::<(), Infallible>(())
+    });
+    outcomes
+}
+
+fn refuse(api: &Arc<Api>, request: &StreamRequest, error: ApiError, batch: &mut Batch) {
+    match request.change {
+        StreamChange::Update(_) => respond::<StreamUpdated>(api, request, batch, |_| Err(error)),
+        StreamChange::Delete => respond::<StreamDeleted>(api, request, batch, |_| Err(error)),
+    }
+}
+
+fn respond<T: ResponseBody>(
+    api: &Arc<Api>,
+    request: &StreamRequest,
+    batch: &mut Batch,
+    handle: impl FnOnce(&mut Call<'_>) -> Outcome<T>,
+) {
+    let deferred = Call::new(api, batch, Some(&request.account), &request.message).defer();
+    deferred.resume(batch, |call| Some(Answer::of(handle(call))));
+    batch.flush();
+}
