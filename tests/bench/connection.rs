@@ -3,8 +3,9 @@
 use std::io::{Read, Write};
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustls::ClientConfig;
 use support::{OFFERS_DEFLATE, Stream};
 
@@ -62,6 +63,13 @@ impl Connection {
     pub fn ping(&mut self) -> Result<(), BenchError> {
         self.send(b"PING\r\n")?;
         self.wait_for(|frame| matches!(frame, Frame::Pong))
+    }
+
+    /// Waits for bytes on the socket, and returns false if none have arrived by `until`.
+    pub fn is_readable(&self, until: Instant) -> Result<bool, BenchError> {
+        let patience = Timespec::try_from(until.saturating_duration_since(Instant::now())).unwrap_or_default();
+        let watched = &mut [PollFd::new(self.stream.socket(), PollFlags::IN)];
+        Ok(poll(watched, Some(&patience)).map_err(BenchError::errno("waiting for a message"))? > 0)
     }
 
     /// Reads frames until one satisfies `wanted`; answers PING.

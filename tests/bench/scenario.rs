@@ -130,6 +130,7 @@ pub fn all() -> Vec<Scenario> {
     rows.extend(js::replicated_scenarios());
     rows.extend(js::keyed_scenarios());
     rows.extend(js::everyday_scenarios());
+    rows.extend(js::latency_scenarios());
     rows.extend(js::stall_scenarios());
     rows
 }

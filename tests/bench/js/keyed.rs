@@ -7,7 +7,6 @@ use std::io::Write;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use serde_json::{Value, json};
 use support::{Implementation, Random};
 
@@ -228,7 +227,7 @@ impl Workers {
             }
             check_time(start)?;
             if let Some((at, _)) = slow.front()
-                && !is_readable(connection, *at)?
+                && !connection.is_readable(*at)?
             {
                 continue;
             }
@@ -264,12 +263,6 @@ impl Workers {
             }
         }
     }
-}
-
-fn is_readable(connection: &Connection, until: Instant) -> Result<bool, BenchError> {
-    let patience = Timespec::try_from(until.saturating_duration_since(Instant::now())).unwrap_or_default();
-    let watched = &mut [PollFd::new(connection.stream.socket(), PollFlags::IN)];
-    Ok(poll(watched, Some(&patience)).map_err(BenchError::errno("waiting for a message"))? > 0)
 }
 
 fn check_time(start: Instant) -> Result<(), BenchError> {

@@ -5,6 +5,7 @@ mod crowd;
 mod everyday;
 mod incidents;
 mod keyed;
+mod latency;
 mod load;
 mod plain;
 mod publish;
@@ -46,6 +47,8 @@ pub enum Task {
     Publish(Publish),
     /// The same, and then as many appends to Redis.
     BesideRedis(Publish),
+    /// One publisher at half of the highest rate.
+    HalfRate,
     /// Connections with one message out each.
     Publishers {
         count: usize,
@@ -93,6 +96,7 @@ pub use api::ApiTask;
 pub use crowd::{CrowdTask, Reopening};
 pub use everyday::scenarios as everyday_scenarios;
 pub use keyed::scenarios as keyed_scenarios;
+pub use latency::scenarios as latency_scenarios;
 pub use publish::{Publish, Subjects};
 pub use recovery::{Ending, Recovery};
 pub use redis::scenario as redis_scenario;
@@ -168,6 +172,7 @@ impl JsWork {
                 let figures = waiting::publishers(round, self.storage, count, has_own_stream, messages)?;
                 Ok(slow_disk::with_mean_wait(figures, self.sync, count as f64))
             }
+            Task::HalfRate => latency::run(round, self.storage),
             Task::Workers { count, messages } => waiting::workers(round, self.storage, count, messages),
             Task::Pull { batch, has_acks, messages } => read::pull(round, self.storage, (batch, has_acks), messages),
             Task::Push { is_ordered, messages } => read::push(round, self.storage, is_ordered, messages),
