@@ -41,6 +41,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
+use clap::builder::PossibleValuesParser;
 use clap::{Parser, ValueEnum};
 use support::{Implementation, matches_pattern, raise_open_files_limit};
 
@@ -75,9 +76,11 @@ struct Arguments {
     /// Also write the table of ratios as Markdown (`-` for the standard output, in place of the table).
     #[arg(long, value_name = "FILE")]
     markdown: Option<PathBuf>,
-    /// Run the scenarios of docs/performance.md, and write its tables and the chart of the README.
-    #[arg(long, conflicts_with_all = ["only", "sides", "slow_syncs"])]
-    manual: bool,
+    /// Run the scenarios of these parts of the manual, and write their figures. `performance` is docs/performance.md and the
+    /// README; the others are sections of docs/internals/measurements.md. Without a name: `performance` and `latency`.
+    #[arg(long, value_name = "PART", num_args = 0.., conflicts_with_all = ["only", "sides", "slow_syncs"])]
+    #[arg(value_parser = PossibleValuesParser::new(manual::parts()), default_missing_values = ["performance", "latency"])]
+    manual: Vec<String>,
     /// With --manual: run nothing, and take the figures from this output of --json.
     #[arg(long, value_name = "FILE", requires = "manual")]
     from: Option<PathBuf>,
@@ -122,10 +125,11 @@ fn main() -> ExitCode {
 
 fn run(arguments: &Arguments) -> Result<ExitCode, Box<dyn std::error::Error>> {
     if let Some(path) = &arguments.from {
-        manual::write(&fs::read_to_string(path)?)?;
+        manual::write(&arguments.manual, &fs::read_to_string(path)?)?;
         return Ok(ExitCode::SUCCESS);
     }
-    let mut chosen = if arguments.manual { manual::scenarios() } else { scenario::all() };
+    let is_for_manual = !arguments.manual.is_empty();
+    let mut chosen = if is_for_manual { manual::scenarios(&arguments.manual) } else { scenario::all() };
     chosen.retain(|scenario| is_chosen(scenario.name, &arguments.only));
     if chosen.is_empty() {
         return Err("no scenario has such a name; see --list".into());
@@ -149,12 +153,12 @@ fn run(arguments: &Arguments) -> Result<ExitCode, Box<dyn std::error::Error>> {
         eprintln!("{implementation}: {}", implementation.program()?.display());
     }
     raise_open_files_limit()?;
-    let setting = if arguments.manual { manual::setting()? } else { String::new() };
+    let setting = if is_for_manual { manual::setting()? } else { String::new() };
     let rows = chosen.into_iter().map(|scenario| measure_scenario(scenario, arguments)).collect();
     let report = Report { setting, ..Report::new(rows, arguments.rounds, arguments.scale) };
     write_report(&report, arguments)?;
-    if arguments.manual {
-        manual::write(&serde_json::to_string(&report)?)?;
+    if is_for_manual {
+        manual::write(&arguments.manual, &serde_json::to_string(&report)?)?;
     }
     let has_failed = !report.is_complete() || (arguments.strict && !report.is_passed());
     Ok(if has_failed { ExitCode::FAILURE } else { ExitCode::SUCCESS })
@@ -229,6 +233,9 @@ mod tests {
     fn arguments_are_consistent() {
         use clap::CommandFactory;
         Arguments::command().debug_assert();
+        assert!(Arguments::parse_from(["bench"]).manual.is_empty());
+        assert_eq!(Arguments::parse_from(["bench", "--manual"]).manual, ["performance", "latency"]);
+        assert_eq!(Arguments::parse_from(["bench", "--manual", "keyed", "--from", "a.json"]).manual, ["keyed"]);
     }
 
     #[test]

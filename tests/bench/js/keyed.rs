@@ -19,7 +19,7 @@ use crate::measure::{Figures, Span, whole};
 use crate::round::Round;
 use crate::scenario::{Goal, Scenario, Work};
 
-const BESIDE_ORDINARY: &str = "time / that of an ordinary consumer";
+pub const BESIDE_ORDINARY: &str = "time / that of an ordinary consumer";
 const OTHER_KEYS: &str = "seconds until the other keys are done";
 const CONSUMER_BYTES: &str = "bytes of one more such consumer on each server";
 

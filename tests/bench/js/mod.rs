@@ -95,7 +95,7 @@ pub enum Task {
 pub use api::ApiTask;
 pub use crowd::{CrowdTask, Reopening};
 pub use everyday::scenarios as everyday_scenarios;
-pub use keyed::scenarios as keyed_scenarios;
+pub use keyed::{BESIDE_ORDINARY, scenarios as keyed_scenarios};
 pub use latency::scenarios as latency_scenarios;
 pub use publish::{Publish, Subjects};
 pub use recovery::{Ending, Recovery};

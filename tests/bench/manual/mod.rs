@@ -1,9 +1,10 @@
 //! The figures of the manual: which rows it shows, and how their results become the tables of `docs/performance.md` and
-//! the chart of the README.
+//! `docs/internals/measurements.md`, and the chart of the README.
 //!
 //! A page has its generated text between the lines `<!-- bench: NAME -->` and `<!-- bench: end -->`.
 
 mod chart;
+mod sections;
 mod tables;
 
 use std::error::Error;
@@ -14,8 +15,13 @@ use std::process::Command;
 use serde::Deserialize;
 use support::Implementation;
 
+use self::sections::{SECTIONS, Section};
 use crate::js::ReplicatedTask;
 use crate::scenario::{self, Scenario, Work};
+
+/// The part that consists of `docs/performance.md` and the README.
+const PERFORMANCE: &str = "performance";
+const MEASUREMENTS: &str = "docs/internals/measurements.md";
 
 /// A row of a table.
 struct Load {
@@ -134,6 +140,17 @@ struct Row {
     name: String,
     ours: Option<Medians>,
     go: Option<Medians>,
+    all: Vec<Round>,
+}
+
+#[derive(Deserialize)]
+struct Round {
+    ours: Option<NamedFigures>,
+}
+
+#[derive(Deserialize)]
+struct NamedFigures {
+    named: Vec<(String, f64)>,
 }
 
 #[derive(Clone, Copy, Deserialize)]
@@ -143,6 +160,8 @@ struct Medians {
     item_bytes: Option<f64>,
     rss_peak_bytes: f64,
     plain_rate: Option<f64>,
+    /// p50, p99 and p99.9, in µs.
+    latency: Option<[f64; 3]>,
 }
 
 #[derive(Clone, Copy)]
@@ -158,16 +177,37 @@ impl Results {
             _ => Err(format!("the results lack {scenario} for one of the servers")),
         }
     }
+
+    /// Returns a named figure of nats-rs in each round.
+    fn named(&self, scenario: &str, figure: &str) -> Vec<f64> {
+        let rounds = self.rows.iter().filter(|row| row.name == scenario).flat_map(|row| &row.all);
+        let figures = rounds.filter_map(|round| round.ours.as_ref()).flat_map(|ours| &ours.named);
+        figures.filter(|(name, _)| name == figure).map(|(_, value)| *value).collect()
+    }
 }
 
 fn names() -> impl Iterator<Item = &'static str> {
     GROUPS.iter().flat_map(|group| group.loads).chain(MEMORY).map(|load| load.scenario).chain([FAILOVER])
 }
 
-/// Returns the scenarios of the manual.
-pub fn scenarios() -> Vec<Scenario> {
+/// Returns the names of the parts that can be written separately.
+pub fn parts() -> impl Iterator<Item = &'static str> {
+    std::iter::once(PERFORMANCE).chain(SECTIONS.iter().map(|section| section.name))
+}
+
+fn sections_among(parts: &[String]) -> Vec<&'static Section> {
+    SECTIONS.iter().filter(|section| parts.iter().any(|part| part == section.name)).collect()
+}
+
+/// Returns the scenarios of some parts of the manual.
+pub fn scenarios(parts: &[String]) -> Vec<Scenario> {
+    let has_performance = parts.iter().any(|part| part == PERFORMANCE);
+    let sections = sections_among(parts);
     let mut chosen = scenario::all();
-    chosen.retain(|scenario| names().any(|name| name == scenario.name));
+    chosen.retain(|scenario| {
+        (has_performance && names().any(|name| name == scenario.name))
+            || sections.iter().any(|section| section.has(scenario.name))
+    });
     for scenario in &mut chosen {
         // At full size, this row alone would take longer than all others.
         if let Work::Replicated(ReplicatedTask::Failover { kills }) = &mut scenario.work {
@@ -194,10 +234,18 @@ pub fn setting() -> Result<String, Box<dyn Error>> {
     Ok(format!("nats-rs {ours} and nats-server {go} on {cores} cores ({model})"))
 }
 
-/// Writes the figures of a report into the pages of this checkout. If a row is missing, it changes nothing.
-pub fn write(json: &str) -> Result<(), Box<dyn Error>> {
+/// Writes the figures of a report into some parts of the manual in this checkout. If a row is missing, it changes nothing.
+pub fn write(parts: &[String], json: &str) -> Result<(), Box<dyn Error>> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-    for (path, text) in files(&root, &serde_json::from_str(json)?)? {
+    let results: Results = serde_json::from_str(json)?;
+    let mut changed = Vec::new();
+    if parts.iter().any(|part| part == PERFORMANCE) {
+        changed.extend(files(&root, &results)?);
+    }
+    if parts.iter().any(|part| part != PERFORMANCE) {
+        changed.push((MEASUREMENTS, measurements(&root, parts, &results)?));
+    }
+    for (path, text) in changed {
         fs::write(root.join(path), text)?;
         eprintln!("wrote {path}");
     }
@@ -213,6 +261,14 @@ fn files(root: &Path, results: &Results) -> Result<[(&'static str, String); 3], 
     let readme = replace(&readme, "headline", &tables::headline(results)?)?;
     let readme = replace(&readme, "waiting", &tables::waiting(results)?)?;
     Ok([("docs/performance.md", page), ("docs/performance.svg", chart::draw(results)?), ("README.md", readme)])
+}
+
+fn measurements(root: &Path, parts: &[String], results: &Results) -> Result<String, Box<dyn Error>> {
+    let mut page = fs::read_to_string(root.join(MEASUREMENTS))?;
+    for section in sections_among(parts) {
+        page = replace(&page, section.name, &section.text(results)?)?;
+    }
+    Ok(page)
 }
 
 fn replace(page: &str, name: &str, text: &str) -> Result<String, String> {
@@ -240,12 +296,13 @@ fn rounded(value: f64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::measure::{Figures, Memory};
+    use crate::js::BESIDE_ORDINARY;
+    use crate::measure::{Figures, Latency, Memory};
     use crate::report::Report;
     use crate::summary::{Pair, Rounds, summarize};
 
     /// nats-rs has twice the rate and half the costs of nats-server, except with one publisher.
-    fn results() -> Results {
+    fn results(parts: &[String]) -> Results {
         let figures = |cost: u32| Figures {
             messages: 12_345,
             cpu_seconds: f64::from(cost),
@@ -253,6 +310,8 @@ mod tests {
             rss_peak_bytes: 1,
             memory: Some(Memory { before_bytes: 0, after_bytes: u64::from(cost) * 2_000, items: 1 }),
             plain_rate: Some(5_000.0),
+            latency: Some(Latency { p50: 100.0, p99: 2e3, p999: 3e6 }),
+            named: vec![(BESIDE_ORDINARY, 4.0)],
             ..Figures::default()
         };
         let row = |scenario: Scenario| {
@@ -260,14 +319,14 @@ mod tests {
             let rounds = vec![Pair { ours: Some(ours), go: Some(figures(2)) }];
             summarize(Rounds { scenario, rounds, failures: Vec::new() }, true)
         };
-        let report = Report::new(scenarios().into_iter().map(row).collect(), 1, 1.0);
+        let report = Report::new(scenarios(parts).into_iter().map(row).collect(), 1, 1.0);
         serde_json::from_str(&serde_json::to_string(&report).unwrap()).unwrap()
     }
 
     #[test]
     fn a_report_fills_the_pages_and_names_the_losses() {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-        let mut results = results();
+        let mut results = results(&[PERFORMANCE.to_owned()]);
         let [(_, page), (_, chart), (_, readme)] = files(&root, &results).unwrap();
         assert!(page.contains("| 1 waiting publisher | 3,090 | 6,170 | **0.50** | 324 | 162 | **2.00** |"), "{page}");
         assert!(page.contains("| a subscription | 2.00 KB | 4.00 KB | 0.50 |"), "{page}");
@@ -281,6 +340,27 @@ mod tests {
         assert!(readme.contains("| pause after a leader is killed | 0.50 |"), "{readme}");
         results.rows[0].go = None;
         assert!(files(&root, &results).is_err());
+    }
+
+    #[test]
+    fn each_section_is_written_from_its_own_scenarios_and_leaves_the_others() {
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+        let before = fs::read_to_string(root.join(MEASUREMENTS)).unwrap();
+        for (name, line) in [
+            ("latency", "(`latency.always`) | nats-server | 6,170 | 100 µs | 2.00 ms | 3.00 s |"),
+            ("costs", "(`daily.ordered`) | rate, 1/s | 12,300 | 6,170 | 2.00 |"),
+            ("stop", "| CPU time | 81.0 µs | 162 µs | 0.50 |"),
+            ("keyed", "(`js.keyed`) | 12,300 | 0.25 | 0.25 |"),
+            ("partitions", "(`js.keyed.slow`) | rate, 1/s | 12,300 | 6,170 | 2.00 |"),
+        ] {
+            let parts = [name.to_owned()];
+            let mut results = results(&parts);
+            let page = measurements(&root, &parts, &results).unwrap();
+            assert!(page.contains(line), "{page}");
+            assert_eq!(replace(&page, name, ""), replace(&before, name, ""));
+            results.rows.pop();
+            assert!(measurements(&root, &parts, &results).is_err());
+        }
     }
 
     #[test]

@@ -99,7 +99,7 @@ fn memory(results: &Results, scenario: &str) -> Result<(f64, f64), String> {
     Ok(ours.item_bytes.zip(go.item_bytes).unwrap_or((ours.rss_peak_bytes, go.rss_peak_bytes)))
 }
 
-fn cells(ours: f64, go: f64, show: fn(f64) -> String, is_loss: bool) -> String {
+pub(super) fn cells(ours: f64, go: f64, show: fn(f64) -> String, is_loss: bool) -> String {
     let emphasis = if is_loss { "**" } else { "" };
     format!("{} | {} | {emphasis}{}{emphasis}", show(ours), show(go), ratio_text(ours / go))
 }
@@ -109,7 +109,7 @@ fn ratio_text(ratio: f64) -> String {
     format!("{ratio:.decimals$}")
 }
 
-fn bytes(count: f64) -> String {
+pub(super) fn bytes(count: f64) -> String {
     match count {
         1e6.. => format!("{} MB", rounded(count / 1e6)),
         1e3.. => format!("{} KB", rounded(count / 1e3)),
