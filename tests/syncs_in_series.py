@@ -23,6 +23,7 @@ sys.dont_write_bytecode = True
 
 from support.client import NatsClient, open_socket
 from support.programs import OURS
+from support.section import Section
 from support.server import HOST, JETSTREAM, Server, Workspace
 from support.slow_disk import slow_sync_environment
 from support.wait import wait_until
@@ -371,7 +372,8 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--only", nargs="+", choices=[row.__name__ for row in LIMITS], metavar="ROW")
     parser.add_argument("--replicas", nargs="+", type=int, choices=[1, 3], default=[1, 3])
-    arguments = parser.parse_args()
+    section = Section("syncs", "Request")
+    arguments = section.parse_args(parser)
     rows = [row for row in LIMITS if not arguments.only or row.__name__ in arguments.only]
     over = []
     for row, replicas in itertools.product(rows, arguments.replicas):
@@ -379,8 +381,12 @@ def main() -> None:
         alone, at_once = measure(row, replicas)
         line = f"{row.__name__:24} R{replicas}  alone {alone:5.1f}  at once {at_once:6.1f}  limits {limits}"
         print(line, flush=True)
+        site = "One server" if replicas == 1 else "Three replicas"
+        section.add([f"`{row.__name__}`"], site, alone)
+        section.add([f"`{row.__name__}`"], f"{site}, {AT_ONCE} at once", at_once)
         if alone > limits[0] or at_once > limits[1]:
             over.append(line)
+    section.finish()
     if over:
         sys.exit("Above their limits:\n" + "\n".join(over))
 

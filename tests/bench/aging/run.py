@@ -18,6 +18,7 @@ from rig import Rig
 from sizing import in_use, sizing
 
 from support.programs import GO, OURS
+from support.section import Section
 
 USUAL = {load.__name__: load for load in memory_loads.LOADS + path_loads.LOADS + disk_loads.LOADS}
 LOADS = USUAL | {"in_use": in_use, "sizing": sizing}
@@ -34,11 +35,14 @@ def main() -> None:
     parser.add_argument("--forms", nargs="+", choices=["plain", "compressed", "encrypted"], default=["plain"])
     parser.add_argument("--scales", nargs="+", type=float, default=[1], help="fractions of the described sizes")
     parser.add_argument("--strict", action="store_true", help="fail if nats-rs misses a goal other than a time")
-    chosen = parser.parse_args()
+    section = Section("aging", "Load", "Scale", "Figure")
+    chosen = section.parse_args(parser)
     has_failed = False
     runs = itertools.product(chosen.only, chosen.scales, chosen.replicas, chosen.forms, chosen.sides)
     for name, scale, replicas, form, side in runs:
         title = f"{name:15} x{scale:<4g} R{replicas} {form:10} {side:11}"
+        row = [f"`{name}`" if form == "plain" else f"`{name}`, {form}", f"{scale:g}"]
+        column = side if replicas == 1 else f"{side}, three replicas"
         with Rig(side, replicas, form, scale) as rig:
             try:
                 for figure in LOADS[name](rig):
@@ -46,9 +50,12 @@ def main() -> None:
                     has_failed |= is_missed and chosen.strict and figure.unit != "ms"
                     note = f"  MISSED: the goal is {figure.goal:.0f}" if is_missed else ""
                     print(f"{title} {figure.name}: {figure.value:.1f} {figure.unit}{note}", flush=True)
+                    section.add([*row, f"{figure.name}, {figure.unit}"], column, figure.value)
             except (AssertionError, OSError, ValueError) as error:
                 has_failed |= side == OURS
                 print(f"{title} FAILED: {error!r}\n{rig.last_log_lines()}", flush=True)
+                section.add([*row, "the run"], column, "failed")
+    section.finish()
     sys.exit(has_failed)
 
 

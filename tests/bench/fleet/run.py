@@ -20,15 +20,17 @@ import logins
 import tenants
 
 from support.programs import GO, OURS
+from support.section import Section
 from support.server import Server, Workspace
 
 LOADS = {load.__name__: load for load in logins.LOADS + tenants.LOADS}
 GROWTH_MAX = 3
 
 
-async def measure(name: str, side: str, scale: float, goals: dict[str, float]) -> bool:
+async def measure(name: str, side: str, scale: float, goals: dict[str, float], section: Section) -> bool:
     """Returns whether the goals are kept, and adds those for the next scales."""
     title = f"{name:16} x{scale:<4g} {side:11}"
+    row = [f"`{name}`", f"{scale:g}"]
     keeps_goals = True
     with Workspace() as workspace:
         try:
@@ -38,8 +40,10 @@ async def measure(name: str, side: str, scale: float, goals: dict[str, float]) -
                 keeps_goals &= not is_missed
                 note = f"  MISSED: the goal is {goal:.1f}" if is_missed else ""
                 print(f"{title} {figure.name}: {figure.value:.1f} {figure.unit}{note}", flush=True)
+                section.add([*row, f"{figure.name}, {figure.unit}"], side, figure.value)
         except (AssertionError, OSError, EOFError, asyncio.TimeoutError) as error:
             print(f"{title} FAILED: {error!r}\n{workspace.last_log_lines()}", flush=True)
+            section.add([*row, "the run"], side, "failed")
             return side != OURS
     return keeps_goals
 
@@ -52,13 +56,15 @@ def main() -> None:
     parser.add_argument("--only", nargs="+", choices=LOADS, default=LOADS, metavar="LOAD")
     parser.add_argument("--sides", nargs="+", choices=[OURS, GO], default=[OURS])
     parser.add_argument("--scales", nargs="+", type=float, default=[0.1, 1], help="fractions of the described sizes")
-    chosen = parser.parse_args()
+    section = Section("fleet", "Load", "Scale", "Figure")
+    chosen = section.parse_args(parser)
     _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
     results = []
     for name, side in itertools.product(chosen.only, chosen.sides):
         goals: dict[str, float] = {}
-        results += [asyncio.run(measure(name, side, scale, goals)) for scale in chosen.scales]
+        results += [asyncio.run(measure(name, side, scale, goals, section)) for scale in chosen.scales]
+    section.finish()
     sys.exit(not all(results))
 
 
