@@ -81,7 +81,7 @@ impl Cluster {
                         // Right after a start, a server that was not heard yet may well be running.
                         let running = neighbours.iter().filter(|server| gateway.is_new(now) || self.is_live(server.id));
                         let mut names = running.map(|server| &server.info.name);
-                        names.find(|name| !interest.has_route_from(name, now)).map(|name| ("route", name))
+                        names.find(|name| !interest.probe_route_from(name, now)).map(|name| ("route", name))
                     } else {
                         Some(("gateway", &info.cluster))
                     }

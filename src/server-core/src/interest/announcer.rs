@@ -170,11 +170,17 @@ impl Interest {
         routes.iter().find(|route| !route.is_closed()).is_some_and(|route| self.has_arrived(route, subjects, now))
     }
 
-    /// Whether a server can send the messages of this account here. It registers a new route later than this server may.
-    pub fn has_route_from(&self, server: &str, now: Timestamp) -> bool {
+    /// Returns whether a server can send the messages of this account here.
+    ///
+    /// It registers a new route later than this server may. So this sends a PING on a new route, which counts after its PONG.
+    pub fn probe_route_from(&self, server: &str, now: Timestamp) -> bool {
         let routes = self.audiences(|peer| peer.kind == PeerKind::Route && peer.traits.name == server);
-        let open = routes.iter().find(|route| !route.is_closed());
-        open.is_some_and(|route| if route.is_new(now) { route.has_responded() } else { !route.is_in_doubt() })
+        let Some(route) = routes.iter().find(|route| !route.is_closed()) else { return false };
+        if !route.is_new(now) {
+            return !route.is_in_doubt();
+        }
+        route.send_first_ping();
+        route.has_responded()
     }
 
     /// Whether a connection has brought its interest in `subjects`.

@@ -58,12 +58,16 @@ impl Peer {
         ping
     }
 
-    /// Whether it has responded to any PING. Sends the first one if that has not happened yet.
-    pub(crate) fn has_responded(&self) -> bool {
+    /// Writes a PING, unless one was written before.
+    pub(crate) fn send_first_ping(&self) {
         let sent = *self.pings.sent.lock();
         if sent == 0 {
             self.ping();
         }
+    }
+
+    /// Whether it has responded to any PING.
+    pub(crate) fn has_responded(&self) -> bool {
         self.pings.answered.load(Ordering::Relaxed) > 0
     }
 
