@@ -108,9 +108,20 @@ fn float_text(value: f64) -> String {
     }
 }
 
+const SCAN_BYTES: usize = 32;
+
 /// Finds the first character that only Go escapes. Returns the text before it, its escape, and the text after it.
 fn split_at_escape(text: &[u8]) -> Option<(&[u8], &'static str, &[u8])> {
-    (0..text.len()).find_map(|at| {
+    // Most texts have none. Without an early exit, the compiler can test many bytes at once.
+    let is_plain = |chunk: &[u8]| {
+        let mut has_candidate = false;
+        for &byte in chunk {
+            has_candidate |= (byte == b'<') | (byte == b'>') | (byte == b'&') | (byte == 0xe2);
+        }
+        !has_candidate
+    };
+    let start = SCAN_BYTES * text.chunks(SCAN_BYTES).position(|chunk| !is_plain(chunk))?;
+    (start..text.len()).find_map(|at| {
         let (plain, rest) = text.split_at(at);
         match rest {
             [b'<', after @ ..] => Some((plain, "\\u003c", after)),
@@ -152,6 +163,17 @@ mod tests {
     fn html_and_line_separators_are_escaped_in_keys_and_values() {
         let map = BTreeMap::from([("<k>", "a&b\u{2028}\u{2029}\"\\\n\u{1}é€")]);
         assert_eq!(encode(&map), "{\"\\u003ck\\u003e\":\"a\\u0026b\\u2028\\u2029\\\"\\\\\\n\\u0001é€\"}".as_bytes());
+    }
+
+    #[test]
+    fn a_character_is_escaped_at_any_place_of_a_long_text() {
+        for plain in (0..100).map(|length| "a".repeat(length)) {
+            for character in ['<', '>', '&', '\u{2028}', '\u{2029}'] {
+                let escape = format!("\\u{:04x}", u32::from(character));
+                let text = format!("{plain}{character}€{plain}{character}{plain}");
+                assert_eq!(encode(&text), format!("\"{plain}{escape}€{plain}{escape}{plain}\"").as_bytes());
+            }
+        }
     }
 
     #[test]
