@@ -229,7 +229,7 @@ impl InternalReceiver for Directory {
             self.last_step_response.fetch_max(batch.now.mono.nanos(), Ordering::Relaxed);
         }
         if let Some(mailbox) = self.mailboxes.read().get(&mailbox_id) {
-            let response = Response { tag, headers: message.headers.to_vec(), payload: message.payload.to_vec() };
+            let response = Response::new(tag, message.headers, message.payload);
             mailbox.post(batch, Mail::Response(response));
         }
     }

@@ -1,5 +1,6 @@
 //! The requests of a session to JetStream. They are the server's own, so no permission of the client applies.
 
+use std::cell::Cell;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -105,6 +106,8 @@ pub(crate) struct Response {
     pub(crate) tag: Tag,
     pub(crate) headers: Vec<u8>,
     pub(crate) payload: Vec<u8>,
+    /// Callers test for one error after the other, and each test would parse all of the JSON again.
+    has_passed_check: Cell<bool>,
 }
 
 /// Why a request has failed.
@@ -134,6 +137,10 @@ impl Error {
 const NO_RESPONDERS: u16 = 503;
 
 impl Response {
+    pub(crate) fn new(tag: Tag, headers: &[u8], payload: &[u8]) -> Self {
+        Self { tag, headers: headers.to_vec(), payload: payload.to_vec(), has_passed_check: Cell::new(false) }
+    }
+
     /// The code in the first line of the headers.
     pub(crate) fn status(&self) -> Option<u16> {
         number(self.headers.strip_prefix(b"NATS/1.0 ")?.get(..3)?)
@@ -145,6 +152,9 @@ impl Response {
         struct Outcome {
             error: Option<ApiError>,
         }
+        if self.has_passed_check.get() {
+            return Ok(());
+        }
         // The acknowledgement of a stored message; an error would come first.
         if self.payload.starts_with(b"{\"stream\":") {
             return Ok(());
@@ -152,7 +162,11 @@ impl Response {
         if let Some(status) = self.status().filter(|_| self.payload.is_empty()) {
             return Err(Error::Status(status));
         }
-        serde_json::from_slice::<Outcome>(&self.payload)?.error.map_or(Ok(()), |error| Err(Error::Refused(error)))
+        if let Some(error) = serde_json::from_slice::<Outcome>(&self.payload)?.error {
+            return Err(Error::Refused(error));
+        }
+        self.has_passed_check.set(true);
+        Ok(())
     }
 
     /// Whether the response is an error that an election causes, and that ends with it.

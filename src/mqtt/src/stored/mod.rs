@@ -149,13 +149,27 @@ pub(crate) struct Position {
 }
 
 impl Findings {
-    fn record_consumer(&mut self, config: &Consumer, info: &Value, may_lose_deliveries: bool) {
+    fn record_consumer(&mut self, config: &Consumer, info: &Progress, may_lose_deliveries: bool) {
         if may_lose_deliveries && !is_shared(config) && stream_of(config) == MESSAGES_STREAM {
-            let [consumer_seq, unacknowledged] =
-                [&info["delivered"]["consumer_seq"], &info["num_ack_pending"]].map(|it| it.as_u64().unwrap_or(0));
+            let consumer_seq = info.delivered.consumer_seq;
+            let unacknowledged = info.num_ack_pending.unwrap_or(0);
             self.positions.push(Position { consumer: config.durable_name.clone(), consumer_seq, unacknowledged });
         }
     }
+}
+
+/// The part of a consumer's info that a session needs.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Progress {
+    delivered: Delivered,
+    num_ack_pending: Option<u64>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Delivered {
+    consumer_seq: u64,
 }
 
 #[derive(Deserialize)]
@@ -667,9 +681,9 @@ impl StoredSession {
                 next.push(Step::CreateConsumer(config.clone()));
             }
             Step::FindConsumer(config) => {
-                let info: Value = response.decode()?;
+                let info: Progress = response.decode()?;
                 findings.record_consumer(config, &info, account.may_lose_requests);
-                if info["num_ack_pending"] == 0 {
+                if info.num_ack_pending == Some(0) {
                     findings.settled.push(config.durable_name.clone());
                 }
             }
