@@ -62,7 +62,7 @@ pub(crate) fn begin(context: &Rc<ThreadContext>, socket: TcpStream, remote: Sock
     let context = Rc::clone(context);
     threads::tasks::spawn_local("connection", async move {
         let is_in_storm = matches!(setup, ConnectionSetup::Mqtt) && context.login_slices.has_waiting();
-        if !is_in_storm || Box::pin(wait_to_begin(&context, &socket, remote)).await {
+        if !is_in_storm || Box::pin(wait_to_begin(&context.shared, &context.login_slices, &socket, remote)).await {
             let mut driver = Driver::new(&context, socket, remote, setup);
             driver.admission.has_had_slice = is_in_storm;
             driver.run().await;

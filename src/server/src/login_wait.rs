@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 use std::pin::pin;
+use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::task::{Context, Poll, ready};
@@ -15,30 +16,47 @@ use tokio::net::TcpStream;
 
 use crate::admission::{Stage, WAIT_CHECK, has_given_up};
 use crate::connection::Driver;
-use crate::network::ThreadContext;
 use crate::session::Session;
+use crate::shared::Shared;
+use crate::slices::Slices;
 use crate::turns::{Turn, Turns, Urgency};
 
-/// Lets a socket of the MQTT port wait in the line of logins before it gets a session. Returns false if its client has given up.
+/// Lets a socket of the MQTT port wait in the line of logins before it gets a session.
 ///
 /// A fleet that tries again every few seconds can take all of a thread's time with sessions that only begin and end. The sockets would
 /// then wait in the kernel, which returns the oldest first, and each login would start when its client is about to leave.
-pub(crate) async fn wait_to_begin(context: &ThreadContext, socket: &TcpStream, remote: SocketAddr) -> bool {
-    let clock = &context.shared.clock;
+///
+/// Returns false if its client has given up, or if it must make room for newer connections.
+pub(crate) async fn wait_to_begin(
+    shared: &Shared,
+    slices: &Rc<Slices>,
+    socket: &TcpStream,
+    remote: SocketAddr,
+) -> bool {
+    let clock = &shared.clock;
     let since = clock.mono();
-    let mut slice = pin!(context.login_slices.wait());
-    loop {
-        let has_slice = tokio::time::timeout(WAIT_CHECK, &mut slice).await.is_ok();
+    // The session gets a later ID. With this one, it would be the next to be closed, in the middle of its login.
+    let id = shared.registry.next_id();
+    let mut crowded_out = shared.newcomers.note_socket(id);
+    let mut slice = pin!(slices.wait());
+    let may_begin = loop {
+        let has_slice = tokio::select! {
+            biased;
+            _ = &mut crowded_out => break false,
+            result = tokio::time::timeout(WAIT_CHECK, &mut slice) => result.is_ok(),
+        };
         let waited = clock.mono().since(since);
         if has_given_up(socket, waited) {
             let example = || format!("MQTT client at {remote}: it has waited for {} s", waited.as_secs());
-            context.shared.published.symptoms.record(Symptom::LoginAbandoned, "", clock.mono(), example);
-            return false;
+            shared.published.symptoms.record(Symptom::LoginAbandoned, "", clock.mono(), example);
+            break false;
         }
         if has_slice {
-            return true;
+            break true;
         }
-    }
+    };
+    shared.newcomers.forget(id);
+    may_begin
 }
 
 impl Driver {
@@ -128,5 +146,76 @@ impl Driver {
             self.record_end(Symptom::LoginAbandoned, format_args!("it has waited for {} s", waited.as_secs()));
         }
         is_abandoned
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::net::Ipv4Addr;
+    use std::pin::Pin;
+    use std::task::Waker;
+
+    use tokio::net::TcpListener;
+
+    use super::*;
+    use crate::report::tests::shared_state;
+    use crate::slices::Order;
+
+    /// Returns a line whose slice is used up. It stands still until [`Slices::run`] is polled.
+    fn stopped_line() -> Rc<Slices> {
+        let slices = Slices::new(Order::NewestFirst);
+        while slices.ticket().poll(Waker::noop()).is_ready() {}
+        slices
+    }
+
+    /// Returns a client's socket, the server's socket, and the client's address.
+    async fn connect() -> (TcpStream, TcpStream, SocketAddr) {
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
+        let client = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
+        let (socket, remote) = listener.accept().await.unwrap();
+        (client, socket, remote)
+    }
+
+    fn poll_once(wait: Pin<&mut impl Future<Output = bool>>) -> Poll<bool> {
+        wait.poll(&mut Context::from_waker(Waker::noop()))
+    }
+
+    #[tokio::test]
+    async fn a_socket_counts_as_a_newcomer_until_it_gets_a_slice() {
+        let (shared, slices) = (shared_state(), stopped_line());
+        let (_client, socket, remote) = connect().await;
+        let mut wait = pin!(wait_to_begin(&shared, &slices, &socket, remote));
+        assert_eq!(poll_once(wait.as_mut()), Poll::Pending);
+        assert!(!shared.newcomers.give_way(shared.registry.next_id()), "it takes no place of max_connections");
+        assert_eq!(shared.newcomers.count(), 1);
+        let tasks = tokio::task::LocalSet::new();
+        tasks.spawn_local(Rc::clone(&slices).run());
+        assert!(tasks.run_until(wait).await);
+        assert_eq!((shared.newcomers.count(), shared.newcomers.closed_total()), (0, 0));
+    }
+
+    #[tokio::test]
+    async fn the_oldest_socket_is_closed_when_too_many_wait() {
+        const SOCKETS_MAX: usize = 16_384;
+        let (shared, slices) = (shared_state(), stopped_line());
+        let (_client, socket, remote) = connect().await;
+        let mut wait = pin!(wait_to_begin(&shared, &slices, &socket, remote));
+        for _ in 0..SOCKETS_MAX {
+            assert_eq!(poll_once(wait.as_mut()), Poll::Pending);
+            drop(shared.newcomers.note_socket(shared.registry.next_id()));
+        }
+        assert_eq!((shared.newcomers.count(), shared.newcomers.closed_total()), (SOCKETS_MAX, 1));
+        assert!(!wait.await);
+        assert!(!slices.has_waiting());
+    }
+
+    #[tokio::test]
+    async fn a_socket_leaves_the_line_when_its_client_has_given_up() {
+        let (shared, slices) = (shared_state(), stopped_line());
+        let (client, socket, remote) = connect().await;
+        drop(client);
+        assert!(!wait_to_begin(&shared, &slices, &socket, remote).await);
+        assert_eq!((shared.newcomers.count(), shared.newcomers.closed_total()), (0, 0));
+        assert!(!slices.has_waiting());
     }
 }

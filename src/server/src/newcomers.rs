@@ -16,6 +16,7 @@ use monitor_api::Symptom;
 use parking_lot::{Mutex, MutexGuard};
 use protocol::{ClosedReason, ServerError};
 use server_core::{Connection, ConnectionCommand, ConnectionId, ConnectionKind, Symptoms};
+use tokio::sync::oneshot;
 
 /// What one is reckoned at, beside what it has sent.
 const EACH_BYTES: usize = 16 * 1024;
@@ -26,8 +27,22 @@ const TOTAL_BYTES_MAX: usize = 256 * 1024 * 1024;
 /// A connection that has not logged in yet.
 #[derive(Debug)]
 struct Newcomer {
-    connection: Arc<Connection>,
+    handle: Handle,
     bytes: usize,
+}
+
+/// What closes a newcomer.
+#[derive(Debug)]
+enum Handle {
+    Connection(Arc<Connection>),
+    /// A socket that waits for its session.
+    Socket(oneshot::Sender<()>),
+}
+
+impl Handle {
+    fn counts_as_client(&self) -> bool {
+        matches!(self, Self::Connection(connection) if connection.kind == ConnectionKind::Client)
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -59,10 +74,10 @@ impl Waiting {
         })
     }
 
-    fn insert(&mut self, stage: Stage, newcomer: Newcomer) {
+    fn insert(&mut self, stage: Stage, id: ConnectionId, newcomer: Newcomer) {
         self.bytes += newcomer.bytes;
         self.judged_bytes += newcomer.bytes * usize::from(stage == Stage::Judged);
-        self.newcomers.insert((stage, newcomer.connection.id), newcomer);
+        self.newcomers.insert((stage, id), newcomer);
     }
 
     /// Returns the one that must give way, if any.
@@ -101,8 +116,18 @@ impl Newcomers {
     pub(crate) fn note(&self, connection: &Arc<Connection>, kept: usize) {
         let mut waiting = self.waiting.lock();
         let stage = waiting.remove(connection.id).map_or(Stage::Connected, |(stage, _)| stage);
-        waiting.insert(stage, Newcomer { connection: Arc::clone(connection), bytes: EACH_BYTES + kept });
+        let handle = Handle::Connection(Arc::clone(connection));
+        waiting.insert(stage, connection.id, Newcomer { handle, bytes: EACH_BYTES + kept });
         self.close_excess(waiting);
+    }
+
+    /// Notes a socket that has no session yet, under a new ID. The caller closes it when the result is ready.
+    pub(crate) fn note_socket(&self, id: ConnectionId) -> oneshot::Receiver<()> {
+        let (sender, crowded_out) = oneshot::channel();
+        let mut waiting = self.waiting.lock();
+        waiting.insert(Stage::Connected, id, Newcomer { handle: Handle::Socket(sender), bytes: EACH_BYTES });
+        self.close_excess(waiting);
+        crowded_out
     }
 
     /// Notes that the connection waits for the verdict on its credentials. Returns false if there is no room for that.
@@ -115,13 +140,13 @@ impl Newcomers {
         let displaced = oldest.and_then(|oldest| waiting.remove(oldest));
         let is_judged = has_room(&waiting);
         if is_judged {
-            waiting.insert(Stage::Judged, newcomer);
+            waiting.insert(Stage::Judged, id, newcomer);
         } else {
             self.closed_total.fetch_add(1, Ordering::Relaxed);
         }
         drop(waiting);
         if let Some((_, displaced)) = displaced {
-            self.close(&displaced.connection);
+            self.close(displaced.handle);
         }
         is_judged
     }
@@ -141,11 +166,11 @@ impl Newcomers {
         while let Some((_, newcomer)) =
             waiting.excess(self.bytes_max, self.judged_bytes_max).and_then(|id| waiting.remove(id))
         {
-            closed.push(newcomer.connection);
+            closed.push(newcomer.handle);
         }
         drop(waiting);
-        for connection in &closed {
-            self.close(connection);
+        for handle in closed {
+            self.close(handle);
         }
     }
 
@@ -161,20 +186,25 @@ impl Newcomers {
         let of = |stage| {
             // Other connections do not count towards the limit, so closing one makes no room.
             let earlier = waiting.newcomers.range((stage, ConnectionId(0))..(stage, newest));
-            earlier.filter(|(_, it)| it.connection.kind == ConnectionKind::Client).map(|((_, id), _)| *id)
+            earlier.filter(|(_, it)| it.handle.counts_as_client()).map(|((_, id), _)| *id)
         };
         let chosen = of(Stage::Connected).next().or_else(|| of(Stage::Judged).next_back());
         let Some((_, chosen)) = chosen.and_then(|id| waiting.remove(id)) else { return false };
         drop(waiting);
-        self.close(&chosen.connection);
+        self.close(chosen.handle);
         true
     }
 
-    fn close(&self, connection: &Connection) {
+    fn close(&self, handle: Handle) {
         let reason = ClosedReason::AuthenticationTimeout;
         // Counted first, so that whoever sees it closed finds it in the figures.
         self.closed_total.fetch_add(1, Ordering::Relaxed);
-        connection.send(ConnectionCommand::Refuse(ServerError::AuthenticationTimeout, reason));
+        match handle {
+            Handle::Connection(connection) => {
+                connection.send(ConnectionCommand::Refuse(ServerError::AuthenticationTimeout, reason));
+            }
+            Handle::Socket(sender) => _ = sender.send(()),
+        }
     }
 
     /// How many there are now.

@@ -90,6 +90,11 @@ pub(crate) fn reports(text: &str) -> (Arc<Reports>, watch::Sender<Readiness>) {
     )
 }
 
+/// The state of a server without sockets.
+pub(crate) fn shared_state() -> Arc<Shared> {
+    Arc::clone(&reports(CONFIG).0.shared)
+}
+
 /// A client that has said `bytes`.
 fn client(reports: &Reports, bytes: &str) -> (ClientSession, Arc<Connection>) {
     let shared = &reports.shared;
