@@ -89,6 +89,17 @@ pub(crate) fn sync_side_by_side<'a>(
     work_in_order(threads.min(disk.syncs_at_once()), &all, sync, |synced| synced)
 }
 
+/// Creates a file durably in a directory that was made without a sync. The file gets its name only when its bytes and the
+/// directory are durable. After a failure, the caller removes the directory.
+pub(crate) fn put_in_new_dir(disk: &dyn Disk, dir: &Path, name: &str, bytes: &[u8]) -> Result<(), disk::Error> {
+    let staging = dir.join(format!("{name}.tmp"));
+    let file = disk.open(&staging, OpenMode::CreateOrEmpty)?;
+    file.write_all_at(bytes, 0)?;
+    sync_side_by_side(disk, dir.parent().map(Unsynced::Dir).into_iter().chain([Unsynced::Open(&*file)]))?;
+    disk.rename(&staging, &dir.join(name))?;
+    disk.sync_dir(dir)
+}
+
 /// Syncs a file while its owner waits. What has failed counts as a failing device even if space was lacking: the bytes may be gone,
 /// and are not written again.
 pub(crate) fn sync_at_once(file: &dyn File) -> Result<(), disk::Error> {

@@ -33,7 +33,7 @@ use crate::meta_pair::create_dir_durably;
 use crate::permit::Permit;
 use crate::snapshot_write::{SnapshotWrite, snapshot_dir};
 use crate::staged::{Staged, sealed};
-use crate::sync_request::{SyncRequest, staging_path, sync_at_once, sync_closed};
+use crate::sync_request::{SyncRequest, put_in_new_dir, staging_path, sync_at_once, sync_closed};
 
 /// Key files are short; anything longer is none.
 pub(super) const KEY_FILE_LEN_MAX: u64 = 1024;
@@ -493,14 +493,13 @@ impl Backing for FileBacking {
         let old = self.location.dir.join(MSGS_OLD);
         self.disk().remove_tree(&new)?;
         self.disk().create_dir_all(&new)?;
-        self.disk().sync_dir(dir)?;
         let key = self.create_key(&new, number)?;
         let mut encrypted = bytes.to_vec();
         if let Some(key) = &key {
             key.apply_keystream(&mut encrypted, 0);
         }
         let make_way = || {
-            self.disk().replace(&new.join(format!("{number}.blk")), &encrypted)?;
+            put_in_new_dir(self.disk(), &new, &format!("{number}.blk"), &encrypted)?;
             // From here on a crash finishes the purge; see `prepare_dirs`.
             self.disk().remove_tree(&old)?;
             self.disk().rename(&self.msgs_dir(), &old)

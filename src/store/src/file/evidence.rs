@@ -15,6 +15,7 @@ use store_scan::paths::{BLOCK_STAMPS, HIGH_WATER};
 use store_scan::store_paths::Layout;
 
 use crate::error::Error;
+use crate::sync_request::{Unsynced, sync_side_by_side};
 
 /// The files, for one stream.
 #[derive(Debug)]
@@ -121,8 +122,7 @@ impl Evidence {
         };
         self.count = self.count.wrapping_add(1);
         if is_synced {
-            file.sync_data()?;
-            disk.sync_dir(place)?;
+            sync_side_by_side(disk, [Unsynced::Open(&*file), Unsynced::Dir(place)].into_iter())?;
         }
         Ok(())
     }
