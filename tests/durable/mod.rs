@@ -12,6 +12,7 @@ mod journal;
 mod long_rounds;
 mod offline;
 mod open_files;
+mod removals;
 mod scrub;
 mod side;
 mod slow_recovery;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use arc_swap::Guard;
 use clock::Clock;
 use jetstream::Outputs;
+use jetstream_api::api_subjects::{ApiRequest, strip_domain};
 use jetstream_api::headers::{self, is_api_level_met};
 use jetstream_api::json::Strictness;
 use jetstream_api::request::{Request, decode_request};
@@ -208,6 +209,30 @@ impl Deferred {
             let answer = Answer { waits_for: call.changed, ..answer };
             self.api.send(batch, self.account.as_ref(), &self.message, answer);
         }
+    }
+
+    /// On a single server, takes the account's next request out of the queue, if `read` accepts it with its body. Only a request
+    /// that passes [`Call::admit`] is taken. It has not [settled](super::settle). `read` must take no lock.
+    pub(super) fn take_following<T>(&self, read: impl FnOnce(ApiRequest<'_>, &[u8]) -> Option<T>) -> Option<(Self, T)> {
+        /// The queue is locked while a body is read.
+        const BODY_LEN_MAX: usize = 128;
+        let account = self.account.as_ref().filter(|_| self.api.cluster().is_none())?;
+        let domain = self.api.domain_name();
+        let (queued, (subject, accepted)) = self.api.requests().next_if(&self.message.account.name, |queued| {
+            let message = &queued.message;
+            if !Arc::ptr_eq(queued.account.as_ref()?, account)
+                || message.payload.len() > BODY_LEN_MAX
+                || header_value(&message.headers, headers::REQUIRED_API_LEVEL).is_some()
+            {
+                return None;
+            }
+            let subject = strip_domain(&message.subject, &domain).unwrap_or_else(|| message.subject.clone());
+            let accepted = read(ApiRequest::parse(&subject)?, &message.payload)?;
+            Some((subject, accepted))
+        })?;
+        let mut message = queued.message;
+        message.subject = subject;
+        Some((Self { api: Arc::clone(&self.api), account: queued.account, message: Arc::new(message) }, accepted))
     }
 
     /// Puts the request at the end of this server's queue.

@@ -22,8 +22,8 @@ use super::cluster::envelope::Stage;
 use super::cluster::{lists, members, streams};
 use super::creations::{Creations, Waiting};
 use super::{
-    account, consumer, consumer_create, for_account, message, orphans, restore, snapshot, stream, stream_changes,
-    stream_list, undelete, unknown,
+    account, consumer, consumer_create, for_account, message, orphans, purges, restore, snapshot, stream,
+    stream_changes, stream_list, undelete, unknown,
 };
 use crate::account::JsAccount;
 use crate::cluster::Cluster;
@@ -173,7 +173,7 @@ fn answer_stream(call: &mut Call<'_>, verb: StreamVerb, name: &str) -> Option<An
         StreamVerb::Update => stream_changes::update(call, name),
         StreamVerb::Info => Some(stream::info(call, name)),
         StreamVerb::Delete => stream_changes::delete(call, name),
-        StreamVerb::Purge => stream::purge(call, name),
+        StreamVerb::Purge => purges::purge(call, name),
         StreamVerb::Snapshot => snapshot::begin(call, name),
         StreamVerb::Restore => restore::begin(call, name),
         StreamVerb::Undelete => Answer::unless_deferred::<StreamCreated>(undelete::begin(call, name)),

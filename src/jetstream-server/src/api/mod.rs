@@ -21,6 +21,7 @@ mod long_requests;
 mod message;
 mod orphans;
 mod placement;
+mod purges;
 mod queue;
 mod restore;
 mod settle;

@@ -336,14 +336,25 @@ impl RequestQueue {
 
     /// Returns the next request of an account if it updates or deletes a stream. The caller has a turn of that account.
     pub(super) fn next_stream_change(&self, account: &Arc<JsAccount>) -> Option<Box<Queued>> {
-        let name = &account.state().name;
-        let mut waiting = self.waiting.lock();
-        let next = waiting.changing.of.get(name)?.front()?;
         // A reload may have closed the account and opened it again.
-        if waiting.has_stopped || !next.changes_stream() || !Arc::ptr_eq(next.account.as_ref()?, account) {
+        let read =
+            |next: &Queued| (Arc::ptr_eq(next.account.as_ref()?, account) && next.changes_stream()).then_some(());
+        self.next_if(&account.state().name, read).map(|(next, ())| Box::new(next))
+    }
+
+    /// Takes an account's next request that changes something, if `read` accepts it. The caller answers it together with the one
+    /// that it is answering. `read` must take no lock.
+    pub(super) fn next_if<T>(
+        &self,
+        account: &AccountName,
+        read: impl FnOnce(&Queued) -> Option<T>,
+    ) -> Option<(Queued, T)> {
+        let mut waiting = self.waiting.lock();
+        if waiting.has_stopped {
             return None;
         }
-        waiting.changing.pop(name).map(Box::new)
+        let accepted = read(waiting.changing.of.get(account)?.front()?)?;
+        Some((waiting.changing.pop(account)?, accepted))
     }
 
     /// Counts a request that waits elsewhere until [`RequestQueue::resume`].
