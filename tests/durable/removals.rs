@@ -60,3 +60,23 @@ fn purges_at_once_have_their_own_outcomes() {
         assert_eq!(count_secrets(&server, &format!("S{number}")), usize::from(number == 7));
     }
 }
+
+#[test]
+fn erasures_at_once_have_their_own_outcomes() {
+    let (server, mut client) = start();
+    for name in ["S", "T"] {
+        client.api(&format!("STREAM.CREATE.{name}"), &json!({"name": name}));
+        for _ in 0..COUNT {
+            client.publish(name, "Secret: 1\r\n");
+        }
+    }
+    let mut requests: Vec<_> = (2..=COUNT).rev().map(|seq| ("S", seq)).collect();
+    requests.insert(5, ("T", 1));
+    requests.insert(10, ("S", COUNT + 1));
+    requests.push(("S", 2));
+    let erasures = requests.iter().map(|(name, seq)| (format!("STREAM.MSG.DELETE.{name}"), json!({"seq": seq})));
+    let responses = ask_at_once(&mut client, erasures);
+    let failed = requests.iter().zip(&responses).filter(|(_, response)| response["success"] != true);
+    assert_eq!(failed.map(|(request, _)| *request).collect::<Vec<_>>(), [("S", COUNT + 1), ("S", 2)]);
+    assert_eq!(["S", "T"].map(|name| count_secrets(&server, name)), [1, COUNT - 1]);
+}

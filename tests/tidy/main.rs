@@ -83,7 +83,7 @@ const SIDEWAYS: &[(&str, &str, &str)] = &[
 /// Free functions of the crate that take the type first count as methods.
 /// Raise a number only for a step of an existing operation that needs a name and an explanation.
 const METHOD_COUNTS: &[(&str, &[&str], usize)] = &[
-    ("store", &["BlockStore", "FileStore", "MemoryStore"], 223),
+    ("store", &["BlockStore", "FileStore", "MemoryStore"], 224),
     ("jetstream", &["Stream"], 182),
     ("jetstream", &["Consumer"], 108),
     ("jetstream-server", &["StreamOwner"], 60),

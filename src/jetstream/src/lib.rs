@@ -51,7 +51,7 @@ pub use stream::long_gets::{LongGet, LongGets};
 pub use stream::maintenance::log_surplus;
 pub use stream::purge_steps::PurgeSteps;
 pub use stream::{
-    BATCH_BYTES_MAX, ConsumerBackup, ConsumerCounts, ConsumerId, DirectGets, FastBatchProgress, FastBatches,
+    BATCH_BYTES_MAX, ConsumerBackup, ConsumerCounts, ConsumerId, Deletions, DirectGets, FastBatchProgress, FastBatches,
     HandedOver, Listener, OpenedStream, Purged, StateWrites, Stream, StreamOnDisk, StreamParts, SubscriptionChange,
     TraceResult, WrittenStates, only_key, store_config, store_state,
 };

@@ -417,6 +417,59 @@ fn a_full_disk_is_got_out_of_by_removing_and_costs_no_sequence() {
     assert_eq!(store.load_seq(31).expect("readable").expect("it is there").payload, message.payload);
 }
 
+/// Blocks of four messages. The groups are neighbours, messages around a live one, a whole block, and the end of the stream.
+#[test]
+fn erasures_that_share_their_syncs_break_no_promise_at_any_operation() {
+    const GROUPS: [&[u64]; 4] = [&[15, 14], &[3, 1, 2], &[8, 6], &[9, 10, 11, 12]];
+    let payload = |seq: u64| vec![seq as u8; 30];
+    let run = |location: StoreLocation, config: &StoreConfig, witness: &mut Witness| -> Result<()> {
+        let now = Timestamp::from_nanos(1);
+        let mut store = FileStore::open(location, config.clone(), now)?;
+        for payload in (1..=15).map(payload) {
+            let appended = store.append(NewMessage { subject: b"a", headers: b"", payload: &payload }, now)?;
+            let message = Message { subject: "a".to_owned(), payload, ..Message::default() };
+            witness.requests.store(appended.seq, message, appended.position);
+        }
+        sync(&mut store, witness)?;
+        while store.maintain(now)? {}
+        store.checkpoint()?;
+        assert!(store.can_erase_together(1, 4) && !store.can_erase_together(4, 5));
+        for seqs in GROUPS {
+            witness.begin_removal(seqs);
+            let position = store.erase_together(seqs)?.expect("they were there");
+            witness.requests.end_removal(seqs.to_vec(), position);
+            witness.note(&store);
+        }
+        sync(&mut store, witness)
+    };
+    for (is_compressed, cipher) in [(false, None), (true, None), (false, Some(Cipher::Aes))] {
+        let config = StoreConfig { is_compressed, ..plain() };
+        let whole = SimDisk::new(1);
+        run(location(&whole, cipher), &config, &mut Witness::default()).expect("the disk works");
+        for (path, bytes) in whole.after_crash(CrashOutcome::Lost).files() {
+            for secret in GROUPS.concat().into_iter().map(payload) {
+                assert!(!bytes.windows(secret.len()).any(|window| window == secret), "{secret:?} is in {path:?}");
+            }
+        }
+        for crash_at in 1..=whole.changes() + 1 {
+            let disk = SimDisk::new(1);
+            disk.crash_at(crash_at);
+            let mut witness = Witness::default();
+            let _ = run(location(&disk, cipher), &config, &mut witness);
+            if witness.doomed.is_empty() {
+                continue;
+            }
+            let mixed = (0..6).map(|n| CrashOutcome::Mixed(crash_at * 7 + n));
+            for outcome in [CrashOutcome::Killed, CrashOutcome::Lost].into_iter().chain(mixed) {
+                let after = disk.after_crash(outcome);
+                crate::sync_names(&after, &crate::StorePaths::beside(Path::new("/data"))).expect("the disk works");
+                let what = format!("compressed {is_compressed}, {cipher:?}, stop at {crash_at}, {outcome:?}");
+                recover(&after, &config, cipher, &witness, &what);
+            }
+        }
+    }
+}
+
 /// Not even a tombstone fits: the noise in the place of the message is all that says that it is deleted.
 #[test]
 fn a_message_is_erased_on_a_disk_without_a_byte_left() {

@@ -79,6 +79,19 @@ macro_rules! stream_store {
                 self.purge(what).map(Some)
             }
 
+            /// Whether two messages exist, and can share the syncs of an erasure. It reads no block.
+            fn can_erase_together(&self, _seq: u64, _other: u64) -> bool {
+                false
+            }
+
+            /// Erases messages with the syncs of one. [`StreamStore::can_erase_together`] must hold for them.
+            ///
+            /// # Errors
+            /// As [`BlockStore::remove`], for any of them.
+            fn erase_together(&mut self, seqs: &[u64]) -> Result<Option<Position>> {
+                seqs.iter().try_fold(None, |_, seq| self.remove(*seq, Removal::Erase))
+            }
+
             /// Whether removals by limits or rollups have failed, and wait for another attempt. Other removals fail meanwhile.
             fn has_overdue_removals(&self) -> bool {
                 false
@@ -176,6 +189,15 @@ macro_rules! stream_store {
 
             fn purge_replaced(&mut self, what: &Purge) -> Result<Option<Purged>> {
                 Enforcer::of(self).purge_replaced(what)
+            }
+
+            fn can_erase_together(&self, seq: u64, other: u64) -> bool {
+                let index = self.catalog().live_index(seq);
+                !B::IS_VOLATILE && index.is_some() && index == self.catalog().live_index(other)
+            }
+
+            fn erase_together(&mut self, seqs: &[u64]) -> Result<Option<Position>> {
+                BlockStore::erase_together(self, seqs)
             }
 
             fn has_overdue_removals(&self) -> bool {

@@ -1,9 +1,14 @@
 //! Requests about one message: show and delete.
 
-use jetstream_api::request::{MsgDeleteRequest, MsgGetRequest};
+use std::sync::Arc;
+
+use jetstream::Deletions;
+use jetstream_api::api_subjects::{ApiRequest, StreamVerb};
+use jetstream_api::leftovers::MessageStamp;
+use jetstream_api::request::{MsgDeleteRequest, MsgGetRequest, decode_request};
 use jetstream_api::response::{MsgDeleted, MsgGot};
-use jetstream_api::{ErrorCode, StorageType};
-use jetstream_node::ChangeKind;
+use jetstream_api::{ApiError, ErrorCode, StorageType};
+use jetstream_node::{ChangeKind, Receipt};
 
 use super::answer::{Answer, Noted, Outcome};
 use super::call::Call;
@@ -11,6 +16,7 @@ use super::cluster::survey::announce_erasure;
 use super::stream::find;
 use crate::leftovers::erasures::Erasure;
 use crate::leftovers::files::stamp_of;
+use crate::stream_owner::StreamOwner;
 
 /// What is said where messages may not be deleted.
 const DENIED: &str = "message delete not permitted";
@@ -35,7 +41,10 @@ fn load(call: &mut Call<'_>, stream: &str) -> Outcome<MsgGot> {
 
 /// `STREAM.MSG.DELETE`. What comes of it counts as an answer, also that there is no such message.
 pub(super) fn delete(call: &mut Call<'_>, stream: &str) -> Answer {
-    let outcome = remove(call, stream);
+    deletion_answer(remove(call, stream))
+}
+
+fn deletion_answer(outcome: Outcome<MsgDeleted>) -> Answer {
     let counts = outcome.as_ref().err().is_some_and(|error| {
         error.is(ErrorCode::SequenceNotFound)
             || (error.is(ErrorCode::StreamMsgDeleteFailed) && error.description != DENIED)
@@ -44,24 +53,53 @@ pub(super) fn delete(call: &mut Call<'_>, stream: &str) -> Answer {
     if counts { answer.noted(Noted::Granted) } else { answer }
 }
 
+/// Also answers the erasures that follow in the queue and can share its syncs.
 fn remove(call: &mut Call<'_>, stream: &str) -> Outcome<MsgDeleted> {
     let account = call.admit()?;
     call.check_not_empty()?;
     let request: MsgDeleteRequest = call.decode()?;
     let owner = find(call.api.cluster(), account, stream)?;
-    let (deleted, receipt) = call.run_with_receipt(&owner, |stream, turn| {
+    let first = call.defer();
+    let strictness = call.strictness();
+    let mut following = Vec::new();
+    let (mut outcomes, receipt) = call.run_with_receipt(&owner, |stream, turn| {
         let is_erased = !request.no_erase && stream.config().storage == StorageType::File;
-        let erased =
-            is_erased.then(|| stream.messages_between(request.seq, request.seq, 1).ok()?.first().map(stamp_of));
-        stream.delete_message(request, turn).map(|_| erased.flatten())
+        let mut deletions = Deletions::new(request);
+        let mut add = |next: ApiRequest<'_>, body: &[u8]| {
+            let ApiRequest::Stream(StreamVerb::MsgDelete, name) = next else { return None };
+            (name == owner.name() && deletions.add(decode_request(body, strictness).ok()?, stream)).then_some(())
+        };
+        // They leave the queue under the claim, so a later request waits for their effects.
+        while is_erased && let Some((next, ())) = first.take_following(&mut add) {
+            following.push(next);
+        }
+        let mut stamp = |seq: u64| stream.messages_between(seq, seq, 1).ok()?.first().map(stamp_of);
+        let stamps: Vec<_> = deletions.seqs().iter().map(|seq| if is_erased { stamp(*seq) } else { None }).collect();
+        let outcomes = deletions.run(stream, turn).into_iter().zip(stamps);
+        outcomes.map(|(deleted, stamp)| deleted.map(|_| stamp)).collect::<Vec<_>>()
     })?;
+    let own = outcomes.remove(0);
+    for (next, deleted) in following.into_iter().zip(outcomes) {
+        next.resume(call.batch, |call| Some(deletion_answer(finish_deletion(call, &owner, deleted, receipt))));
+    }
+    finish_deletion(call, &owner, own, receipt)
+}
+
+/// `deleted` has the message if it was erased, so that orphans erase it too.
+fn finish_deletion(
+    call: &mut Call<'_>,
+    owner: &Arc<StreamOwner>,
+    deleted: Result<Option<MessageStamp>, ApiError>,
+    receipt: Receipt,
+) -> Outcome<MsgDeleted> {
     if let Some(message) = deleted? {
-        let erasure = Erasure { account: account.name().to_owned(), stream: stream.to_owned(), message };
+        let account = owner.account();
+        let erasure = Erasure { account: account.name().to_owned(), stream: owner.name().to_owned(), message };
         if let Some(cluster) = call.api.cluster() {
             announce_erasure(cluster, erasure.clone(), call.batch);
         }
         account.context().erasures.push(erasure);
     }
-    call.record_change(&owner, receipt, ChangeKind::Stream);
+    call.record_change(owner, receipt, ChangeKind::Stream);
     Ok(MsgDeleted::DONE.into())
 }

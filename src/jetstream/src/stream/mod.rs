@@ -89,7 +89,7 @@ pub use fast_batch::{FastBatchProgress, FastBatches};
 pub use from_disk::{OpenedStream, StreamOnDisk};
 pub use hand_over::HandedOver;
 pub use info::store_state;
-pub use remove::Purged;
+pub use remove::{Deletions, Purged};
 pub use sourcing::{Listener, SubscriptionChange};
 pub use state_writes::{StateWrites, WrittenStates};
 pub use traced::TraceResult;

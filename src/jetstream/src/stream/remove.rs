@@ -22,6 +22,78 @@ pub struct Purged {
     pub position: Position,
 }
 
+/// The deletion of a message. If it is an erasure, others in the same block can share its syncs.
+///
+/// The stream must not change between [`Deletions::add`] and [`Deletions::run`].
+#[derive(Debug)]
+pub struct Deletions {
+    how: Removal,
+    /// In the order of the requests; never empty.
+    seqs: Vec<u64>,
+}
+
+/// The stream takes no messages while so many are overwritten.
+const ERASURES_MAX: usize = 128;
+
+impl Deletions {
+    pub fn new(request: MsgDeleteRequest) -> Self {
+        Self { how: if request.no_erase { Removal::Tombstone } else { Removal::Erase }, seqs: vec![request.seq] }
+    }
+
+    /// Adds a request if it erases another durable message with the same syncs. Returns whether it does.
+    pub fn add(&mut self, request: MsgDeleteRequest, stream: &Stream) -> bool {
+        let is_shared = self.how == Removal::Erase
+            && !request.no_erase
+            && self.seqs.len() < ERASURES_MAX
+            && !self.seqs.contains(&request.seq)
+            && self.seqs[0].max(request.seq) <= stream.store.state().last_seq
+            && stream.store.can_erase_together(self.seqs[0], request.seq);
+        if is_shared {
+            self.seqs.push(request.seq);
+        }
+        is_shared
+    }
+
+    pub fn seqs(&self) -> &[u64] {
+        &self.seqs
+    }
+
+    /// Returns the result of [`Stream::delete_message`] for each request.
+    pub fn run(self, stream: &mut Stream, context: &mut StreamContext<'_>) -> Vec<Result<Position, ApiError>> {
+        let Self { how, seqs } = self;
+        if let Err(error) = check_message_delete(&stream.config) {
+            return vec![Err(error); seqs.len()];
+        }
+        let removed = match *seqs.as_slice() {
+            [seq] if seq > stream.store.state().last_seq && stream.config.storage == StorageType::File => {
+                return vec![Err(missing(&stream.config, stream.store.as_ref(), seq))];
+            }
+            [seq] => stream.store.remove(seq, how),
+            _ => stream.store.erase_together(&seqs),
+        };
+        if matches!(removed, Ok(Some(_))) {
+            for seq in &seqs {
+                stream.consumers.record_deleting(*seq);
+            }
+        }
+        stream.handle_removed(context);
+        stream.left_ids.keep(stream.store.as_mut(), stream.created, context.now.wall, true);
+        let outcome = |seq: u64| match &removed {
+            Ok(Some(position)) => {
+                stream.removed = stream.removed.max(*position);
+                Ok(*position)
+            }
+            Ok(None) => Err(missing(&stream.config, stream.store.as_ref(), seq)),
+            Err(error) => {
+                let is_gone = matches!(stream.store.load_seq(seq), Ok(None));
+                let effect = if is_gone { "the message is deleted, but its bytes are not erased: " } else { "" };
+                Err(ErrorCode::StreamMsgDeleteFailed.because(format_args!("{effect}{error}")))
+            }
+        };
+        seqs.into_iter().map(outcome).collect()
+    }
+}
+
 /// The error for a message that the stream does not have.
 fn missing(config: &StreamConfig, store: &dyn StreamStore, seq: u64) -> ApiError {
     let state = store.state();
@@ -74,24 +146,7 @@ impl Stream {
         request: MsgDeleteRequest,
         context: &mut StreamContext<'_>,
     ) -> Result<Position, ApiError> {
-        check_message_delete(&self.config)?;
-        if request.seq > self.store.state().last_seq && self.config.storage == StorageType::File {
-            return Err(missing(&self.config, self.store.as_ref(), request.seq));
-        }
-        let how = if request.no_erase { Removal::Tombstone } else { Removal::Erase };
-        let removed = self.store.remove(request.seq, how);
-        if matches!(removed, Ok(Some(_))) {
-            self.consumers.record_deleting(request.seq);
-        }
-        self.handle_removed(context);
-        self.left_ids.keep(self.store.as_mut(), self.created, context.now.wall, true);
-        let removed = removed.map_err(|error| {
-            let is_gone = matches!(self.store.load_seq(request.seq), Ok(None));
-            let effect = if is_gone { "the message is deleted, but its bytes are not erased: " } else { "" };
-            ErrorCode::StreamMsgDeleteFailed.because(format_args!("{effect}{error}"))
-        })?;
-        self.removed = self.removed.max(removed.unwrap_or_default());
-        removed.ok_or_else(|| missing(&self.config, self.store.as_ref(), request.seq))
+        Deletions::new(request).run(self, context).swap_remove(0)
     }
 
     /// Whether ids outlive their messages: a mirror checks none, memory keeps nothing, and a log has all of them anyway.

@@ -79,9 +79,11 @@ pub trait Backing: std::fmt::Debug + Send + 'static {
 
     /// Puts bytes over others within a block, durable on return; whether that can be done. A crash may leave any part of them.
     ///
+    /// The offsets must ascend: the message journal decides by the first write whether it has to drop its copies.
+    ///
     /// # Errors
     /// The disk fails; any part of them may be there.
-    fn overwrite(&mut self, number: u64, offset: u64, bytes: &[u8]) -> Result<bool>;
+    fn overwrite(&mut self, number: u64, parts: &[(usize, &[u8])]) -> Result<bool>;
 
     /// Makes sure that `len` more bytes could be written now, as far as that can be known: other programs may use the space.
     fn check_room(&self, _len: u64) -> Result<()> {
@@ -312,7 +314,7 @@ impl Backing for NoBacking {
         Ok(())
     }
 
-    fn overwrite(&mut self, _number: u64, _offset: u64, _bytes: &[u8]) -> Result<bool> {
+    fn overwrite(&mut self, _number: u64, _parts: &[(usize, &[u8])]) -> Result<bool> {
         Ok(true)
     }
 

@@ -55,17 +55,35 @@ impl<B: Backing> BlockStore<B> {
             snapshots.schedule_erasure(number, position);
             return Ok(Some(position));
         }
-        let is_durable_by_noise = how == Removal::Erase && self.erase(number, seq)?;
+        let is_durable_by_noise = how == Removal::Erase && self.erase(number, &[seq])?;
         Ok(Some(if is_durable_by_noise { self.ledger.durable() } else { position }))
     }
 
-    /// Overwrites the record of a removed message with noise, durably. Returns whether the noise is the only record of
-    /// the removal.
+    /// See [`StreamStore::erase_together`](crate::StreamStore::erase_together).
+    pub(crate) fn erase_together(&mut self, seqs: &[u64]) -> Result<Option<Position>> {
+        assert!(!self.is_applying(), "a replica erases after its next snapshot");
+        let Some(index) = seqs.first().and_then(|seq| self.catalog.live_index(*seq)) else { return Ok(None) };
+        assert!(seqs.iter().all(|seq| self.catalog.live_index(*seq) == Some(index)), "they are in one block");
+        let number = self.catalog.blocks()[index].number;
+        let removed = seqs.iter().try_for_each(|seq| self.remove(*seq, Removal::Tombstone).map(drop));
+        // Those before a failure are erased all the same, since no later request could do that.
+        let gone: Vec<u64> = seqs.iter().copied().filter(|seq| !self.catalog.is_live(*seq)).collect();
+        for seq in &gone {
+            self.message_holds.erase(*seq);
+        }
+        let position = self.ledger.assigned();
+        let is_durable_by_noise = !gone.is_empty() && self.erase(number, &gone)?;
+        removed?;
+        Ok(Some(if is_durable_by_noise { self.ledger.durable() } else { position }))
+    }
+
+    /// Overwrites the records of removed messages in one block with noise, durably. Returns whether the noise is the only
+    /// record of their removal.
     ///
     /// The tombstone is synced first. Without it, a crash during the overwrite would leave an invalid record of a
     /// message that still counts as live, and the next start would report a loss. It also outdates the written state,
     /// which lists the message. If a full disk has no room for the tombstone, the state is removed instead.
-    fn erase(&mut self, number: u64, seq: u64) -> Result<bool> {
+    fn erase(&mut self, number: u64, seqs: &[u64]) -> Result<bool> {
         let is_tombstone_synced = match if B::IS_VOLATILE { Ok(Position::default()) } else { self.sync_now() } {
             Ok(_) => true,
             Err(error) if error.is_disk_full() => self.backing.remove_state().map(|()| false)?,
@@ -78,30 +96,38 @@ impl<B: Backing> BlockStore<B> {
         if block.is_damaged {
             return Err(Error::Damaged { number });
         }
-        let Some((content, slot)) = block.content.as_ref().and_then(|content| Some((content, content.slot(seq)?)))
-        else {
-            return Ok(false);
-        };
-        let mut noise = vec![0; (slot.len() as usize).saturating_sub(RECORD_LEN_MIN)];
-        clock::Rng::secret_bytes(&mut noise);
-        let record = Record { kind: RecordKind::Erased, payload: &noise, ..Record::skip(seq, Timestamp::EPOCH) };
-        let mut erased = Vec::new();
-        if B::IS_VOLATILE {
-            record.encode_unsummed(&mut erased);
-        } else {
-            record.encode(&Hasher::for_block(&self.config.name, number), &mut erased);
+        let Some(content) = &block.content else { return Ok(false) };
+        let mut records = Vec::new();
+        for (seq, slot) in seqs.iter().filter_map(|seq| Some((*seq, content.slot(*seq)?))) {
+            let mut noise = vec![0; (slot.len() as usize).saturating_sub(RECORD_LEN_MIN)];
+            clock::Rng::secret_bytes(&mut noise);
+            let record = Record { kind: RecordKind::Erased, payload: &noise, ..Record::skip(seq, Timestamp::EPOCH) };
+            let mut erased = Vec::new();
+            if B::IS_VOLATILE {
+                record.encode_unsummed(&mut erased);
+            } else {
+                record.encode(&Hasher::for_block(&self.config.name, number), &mut erased);
+            }
+            records.push((slot.offset(), seq, erased));
         }
+        if records.is_empty() {
+            return Ok(false);
+        }
+        records.sort_unstable();
         if self.maintenance.rewriting.as_ref().is_some_and(|rewriting| rewriting.number == number) {
             // It would bring the message back.
             self.maintenance.rewriting = None;
         }
-        let offset = slot.offset();
+        let parts: Vec<(usize, &[u8])> =
+            records.iter().map(|(offset, _, erased)| (*offset, erased.as_slice())).collect();
         let is_full = index + 1 < self.catalog.blocks().len();
         super::remove_map(&mut self.backing, number);
-        if !self.backing.overwrite(number, offset as u64, &erased)? {
+        if !self.backing.overwrite(number, &parts)? {
             let mut bytes = content.bytes().to_vec();
-            if let Some(target) = bytes.get_mut(offset..offset + erased.len()) {
-                target.copy_from_slice(&erased);
+            for (offset, erased) in parts {
+                if let Some(target) = bytes.get_mut(offset..offset + erased.len()) {
+                    target.copy_from_slice(erased);
+                }
             }
             self.backing.replace_block(number, &bytes)?;
             if is_full {
@@ -109,7 +135,9 @@ impl<B: Backing> BlockStore<B> {
             }
         }
         self.save_for_holds(index);
-        self.catalog.overwrite(index, seq, &erased);
+        for (_, seq, erased) in &records {
+            self.catalog.overwrite(index, *seq, erased);
+        }
         if let Some(plain) = self.catalog.blocks().get(index).and_then(Block::intact_bytes) {
             self.backing.renew_lengths(number, plain);
         }

@@ -521,7 +521,7 @@ impl Backing for FileBacking {
         Ok(self.disk().remove_tree(&old)?)
     }
 
-    fn overwrite(&mut self, number: u64, offset: u64, bytes: &[u8]) -> Result<bool> {
+    fn overwrite(&mut self, number: u64, parts: &[(usize, &[u8])]) -> Result<bool> {
         if self.has_compressed_head(number)? {
             return Ok(false);
         }
@@ -530,12 +530,14 @@ impl Backing for FileBacking {
             self.disk().sync_dir(&self.msgs_dir())?;
         }
         self.current.revoke_copies_of(number);
-        let mut bytes = bytes.to_vec();
-        if let Some(key) = self.block_key(number)? {
-            key.apply_keystream(&mut bytes, offset);
-        }
+        let key = self.block_key(number)?;
         let file = self.disk().open(&self.block_path(number), OpenMode::Write)?;
-        file.write_all_at(&bytes, offset)?;
+        for (offset, mut bytes) in parts.iter().map(|(offset, bytes)| (*offset as u64, bytes.to_vec())) {
+            if let Some(key) = &key {
+                key.apply_keystream(&mut bytes, offset);
+            }
+            file.write_all_at(&bytes, offset)?;
+        }
         file.sync_data()?;
         Ok(true)
     }

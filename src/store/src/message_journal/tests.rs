@@ -185,7 +185,7 @@ fn encrypted_streams_leave_only_ciphertext() {
 
 #[test]
 fn erasing_purging_and_deleting_overwrite_the_entries_and_turn_away_a_copy_that_waits() {
-    for removal in ["erase", "purge", "delete"] {
+    for removal in ["erase", "erase together", "purge", "delete"] {
         let server = Server::start(&SimDisk::new(1));
         let mut store = server.filled("S");
         let mut other = server.open("T").expect("the disk works");
@@ -194,6 +194,8 @@ fn erasing_purging_and_deleting_overwrite_the_entries_and_turn_away_a_copy_that_
         }
         let mut waiting = request_for(&mut store, "a secret").expect("there is space");
         match removal {
+            // Only the earlier message is in the journal.
+            "erase together" => store.erase_together(&[3, 2]).map(drop),
             "erase" => [2, 3].into_iter().try_for_each(|seq| store.remove(seq, Removal::Erase).map(drop)),
             "purge" => store.purge(&Purge::All).map(drop),
             _ => {
@@ -208,7 +210,7 @@ fn erasing_purging_and_deleting_overwrite_the_entries_and_turn_away_a_copy_that_
         assert!(after.replay.set_aside.is_empty(), "{removal}");
         // A start removes the files that the crash has brought back.
         assert!(StoreDirectory::new(after.journal.clone(), Path::new(ROOT), None).sweep().is_empty());
-        assert_eq!(after.payloads("S").len(), usize::from(removal == "erase"), "{removal}");
+        assert_eq!(after.payloads("S").len(), usize::from(removal.starts_with("erase")), "{removal}");
         assert!(!after.disk.files().iter().any(|(_, bytes)| has_secret(bytes)), "{removal}");
         assert_eq!(after.payloads("T"), ["first", "second"], "{removal}");
     }
