@@ -145,8 +145,14 @@ impl Evidence {
         stamps: &[BlockStamp],
     ) -> Result<(), disk::Error> {
         let Some(place) = &self.place else { return Ok(()) };
-        create_place(disk, place)?;
-        let file = disk.open(&place.join(BLOCK_STAMPS), OpenMode::CreateOrEmpty)?;
+        let open = || disk.open(&place.join(BLOCK_STAMPS), OpenMode::CreateOrEmpty);
+        let file = match open() {
+            Err(error) if error.is_not_found() => {
+                create_place(disk, place)?;
+                open()?
+            }
+            opened => opened?,
+        };
         file.write_all_at(&block_stamps::encode(state_checksum, stamps, &Hasher::named(&self.stream)), 0)
     }
 }

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use store_format::block_stamps::{self, BlockStamp};
-use store_format::checksum::Hasher;
+use store_format::checksum::{Checksum, Hasher};
 use store_format::index::Index;
 use store_format::sources::Sources;
 use store_scan::files::{FILE_LEN_MAX, StreamFiles};
@@ -69,14 +69,19 @@ impl FileBacking {
         self.staged = None;
         self.record_state_end(index);
         let mut state = self.state_files(index, side);
+        let mut checksum: Option<Checksum> = None;
         for (path, content) in state.files.drain(..) {
             let bytes = content.map(Staged::into_file).transpose();
             match bytes.map_err(|source| Error::Format { file: INDEX.to_owned(), source })? {
-                Some(bytes) => self.disk().replace(&path, &bytes)?,
+                Some(bytes) => {
+                    self.disk().replace(&path, &bytes)?;
+                    // The index comes last.
+                    checksum = bytes.last_chunk().copied();
+                }
                 None => _ = self.remove_if_there(&path)?,
             }
         }
-        self.record_stamps(&state);
+        self.record_stamps(&state, checksum);
         Ok(())
     }
 
@@ -115,12 +120,12 @@ impl FileBacking {
         if state.stamps.as_ref().is_some_and(has_gap) {
             self.disk().sync_dir(&self.msgs_dir())?;
         }
-        self.record_stamps(&state);
+        self.record_stamps(&state, self.files().index_checksum());
         Ok(true)
     }
 
-    fn record_stamps(&self, state: &StateFiles) {
-        let Some(checksum) = self.files().index_checksum() else { return };
+    fn record_stamps(&self, state: &StateFiles, index_checksum: Option<Checksum>) {
+        let Some(checksum) = index_checksum else { return };
         // Without them the next start reads more.
         let _ = state.stamps.as_ref().map(|stamps| self.evidence.write_stamps(self.disk(), checksum, stamps));
         // Without a copy damage goes unnoticed.
