@@ -176,7 +176,7 @@ impl MetaPair {
         // An update was killed after it had written the copy. The files themselves may never have been synced, so a power cut could
         // empty them, and leave the copy of that update or no copy at all.
         let is_update_interrupted = copy.is_some_and(|copy| copy.follows == self.hasher().checksum(&[&inf]));
-        self.write_copy(&inf, Checksum::default(), is_update_interrupted)
+        self.write_copy(&self.copy_bytes(&inf, Checksum::default()), is_update_interrupted)
     }
 
     fn keep_key_copy(&self) -> Result<()> {
@@ -249,16 +249,28 @@ impl MetaPair {
     /// The disk fails or is full: the old metadata or the new is there. [`Error::Key`] for a key that does not open.
     pub(crate) fn write(&self, json: &[u8]) -> Result<Option<AssetKey>> {
         let is_synced = self.durability == Durability::Synced;
-        let (inf, key) = self.seal(json)?;
-        let before = self.checksum()?;
-        self.write_copy(&inf, before.unwrap_or_default(), is_synced)?;
-        // File systems write out a file that replaces another by themselves, but not a new one, and other servers have no copy.
-        let is_new = is_synced && before.is_none();
-        self.disk.put(&self.path(META), &inf, is_new)?;
-        self.disk.put(&self.path(SUM), sum_text(&self.hasher(), &inf).as_bytes(), is_new)?;
+        let key = self.write_with(json, |copy| self.write_copy(copy, is_synced))?;
         if is_synced {
             self.disk.sync_dir(&self.dir)?;
         }
+        Ok(key)
+    }
+
+    /// As [`MetaPair::write`], for a caller that has more to sync. It replaces the second copy in `write_copy`, and syncs the
+    /// directory afterwards.
+    pub(crate) fn write_with(
+        &self,
+        json: &[u8],
+        write_copy: impl FnOnce(&[u8]) -> Result<()>,
+    ) -> Result<Option<AssetKey>> {
+        let (inf, key) = self.seal(json)?;
+        let before = self.checksum()?;
+        self.create_dir_of(&self.copy)?;
+        write_copy(&self.copy_bytes(&inf, before.unwrap_or_default()))?;
+        // File systems write out a file that replaces another by themselves, but not a new one, and other servers have no copy.
+        let is_new = self.durability == Durability::Synced && before.is_none();
+        self.disk.put(&self.path(META), &inf, is_new)?;
+        self.disk.put(&self.path(SUM), sum_text(&self.hasher(), &inf).as_bytes(), is_new)?;
         Ok(key)
     }
 
@@ -331,13 +343,11 @@ impl MetaPair {
         [checksum.as_slice(), &follows, inf].concat()
     }
 
-    fn write_copy(&self, inf: &[u8], follows: Checksum, is_synced: bool) -> Result<()> {
-        let bytes = self.copy_bytes(inf, follows);
+    fn write_copy(&self, bytes: &[u8], is_synced: bool) -> Result<()> {
         if !is_synced {
-            return self.write_unsynced(&self.copy, &bytes);
+            return self.write_unsynced(&self.copy, bytes);
         }
-        self.create_dir_of(&self.copy)?;
-        Ok(self.disk.replace(&self.copy, &bytes)?)
+        Ok(self.disk.replace(&self.copy, bytes)?)
     }
 
     /// Writes a copy in its place: where only the end of the process counts, half a copy does no harm, since the files are as they

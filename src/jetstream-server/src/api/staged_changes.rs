@@ -158,10 +158,13 @@ fn write_side_by_side(begun: &[Begun], stream: &mut Stream) {
             writes.push((Mutex::new(consumer), &it.staged.change, &it.written));
         }
     }
-    let write = |(consumer, change, written): &Write<'_>| {
-        written.get_or_init(|| change.write(&mut consumer.lock()));
-    };
     // Each thread opens two files, and other streams need their part of the reserve.
     let threads = RealDisk.open_files().reserve() / 8;
+    // A change that runs its own syncs side by side opens up to four.
+    let is_busy = writes.len() > threads / 2;
+    let write = |(consumer, change, written): &Write<'_>| {
+        let run = || change.write(&mut consumer.lock());
+        written.get_or_init(|| if is_busy { disk::in_busy_pool(run) } else { run() });
+    };
     let Ok(()) = disk::work_in_order(threads, &writes, write, Ok::<(), Infallible>);
 }

@@ -298,3 +298,36 @@ fn a_log_that_is_the_only_copy_of_the_state_stays_until_there_is_another() {
         }
     }
 }
+
+/// Neither the bytes of `meta.inf` nor the name of the first `o.dat` are synced when the update begins.
+#[test]
+fn an_update_loses_no_state_and_is_durable_with_its_second_copy() {
+    const OLD: &[u8] = b"{\"Name\":\"C\",\"max_ack_pending\":1}";
+    const NEW: &[u8] = b"{\"Name\":\"C\",\"max_ack_pending\":2}";
+    let config = ConsumerStoreConfig::new(AckPolicy::Explicit);
+    for point in 1.. {
+        let disk = SimDisk::new(1);
+        let mut store = FileConsumerStore::create(location(&disk, None), config, META).expect("there is space");
+        store.update_config(config, OLD).expect("there is space");
+        store.update_starting(5).expect("healthy");
+        maintain(&mut store, None).expect("there is space");
+        store.update_starting(9).expect("healthy");
+        sync(&mut store).expect("the disk works");
+        disk.crash_at(disk.changes() + point);
+        let is_done = store.update_config(config, NEW).is_ok();
+        for outcome in [CrashOutcome::Lost, CrashOutcome::Kept].into_iter().chain((0..40).map(CrashOutcome::Mixed)) {
+            let after = location(&disk.after_crash(outcome), None);
+            let meta = FileConsumerStore::read_meta(&after).expect("the disk works").expect("it is readable");
+            assert!(meta == NEW || (meta == OLD && !is_done), "{point} {outcome:?}");
+            if is_done {
+                after.disk.remove_file(&after.dir.join("o.dat")).expect("it is there");
+            }
+            let (found, _) = FileConsumerStore::open(after, config).expect("it opens");
+            assert_eq!(found.state(), store.state(), "{point} {outcome:?}");
+            assert!(!found.is_log_damaged(), "{point} {outcome:?}");
+        }
+        if is_done {
+            break;
+        }
+    }
+}

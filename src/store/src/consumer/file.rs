@@ -25,6 +25,7 @@ use super::fold_pace::FoldPace;
 use super::location::ConsumerLocation;
 use super::log_filling::append_and_fill;
 use super::memory::DELETED;
+use super::replacement::{replace_spare_log, replace_state_and_copy, sync_both_dirs};
 use super::state_write::StateWrite;
 use crate::consumer_store::ConsumerStore;
 use crate::creation_journal::{CreationJournal, Removal};
@@ -403,12 +404,41 @@ impl FileConsumerStore {
             return self.fold_log_first();
         }
         self.replace_state_file()?;
-        self.replace_log()
+        self.finish_fold(None)
+    }
+
+    /// As [`Self::fold`], with other metadata.
+    fn fold_with_meta(&mut self, config: ConsumerStoreConfig, meta: &[u8]) -> Result<()> {
+        let pair = self.location.meta_pair();
+        self.key = pair.write_with(meta, |copy| {
+            let is_name_unsynced = self.is_name_unsynced || self.is_name_inherited;
+            replace_state_and_copy(&self.location, &self.state_file()?, copy, is_name_unsynced)?;
+            // The log no longer fits, so it must not be continued after a passing error.
+            self.log.has_dropped = true;
+            self.is_name_unsynced = true;
+            sync_both_dirs(&self.location)?;
+            self.handle_state_replaced();
+            Ok(())
+        })?;
+        self.config = config;
+        self.finish_fold(Some(&pair.dir))
+    }
+
+    /// Writes the log as second copy of an `o.dat` that has just become durable.
+    fn finish_fold(&mut self, meta_dir: Option<&Path>) -> Result<()> {
+        let (bytes, tail) = self.new_log()?;
+        self.log.tail = replace_spare_log(&self.location, &bytes, meta_dir)?.then_some(tail);
+        Ok(())
     }
 
     /// Writes `o.dat` durably, for a state without switches. The log no longer fits it, so the next change begins another one.
     fn replace_state_file(&mut self) -> Result<()> {
         self.disk().replace(&self.location.dir.join(STATE), &self.state_file()?)?;
+        self.handle_state_replaced();
+        Ok(())
+    }
+
+    fn handle_state_replaced(&mut self) {
         self.is_name_unsynced = false;
         self.is_name_inherited = false;
         self.log = Log::default();
@@ -417,7 +447,6 @@ impl FileConsumerStore {
         self.fold_pace = None;
         self.writing = None;
         self.ledger.advance(self.ledger.assigned());
-        Ok(())
     }
 
     /// Writes a log that fits both the present `o.dat` and the next one, then that one.
@@ -566,6 +595,10 @@ impl ConsumerStore for FileConsumerStore {
         // Applications declare their consumers at each start, often all at once.
         let is_stored = |found: Meta| found.json == meta && !found.is_restored;
         if config == self.config && self.location.meta_pair().read().is_ok_and(|found| found.is_ok_and(is_stored)) {
+            return Ok(self.ledger.assigned());
+        }
+        if self.has_state_file && !self.needs_log() && config.durability == Durability::Synced {
+            self.fold_with_meta(config, meta).map_err(|error| self.poison_unless_full(error))?;
             return Ok(self.ledger.assigned());
         }
         if self.is_state_file_old {

@@ -58,6 +58,7 @@ mod fold_pace;
 mod location;
 mod log_filling;
 mod memory;
+mod replacement;
 mod state_write;
 #[cfg(test)]
 mod tests;
