@@ -129,6 +129,16 @@ impl Windows {
         pages.chain(windows).chain([(self.used_at, self.map.memory_len() + size_of_val(&*self.spans))])
     }
 
+    /// Takes out the windows that end before `seq`, except the nearest ones until they have used up `room` bytes.
+    pub(super) fn take_passed(&mut self, seq: u64, room: &mut usize) -> std::vec::Drain<'_, Window> {
+        let mut count = self.place_of(seq);
+        while count > 0 && *room > 0 {
+            count -= 1;
+            *room = room.saturating_sub(self.windows[count].memory_len());
+        }
+        self.windows.drain(..count)
+    }
+
     pub(super) fn drop_before(&mut self, time: u64) {
         debug_assert!(self.used_at >= time, "an unused map is dropped whole, with its windows");
         self.pages.retain(|_, (_, used_at)| *used_at >= time);

@@ -95,6 +95,27 @@ fn readers_at_many_places_read_at_most_twice_what_they_get() {
 }
 
 #[test]
+fn a_replay_fills_the_cache_only_if_it_is_repeated() {
+    let budget = meter::Meter::new(u64::MAX);
+    let config = StoreConfig { cache_len_max: 8 * BLOCK_LEN, cache_budget: Some(budget.clone()), ..config() };
+    let mut site = Site::new(config, false);
+    site.fill(4500, 1000, |_| "s".into());
+    site.restart();
+    let read_from = |site: &mut Site, first: u64| {
+        site.cost(|site| (first..=4000).for_each(|seq| assert!(site.store.load_seq(seq).unwrap().is_some())))
+    };
+    for _ in 0..2 {
+        site.store.drop_caches();
+        let cost = read_from(&mut site, 1);
+        assert!(cost < 4400 * 1031, "{cost}");
+        assert!(used_len(&budget) < BLOCK_LEN, "{}", used_len(&budget));
+        assert_eq!(read_from(&mut site, 3500), 0, "recent messages stay for redeliveries");
+        assert!(read_from(&mut site, 1) > 0);
+        assert_eq!(read_from(&mut site, 1), 0);
+    }
+}
+
+#[test]
 fn a_rare_subject_costs_a_page_for_each_block_after_a_restart() {
     for is_encrypted in [false, true] {
         let mut site = Site::new(config(), is_encrypted);

@@ -6,6 +6,7 @@
 //! | Occasion | What goes | Otherwise |
 //! |---|---|---|
 //! | a read passes the limit | the oldest | one consumer would bring the whole stream into memory |
+//! | a window is read in a first [`Pass`] | the windows far behind it | a replay would fill the cache with what is never read again |
 //! | a block is full | the oldest; all if nothing was read | a stream without readers would fill its cache |
 //! | maintenance | also what was unused since the last [`Sweep`] | a burst would keep its memory |
 //! | the stream is idle | all but a short end of the last block | each of many streams would keep a block |
@@ -32,6 +33,9 @@ const SWEEP_INTERVAL: Duration = Duration::from_secs(5);
 const QUIET_WINDOWS_MAX: usize = 8;
 /// However many streams share the budget, each keeps so many windows of its last block.
 const APPENDED_WINDOWS_MIN: usize = 3;
+/// So many full windows stay behind a reader in a first [`Pass`], for redeliveries and for the removals after acknowledgements.
+/// That is 3 MiB, or the default `max_ack_pending` of 1,000 with messages of 3 KiB.
+const PASSED_WINDOWS_MAX: usize = 24;
 /// The least that can be read is this part of a window.
 const SPANS_PER_WINDOW: usize = 32;
 
@@ -77,6 +81,15 @@ enum Appends {
     Quiet,
     /// More, or no whole interval has been observed.
     Busy,
+}
+
+/// Whether the windows that a reader has passed are worth keeping. An empty cache begins with a first pass.
+#[derive(Clone, Copy, Debug)]
+enum Pass {
+    /// They are dropped. No read has missed one of them, and none had a sequence above `dropped_to`.
+    First { dropped_to: u64 },
+    /// A read has gone back, so they stay up to the limit of the cache.
+    Repeated,
 }
 
 /// What an eviction drops, of that which may go.
@@ -134,6 +147,7 @@ pub(super) struct CacheMemory {
     /// The room that the last block began with. It is resident, however little of it is used.
     taken_len: usize,
     share: CacheShare,
+    pass: Pass,
     /// Exists while a later sweep could drop something.
     sweep: Option<Box<Sweep>>,
 }
@@ -141,7 +155,8 @@ pub(super) struct CacheMemory {
 impl CacheMemory {
     pub(super) fn new(budget: Option<&meter::Meter>) -> Box<Self> {
         let share = CacheShare::new(budget);
-        Box::new(Self { len: 0, read_len: 0, overhead_len: 0, taken_len: 0, share, sweep: None })
+        let pass = Pass::First { dropped_to: 0 };
+        Box::new(Self { len: 0, read_len: 0, overhead_len: 0, taken_len: 0, share, pass, sweep: None })
     }
 }
 
@@ -163,6 +178,24 @@ impl Catalog {
     pub(super) fn count_overhead(&mut self) {
         let contents = self.blocks.iter().filter_map(|block| block.content.as_ref());
         self.memory.overhead_len = contents.map(|it| it.memory_len() as u64).sum::<u64>().saturating_sub(self.bytes);
+    }
+
+    /// In a first [`Pass`], drops the windows far behind the one that was just read for `seq` from the block at `index`.
+    pub(super) fn drop_passed(&mut self, index: usize, seq: u64, window_len: usize) {
+        let Pass::First { mut dropped_to } = self.memory.pass else { return };
+        if seq <= dropped_to {
+            self.memory.pass = Pass::Repeated;
+            return;
+        }
+        let mut room = PASSED_WINDOWS_MAX.saturating_mul(window_len);
+        for block in self.blocks.range_mut(index.saturating_sub(1)..=index).rev() {
+            let Some(windows) = &mut block.windows else { continue };
+            for window in windows.take_passed(seq, &mut room) {
+                dropped_to = dropped_to.max(window.piece().to);
+                self.memory.len = self.memory.len.saturating_sub(window.memory_len());
+            }
+        }
+        self.memory.pass = Pass::First { dropped_to };
     }
 
     /// The bytes of the last block that are in memory for appends.
@@ -263,6 +296,9 @@ impl<B: Backing> MessageReader<'_, B> {
             }
         }
         self.catalog.memory.len = kept_len;
+        if kept_len == 0 {
+            self.catalog.memory.pass = Pass::First { dropped_to: 0 };
+        }
         self.report_share();
         buffer
     }

@@ -66,6 +66,7 @@ impl<B: Backing> MessageReader<'_, B> {
         len += window.memory_len();
         block.windows.as_mut()?.insert(window);
         self.lost.forget_read_failure(|failed| failed == number);
+        self.catalog.drop_passed(index, seq, self.config.window_len);
         self.record_read(len);
         Some(())
     }
