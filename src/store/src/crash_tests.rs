@@ -470,6 +470,23 @@ fn erasures_that_share_their_syncs_break_no_promise_at_any_operation() {
     }
 }
 
+#[test]
+fn erasures_that_empty_a_block_overwrite_it_before_its_last_message_goes() {
+    let (disk, now) = (SimDisk::new(1), Timestamp::from_nanos(1));
+    let mut store = FileStore::open(location(&disk, None), plain(), now).expect("it opens");
+    for byte in 1..=6 {
+        store.append(NewMessage { subject: b"a", headers: b"", payload: &[byte; 30] }, now).expect("there is space");
+    }
+    store.sync_now().expect("the disk works");
+    assert!(!store.can_erase_together(4, 5));
+    store.erase_together(&[1, 2, 3, 4]).expect("the disk works").expect("they were there");
+    for (path, bytes) in disk.after_crash(CrashOutcome::Lost).files() {
+        for byte in 1..=3_u8 {
+            assert!(!bytes.windows(30).any(|window| window == [byte; 30]), "{byte} is in {path:?}");
+        }
+    }
+}
+
 /// Not even a tombstone fits: the noise in the place of the message is all that says that it is deleted.
 #[test]
 fn a_message_is_erased_on_a_disk_without_a_byte_left() {

@@ -64,7 +64,14 @@ impl<B: Backing> BlockStore<B> {
         assert!(!self.is_applying(), "a replica erases after its next snapshot");
         let Some(index) = seqs.first().and_then(|seq| self.catalog.live_index(*seq)) else { return Ok(None) };
         assert!(seqs.iter().all(|seq| self.catalog.live_index(*seq) == Some(index)), "they are in one block");
-        let number = self.catalog.blocks()[index].number;
+        let blocks = self.catalog.blocks();
+        let number = blocks[index].number;
+        let ends_block = index + 1 < blocks.len() && blocks[index].msgs() == seqs.len() as u64;
+        if ends_block && let [others @ .., last] = seqs {
+            // The file goes with its last message, and nothing could be overwritten then. A power cut may bring it back.
+            let position = self.erase_together(others)?;
+            return Ok(self.remove(*last, Removal::Erase)?.or(position));
+        }
         let removed = seqs.iter().try_for_each(|seq| self.remove(*seq, Removal::Tombstone).map(drop));
         // Those before a failure are erased all the same, since no later request could do that.
         let gone: Vec<u64> = seqs.iter().copied().filter(|seq| !self.catalog.is_live(*seq)).collect();
