@@ -169,7 +169,10 @@ fn pass_to_stream(call: &mut Call<'_>) -> Option<Answer> {
 
 fn answer_stream(call: &mut Call<'_>, verb: StreamVerb, name: &str) -> Option<Answer> {
     match verb {
-        StreamVerb::Create => Some(Answer::of(stream::create(call, name))),
+        StreamVerb::Create => {
+            stream_changes::finish_for(call, name);
+            Some(Answer::of(stream::create(call, name)))
+        }
         StreamVerb::Update => stream_changes::update(call, name),
         StreamVerb::Info => Some(stream::info(call, name)),
         StreamVerb::Delete => stream_changes::delete(call, name),

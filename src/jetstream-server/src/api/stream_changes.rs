@@ -62,6 +62,16 @@ pub(super) fn finish(api: &Arc<Api>, account: &Arc<JsAccount>, batch: &mut Batch
     }
 }
 
+/// The same before a creation, if one of them is about its stream. It could get the lock before the thread of a whole group of
+/// earlier deletions, and confirm a stream that is about to go.
+pub(super) fn finish_for(call: &mut Call<'_>, name: &str) {
+    if let Ok(account) = call.account()
+        && call.api.stream_requests.contains(account, name)
+    {
+        finish(call.api, account, call.batch);
+    }
+}
+
 fn enqueue(call: &Call<'_>, name: &str, change: Result<StreamChange, ApiError>) -> Result<(), ApiError> {
     let account = Arc::clone(call.admit()?);
     let message = Arc::clone(call.message);

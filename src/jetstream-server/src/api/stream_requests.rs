@@ -32,6 +32,10 @@ impl StreamRequests {
         self.0.lock().push(request);
     }
 
+    pub(super) fn contains(&self, account: &Arc<JsAccount>, name: &str) -> bool {
+        self.0.lock().iter().any(|it| Arc::ptr_eq(&it.account, account) && it.name == name)
+    }
+
     pub(super) fn take(&self, account: &Arc<JsAccount>) -> Vec<StreamRequest> {
         self.0.lock().extract_if(.., |it| Arc::ptr_eq(&it.account, account)).collect()
     }
