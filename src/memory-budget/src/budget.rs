@@ -246,7 +246,6 @@ impl MemoryBudget {
     /// Counts what a stream cannot evict.
     pub(crate) fn count_held(&self, account: &AccountMemory, before: u64, after: u64) {
         let all_before = account.held.change(before, after);
-        debug_assert!(all_before >= before, "a stream or a hold releases only what it has counted");
         let all = all_before.wrapping_add(after).wrapping_sub(before);
         if all_before / REPLAN_BYTES != all / REPLAN_BYTES {
             let plan = self.plan();

@@ -199,6 +199,7 @@ impl Queue {
     pub fn count(&self, before: u64, after: u64) {
         let growth = after.wrapping_sub(before);
         let old = self.bytes.fetch_add(growth, SeqCst);
+        debug_assert!(old >= before, "only bytes that were counted leave a queue");
         let budget = &self.budget;
         if let Receiver::Stream { memory, .. } = &self.receiver {
             let [was_busy, is_busy] = [old, old.wrapping_add(growth)].map(|bytes| u64::from(bytes > 0));

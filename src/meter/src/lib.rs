@@ -114,6 +114,7 @@ impl Meter {
         let Holder { whole, own } = &*self.0;
         let growth = after.wrapping_sub(before);
         let old = own.fetch_add(growth, Relaxed);
+        debug_assert!(old >= before, "a holder releases only what it has taken");
         let [had_any, has_any] = [old, old.wrapping_add(growth)].map(|amount| u64::from(amount > 0));
         if had_any != has_any {
             whole.holders.fetch_add(has_any.wrapping_sub(had_any), Relaxed);
