@@ -164,11 +164,17 @@ impl Arrival {
         if self.state != State::New || !is_free {
             let patience = self.budget.patience(now);
             let mut line = arrivals.line.lock();
+            debug_assert!(line.waiters.is_empty() || arrivals.is_contended.load(SeqCst), "those in line get woken");
             arrivals.is_contended.store(true, SeqCst);
             let ticket = match self.state {
                 State::Waiting { ticket } => ticket,
                 State::New | State::Admitted { .. } | State::Slow | State::Passed => line.tickets,
             };
+            debug_assert_eq!(
+                line.waiters.contains_key(&ticket),
+                self.state != State::New,
+                "a waiting message keeps its place, and a new one takes no other's"
+            );
             let is_first = line.waiters.first_key_value().is_none_or(|(first, _)| *first == ticket);
             let since = *line.stuck_since.get_or_insert(now);
             let until = since + patience;
