@@ -4,6 +4,9 @@
 //! written. So no creation or restore meets a change that is half done. A group ends before a request that depends on one of its
 //! members. So each response is the one that the request would get alone, and the streams fit together whichever writes of a group
 //! fail or are lost in a crash.
+//!
+//! As in nats-server, several threads take requests, so those of a client that does not wait for its responses have no fixed order.
+//! A request of another kind can pass a whole group.
 
 use std::convert::Infallible;
 use std::sync::Arc;
