@@ -6,6 +6,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::task::{Context, Poll, ready};
+use std::time::Duration;
 
 use clock::Moment;
 use memory_budget::Sender;
@@ -21,42 +22,63 @@ use crate::shared::Shared;
 use crate::slices::Slices;
 use crate::turns::{Turn, Turns, Urgency};
 
+/// A socket that sends nothing for so long gets its session, whose timeouts then apply.
+const SILENCE_MAX: Duration = Duration::from_secs(2);
+
+/// How a socket gets its session.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Beginning {
+    /// Its first read will wait for a slice.
+    Ordinary,
+    /// It has bytes, and reads them in the present slice.
+    InSlice,
+    /// Its client has given up, or it must make room for newer connections.
+    Never,
+}
+
 /// Lets a socket of the MQTT port wait in the line of logins before it gets a session.
 ///
 /// A fleet that tries again every few seconds can take all of a thread's time with sessions that only begin and end. The sockets would
 /// then wait in the kernel, which returns the oldest first, and each login would start when its client is about to leave.
 ///
-/// Returns false if its client has given up, or if it must make room for newer connections.
+/// It joins the line only with its first bytes. Without them its step would cost nothing, so a slice would admit hundreds. Their
+/// TLS handshakes would then run outside the slices, and all end after their clients' timeouts.
 pub(crate) async fn wait_to_begin(
     shared: &Shared,
     slices: &Rc<Slices>,
     socket: &TcpStream,
     remote: SocketAddr,
-) -> bool {
+) -> Beginning {
     let clock = &shared.clock;
     let since = clock.mono();
     // The session gets a later ID. With this one, it would be the next to be closed, in the middle of its login.
     let id = shared.registry.next_id();
     let mut crowded_out = shared.newcomers.note_socket(id);
-    let mut slice = pin!(slices.wait());
-    let may_begin = loop {
-        let has_slice = tokio::select! {
+    let mut slice = pin!(async {
+        if tokio::time::timeout(SILENCE_MAX, socket.readable()).await.is_err() {
+            return Beginning::Ordinary;
+        }
+        slices.wait().await;
+        Beginning::InSlice
+    });
+    let beginning = loop {
+        let outcome = tokio::select! {
             biased;
-            _ = &mut crowded_out => break false,
-            result = tokio::time::timeout(WAIT_CHECK, &mut slice) => result.is_ok(),
+            _ = &mut crowded_out => break Beginning::Never,
+            result = tokio::time::timeout(WAIT_CHECK, &mut slice) => result.ok(),
         };
         let waited = clock.mono().since(since);
         if has_given_up(socket, waited) {
             let example = || format!("MQTT client at {remote}: it has waited for {} s", waited.as_secs());
             shared.published.symptoms.record(Symptom::LoginAbandoned, "", clock.mono(), example);
-            break false;
+            break Beginning::Never;
         }
-        if has_slice {
-            break true;
+        if let Some(beginning) = outcome {
+            break beginning;
         }
     };
     shared.newcomers.forget(id);
-    may_begin
+    beginning
 }
 
 impl Driver {
@@ -169,14 +191,25 @@ mod tests {
     }
 
     /// Returns a client's socket, the server's socket, and the client's address.
-    async fn connect() -> (TcpStream, TcpStream, SocketAddr) {
+    async fn connect_silently() -> (TcpStream, TcpStream, SocketAddr) {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
         let client = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
         let (socket, remote) = listener.accept().await.unwrap();
+        // The runtime takes a new socket for readable. `connection::begin` also corrects that.
+        socket.try_read(&mut [0]).unwrap_err();
         (client, socket, remote)
     }
 
-    fn poll_once(wait: Pin<&mut impl Future<Output = bool>>) -> Poll<bool> {
+    /// The same after the first byte has arrived.
+    async fn connect() -> (TcpStream, TcpStream, SocketAddr) {
+        let (client, socket, remote) = connect_silently().await;
+        client.writable().await.unwrap();
+        assert_eq!(client.try_write(b"x").unwrap(), 1);
+        socket.readable().await.unwrap();
+        (client, socket, remote)
+    }
+
+    fn poll_once(wait: Pin<&mut impl Future<Output = Beginning>>) -> Poll<Beginning> {
         wait.poll(&mut Context::from_waker(Waker::noop()))
     }
 
@@ -190,8 +223,17 @@ mod tests {
         assert_eq!(shared.newcomers.count(), 1);
         let tasks = tokio::task::LocalSet::new();
         tasks.spawn_local(Rc::clone(&slices).run());
-        assert!(tasks.run_until(wait).await);
+        assert_eq!(tasks.run_until(wait).await, Beginning::InSlice);
         assert_eq!((shared.newcomers.count(), shared.newcomers.closed_total()), (0, 0));
+    }
+
+    #[tokio::test]
+    async fn a_silent_socket_gets_no_slice_for_a_later_read() {
+        let (shared, slices) = (shared_state(), stopped_line());
+        let (_client, socket, remote) = connect_silently().await;
+        let tasks = tokio::task::LocalSet::new();
+        tasks.spawn_local(Rc::clone(&slices).run());
+        assert_eq!(tasks.run_until(wait_to_begin(&shared, &slices, &socket, remote)).await, Beginning::Ordinary);
     }
 
     #[tokio::test]
@@ -205,7 +247,7 @@ mod tests {
             drop(shared.newcomers.note_socket(shared.registry.next_id()));
         }
         assert_eq!((shared.newcomers.count(), shared.newcomers.closed_total()), (SOCKETS_MAX, 1));
-        assert!(!wait.await);
+        assert_eq!(wait.await, Beginning::Never);
         assert!(!slices.has_waiting());
     }
 
@@ -214,7 +256,7 @@ mod tests {
         let (shared, slices) = (shared_state(), stopped_line());
         let (client, socket, remote) = connect().await;
         drop(client);
-        assert!(!wait_to_begin(&shared, &slices, &socket, remote).await);
+        assert_eq!(wait_to_begin(&shared, &slices, &socket, remote).await, Beginning::Never);
         assert_eq!((shared.newcomers.count(), shared.newcomers.closed_total()), (0, 0));
         assert!(!slices.has_waiting());
     }
