@@ -14,8 +14,12 @@ use clock::Moment;
 use parking_lot::Mutex;
 use server_core::{Connection, ConnectionId};
 
-/// The turns at first, and at least.
+/// The turns of an overloaded server.
 const TURNS_MIN: usize = 16;
+
+/// The turns before a storm, so that a burst shares its syncs from the start. If they are too many, their own slow or failed logins
+/// take them down to [`TURNS_MIN`], so that costs one timeout.
+const TURNS_AT_REST: usize = 128;
 
 /// While logins are quicker, each adds a turn: more of them then share a sync, or a round trip in a cluster.
 const LOGIN_TIME: Duration = Duration::from_millis(500);
@@ -35,7 +39,7 @@ struct Line<T> {
 
 impl<T> Default for Line<T> {
     fn default() -> Self {
-        Self { running: 0, turns: TURNS_MIN, waiting: BTreeMap::new(), clients: BTreeMap::new() }
+        Self { running: 0, turns: TURNS_AT_REST, waiting: BTreeMap::new(), clients: BTreeMap::new() }
     }
 }
 
@@ -55,8 +59,10 @@ impl<T> Line<T> {
     /// Ends a turn. `took` is `None` if the login has not succeeded.
     fn end(&mut self, took: Option<Duration>) {
         self.running -= 1;
-        if self.waiting.is_empty() || took.is_none_or(|took| took > LOGIN_TIME) {
+        if took.is_none_or(|took| took > LOGIN_TIME) {
             self.turns = TURNS_MIN.max(self.turns - 1);
+        } else if self.waiting.is_empty() {
+            self.turns = TURNS_AT_REST.clamp(self.turns - 1, self.turns + 1);
         } else {
             self.turns += 1;
         }
@@ -189,14 +195,19 @@ mod tests {
             let mut turn = Turn::new(&turns, ConnectionId(id), client_id);
             (turn.ask(Weak::new(), now), turn)
         };
-        let running = Vec::from_iter((0..TURNS_MIN as u64).map(|id| ask(id, &id.to_string())));
-        let [(first, mut abandoned), (second, mut again)] = [100, 101].map(|id| ask(id, "device"));
+        let running = Vec::from_iter((0..TURNS_AT_REST as u64).map(|id| ask(id, &id.to_string())));
+        let [(first, mut abandoned), (second, mut again)] = [1000, 1001].map(|id| ask(id, "device"));
         assert_eq!([first, second], [Admission::Waits; 2]);
         drop(running);
         assert_eq!(abandoned.ask(Weak::new(), now), Admission::Superseded);
         drop(abandoned);
         assert_eq!(again.ask(Weak::new(), now), Admission::Begins);
         assert!(turns.0.lock().clients.is_empty());
+    }
+
+    #[test]
+    fn a_burst_takes_as_long_as_one_login() {
+        assert_eq!(storm(100, 100), storm(1, 100));
     }
 
     #[test]
