@@ -1,7 +1,7 @@
 """Counts the syncs that each request waits for, one after the other: alone, and 100 at once.
 
 Each sync takes so long that the rest hardly matters. docs/internals/measurements.md has the results.
-The limits for changes of consumers need a hard limit of at least 4,096 open files.
+The limits for changes of streams and consumers need a hard limit of at least 4,096 open files.
 
 NATS_RS_BIN=target/release/nats-rs tests/.venv/bin/python tests/syncs_in_series.py [--only ROW...] [--replicas 1 3]
 """
@@ -338,19 +338,19 @@ LIMITS: dict[Callable[[Site], Request], tuple[float, float, float, float]] = {
     get_quiet_key: (0.5, 1, 0.5, 1),
     start_watcher: (1.5, 4, 2.5, 7),
     delete_message: (1.5, 5, 1.5, 7),
-    erase_message: (2.5, 250, 1.5, 7),
+    erase_message: (2.5, 30, 1.5, 7),
     purge_subject: (1.5, 5, 1.5, 5),
-    purge_stream: (8.5, 370, 1.5, 7),
+    purge_stream: (7.5, 30, 1.5, 7),
     create_stream: (1.5, 9, 7, 25),
     declare_stream: (0.5, 1, 0.5, 9),
-    update_stream: (5.5, 370, 6.5, 90),
-    delete_stream: (5.5, 250, 5.5, 53),
+    update_stream: (5.5, 30, 6.5, 90),
+    delete_stream: (5.5, 30, 5.5, 53),
     create_consumer: (1.5, 9, 1.5, 8),
     create_consumer_of_new: (1.5, 13, 1.5, 10),
     declare_consumer: (0.5, 1, 1.5, 8),
-    update_consumer: (8.5, 30, 1.5, 7),
-    pause_consumer: (8.5, 30, 1.5, 7),
-    reset_consumer: (5.5, 30, 1.5, 7),
+    update_consumer: (3.7, 30, 1.5, 7),
+    pause_consumer: (3.7, 30, 1.5, 7),
+    reset_consumer: (3.7, 30, 1.5, 7),
     delete_consumer: (2.5, 10, 1.5, 5),
     mqtt_login: (1.5, 8, 1.5, 12),
     mqtt_subscription: (2.5, 16, 2.5, 15),
