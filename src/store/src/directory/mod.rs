@@ -210,13 +210,14 @@ impl StoreDirectory {
     }
 
     /// The streams of an account of which nothing is left but what is ours alone, sorted: their directories are lost, or another
-    /// server has deleted them.
+    /// server has deleted them. One whose deletion the next start will finish is not among them.
     pub fn missing_streams(&self, account: &str) -> Result<Vec<String>> {
         let own = self.paths.own_dir().join(account).join(STREAMS);
         let mut missing = Vec::new();
         for name in self.list(&own)? {
             if self.disk.exists(&own.join(&name).join(OWN_META))?
                 && !self.disk.exists(&self.streams_dir(account).join(&name))?
+                && !self.disk.exists(&self.streams_dir(account).join(hidden_name(&name)))?
             {
                 missing.push(name);
             }
@@ -758,6 +759,8 @@ mod tests {
             for outcome in [CrashOutcome::Lost, CrashOutcome::Kept].into_iter().chain(mixed) {
                 let after = disk.after_crash(outcome);
                 let directory = directory(&after);
+                let seen_offline = directory.missing_streams("A").expect("readable");
+                assert!(!is_filled || seen_offline.is_empty(), "{crash_at} {outcome:?}");
                 assert!(directory.sweep().is_empty(), "the disk works");
                 let streams = directory.streams("A").expect("readable");
                 let lost = [directory.missing_streams("A"), directory.missing_consumers("A", "S")];
