@@ -25,7 +25,7 @@ use tokio::time::{Instant, Sleep};
 use crate::admission::{Admission, WAIT_CHECK};
 use crate::client_label::ClientLabel;
 use crate::events::ClientEvent;
-use crate::login_wait::{Beginning, wait_to_begin};
+use crate::login_wait::{Beginning, wait_in_storm};
 use crate::network::{Accepted, READ_BYTES, READ_START, ThreadContext};
 use crate::session::{Arrival, ConnectionSetup, Session};
 use crate::socket_link::SocketLink;
@@ -61,11 +61,7 @@ pub(crate) fn begin(context: &Rc<ThreadContext>, socket: TcpStream, remote: Sock
     let _would_block = socket.try_io(Interest::READABLE, || Err::<(), _>(std::io::ErrorKind::WouldBlock.into()));
     let context = Rc::clone(context);
     threads::tasks::spawn_local("connection", async move {
-        let beginning = if matches!(setup, ConnectionSetup::Mqtt) && context.login_slices.has_waiting() {
-            Box::pin(wait_to_begin(&context.shared, &context.login_slices, &socket, remote)).await
-        } else {
-            Beginning::Ordinary
-        };
+        let beginning = wait_in_storm(&context, &setup, &socket, remote).await;
         if beginning != Beginning::Never {
             let mut driver = Driver::new(&context, socket, remote, setup);
             driver.admission.has_had_slice = beginning == Beginning::InSlice;

@@ -17,7 +17,8 @@ use tokio::net::TcpStream;
 
 use crate::admission::{Stage, WAIT_CHECK, has_given_up};
 use crate::connection::Driver;
-use crate::session::Session;
+use crate::network::ThreadContext;
+use crate::session::{ConnectionSetup, Session};
 use crate::shared::Shared;
 use crate::slices::Slices;
 use crate::turns::{Turn, Turns, Urgency};
@@ -36,6 +37,19 @@ pub(crate) enum Beginning {
     Never,
 }
 
+/// Only MQTT sockets wait before their session, since their clients expect no greeting.
+pub(crate) async fn wait_in_storm(
+    context: &ThreadContext,
+    setup: &ConnectionSetup,
+    socket: &TcpStream,
+    remote: SocketAddr,
+) -> Beginning {
+    if !matches!(setup, ConnectionSetup::Mqtt) || !context.login_slices.has_waiting() {
+        return Beginning::Ordinary;
+    }
+    Box::pin(wait_to_begin(&context.shared, &context.login_slices, socket, remote)).await
+}
+
 /// Lets a socket of the MQTT port wait in the line of logins before it gets a session.
 ///
 /// A fleet that tries again every few seconds can take all of a thread's time with sessions that only begin and end. The sockets would
@@ -43,12 +57,7 @@ pub(crate) enum Beginning {
 ///
 /// It joins the line only with its first bytes. Without them its step would cost nothing, so a slice would admit hundreds. Their
 /// TLS handshakes would then run outside the slices, and all end after their clients' timeouts.
-pub(crate) async fn wait_to_begin(
-    shared: &Shared,
-    slices: &Rc<Slices>,
-    socket: &TcpStream,
-    remote: SocketAddr,
-) -> Beginning {
+async fn wait_to_begin(shared: &Shared, slices: &Rc<Slices>, socket: &TcpStream, remote: SocketAddr) -> Beginning {
     let clock = &shared.clock;
     let since = clock.mono();
     // The session gets a later ID. With this one, it would be the next to be closed, in the middle of its login.
