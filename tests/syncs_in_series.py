@@ -343,7 +343,7 @@ LIMITS: dict[Callable[[Site], Request], tuple[float, float, float, float]] = {
     purge_stream: (7.5, 30, 1.5, 7),
     create_stream: (1.5, 9, 7, 25),
     declare_stream: (0.5, 1, 0.5, 9),
-    update_stream: (5.5, 30, 6.5, 90),
+    update_stream: (3.7, 30, 6.5, 90),
     delete_stream: (5.5, 30, 5.5, 53),
     create_consumer: (1.5, 9, 1.5, 8),
     create_consumer_of_new: (1.5, 13, 1.5, 10),
