@@ -28,7 +28,7 @@ mod overdue;
 mod purge;
 mod purge_note;
 mod purge_room;
-pub(crate) mod put_back;
+mod put_back;
 mod put_back_copy;
 mod reform;
 mod release_note;

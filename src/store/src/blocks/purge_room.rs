@@ -25,9 +25,9 @@ impl<B: Backing> BlockStore<B> {
         let first = match what {
             _ if B::IS_VOLATILE || self.is_applying() => None,
             Purge::All | Purge::Below(_) => Some(self.catalog.first().seq),
-            Purge::Matching { filter, below: Some(below) } => first_match(self, filter, below.saturating_sub(1))?,
+            Purge::Matching { filter, below: Some(below) } => self.first_purged(filter, below.saturating_sub(1))?,
             Purge::Matching { filter, below: None } | Purge::Keeping { filter, .. } => {
-                first_match(self, filter, u64::MAX)?
+                self.first_purged(filter, u64::MAX)?
             }
         };
         let time = self.catalog.last().time;
@@ -50,6 +50,15 @@ impl<B: Backing> BlockStore<B> {
             self.lost.add_purged(purged.position, Edge { seq, time });
         }
         Ok(Purged { msgs: before - self.catalog.msgs(), ..purged })
+    }
+
+    /// Returns the first message up to a sequence that a purge by subject finds. It reads no other block than the purge.
+    fn first_purged(&mut self, filter: &Filter, to: u64) -> Result<Option<u64>> {
+        if let Some(seq) = filter.literal().and_then(|subject| self.catalog.subjects().get(subject)?.only_seq()) {
+            return Ok(Some(seq));
+        }
+        let from = self.catalog.purge_start(filter);
+        self.reader().first_match(std::slice::from_ref(filter), from, to)
     }
 
     fn is_within_first_block(&self, seq: u64) -> bool {
@@ -150,13 +159,4 @@ impl<B: Backing> BlockStore<B> {
         }
         Ok(())
     }
-}
-
-/// Returns the first message up to a sequence that a purge by subject finds. It reads no other block than the purge.
-fn first_match<B: Backing>(store: &mut BlockStore<B>, filter: &Filter, to: u64) -> Result<Option<u64>> {
-    if let Some(seq) = filter.literal().and_then(|subject| store.catalog.subjects().get(subject)?.only_seq()) {
-        return Ok(Some(seq));
-    }
-    let from = store.catalog.purge_start(filter);
-    store.reader().first_match(std::slice::from_ref(filter), from, to)
 }

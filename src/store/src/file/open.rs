@@ -55,9 +55,9 @@ pub(super) fn open(location: StoreLocation, config: StoreConfig, now: Timestamp)
     BlockNotes::retain(backing.files(), &numbers);
     let (mut store, found) = recover(backing, config, numbers)?;
     store.record_renamed(renamed);
-    crate::blocks::put_back::resume_lost_record(&mut store)?;
+    store.resume_lost_record()?;
     store.resume_high_water(found.conclusion.high_water.as_ref())?;
-    crate::blocks::put_back::follow_undone_purge(&mut store)?;
+    store.follow_undone_purge()?;
     let (schedules, sources) = store.backing().read_side_files()?;
     store.take_side_files(schedules, sources);
     if has_keys {
