@@ -99,3 +99,8 @@ fn the_killed_cluster_of_0_5_0_opens_whole_and_its_work_is_finished() {
 fn the_killed_and_encrypted_cluster_of_ab25beb0_opens_whole_and_its_work_is_finished() {
     open_and_continue("rs-cluster-ab25beb0-killed-sealed", 4);
 }
+
+#[test]
+fn the_killed_cluster_of_0_6_0_opens_whole_and_its_work_is_finished() {
+    open_and_continue("rs-cluster-0.6.0-killed", 4);
+}

@@ -50,8 +50,13 @@ fn the_stores_of_bfa9840d_open_whole_and_their_work_is_finished() {
 }
 
 #[test]
-fn the_stores_of_c8804cb2_and_ab25beb0_open_whole_with_the_messages_that_only_their_journal_has() {
-    for name in ["rs-store-c8804cb2-journal", "rs-store-c8804cb2-journal-sealed", "rs-store-ab25beb0-killed-sealed"] {
+fn the_stores_since_c8804cb2_open_whole_with_the_messages_that_only_their_journal_has() {
+    for name in [
+        "rs-store-c8804cb2-journal",
+        "rs-store-c8804cb2-journal-sealed",
+        "rs-store-ab25beb0-killed-sealed",
+        "rs-store-0.6.0-killed-sealed",
+    ] {
         println!("{name}");
         let fixture = Fixture::unpack(name);
         let server = open(&fixture);

@@ -408,6 +408,24 @@ def a_copy_of_the_jetstream_directory_brings_jobs_back() -> None:
                 assert scene.take(name, "billing", 5 - done) == list(range(done + 1, 6))
 
 
+def the_files_that_were_put_back_under_0_6_0_take_effect() -> None:
+    fixture = Path(__file__).resolve().parents[1] / "fixtures/rs-store-0.6.0-put-back/store.tar.gz"
+    with Scene() as scene:
+        [server] = scene.members
+        server.stop()
+        store = server.directory / "store"
+        shutil.rmtree(store)
+        shutil.unpack_archive(fixture, store)
+        scene.start_servers()
+        assert scene.take("JOBS", "billing", 3) == [3, 4, 5]
+        assert missing_messages(scene) == {*range(38, 43), 55}
+        server.stop()
+        scene.fails(f"store repair plan {store} --plan-file plan.json", FINDINGS)
+        scene.ok(f"store repair apply {store} plan.json --yes")
+        scene.start_servers()
+        assert scene.texts("ORDERS") == [text_of(sequence) for sequence in range(1, COUNT + 1) if sequence != 55]
+
+
 def compaction_reads_a_stream_about_twice_and_reclaims_what_du_reports() -> None:
     with Scene() as scene:
         scene.stream("DOCS", subjects=["docs.*"], max_msgs_per_subject=1)
@@ -440,6 +458,7 @@ def main() -> None:
         a_kept_block_follows_a_change_of_the_key,
         a_damaged_record_of_losses_is_reported_and_never_replaced,
         a_copy_of_the_jetstream_directory_brings_jobs_back,
+        the_files_that_were_put_back_under_0_6_0_take_effect,
         compaction_reads_a_stream_about_twice_and_reclaims_what_du_reports,
     ]
     if is_long():
