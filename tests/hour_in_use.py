@@ -1,9 +1,10 @@
-"""An hour in use: the busy site on three servers with slow syncs and little memory, amid kills and an upgrade.
+"""An hour in use: the busy site on three servers with slow syncs and little memory, amid faults and an upgrade.
 
     NATS_RS_BIN=… NATS_RS_RELEASES=target/released tests/hour_in_use.py [MINUTES]
 
 The hour has twelve periods. Each has kills and a backup, which is restored on other servers and compared with what the
-applications have recorded. The first server is not killed after its upgrade, so a leak would show there.
+applications have recorded. After the upgrade, each also has a burst beyond the memory, in which disks stall.
+The first server is not killed after its upgrade, so a leak would show there.
 """
 
 import contextlib
@@ -18,6 +19,7 @@ from unittest import mock
 
 sys.dont_write_bytecode = True
 
+from support.busy.burst import STREAM, burst
 from support.busy.record import Period
 from support.busy.site import BusySite
 from support.programs import LAST_RELEASE, OURS
@@ -29,6 +31,8 @@ UPGRADE_PERIOD = 2
 MIB = 1 << 20
 MEMORY_MIB = 256
 SAMPLES_PER_WAIT = 10
+BURST_MIB = 384
+STALL_SECONDS = 5
 
 
 @dataclasses.dataclass
@@ -68,12 +72,13 @@ def peak(samples: list[Usage]) -> Usage:
     return Usage(*map(max, zip(*map(dataclasses.astuple, samples), strict=True)))
 
 
-def watch(server: Server, until: float) -> list[Usage]:
-    """Lets the applications run until a time."""
+def watch(server: Server, until: float, event: str) -> list[tuple[Usage, str]]:
+    """Lets the applications run until a time. Returns samples, each with its time and the uses of its memory."""
+    begin = time.monotonic()
     samples = []
     for left in range(SAMPLES_PER_WAIT, 0, -1):
         time.sleep(max(0, until - time.monotonic()) / left)
-        samples.append(measure(server))
+        samples.append((measure(server), f"{time.monotonic() - begin:.0f} s after {event}: {describe_memory(server)}"))
     return samples
 
 
@@ -92,6 +97,26 @@ def kill(site: BusySite, servers: list[Server]) -> None:
     if len(servers) == 1:
         site.advance(1)
     site.start_servers()
+
+
+def burst_and_stall(site: BusySite, number: int) -> str:
+    """The disk of the leader, that of a follower, and all disks stall in turn."""
+    whose = ["the leader", "a follower", "all servers"][number % 3]
+
+    def stall() -> None:
+        leader = site.leader(STREAM)
+        follower = next(server for server in site.members if server is not leader)
+        servers = {"the leader": [leader], "a follower": [follower], "all servers": site.members}[whose]
+        switches = [site.directory / str(server.process.pid) for server in servers]
+        for switch in switches:
+            switch.touch()
+        time.sleep(STALL_SECONDS)
+        for switch in switches:
+            switch.unlink()
+
+    begin = time.monotonic()
+    count = burst(site, BURST_MIB * MIB, stall)
+    return f"a burst of {count} messages is stored in {time.monotonic() - begin:.0f} s, with a stall of {whose}"
 
 
 def check_streams(site: BusySite, copy: BusySite, period: Period) -> int:
@@ -117,7 +142,8 @@ def back_up_and_restore(site: BusySite) -> int:
 def main() -> None:
     period_seconds = 60 * float(sys.argv[1] if sys.argv[1:] else 60) / PERIODS
     site = BusySite(LAST_RELEASE, server_count=3)
-    environment = slow_sync_environment(site.directory, 0.002) | {"GOMEMLIMIT": f"{MEMORY_MIB}MiB"}
+    environment = slow_sync_environment(site.directory, 0.002)
+    environment |= {"GOMEMLIMIT": f"{MEMORY_MIB}MiB", "SYNC_STALLS": str(site.directory)}
     watched, *others = site.members
     choices = random.Random(1)
     peaks = []
@@ -127,13 +153,18 @@ def main() -> None:
             if number == UPGRADE_PERIOD:
                 upgrade(site)
             kill(site, [choices.choice(others)])
-            samples = watch(watched, begin + (number + 0.4) * period_seconds)
+            samples = watch(watched, begin + (number + 0.3) * period_seconds, "a kill")
             kill(site, others if number % 3 == 1 else [choices.choice(others)])
             restored = back_up_and_restore(site)
-            peaks.append(peak(samples + watch(watched, begin + (number + 1) * period_seconds)))
+            samples += watch(watched, begin + (number + 0.75) * period_seconds, "the restore")
+            peaks.append(peak([usage for usage, _ in samples]))
             print(f"minute {(time.monotonic() - begin) / 60:.0f}: {restored} entries restored, {peaks[-1]}", flush=True)
+            samples.sort(key=lambda sample: sample[0].memory_mib)
+            print(f"  least MiB, {samples[0][1]}\n  most MiB, {samples[-1][1]}", flush=True)
             if number >= UPGRADE_PERIOD:
-                print(f"  MiB of memory now: {describe_memory(watched)}", flush=True)
+                print(f"  {burst_and_stall(site, number)}", flush=True)
+            # A burst may use the whole budget, which would hide a leak. So the samples pause after it.
+            time.sleep(max(0, begin + (number + 1) * period_seconds - time.monotonic()))
 
         resident_mib = memory_bytes(watched.process, "VmHWM") / MIB
         kill(site, site.members)
