@@ -77,10 +77,7 @@ pub(crate) fn find_for_servers(board: &Board, link: &Link, interval: Duration, n
     find_silent(board, &mut found);
     // The list of groups is newer than the diagnosis.
     let is_new = board.servers.groups_taken >= board.servers.taken;
-    let diagnosis = board.findings.as_ref().and_then(|findings| findings.diagnosis.as_ref().ok());
-    let is_about_leader = |finding: &Finding| matches!(finding.rule, Rule::NoLeader | Rule::MetaLeader);
-    let is_diagnosed = diagnosis.is_some_and(|diagnosis| diagnosis.findings.iter().any(is_about_leader));
-    if is_new && !is_diagnosed {
+    if is_new && !is_diagnosed(board, |finding| matches!(finding.rule, Rule::NoLeader | Rule::MetaLeader)) {
         for group in board.servers.groups.iter().flatten().filter(|group| group.leader.is_empty()) {
             found.push(critical(format!("the Raft group of {} has no leader", clean(&group.asset()))));
         }
@@ -119,12 +116,16 @@ fn find_diagnosed(board: &Board, found: &mut Vec<Warning>) {
     }
 }
 
+fn is_diagnosed(board: &Board, is_wanted: impl Fn(&Finding) -> bool) -> bool {
+    let diagnosis = board.findings.as_ref().and_then(|findings| findings.diagnosis.as_ref().ok());
+    diagnosis.is_some_and(|diagnosis| diagnosis.findings.iter().any(is_wanted))
+}
+
 /// Finds servers that have responded before. Without JetStream, no other server remembers them.
 fn find_silent(board: &Board, found: &mut Vec<Warning>) {
     for name in board.servers.silent_names() {
-        let start = format!("server {} ", clean(name));
-        if !found.iter().any(|warning| warning.text.starts_with(&start)) {
-            found.push(critical(start + "does not respond"));
+        if !is_diagnosed(board, |finding| finding.rule == Rule::ServerOffline && finding.about.server == *name) {
+            found.push(critical(format!("server {} does not respond", clean(name))));
         }
     }
 }
