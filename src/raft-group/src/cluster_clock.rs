@@ -111,6 +111,7 @@ impl ClusterClock {
         if !self.is_compared {
             self.compare(now, others);
         }
+        debug_assert!(!self.is_compared || self.doubt.is_none(), "only a comparison ends a doubt");
     }
 
     /// Returns the earliest clock, and how far the latest is ahead of it. A jump of its own clock that it has seen does not count.
