@@ -326,7 +326,7 @@ pub(crate) const JETSTREAM: &[Field<JetStreamOptions>] = &[
     Field::new(
         &["max_buffered_size"],
         FieldKind::Size,
-        "Maximum number of bytes waiting for a stream (128 MiB).",
+        "Bytes that may wait for a stream; publishers are slowed from half of them (128 MiB).",
         |o, e, r| {
             size_to(e, r, &mut o.tuning.buffered_bytes_max);
         },
@@ -334,7 +334,7 @@ pub(crate) const JETSTREAM: &[Field<JetStreamOptions>] = &[
     Field::new(
         &["max_buffered_msgs"],
         FieldKind::Integer,
-        "Maximum number of messages waiting for a stream (100000).",
+        "Messages that may wait for a stream; publishers are slowed from half of them (100000).",
         |o, e, r| {
             count_to(e, r, &mut o.tuning.buffered_messages_max);
         },
