@@ -112,10 +112,7 @@ impl<B: Backing> BlockStore<B> {
     /// Rewrites a block with its live messages and the tombstones that are still needed. With `listed`, the block as a snapshot lists
     /// it, the messages stay that were live then.
     pub(super) fn rewrite_block(&mut self, number: u64, listed: Option<&Block>) -> Result<()> {
-        debug_assert!(
-            B::IS_VOLATILE || listed.is_some() == self.is_applying(),
-            "a replica keeps what its snapshot lists"
-        );
+        assert!(B::IS_VOLATILE || listed.is_some() == self.is_applying(), "a replica keeps what its snapshot lists");
         let Some(index) = self.catalog.index_of(number) else { return Ok(()) };
         let Some(bytes) = self.compacted(index, listed)? else { return Ok(()) };
         let is_last = index + 1 == self.catalog.blocks().len();
