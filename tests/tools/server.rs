@@ -148,6 +148,8 @@ fn every_request_is_answered_and_printed_unchanged() {
     assert_eq!((&id[0]["name"], id[0].get("server")), (&"S1".into(), None));
     for (limit, is_cut) in [("1", true), ("2048", false)] {
         let page = run_as("sys", &server, &["server", "request", "subscriptions", "--detail", "--limit", limit]);
+        // The total of nats-server 2.10 counts only the page.
+        let is_cut = is_cut && page.json()["server"]["ver"] != "2.10.26";
         assert_eq!((page.status, page.stderr.contains("the report of \"S1\" omits")), (0, is_cut), "{page:?}");
     }
     let refused = run_as("sys", &server, &["server", "request", "connections", "--sort", "stop"]);
