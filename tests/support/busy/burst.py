@@ -28,12 +28,13 @@ def burst(site: BusySite, total_bytes: int, midway: Callable[[], None]) -> int:
             lambda: sum(map(len, acknowledged.values())) > count // 4 or any(run.done() for run in runs),
         )
         midway()
-        for run in runs:
-            run.result()
+    stored = api(f"STREAM.INFO.{STREAM}", {"subjects_filter": ">"})["state"]["subjects"]
+    failures = [run.exception() for run in runs]
+    counts = list(map(len, acknowledged.values()))
+    assert not any(failures), f"of {count} messages each, {counts} are acknowledged and {stored} stored: {failures}"
     total = count * len(servers)
     sequences = sorted(sequence for of_server in acknowledged.values() for sequence in of_server)
     assert sequences == list(range(1, total + 1)), "the acknowledgements repeat or skip a sequence"
-    stored = api(f"STREAM.INFO.{STREAM}", {"subjects_filter": ">"})["state"]["subjects"]
     assert stored == {f"burst.{server.name}": count for server in servers}, stored
     # 10059: an earlier attempt has deleted it.
     api(f"STREAM.DELETE.{STREAM}", tolerated=[10059])
