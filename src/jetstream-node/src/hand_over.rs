@@ -35,7 +35,7 @@ const WAITING_BYTES_MAX: u64 = 64 << 20;
 /// How far a leader is ahead of what its successor has taken.
 const WINDOW_BYTES: u64 = 4 << 20;
 
-/// How long a successor may take nothing of a backlog.
+/// How long a successor may take nothing of a backlog, and how long a confirmation may wait behind one in a route.
 const BACKLOG_WAIT_MAX: Duration = Duration::from_secs(30);
 
 /// An election takes several syncs, and slow disks are a cause of hand-overs. So it gets more time than the other steps.
@@ -44,7 +44,7 @@ const ELECTION_WAIT_MAX: Duration = Duration::from_secs(30);
 /// For how long without progress the timeouts of the steps stand still, while the disks of the members are slow.
 const SLOW_DISKS_WAIT_MAX: Duration = Duration::from_secs(60);
 
-/// How long a step waits for a server that does not confirm a change of the queue group.
+/// How long a step waits for a silent server to confirm a change of the queue group.
 const CONFIRMATION_WAIT_MAX: Duration = Duration::from_millis(1500);
 const CONFIRMATION_POLL_MIN: Duration = Duration::from_millis(1);
 
@@ -72,8 +72,10 @@ pub(crate) struct HandOver {
     /// When this stage has taken too long.
     until: Moment,
     began: Moment,
-    /// When the old leader has last sent `Begin`.
+    /// When this replica has last told the others that it still waits.
     announced_at: Moment,
+    /// When a confirmation was last found to wait in a route that is behind.
+    delayed_at: Moment,
     /// When slow disks have last stopped the timeouts.
     excused_at: Moment,
     longest_allowance: Duration,
@@ -151,10 +153,9 @@ impl HandOver {
             return None;
         }
         let token = host.context().rng.next_u64();
-        let (group, term) = leadership(group);
-        let begun = Self::new(token, (group, term), is_requested, None, host.context().now.mono);
+        let begun = Self::new(token, leadership(group), is_requested, None, host.context().now.mono);
         host.perform(Effect::Share(Sharing::Join { token, is_successor: false }));
-        begun.send_to_members(replica, HandOverStep::Begin { group, term, is_requested }, host);
+        begun.send_to_members(replica, begun.begin_step(), host);
         Some(begun)
     }
 
@@ -173,6 +174,7 @@ impl HandOver {
             until: since + HOLD_TIMEOUT,
             began: since,
             announced_at: since,
+            delayed_at: since,
             excused_at: since,
             longest_allowance: Duration::ZERO,
             confirmed: None,
@@ -314,8 +316,7 @@ impl HandOver {
     }
 
     fn report_taken(&mut self, host: &mut impl Host) {
-        let has_flow_control = host.metadata().is_some_and(|it| it.level() >= HandOverMessage::FLOW_CONTROL_LEVEL);
-        if let Some(partner) = self.partner.filter(|_| has_flow_control && self.stage != Stage::Ended) {
+        if let Some(partner) = self.partner.filter(|_| has_flow_control(host) && self.stage != Stage::Ended) {
             self.until = self.until.max(host.context().now.mono + HOLD_TIMEOUT);
             send(
                 partner,
@@ -354,11 +355,8 @@ impl HandOver {
         if is_alone || now >= self.until || !self.fits(replica, host) {
             return self.end(replica, host);
         }
-        // A server may never confirm, while passed messages renew the excuse.
-        let waits_from = self.excused_at.clamp(self.since, self.since + self.longest_allowance);
-        let is_overdue = now >= waits_from + CONFIRMATION_WAIT_MAX;
-        if self.awaits_confirmation() && (host.is_sharing_known() || is_overdue) {
-            self.confirmed = Some(now);
+        if self.awaits_confirmation() {
+            self.review_confirmation(replica, host);
         }
         let is_quiet = self.confirmed.is_some_and(|confirmed| now >= confirmed + GRACE);
         let Some(partner) = self.partner else { return self.announce_again(replica, host) };
@@ -397,14 +395,62 @@ impl HandOver {
         self.enter(stage, host);
     }
 
+    /// Waits for the other servers to confirm this stage. If it goes on without one, that server's copies may name no leader, or
+    /// one that has left, and no server takes them. So it gives up early only on a server that is silent.
+    fn review_confirmation(&mut self, replica: &StreamReplica, host: &mut impl Host) {
+        let now = host.context().now.mono;
+        let Some(unconfirmed) = host.unconfirmed_sharing() else {
+            self.confirmed = Some(now);
+            return;
+        };
+        // The successor holds its own copies until the end, so the routes to it may pause for the hand-over itself. What waits
+        // there is safe, and neither side waits for it.
+        let is_delayed = (unconfirmed.has_unaware_server && self.stage != Stage::Leaving)
+            || (unconfirmed.has_paused_reading && self.is_giving());
+        // A server may never confirm, while passed messages renew the excuse.
+        let excused_at = self.excused_at.clamp(self.since, self.since + self.longest_allowance);
+        // Without flow control, the partner cannot be asked to wait.
+        if is_delayed && now < excused_at + BACKLOG_WAIT_MAX && has_flow_control(host) {
+            self.delayed_at = now;
+        }
+        if now >= excused_at.max(self.delayed_at) + CONFIRMATION_WAIT_MAX {
+            self.confirmed = Some(now);
+            if self.stage == Stage::Giving || is_delayed {
+                tracing::warn!(
+                    "JetStream stream '{}' changes its leader although a server does not respond, whose latest messages may be lost",
+                    replica.label()
+                );
+            }
+        }
+        if self.partner.is_some() && now >= self.since.max(self.announced_at) + HOLD_TIMEOUT / 4 {
+            self.ask_partner_to_wait(host);
+        }
+    }
+
+    /// Renews the timeouts of both sides, with a message that changes nothing else, also in release 0.5.0.
+    fn ask_partner_to_wait(&mut self, host: &mut impl Host) {
+        self.announced_at = host.context().now.mono;
+        self.until = self.until.max(self.announced_at + HOLD_TIMEOUT);
+        if self.is_giving() {
+            let for_nobody = Input { kind: InputKind::FlowReply, subject: b"", reply: b"", headers: b"", payload: b"" };
+            self.pass_on(&for_nobody, host);
+        } else {
+            self.report_taken(host);
+        }
+    }
+
+    fn begin_step(&self) -> HandOverStep<'static> {
+        let (group, term) = self.of;
+        HandOverStep::Begin { group, term, is_requested: self.is_requested }
+    }
+
     /// A transfer on slow disks takes longer than a member of release 0.5.0 expects it. As the successor, it would accept nothing
     /// that is passed on.
     fn announce_again(&mut self, replica: &StreamReplica, host: &mut impl Host) {
         let now = host.context().now.mono;
         if self.is_giving() && leads(replica) && now >= self.announced_at + HOLD_TIMEOUT / 2 {
             self.announced_at = now;
-            let (group, term) = self.of;
-            self.send_to_members(replica, HandOverStep::Begin { group, term, is_requested: self.is_requested }, host);
+            self.send_to_members(replica, self.begin_step(), host);
         }
     }
 
@@ -490,6 +536,10 @@ fn send(to: ServerId, message: HandOverMessage<'_>, host: &mut impl Host) {
     if let Some(bytes) = message.encode() {
         host.perform(Effect::Raft(HostEffect::Control(to, Lane::Log, bytes.into())));
     }
+}
+
+fn has_flow_control(host: &impl Host) -> bool {
+    host.metadata().is_some_and(|it| it.level() >= HandOverMessage::FLOW_CONTROL_LEVEL)
 }
 
 fn leads(replica: &StreamReplica) -> bool {

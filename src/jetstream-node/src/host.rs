@@ -36,8 +36,8 @@ pub trait Host {
     /// Returns the latest cluster metadata; `None` on a single server.
     fn metadata(&self) -> Option<Arc<ClusterMetadata>>;
 
-    /// Whether the other servers have confirmed the last [`Sharing::Join`] or [`Sharing::Leave`].
-    fn is_sharing_known(&mut self) -> bool;
+    /// Returns `None` once the other servers have confirmed the last [`Sharing::Join`] or [`Sharing::Leave`].
+    fn unconfirmed_sharing(&mut self) -> Option<Unconfirmed>;
 
     /// Returns the settings of a stream's replica.
     fn replica_settings(&self, stream: StreamId) -> Arc<ReplicaSettings>;
@@ -187,4 +187,13 @@ impl Availability {
     pub fn is_current(self) -> bool {
         matches!(self, Self::Serving | Self::HandingOver | Self::Current)
     }
+}
+
+/// What may explain why a step of [`Sharing`] is not confirmed yet. Without either, a server is silent.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Unconfirmed {
+    /// A server that is live has not responded at all, so its route is behind in one direction.
+    pub has_unaware_server: bool,
+    /// Since the last call, this server has paused reading a connection on which a confirmation is due.
+    pub has_paused_reading: bool,
 }

@@ -38,7 +38,7 @@ pub use balancer::{Balancer, KnownServer};
 pub use eviction::{Eviction, KeptSize};
 pub use file_jobs::{ConfigWrite, ConfigWritten, ConsumerCreation, NewConsumer};
 pub use generation::Generation;
-pub use host::{Availability, Effect, Event, Host, Sharing, SyncTarget};
+pub use host::{Availability, Effect, Event, Host, Sharing, SyncTarget, Unconfirmed};
 pub use intake::Intake;
 pub use losses::describe_loss;
 pub use open_pulls::{

@@ -9,6 +9,7 @@ import signal
 import subprocess
 import sys
 import threading
+import time
 from collections import Counter
 from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
@@ -30,6 +31,8 @@ from support.wait import PATIENCE_SECONDS, wait_until
 
 LIMIT_MIB = 96
 HANG_SECONDS = 1000
+# Longer than a step of a hand-over may take, and shorter than the patience of publishers.
+STALL_SECONDS = 4
 LOGIN = {"user": "a", "pass": "a"}
 
 
@@ -336,6 +339,36 @@ def a_leader_that_stops_on_slow_disks_passes_on_all_that_waits(rig: Rig) -> None
     assert_stored(rig, info, "S", 1 + sending.result())
 
 
+def a_change_of_leader_keeps_the_messages_that_wait_in_a_route(rig: Rig) -> None:
+    """The leader of S has a disk that stalls, and hardly reads the route through which its other stream is flooded."""
+    client = rig.start(LIMIT_MIB, "", **slow_sync_environment(rig.directory, 0), SYNC_STALLS=str(rig.directory))
+    rig.stream(client, "S")
+    rig.stream(client, "FLOODED", num_replicas=1)
+    leader, follower = leader_and_follower(rig, client, "FLOODED")
+    if leader_and_follower(rig, client, "S")[0] is not leader:
+        api(client, "STREAM.LEADER.STEPDOWN.S", {"placement": {"preferred": leader.name}})
+    wait_until("one server leads both", lambda: leader_and_follower(rig, client, "S")[0] is leader)
+    publisher = follower.nats(**LOGIN)
+    store(publisher, [b"S.x", b"FLOODED.x"], 10)
+    count = 1000
+
+    def send_to_both() -> None:
+        for _ in range(count):
+            publisher.publish("FLOODED.x", b"x" * 64_000)
+            publisher.publish("S.x", b"x")
+        publisher.flush()
+
+    stall = rig.directory / str(leader.process.pid)
+    stall.touch()
+    sending = aside(send_to_both)
+    wait_until("it gives up S", lambda: "hands its leaderships" in leader.log())
+    time.sleep(STALL_SECONDS)
+    stall.unlink()
+    sending.result()
+    store(publisher, [b"FLOODED.x", b"S.x"], 10)
+    assert [client.stored(name) for name in ("S", "FLOODED")] == [count + 2] * 2, client.stored("S")
+
+
 def a_stream_that_gets_replicas_on_slow_disks_keeps_all_that_waits(rig: Rig) -> None:
     client, switch = start(rig, 0.7)
     rig.stream(client, "S", num_replicas=1)
@@ -445,6 +478,7 @@ SINGLE = [
     a_flood_from_a_leafnode_waits_at_the_leafnode,
 ]
 CLUSTERED = [
+    a_change_of_leader_keeps_the_messages_that_wait_in_a_route,
     a_leader_that_stops_on_slow_disks_passes_on_all_that_waits,
     a_leader_that_loses_its_quorum_logs_how_many_messages_waited,
     a_leader_waits_for_a_worker_on_another_server,

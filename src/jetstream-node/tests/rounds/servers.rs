@@ -13,7 +13,7 @@ use jetstream_api::{StorageType, StreamConfig};
 use jetstream_meta::{ClusterMetadata, StoredStream, StreamReport};
 use jetstream_node::{
     Availability, Effect, EndKind, Event, Generation, Host, MaintenanceStep, Past, Progress, RunnerInput, Storage,
-    StreamRunner, SyncTarget,
+    StreamRunner, SyncTarget, Unconfirmed,
 };
 use jetstream_replica::{ReplicaSettings, StreamSpec, SyncSettings, Work};
 use meter::Meter;
@@ -135,8 +135,8 @@ impl<'a> Host for Shell<'a> {
         None
     }
 
-    fn is_sharing_known(&mut self) -> bool {
-        true
+    fn unconfirmed_sharing(&mut self) -> Option<Unconfirmed> {
+        None
     }
 
     fn replica_settings(&self, _stream: StreamId) -> Arc<ReplicaSettings> {

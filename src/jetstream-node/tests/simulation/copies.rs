@@ -91,7 +91,7 @@ impl World {
         let members: Vec<_> = receivers.iter().filter_map(member).collect();
         let chosen = |token| {
             let group = members.iter().filter(|(_, (other, _))| *other == token);
-            group.max_by_key(|(slot, (_, is_successor))| (Some(*slot) != entry, *is_successor)).map(|it| it.0)
+            group.max_by_key(|(_, (_, is_successor))| *is_successor).map(|it| it.0)
         };
         for slot in receivers.into_iter().filter(|_| !messages.is_empty()) {
             self.count_attempts(stream, messages, 1);

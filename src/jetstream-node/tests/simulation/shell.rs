@@ -7,7 +7,7 @@ use std::time::Duration;
 use clock::{Now, Rng};
 use jetstream::{Environment, Outputs, StreamContext};
 use jetstream_meta::ClusterMetadata;
-use jetstream_node::{Effect, Event, Host, Storage, StreamRunner, name_of};
+use jetstream_node::{Effect, Event, Host, Storage, StreamRunner, Unconfirmed, name_of};
 use jetstream_replica::ReplicaSettings;
 use raft_group::{HostEffect, HostInput, Liveness, LogState, LogTrust, MemoryLog, RaftLog, StoredLog, StreamId};
 use store::Durability;
@@ -114,8 +114,8 @@ impl<'a> Host for Shell<'a> {
         self.metadata.clone()
     }
 
-    fn is_sharing_known(&mut self) -> bool {
-        self.is_sharing_known
+    fn unconfirmed_sharing(&mut self) -> Option<Unconfirmed> {
+        (!self.is_sharing_known).then_some(Unconfirmed { has_unaware_server: true, has_paused_reading: false })
     }
 
     fn replica_settings(&self, _stream: StreamId) -> Arc<ReplicaSettings> {

@@ -42,7 +42,8 @@ pub(crate) use reconciler::Orphan;
 /// How long a stop waits for other servers to take over, in all and without any of them doing so.
 const DRAIN_MAX: Duration = Duration::from_secs(10);
 const DRAIN_STALL_MAX: Duration = Duration::from_secs(3);
-/// The same in all while their disks are slow. A hand-over takes about ten syncs, and the messages that wait are lost without it.
+/// The same in all while their disks are slow, or messages are passed on. A hand-over takes about ten syncs, and the
+/// messages that wait are lost without it.
 const SLOW_DRAIN_MAX: Duration = Duration::from_secs(60);
 const DRAIN_POLL: Duration = Duration::from_millis(5);
 
@@ -264,7 +265,8 @@ impl Cluster {
         while left > 0 {
             let now = clock.mono();
             let liveness = self.node.liveness();
-            if self.metadata().servers().any(|server| !liveness.disk_allowance(server.id, now).is_zero()) {
+            let has_slow_disks = self.metadata().servers().any(|it| !liveness.disk_allowance(it.id, now).is_zero());
+            if has_slow_disks || self.passes_messages_on() {
                 progress_at = now;
                 allowed = SLOW_DRAIN_MAX;
             }
@@ -277,6 +279,16 @@ impl Cluster {
                 progress_at = now;
             }
         }
+    }
+
+    /// Whether a stream has its successor, and still takes messages for it. That lasts while routes are behind.
+    fn passes_messages_on(&self) -> bool {
+        let followed: Vec<_> = self.owners.read().values().cloned().collect();
+        followed.iter().any(|(owner, record)| {
+            !record.is_standalone
+                && owner.subjects().is_subscribed()
+                && self.node.leader_of(record.id).is_some_and(|leader| leader != self.node.id())
+        })
     }
 
     /// Counts the groups that this server leads and that have another voter which is willing to lead. A group counts until

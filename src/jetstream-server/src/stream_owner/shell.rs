@@ -12,7 +12,7 @@ use jetstream::{
 };
 use jetstream_api::{ApiError, ErrorCode, PubAckResponse, StorageType, StreamConfig};
 use jetstream_meta::ClusterMetadata;
-use jetstream_node::{Availability, Effect, Event, Generation, Host, Storage, StreamRunner};
+use jetstream_node::{Availability, Effect, Event, Generation, Host, Storage, StreamRunner, Unconfirmed};
 use jetstream_replica::{ReplicaSettings, SyncSettings};
 use memory_budget::{Cause, Held, Taken};
 use monitor_api::message_trace::TraceJetStream;
@@ -467,11 +467,14 @@ impl Host for Shell<'_> {
         self.owner.context.membership().map(|cluster| cluster.metadata())
     }
 
-    fn is_sharing_known(&mut self) -> bool {
-        let Some((cluster, member)) = self.owner.context.membership().zip(self.workspace.hand_over.as_mut()) else {
-            return true;
-        };
-        member.is_known(|name| cluster.metadata().server_named(name).is_some_and(|it| !cluster.node().is_live(it.id)))
+    fn unconfirmed_sharing(&mut self) -> Option<Unconfirmed> {
+        let (cluster, member) = self.owner.context.membership().zip(self.workspace.hand_over.as_mut())?;
+        let is_live = |name: &str| cluster.metadata().server_named(name).map(|it| cluster.node().is_live(it.id));
+        if member.is_known(|name| is_live(name) == Some(false)) {
+            return None;
+        }
+        let has_unaware_server = member.unaware_servers().any(|name| is_live(name) == Some(true));
+        Some(Unconfirmed { has_unaware_server, has_paused_reading: member.has_paused_reading() })
     }
 
     fn replica_settings(&self, stream: StreamId) -> Arc<ReplicaSettings> {

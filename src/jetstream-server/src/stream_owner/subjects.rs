@@ -136,9 +136,8 @@ impl Subjects {
                 let mut subjects: Vec<_> = self.subscriptions.lock().iter().map(|it| own(it.subject())).collect();
                 subjects.extend(self.announced.lock().iter().flat_map(|all| all.iter()).map(|subject| own(subject)));
                 subjects.extend(self.imported.lock().iter().map(imported));
-                let weight = 1 + u32::from(is_successor);
                 let view = owner.context.published.view();
-                *member = Some(Box::new(HandOverQueue::new(token).join(subjects, weight, &view)));
+                *member = Some(Box::new(HandOverQueue::new(token).join(subjects, is_successor, &view)));
             }
             Sharing::Leave => {
                 if let Some(member) = member.as_mut() {

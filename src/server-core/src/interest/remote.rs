@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hashbrown::HashMap;
+use hashbrown::{HashMap, HashSet};
 use subject::{Item, Pages, Sublist};
 
 use super::announced::Source;
@@ -45,6 +45,8 @@ pub(super) struct RemoteList {
     /// The shared item of each destination that has entries with weight 1.
     units: HashMap<u64, Weighted>,
     of_gateways: usize,
+    /// Queue groups whose members on other servers match nothing.
+    ignored_queues: HashSet<Box<str>>,
 }
 
 impl RemoteList {
@@ -54,6 +56,9 @@ impl RemoteList {
 
     pub(super) fn match_into(&self, subject: &[u8], found: &mut Vec<RemoteMatch>) {
         self.entries.visit_matches(subject, |queue, item| {
+            if queue.is_some_and(|queue| self.ignored_queues.contains(&**queue)) {
+                return;
+            }
             let (destination, weight) = (*item.0).clone();
             found.push(RemoteMatch { destination, queue: queue.cloned(), weight, is_permitted: false });
         });
@@ -94,6 +99,18 @@ impl RemoteList {
 }
 
 impl Interest {
+    /// Has messages on `subject` pass over the members that a queue group has on other servers, or reach them again.
+    pub(crate) fn set_queue_ignored(&self, subject: &str, queue: &str, is_ignored: bool) {
+        if let Some(remote) = &mut self.lists.write().remote {
+            if is_ignored {
+                remote.ignored_queues.insert(queue.into());
+            } else {
+                remote.ignored_queues.remove(queue);
+            }
+        }
+        self.generations.bump(subject);
+    }
+
     /// Changes the weight of a destination's interest, where 0 means none, and announces that to other peers.
     /// Returns the old and the new weight; a malformed subject keeps 0.
     pub fn change_remote(

@@ -9,6 +9,7 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 
 use protocol::queue_names;
 use subject::overlap::filters_overlap;
@@ -21,6 +22,8 @@ use crate::view::ServerView;
 
 /// What the names of these groups start with. Clients may not use it.
 pub(crate) const HAND_OVER_PREFIX: &str = "_sys_hand_over_";
+
+const SUCCESSOR_WEIGHT: u32 = 2;
 
 /// The name of the queue group for one change of leader.
 #[derive(Clone, Debug)]
@@ -45,6 +48,8 @@ struct OpenPing {
     peer: Arc<Peer>,
     ping: Ping,
     is_second: bool,
+    /// How long its connection had waited for room at the last check.
+    room_wait: u64,
 }
 
 impl HandOverQueue {
@@ -64,12 +69,12 @@ impl HandOverQueue {
     pub fn join(
         self,
         mut subjects: Vec<(Arc<AccountState>, String)>,
-        weight: u32,
+        is_successor: bool,
         view: &ServerView,
     ) -> HandOverMember {
         subjects.extend(sources_at_hubs(&subjects, view));
         let mut member = HandOverMember { queue: self, subjects, weight: 0, pings: Vec::new() };
-        member.announce(weight);
+        member.announce(if is_successor { SUCCESSOR_WEIGHT } else { 1 });
         member.ping();
         member
     }
@@ -88,7 +93,7 @@ impl HandOverMember {
     /// That takes two PINGs. When a server responds to the first one, another of its threads may still hold a message that it has
     /// matched before the change. It waits for those threads before it reads the second one.
     pub fn is_known(&mut self, is_offline: impl Fn(&str) -> bool) -> bool {
-        self.pings.retain_mut(|OpenPing { peer, ping, is_second }| {
+        self.pings.retain_mut(|OpenPing { peer, ping, is_second, .. }| {
             if ping.is_answered() {
                 if std::mem::replace(is_second, true) {
                     return false;
@@ -100,17 +105,36 @@ impl HandOverMember {
         self.pings.is_empty()
     }
 
+    /// Returns the servers of this cluster that may not know of the last change yet.
+    pub fn unaware_servers(&self) -> impl Iterator<Item = &str> {
+        let unaware = self.pings.iter().filter(|open| !open.is_second && open.peer.kind == PeerKind::Route);
+        unaware.map(|open| open.peer.traits.name.as_str())
+    }
+
+    /// Whether, since the last call, this server has paused reading a connection on which a confirmation is due.
+    pub fn has_paused_reading(&mut self) -> bool {
+        let mut has_paused = false;
+        for open in &mut self.pings {
+            let room_wait = room_wait_of(&open.peer);
+            has_paused |= std::mem::replace(&mut open.room_wait, room_wait) != room_wait;
+        }
+        has_paused
+    }
+
     fn announce(&mut self, weight: u32) {
         let difference = i64::from(weight) - i64::from(std::mem::replace(&mut self.weight, weight));
         for (account, subject) in self.subjects.iter().filter(|_| difference != 0) {
             account.interest.announce_member(subject, &self.queue.0, difference);
+            // The successor chooses itself. It may learn late that the old leader has left, because it pauses that route.
+            account.interest.set_queue_ignored(subject, &self.queue.0, weight == SUCCESSOR_WEIGHT);
         }
     }
 
     fn ping(&mut self) {
         let peers = super::fence::senders_of_copies(self.subjects.iter().map(|(account, _)| account));
-        self.pings =
-            peers.iter().map(|peer| OpenPing { peer: Arc::clone(peer), ping: peer.ping(), is_second: false }).collect();
+        let open =
+            |peer: Arc<Peer>| OpenPing { ping: peer.ping(), is_second: false, room_wait: room_wait_of(&peer), peer };
+        self.pings = peers.into_iter().map(open).collect();
     }
 }
 
@@ -118,6 +142,10 @@ impl Drop for HandOverMember {
     fn drop(&mut self) {
         self.announce(0);
     }
+}
+
+fn room_wait_of(peer: &Peer) -> u64 {
+    peer.connection.counters.room_wait.load(Relaxed)
 }
 
 /// Returns the other subjects that mappings and service imports lead to `subjects`, in accounts that have a hub. A hub chooses the
