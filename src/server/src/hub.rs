@@ -16,6 +16,7 @@ use threads::fault::{self, Fault};
 use tokio::sync::{Notify, mpsc, oneshot, watch};
 
 use crate::accounts::Accounts;
+use crate::client_label::ClientLabel;
 use crate::client_port::ClientPort;
 use crate::client_sockets::ClientPorts;
 use crate::events::{Events, Requests};
@@ -576,8 +577,7 @@ impl Hub {
         }
         wait_for_grace(|| self.shared.registry.open_count() == 0).await;
         // Last, so that the last messages of clients reach the other servers.
-        self.shared.peering.stop();
-        wait_for_grace(|| self.shared.peering.connections().is_empty()).await;
+        close_peers(&self.shared.peering).await;
         let ended = self.end_threads();
         crate::memory::log_news(&self.shared.published.memory, self.shared.clock.mono());
         tracing::info!("Server Exiting..");
@@ -637,6 +637,19 @@ async fn end_mqtt_sessions(shared: &Shared) {
         tracing::warn!(
             "JetStream has not confirmed the wills or last messages of {count} MQTT clients; they may be lost"
         );
+    }
+}
+
+/// Closes the connections to other servers, and logs what they have not read in time.
+async fn close_peers(peering: &Peering) {
+    peering.stop();
+    wait_for_grace(|| peering.connections().is_empty()).await;
+    for connection in peering.connections() {
+        let pending = connection.outbound.totals().pending;
+        if pending > 0 {
+            let label = ClientLabel(&connection);
+            tracing::warn!("{label} - Dropping {pending} bytes that the other server has not read before the shutdown");
+        }
     }
 }
 

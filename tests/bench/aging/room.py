@@ -243,16 +243,31 @@ def a_flood_from_a_leafnode_waits_at_the_leafnode(rig: Rig) -> None:
     assert_stored(rig, client, "S", 1 + 1500)
 
 
-def a_leafnode_that_pauses_within_max_pending_gets_all(rig: Rig) -> None:
+def pause_a_leafnode(rig: Rig) -> tuple[Server, Server, NatsClient]:
+    """Returns the hub, the leafnode, and its subscriber of `images.*`."""
     address, limits = f"{HOST}:{rig.reserve_port()}", 'max_pending: 1GB, write_deadline: "1000s"'
     hub, edge = Server(rig, OURS, "hub"), Server(rig, OURS, "edge")
     hub.configure(f'{limits}, leafnodes {{ listen: "{address}", compression: off }}')
     edge.configure(f'{limits}, leafnodes {{ remotes: [{{ url: "nats://{address}", compression: off }}] }}')
     hub.start()
     edge.start()
-    reader, publisher = edge.nats().subscribe("images.*"), hub.nats()
+    reader = edge.nats().subscribe("images.*")
     wait_until("the hub knows the reader", lambda: "images.*" in str(hub.monitor("/leafz?subs=1")))
     edge.process.send_signal(signal.SIGSTOP)
+    return hub, edge, reader
+
+
+def a_server_that_stops_logs_what_another_has_not_taken(rig: Rig) -> None:
+    hub, edge, _ = pause_a_leafnode(rig)
+    send(hub.nats(), "images.large", 64, MIB // 2)
+    hub.stop()
+    edge.process.send_signal(signal.SIGCONT)
+    assert re.search(r"lid:\d+ - Dropping \d{8} bytes", hub.log()), hub.log()
+
+
+def a_leafnode_that_pauses_within_max_pending_gets_all(rig: Rig) -> None:
+    hub, edge, reader = pause_a_leafnode(rig)
+    publisher = hub.nats()
     # Of these 320 MiB, more than 256 do not fit into the sockets.
     subjects, image = [f"images.{number}" for number in range(640)], b"x" * (MIB // 2)
     for subject in subjects:
@@ -468,6 +483,7 @@ def a_server_that_stops_reads_no_more_of_a_publisher_that_waits(rig: Rig) -> Non
 
 
 SINGLE = [
+    a_server_that_stops_logs_what_another_has_not_taken,
     a_server_that_stops_reads_no_more_of_a_publisher_that_waits,
     publishers_wait_for_a_disk_that_hangs_and_others_do_not,
     a_stream_that_stores_nothing_for_long_drops_messages_and_logs_how_many,
