@@ -165,8 +165,12 @@ impl Election {
                     && !raft.prs().votes().contains_key(&voter.peer.0)
                     && now < self.voted_at + allowance
             };
-            if raft.state != StateRole::Candidate || !driver.membership.members.iter().any(is_writing) {
+            if !awaits_votes(driver, context) || !driver.membership.members.iter().any(is_writing) {
                 return;
+            }
+            // The slow voters would grant its pre-vote right after their vote, and it would depose the winner.
+            if raft.state == StateRole::PreCandidate {
+                driver.forget_leader();
             }
         }
         // A voter's server heartbeats show only after a while that its sync is slow.
@@ -227,6 +231,18 @@ impl Election {
             }
         }
     }
+}
+
+/// Whether this replica is a candidate, or has voted for one that needs further votes.
+fn awaits_votes(driver: &Driver, context: RaftContext<'_>) -> bool {
+    let raft = &driver.node.raft;
+    let (own, chosen) = (driver.peer(), PeerId(raft.vote));
+    if chosen == own {
+        return raft.state == StateRole::Candidate;
+    }
+    let has_won = raft.raft_log.last_term() == raft.term
+        || driver.membership.has_quorum(|member| [own, chosen].contains(&member.peer));
+    !has_won && driver.server_of(chosen).is_some_and(|server| context.is_live(server))
 }
 
 /// Returns until when a group repeats nothing, see [`Liveness::expect_elections`](crate::Liveness::expect_elections). All requests
