@@ -5,7 +5,7 @@ use std::time::Duration;
 use clock::Moment;
 
 use crate::engine_log::EngineSettings;
-use crate::liveness::LeaderEligibility;
+use crate::liveness::{LeaderEligibility, QUICK_SYNC_MAX};
 
 const MIB: u64 = 1 << 20;
 
@@ -123,6 +123,8 @@ pub(crate) struct HealthMonitor {
     others_sync: (Duration, Moment),
     /// When one of them has last reported a sync.
     others_busy_at: Moment,
+    /// Whether the last sync of this server was quick. Then a past stall of idle servers must not excuse its next hang.
+    is_own_sync_quick: bool,
     clock_off_since: Option<Moment>,
     now: Moment,
 }
@@ -141,6 +143,13 @@ impl HealthMonitor {
         self.lacks_inodes = free.is_some_and(|free| free < needed);
     }
 
+    /// Takes the last sync of this server, or the one under way; zero if it is idle.
+    pub(crate) fn handle_own_sync(&mut self, sync: Duration) {
+        if !sync.is_zero() {
+            self.is_own_sync_quick = sync <= QUICK_SYNC_MAX;
+        }
+    }
+
     /// Takes the last sync, or the one under way, of each other live server; zero if it is idle. It precedes [`Self::handle_period`].
     pub(crate) fn handle_other_syncs(&mut self, now: Moment, mut syncs: Vec<Duration>) {
         syncs.retain(|sync| !sync.is_zero());
@@ -149,7 +158,7 @@ impl HealthMonitor {
         let sync = syncs.get(1).or(syncs.first()).copied().unwrap_or_default();
         if !sync.is_zero() {
             self.others_busy_at = now;
-        } else if now < self.others_busy_at + IDLE_OTHERS_PERIOD {
+        } else if !self.is_own_sync_quick && now < self.others_busy_at + IDLE_OTHERS_PERIOD {
             self.others_sync.1 = self.others_sync.1 + now.since(self.now);
         }
         // A sync that has just begun looks short. So one of about the same length renews the period, which must not end just then.

@@ -115,6 +115,7 @@ impl OwnHealth {
     /// Compares this server with the live `members` of its JetStream cluster.
     pub(super) fn review(&mut self, now: Now, measurements: Measurements<'_>, members: &[&ServerState]) -> Review {
         let Measurements { writes, hang, is_drained, cluster } = measurements;
+        self.monitor.handle_own_sync(writes.sync);
         // Its successors are in its own cluster, so only their disks are a standard for its own.
         let neighbours = members.iter().filter(|member| member.cluster == cluster);
         self.monitor.handle_other_syncs(now.mono, neighbours.map(|member| member.sync_latency).collect());
