@@ -182,6 +182,15 @@ fn every_seed_keeps_the_invariants() {
     }
 }
 
+/// In the first two, one of four voters has written its vote long before the others. In the third, a leader hangs after another
+/// disk has stalled. In the last, an outdated request to join replaces a learner.
+#[test]
+fn rare_seeds_keep_the_invariants() {
+    for seed in [2445, 2546, 1592, FIRST_TRIAL_SEED + 642] {
+        assert_eq!(attempt(seed, false).err(), None, "TEST_SEED={seed}");
+    }
+}
+
 #[test]
 fn every_trial_keeps_the_invariants() {
     let count = test_size::size(TRIALS, 1400, 10_000);

@@ -349,7 +349,11 @@ impl RaftLeader {
         let is_outside = |server: &&ServerId| {
             context.is_live(**server) && driver.membership.members.iter().all(|member| member.server != **server)
         };
-        let outside: Vec<_> = assignment.learners.iter().filter(is_outside).copied().collect();
+        let mut outside: Vec<_> = assignment.learners.iter().filter(is_outside).copied().collect();
+        // An outdated request to join can replace a learner with its predecessor. The replaced one misses its removal too.
+        let has_ended = |it: &&Member| it.role == Role::Learner && self.ended.contains(&it.peer);
+        let ended = driver.membership.members.iter().filter(has_ended);
+        outside.extend(ended.map(|it| it.server).filter(|server| context.is_live(*server)));
         if outside.is_empty() {
             self.invitation_due = None;
         } else if context.now >= *self.invitation_due.get_or_insert(context.now + REPORT_PAUSE) {
