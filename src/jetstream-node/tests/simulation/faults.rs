@@ -353,8 +353,10 @@ impl World {
                     self.servers[slot].clock_error = -3_600_000_000_000;
                     self.servers[slot].has_clock_jumped = true;
                 }
-                // Only the memory of a peer reveals an old image, so nothing else happens until they have talked.
-                self.chaos.start = self.now + 200 * MS;
+                // Only the memory of a peer reveals an old image, so nothing else happens until they have talked, and the
+                // loss is on disk.
+                let slow_sync = if self.servers[slot].is_disk_slow { 400 * MS } else { 0 };
+                self.chaos.start = self.now + 200 * MS + self.servers[slot].hangs_for(self.now) + slow_sync;
                 self.servers.iter().for_each(|server| server.files.disk.crash_at(u64::MAX));
                 self.schedule(25 * MS, Event::Start(slot));
                 "disk restored from an old image"
