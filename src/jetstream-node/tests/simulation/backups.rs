@@ -114,6 +114,9 @@ impl World {
         if !confirms_restore(&record, owner.availability(), owner.is_subscribed, is_published) {
             return self.schedule_input(slot, 5 * MS, Input::Restored(placed));
         }
+        let revision = metadata.as_ref().expect("it has the record").revision();
+        // A stream that was scaled down meanwhile continues with that quorum while it is scaled up again.
+        let voters = self.oracle.voter_counts(record.id, revision).fold(placed.voters, usize::min);
         self.count("confirmed restores");
         let may_have = self.servers.iter_mut().zip(placed.runs).filter_map(|(server, run)| {
             let owners = server.process.as_mut().filter(|_| server.run == run).map(|process| &mut process.owners);
@@ -123,7 +126,7 @@ impl World {
             let is_copy = runner.applied().is_some_and(|applied| applied.store().state().last_seq >= placed.last_seq);
             (is_copy || has_ended || runner.replica().is_none()).then_some(())
         });
-        let quorum = placed.voters.min(record.assignment.voters.len()) / 2 + 1;
+        let quorum = voters.min(record.assignment.voters.len()) / 2 + 1;
         assert!(placed.last_seq == 0 || may_have.count() >= quorum, "a restore is confirmed before a quorum has it");
     }
 

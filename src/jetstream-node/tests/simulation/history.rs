@@ -95,9 +95,13 @@ impl History {
     pub(crate) fn record_config(&mut self, config: &StreamConfig) {
         let new = limits_of(config);
         let (lowest, highest) = self.limits.get_or_insert((new, new));
-        // Updates change no other limit, and remove none.
-        lowest.msgs_max = lowest.msgs_max.min(new.msgs_max);
-        highest.msgs_max = highest.msgs_max.max(new.msgs_max);
+        // A late update brings the limits of an earlier stream of the same name. None of those has a maximum age.
+        let widen = |lowest: &mut Option<u64>, highest: &mut Option<u64>, new: Option<u64>| {
+            *lowest = (*lowest).into_iter().chain(new).min();
+            *highest = highest.zip(new).map(|(old, new)| old.max(new));
+        };
+        widen(&mut lowest.msgs_max, &mut highest.msgs_max, new.msgs_max);
+        widen(&mut lowest.msgs_per_subject_max, &mut highest.msgs_per_subject_max, new.msgs_per_subject_max);
         self.is_work_queue = config.retention != RetentionPolicy::Limits;
     }
 

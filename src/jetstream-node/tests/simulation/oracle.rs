@@ -88,6 +88,12 @@ impl Oracle {
         self.streams.get(&stream).map_or("meta", |(name, _)| name)
     }
 
+    /// Returns the numbers of voters that were assigned to a stream up to a revision.
+    pub(crate) fn voter_counts(&self, stream: StreamId, revision: u64) -> impl Iterator<Item = usize> {
+        let records = self.metadata_versions.range(..=revision).filter_map(move |(_, it)| it.stream(stream));
+        records.map(|record| record.assignment.voters.len())
+    }
+
     pub(crate) fn record_received(&mut self, server: ServerId, stream: StreamId, message: &Message) {
         if let Message::Query { group, .. } = message {
             self.queried.insert((server, stream), *group);
