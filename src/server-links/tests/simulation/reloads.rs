@@ -18,6 +18,9 @@ const LEAFNODE: usize = 3;
 /// Longer than a leafnode waits after an error.
 const SETTLING: Duration = Duration::from_secs(32);
 
+/// Enough to repeat an outcome that depends on the draws of several queue groups.
+const REPETITIONS_MAX: usize = 1000;
+
 /// The random number behind each decision in a file. A reload draws some of them again.
 struct Choices {
     rng: Rng,
@@ -143,6 +146,14 @@ impl Installation {
         facts.sort();
         facts.chunk_by(String::eq).map(|same| (same[0].clone(), same.len())).collect()
     }
+
+    /// Whether a queue member gets a message `count` times in some repetition.
+    ///
+    /// If hub and leafnode import the same stream, the member is behind two connections, whose mappings may differ.
+    /// Each message takes one of them at random, as in nats-server.
+    fn can_draw(&mut self, fact: &str, count: Option<&usize>) -> bool {
+        fact.ends_with("queued") && (0..REPETITIONS_MAX).any(|_| self.behaviour().get(fact) == count)
+    }
 }
 
 #[test]
@@ -162,11 +173,15 @@ fn after_a_reload_servers_behave_as_after_a_fresh_start() {
             }
             running.subscribe();
             let reloaded = running.behaviour();
-            let fresh = Installation::start(seed, &mut choices).behaviour();
+            let mut started = Installation::start(seed, &mut choices);
+            let fresh = started.behaviour();
             let counts = reloaded.keys().chain(fresh.keys()).map(|fact| (fact, reloaded.get(fact), fresh.get(fact)));
             let different = Vec::from_iter(counts.filter(|(_, reloaded, fresh)| reloaded != fresh));
             let files = choices.file(0) + "\n" + &choices.file(LEAFNODE);
-            assert!(different.is_empty(), "seed {seed}, round {round}; reloaded and fresh: {different:?}\n{files}");
+            for &(fact, reloaded, fresh) in &different {
+                let is_chance = started.can_draw(fact, reloaded) && running.can_draw(fact, fresh);
+                assert!(is_chance, "seed {seed}, round {round}: {fact}; reloaded and fresh: {different:?}\n{files}");
+            }
             assert!(fresh.keys().any(|fact| fact.contains(" gets ")), "seed {seed}");
             has_changed |= std::mem::replace(&mut before, reloaded) != fresh;
         }
