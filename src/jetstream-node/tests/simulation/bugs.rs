@@ -21,7 +21,7 @@ const BUGS: [(Bug, u64, &[&str]); 39] = [
     (Bug::ServesBeforeReport, 0, &["before it is placed"]),
     (Bug::JointStateKept, 0, &["too late"]),
     (Bug::ReportsTooEarly, 0, &["no quorum knows"]),
-    (Bug::CompactsBeyondSnapshot, 10, &["doubt without a cause"]),
+    (Bug::CompactsBeyondSnapshot, 11, &["doubt without a cause"]),
     (Bug::ClosingNotStored, 7, &["closing is reported before", "that it has closed"]),
     (Bug::BootstrapsWithoutClosing, 7, &["is still open"]),
     (Bug::ShortestLogBootstraps, 7, &["is lost", "assigned twice"]),

@@ -7,7 +7,7 @@ use std::time::Duration;
 use clock::{Now, Rng};
 use jetstream::{Environment, Outputs, StreamContext};
 use jetstream_meta::ClusterMetadata;
-use jetstream_node::{Effect, Event, Host, Storage, StreamRunner, Unconfirmed, name_of};
+use jetstream_node::{Effect, Event, Host, Sharing, Storage, StreamRunner, Unconfirmed, name_of};
 use jetstream_replica::ReplicaSettings;
 use raft_group::{HostEffect, HostInput, Liveness, LogState, LogTrust, MemoryLog, RaftLog, StoredLog, StreamId};
 use store::Durability;
@@ -25,6 +25,7 @@ pub(crate) struct Shell<'a> {
     name: &'a str,
     metadata: &'a Option<Arc<ClusterMetadata>>,
     is_sharing_known: bool,
+    has_near_successors: bool,
     settings: &'a Arc<ReplicaSettings>,
     liveness: &'a Liveness,
     log_trust: &'a LogTrust,
@@ -90,7 +91,10 @@ impl<'a> Host for Shell<'a> {
     }
 
     fn perform(&mut self, effect: Effect) {
-        self.is_sharing_known &= !matches!(effect, Effect::Share(_));
+        if let Effect::Share(step) = &effect {
+            self.is_sharing_known =
+                self.has_near_successors && matches!(step, Sharing::Join { is_successor: true, .. });
+        }
         if matches!(effect, Effect::Publish) {
             self.effects.extend((!self.outputs.is_empty()).then(|| (effect, Some(std::mem::take(self.outputs)))));
         } else if !matches!(effect, Effect::Count(..)) {
@@ -154,6 +158,7 @@ impl World {
             rng: &mut self.rng,
             name: owner.record.name(),
             is_sharing_known: self.now > owner.shared.changed_at + WAY_MAX,
+            has_near_successors: self.profile.has_near_successors,
             settings,
             metadata,
             liveness: node.core.liveness(),

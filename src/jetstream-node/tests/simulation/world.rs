@@ -45,6 +45,8 @@ pub(crate) struct Profile {
     pub(crate) loses_resignations: bool,
     /// Whether publishes also reach a leader that was replaced. They then make its reads wait, which can hide a stale one.
     pub(crate) reaches_old_leaders: bool,
+    /// Whether the senders confirm a successor at once, while their last messages are still on the way to the old leader.
+    pub(crate) has_near_successors: bool,
     /// Whether each server that restarts runs a later version from then on.
     pub(crate) upgrades: bool,
     pub(crate) snapshot_bytes: u64,
