@@ -331,7 +331,19 @@ fn nothing_promised_is_broken_by_a_crash_at_any_operation() {
     crash_everywhere(&plain(), None, 52, &mut count);
     // The stamps are torn, and the first block is gone without its tombstone.
     crash_everywhere(&StoreConfig { durability: Durability::Written, ..plain() }, None, 63, &mut count);
+    // A purge is written to a new block, while the tombstone of a limit ends the block before.
+    crash_everywhere(&with(Limits { msgs_max: Some(8), ..limits }), None, 35, &mut count);
     count.tell("streams", 1400);
+}
+
+#[test]
+fn nothing_promised_is_broken_by_a_crash_under_a_limit_on_bytes() {
+    let config = StoreConfig { limits: Limits { bytes_max: Some(400), ..Limits::default() }, ..plain() };
+    let mut count = CrashCount::default();
+    for seed in 0..seeds(2) {
+        crash_everywhere(&config, None, seed, &mut count);
+    }
+    count.tell("streams with max_bytes", 100);
 }
 
 #[test]
@@ -339,8 +351,9 @@ fn nothing_promised_is_broken_by_a_crash_without_memory() {
     let limits = Limits { msgs_per_subject_max: Some(3), ..Limits::default() };
     let config = without_memory(StoreConfig { limits, ..plain() });
     let mut count = CrashCount::default();
-    // In seed 9, a power cut keeps the stamps of a new state, and the old state.
-    for seed in (0..seeds(2)).chain([9]) {
+    // In seed 9, a power cut keeps the stamps of a new state, and the old state. In seed 4, a deletion is written to a new block,
+    // while the tombstone of a limit ends the block before.
+    for seed in (0..seeds(2)).chain([4, 9]) {
         crash_everywhere(&config, None, seed, &mut count);
     }
     count.tell("streams without memory", 300);

@@ -363,8 +363,9 @@ fn the_file_store_does_what_the_model_does_and_keeps_it_over_restarts() {
     for (what, config, cipher) in configs() {
         // Ciphers take their time without optimisation.
         let (usual, steps) = if cipher.is_some() { (1, STEPS / 4) } else { (3, STEPS) };
-        count += seeds(usual);
-        for seed in 0..seeds(usual) {
+        // In seed 27, a block goes before an earlier one, whose small message would fit under the limit again.
+        for seed in (0..seeds(usual)).chain((what == "bytes").then_some(27)) {
+            count += 1;
             let (mut rng, mut model) = (Rng::seeded(seed), Model::new(model_config(config.limits)));
             eprintln!("{what}, seed {seed}");
             let disk = SimDisk::new(seed);

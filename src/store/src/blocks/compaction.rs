@@ -8,6 +8,7 @@
 //! a [`Rewriting`], which a sync writes beside the block, and `put_rewritten` moves into place. Before a block loses records, both:
 //!
 //! - outdate the written state, or a start would take the dropped records for live messages;
+//! - write the tombstones that earlier messages then need;
 //! - keep the block for the holds, or a running backup would lack messages;
 //! - remove its map, whose offsets no longer fit.
 
@@ -17,6 +18,7 @@ use store_format::record::{RECORD_LEN_MIN, Record};
 use store_scan::block_scan::Edge;
 
 use super::block::SpentTombstones;
+use super::limit_tombstones::LimitTombstones;
 use super::{Backing, Block, BlockStore, RetiredBlock};
 use crate::error::Result;
 
@@ -104,7 +106,9 @@ impl<B: Backing> BlockStore<B> {
         self.ensure_loaded(index)?;
         let Some(block) = self.catalog.blocks().get(index) else { return Ok(false) };
         if let Some(dead) = first_dead(block) {
-            self.outdate_index(dead, block.last.time)?;
+            let time = block.last.time;
+            LimitTombstones::of(self).write_before_block(index)?;
+            self.outdate_index(dead, time)?;
         }
         Ok(self.catalog.blocks().iter().any(|block| block.number == number && is_mostly_dead(block)))
     }
@@ -192,6 +196,7 @@ impl<B: Backing> BlockStore<B> {
         let number = block.number;
         let time = block.last.time;
         if let Some(dead) = first_dead(block) {
+            LimitTombstones::of(self).write_before_block(index)?;
             self.write_tombstone(dead, time)?;
         }
         // Reading may have shown that it is damaged.

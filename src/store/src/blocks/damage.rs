@@ -10,6 +10,7 @@ use store_scan::runs::Runs;
 
 use clock::Timestamp;
 
+use super::limit_tombstones::LimitTombstones;
 use super::{Backing, BlockStore, Parsed};
 use crate::error::{Error, Result};
 use crate::state::Purge;
@@ -63,7 +64,7 @@ impl<B: Backing> BlockStore<B> {
             }
         }
         // What damage has taken makes room under the limits for what they took.
-        self.write_limit_tombstones()?;
+        LimitTombstones::of(self).write()?;
         self.sync_now()?;
         self.record_new_losses();
         let note = self.damage_note(number);

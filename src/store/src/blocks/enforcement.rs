@@ -9,6 +9,7 @@
 
 use std::collections::BTreeMap;
 
+use super::limit_tombstones::RemovedBy;
 use super::overdue::Due;
 use super::{Backing, BlockStore};
 use crate::error::{Error, Result};
@@ -262,7 +263,7 @@ impl<'a, B: Backing> Enforcer<'a, B> {
         if msgs_per_subject_max == 1
             && let Some(index) = self.0.catalog.live_index(previous_seq)
         {
-            self.0.remove_with_tombstone(index, previous_seq)?;
+            self.0.remove_with_tombstone(RemovedBy::Limit, index, previous_seq)?;
             self.0.ledger.assign();
         }
         Ok(())
@@ -281,7 +282,7 @@ impl<'a, B: Backing> Enforcer<'a, B> {
                 // The search has found damage, which may have taken the message that had to go.
                 continue;
             }
-            store.remove_with_tombstone(index, seq)?;
+            store.remove_with_tombstone(RemovedBy::Limit, index, seq)?;
             store.ledger.assign();
             if share.total == max + 1 {
                 return Ok(());

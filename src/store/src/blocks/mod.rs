@@ -22,6 +22,7 @@ pub(crate) mod enforcement;
 pub(crate) mod held_messages;
 mod high_water;
 mod hold;
+mod limit_tombstones;
 mod losses;
 mod message_hold;
 mod overdue;
@@ -139,6 +140,8 @@ struct PendingWork {
     removed_by_limits: SequenceSet,
     /// The same of messages that were too old, which stay away until the limits change.
     expired: SequenceSet,
+    /// The blocks with tombstones of limits that may not be durable, each with the position that was assigned before its last one.
+    unsynced_limit_tombstones: Vec<(u64, Position)>,
     overdue: Option<Box<overdue::Overdue>>,
 }
 

@@ -8,6 +8,7 @@ use store_scan::consumer::Durability;
 use store_scan::filter::Filter;
 
 use super::enforcement::Enforcer;
+use super::limit_tombstones::{LimitTombstones, RemovedBy};
 use super::{Backing, Block, BlockStore, Content, PendingWork};
 use crate::config::StoreConfig;
 use crate::error::Result;
@@ -58,7 +59,7 @@ impl<B: Backing> BlockStore<B> {
         for (first, last) in expired.ranges() {
             self.pending.removed_by_limits.insert_range(first, last);
         }
-        self.write_limit_tombstones()
+        LimitTombstones::of(self).write()
     }
 
     /// Up to which sequence a purge removes messages, and how many at the most.
@@ -192,7 +193,7 @@ impl<B: Backing> BlockStore<B> {
     fn purge_below(&mut self, seq: u64) -> Result<()> {
         debug_assert!(seq <= self.catalog.last().seq);
         let whole = self.catalog.blocks().partition_point(|block| block.last.seq < seq).min(self.catalog.last_index());
-        self.write_limit_tombstones()?;
+        LimitTombstones::of(self).write()?;
         // First the tombstones of what stays in a file, then the files that go whole.
         self.ensure_loaded(whole)?;
         let live = self.catalog.blocks().get(whole).map(live_seqs).unwrap_or_default();
@@ -256,7 +257,7 @@ impl<B: Backing> BlockStore<B> {
             let index = self.catalog.live_index(seq).filter(|_| seq <= to && count_max > 0);
             let Some(index) = index else { return Ok(()) };
             self.record_purged(index);
-            return self.remove_with_tombstone(index, seq);
+            return self.remove_with_tombstone(RemovedBy::Other, index, seq);
         }
         let filters = std::slice::from_ref(filter);
         let mut left = count_max;
@@ -270,7 +271,7 @@ impl<B: Backing> BlockStore<B> {
                 left -= 1;
                 let Some(index) = self.catalog.live_index(seq) else { continue };
                 self.record_purged(index);
-                self.remove_with_tombstone(index, seq)?;
+                self.remove_with_tombstone(RemovedBy::Other, index, seq)?;
             }
             // Blocks that became empty have left the catalog.
             let index = self.catalog.blocks().partition_point(|block| block.number <= number);
@@ -330,7 +331,7 @@ impl<B: Backing> BlockStore<B> {
                 break;
             }
             match self.catalog.live_index(seq) {
-                Some(index) => self.remove_with_tombstone(index, seq)?,
+                Some(index) => self.remove_with_tombstone(RemovedBy::Other, index, seq)?,
                 None => self.side.expiries.remove(seq),
             }
             left -= 1;

@@ -9,6 +9,7 @@ use store_scan::block_scan::Edge;
 
 use super::compaction::last_placeholder;
 use super::enforcement::Enforcer;
+use super::limit_tombstones::{LimitTombstones, RemovedBy};
 use super::{Backing, Block, BlockStore, RetiredBlock};
 use crate::error::{Error, Result};
 use crate::ledger::Position;
@@ -37,7 +38,7 @@ impl<B: Backing> BlockStore<B> {
         };
         let number = self.catalog.blocks().get(index).map_or(0, |block| block.number);
         let before = self.catalog.msgs();
-        self.remove_with_tombstone(index, seq)?;
+        self.remove_with_tombstone(RemovedBy::Other, index, seq)?;
         // Reading its block may have shown that it is damaged.
         if let Some(snapshots) = &mut self.snapshots {
             snapshots.repair.remove_missing(seq, seq);
@@ -153,37 +154,20 @@ impl<B: Backing> BlockStore<B> {
 
     /// Removes a message and writes a tombstone. Its record stays in the block, so a start that rebuilds the catalog
     /// from the blocks would otherwise bring it back.
-    pub(super) fn remove_with_tombstone(&mut self, index: usize, seq: u64) -> Result<()> {
-        self.write_limit_tombstones()?;
+    pub(super) fn remove_with_tombstone(&mut self, removed_by: RemovedBy, index: usize, seq: u64) -> Result<()> {
+        LimitTombstones::of(self).write()?;
         let Some(time) = self.take_out(index, seq)? else { return Ok(()) };
-        self.write_tombstone(seq, time)?;
+        self.write_tombstone_for(removed_by, seq, time)?;
         self.drop_if_empty(seq)
     }
 
     /// Removes the oldest message for a limit, without a tombstone: after a crash, the same limit removes it again. It
-    /// stays in `removed_by_limits` until its block is removed or [`BlockStore::write_limit_tombstones`] runs.
+    /// stays in `removed_by_limits` until its block is removed or [`LimitTombstones::write`] runs.
     pub(super) fn remove_by_limit(&mut self, index: usize, seq: u64) -> Result<()> {
         if self.take_out(index, seq)?.is_some() && !B::IS_VOLATILE {
             self.pending.removed_by_limits.insert(seq);
         }
         self.drop_if_empty(seq)
-    }
-
-    /// Writes tombstones for the messages that limits have removed. Call it before anything else makes room under the
-    /// limits.
-    ///
-    /// Suppose a stream keeps 10 messages, has dropped message 1 for message 11, and a client deletes message 5. After
-    /// a crash, the blocks would hold exactly 10 messages without tombstones, so the limit would remove nothing and
-    /// message 1 would be back.
-    pub(super) fn write_limit_tombstones(&mut self) -> Result<()> {
-        if self.pending.removed_by_limits.is_empty() {
-            return Ok(());
-        }
-        for seq in std::mem::take(&mut self.pending.removed_by_limits).iter() {
-            assert!(!self.catalog.is_live(seq), "the tombstone would delete a live message at the next start");
-            self.write_tombstone(seq, self.catalog.last().time)?;
-        }
-        Ok(())
     }
 
     /// Outdates the written state durably, before a block other than the last one changes. `dead` is a deleted
@@ -231,11 +215,18 @@ impl<B: Backing> BlockStore<B> {
 
     /// Writes a tombstone, or leaves it pending if the last block cannot take it. Its message has left the catalog already.
     pub(super) fn write_tombstone(&mut self, seq: u64, time: Timestamp) -> Result<()> {
+        self.write_tombstone_for(RemovedBy::Other, seq, time)
+    }
+
+    pub(super) fn write_tombstone_for(&mut self, removed_by: RemovedBy, seq: u64, time: Timestamp) -> Result<()> {
         if B::IS_VOLATILE {
             return Ok(());
         }
         match self.prepare_tail(RECORD_LEN_MIN) {
-            Ok(()) => self.catalog.push_placeholder(&self.config.name, &Record::tombstone(seq, time)),
+            Ok(()) => {
+                LimitTombstones::of(self).keep_order(removed_by)?;
+                self.catalog.push_placeholder(&self.config.name, &Record::tombstone(seq, time));
+            }
             Err(error) if error.is_disk_full() || !self.is_applying() => self.pending.tombstones.push((seq, time)),
             Err(error) => return Err(error),
         }
@@ -302,6 +293,7 @@ impl<B: Backing> BlockStore<B> {
                 return Ok(false);
             }
         }
+        LimitTombstones::of(self).write_before_block(index)?;
         self.retire_block(index);
         Ok(true)
     }

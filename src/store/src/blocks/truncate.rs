@@ -7,6 +7,7 @@ use store_format::stream_state::EncodedState;
 use store_scan::block_scan::Edge;
 
 use super::enforcement::Enforcer;
+use super::limit_tombstones::{LimitTombstones, RemovedBy};
 use super::{Backing, BlockStore, Content};
 use crate::error::{Error, Result};
 use crate::ledger::Position;
@@ -91,7 +92,7 @@ impl<B: Backing> BlockStore<B> {
                 self.pending.removed_by_limits.insert(slot.seq);
             }
         }
-        self.write_limit_tombstones()?;
+        LimitTombstones::of(self).write()?;
         self.sync_now().map(|_| ())
     }
 
@@ -155,7 +156,7 @@ impl<B: Backing> BlockStore<B> {
             let mut next = first;
             while let Some(seq) = self.catalog.next_live_seq(next).filter(|seq| *seq <= last) {
                 if let Some(index) = self.reader().live_block(seq)? {
-                    self.remove_with_tombstone(index, seq)?;
+                    self.remove_with_tombstone(RemovedBy::Other, index, seq)?;
                 }
                 next = seq + 1;
             }
