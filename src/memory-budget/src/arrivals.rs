@@ -79,6 +79,10 @@ impl Arrivals {
         self.slow_bytes.load(SeqCst)
     }
 
+    pub(crate) fn reserved_bytes(&self) -> u64 {
+        self.reserved_bytes.load(SeqCst)
+    }
+
     /// Notes that a queue which keeps much of the room has made progress.
     pub(crate) fn handle_progress(&self) {
         if self.is_contended.load(SeqCst) {
@@ -181,7 +185,7 @@ impl Arrival {
             let follows_queues = is_first
                 && std::mem::take(&mut line.has_queue_moved)
                 && (since + patience / 2..until).contains(&now)
-                && !self.budget.has_room_for_arrival(arrivals.reserved_bytes.load(SeqCst));
+                && !self.budget.has_room_for_arrival(arrivals.reserved_bytes());
             let has_turn = follows_queues || (is_first && has_room());
             if !has_turn && now < until {
                 line.tickets = line.tickets.max(ticket + 1);

@@ -223,8 +223,14 @@ impl MemoryBudget {
 
     /// Whether the rest of a further large message may be read, if `ignored_bytes` do not count. The mark is above what one stream
     /// that hangs can hold.
+    ///
+    /// It is also above the mark from which streams refuse messages when the memory is short. So beyond half of the part for publishes,
+    /// the measured memory must have room for the messages that are being read, and for their copies.
     pub(crate) fn has_room_for_arrival(&self, ignored_bytes: u64) -> bool {
-        self.publishes.used() + self.link_bytes.load(Relaxed) < self.limit / 4 + ignored_bytes
+        let waiting = (self.publishes.used() + self.link_bytes.load(Relaxed)).saturating_sub(ignored_bytes);
+        let coming = self.arrivals.reserved_bytes().saturating_sub(ignored_bytes);
+        let fits = self.measured.load(Relaxed) + 2 * coming < self.usable();
+        waiting < self.limit / 4 && (fits || waiting < self.publishes.max() / 2)
     }
 
     /// The same for an account within its share. What waits for a link counts for no account, so it may be this one's.

@@ -144,13 +144,20 @@ def a_reload_closes_a_publisher_that_waits(rig: Rig) -> None:
     assert sending.exception() and "Dropping messages" not in rig.servers[0].log()
 
 
-def many_large_messages_at_once_stay_within_the_limit(rig: Rig) -> None:
+def many_large_messages_at_once_stay_within_the_limit(rig: Rig, held_mib: int = 0) -> None:
     client, switch = start(rig, 0.2)
+    rig.stream(client, "M", storage="memory")
+    send(client, "M.x", 32 * held_mib, MIB // 32)
+    assert_stored(rig, client, "M", 32 * held_mib)
     rig.stream(client, "S")
     publishers = [rig.client() for _ in range(100)]
     switch.touch()
     in_threads(lambda number: store(publishers[number], [b"S.x"], 1_000_000), len(publishers))
     assert_stored(rig, client, "S", len(publishers))
+
+
+def many_large_messages_wait_while_a_stream_in_memory_has_half_of_it(rig: Rig) -> None:
+    many_large_messages_at_once_stay_within_the_limit(rig, LIMIT_MIB // 2)
 
 
 def a_flood_of_mqtt_publishers_is_stored_and_all_stay_connected(rig: Rig) -> None:
@@ -489,6 +496,7 @@ SINGLE = [
     a_stream_that_stores_nothing_for_long_drops_messages_and_logs_how_many,
     a_reload_closes_a_publisher_that_waits,
     many_large_messages_at_once_stay_within_the_limit,
+    many_large_messages_wait_while_a_stream_in_memory_has_half_of_it,
     acknowledgements_do_not_count_against_the_limit_of_publishes,
     a_fetch_of_more_than_max_pending_waits_for_its_worker,
     a_flood_from_a_leafnode_waits_at_the_leafnode,
