@@ -371,7 +371,8 @@ def a_change_of_leader_keeps_the_messages_that_wait_in_a_route(rig: Rig) -> None
         api(client, "STREAM.LEADER.STEPDOWN.S", {"placement": {"preferred": leader.name}})
     wait_until("one server leads both", lambda: leader_and_follower(rig, client, "S")[0] is leader)
     publisher = follower.nats(**LOGIN)
-    store(publisher, [b"S.x", b"FLOODED.x"], 10)
+    store(publisher, [b"S.x"], 10)
+    store(publisher, [b"FLOODED.x"], 10)
     count = 1000
 
     def send_to_both() -> None:
@@ -387,8 +388,9 @@ def a_change_of_leader_keeps_the_messages_that_wait_in_a_route(rig: Rig) -> None
     time.sleep(STALL_SECONDS)
     stall.unlink()
     sending.result()
-    store(publisher, [b"FLOODED.x", b"S.x"], 10)
-    assert [client.stored(name) for name in ("S", "FLOODED")] == [count + 2] * 2, client.stored("S")
+    for name in ("S", "FLOODED"):
+        store(publisher, [f"{name}.x".encode()], 10)
+        assert client.stored(name) == count + 2, (name, client.stored(name))
 
 
 def a_stream_that_gets_replicas_on_slow_disks_keeps_all_that_waits(rig: Rig) -> None:
