@@ -221,16 +221,19 @@ impl MemoryBudget {
         self.publishes.used() + self.deliveries.used() > self.publishes.max() / 2
     }
 
-    /// Whether the rest of a further large message may be read, if `ignored_bytes` do not count. The mark is above what one stream
-    /// that hangs can hold.
+    /// Large messages wait while so many bytes do, if `ignored_bytes` of the reservations do not count.
     ///
-    /// It is also above the mark from which streams refuse messages when the memory is short. So beyond half of the part for publishes,
-    /// the measured memory must have room for the messages that are being read, and for their copies.
-    pub(crate) fn has_room_for_arrival(&self, ignored_bytes: u64) -> bool {
-        let waiting = (self.publishes.used() + self.link_bytes.load(Relaxed)).saturating_sub(ignored_bytes);
+    /// The higher mark is above what one stream that hangs can hold. But streams refuse messages below it when the memory is short. So it
+    /// applies only while the measured memory has room for the messages that are being read, and for their copies.
+    pub(crate) fn arrival_mark(&self, ignored_bytes: u64) -> u64 {
         let coming = self.arrivals.reserved_bytes().saturating_sub(ignored_bytes);
         let fits = self.measured.load(Relaxed) + 2 * coming < self.usable();
-        waiting < self.limit / 4 && (fits || waiting < self.publishes.max() / 2)
+        if fits { self.limit / 4 } else { (self.publishes.max() / 2).min(self.limit / 4) }
+    }
+
+    /// Whether the rest of a further large message may be read, if `ignored_bytes` do not count.
+    pub(crate) fn has_room_for_arrival(&self, ignored_bytes: u64) -> bool {
+        self.publishes.used() + self.link_bytes.load(Relaxed) < self.arrival_mark(ignored_bytes) + ignored_bytes
     }
 
     /// The same for an account within its share. What waits for a link counts for no account, so it may be this one's.

@@ -228,7 +228,7 @@ impl Queue {
     pub fn record_done(&self, bytes: u64) {
         self.done.fetch_add(bytes, SeqCst);
         // The progress of a short queue gives large messages no hope if one that hangs has their room.
-        if bytes > 0 && self.bytes.load(Relaxed) >= self.budget.limit() / 16 {
+        if bytes > 0 && self.bytes.load(Relaxed) >= self.budget.arrival_mark(0) / 4 {
             self.budget.arrivals.handle_progress();
         }
         if self.has_waiters.load(SeqCst) {
