@@ -79,6 +79,10 @@ impl MapFiles<'_> {
             return true;
         }
         let Some(file) = encode(self.key()) else { return false };
+        debug_assert!(
+            BlockMap::decode(&file, self.key()).map(|map| map.identity) == Identity::of(plain),
+            "a map that does not fit its block would be written again with each read"
+        );
         self.0.unwritten_maps.as_mut().and_then(|maps| maps.0.remove(&number));
         if self.notes().write(number, &file).is_none() {
             self.remove(number);
