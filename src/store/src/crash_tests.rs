@@ -4,7 +4,7 @@
 //! knows what was acknowledged. Then the store is opened on what the disk has kept. The model says which messages it
 //! must hold and which it must not, and it must go on without using a sequence twice.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -32,6 +32,10 @@ pub(crate) struct Witness {
     /// The messages whose removal was requested.
     doomed: BTreeSet<u64>,
     durable: Position,
+    /// What was durable before the last sync. The limits have acted on the later messages, but no sync has covered that.
+    durable_before: Position,
+    /// The messages whose removal was requested since that sync.
+    newly_doomed: Vec<u64>,
     /// What a store that waits for no device otherwise has synced in its maintenance.
     synced: Position,
     /// Whether the power has failed under such a store.
@@ -43,6 +47,7 @@ pub(crate) struct Witness {
 impl Witness {
     fn begin_removal(&mut self, seqs: &[u64]) {
         self.doomed.extend(seqs);
+        self.newly_doomed.extend(seqs);
         self.requests.begin_removal(seqs.to_vec(), |position| *position <= self.durable);
     }
 
@@ -50,6 +55,12 @@ impl Witness {
     fn forget_unsynced(&mut self) {
         self.durable = self.synced;
         self.has_lost_unsynced = true;
+    }
+
+    /// A hole in a block can take the tombstone of a limit, and leave that of an unconfirmed removal, which has then come first.
+    /// Only a sync before each removal could order the two.
+    fn allow_for_hole(&mut self) {
+        self.requests.begin_removal(self.newly_doomed.clone(), |position| *position <= self.durable_before);
     }
 
     fn bounds(&self, limits: Limits, last_seq: u64) -> Bounds {
@@ -68,7 +79,10 @@ impl Witness {
     }
 
     pub(crate) fn note(&mut self, store: &FileStore) {
-        self.durable = store.durable();
+        if self.durable != store.durable() {
+            self.durable_before = std::mem::replace(&mut self.durable, store.durable());
+            self.newly_doomed.clear();
+        }
     }
 
     /// Compares a store that was opened after the crash with what was promised. Returns the model of what it holds.
@@ -253,6 +267,16 @@ pub(crate) fn without_memory(config: StoreConfig) -> StoreConfig {
     StoreConfig { cache_budget: Some(meter::Meter::new(0)), window_len: 31, ..config }
 }
 
+/// Whether a power cut has lost a write to a block, and kept a later one.
+fn has_hole(before: &SimDisk, after: &SimDisk) -> bool {
+    let written = BTreeMap::from_iter(before.files());
+    after.files().iter().filter(|(path, _)| path.extension().is_some_and(|it| it == "blk")).any(|(path, kept)| {
+        let pairs = || kept.iter().zip(written.get(path).into_iter().flatten());
+        pairs().all(|(kept, written)| kept == written || *kept == 0)
+            && pairs().skip_while(|(kept, written)| kept == written).any(|(kept, _)| *kept != 0)
+    })
+}
+
 /// Crashes at every operation of one run and checks each outcome.
 fn crash_everywhere(config: &StoreConfig, cipher: Option<Cipher>, seed: u64, count: &mut CrashCount) {
     let is_lazy = config.durability == Durability::Written;
@@ -273,6 +297,9 @@ fn crash_everywhere(config: &StoreConfig, cipher: Option<Cipher>, seed: u64, cou
             let mut witness = witness.clone();
             if is_lazy && outcome != CrashOutcome::Killed {
                 witness.forget_unsynced();
+            }
+            if config.limits != Limits::default() && has_hole(&disk, &after) {
+                witness.allow_for_hole();
             }
             // The comparison takes as long as the rest, so it has every eighth crash.
             if crash_at % 8 == seed % 8 {
@@ -333,6 +360,8 @@ fn nothing_promised_is_broken_by_a_crash_at_any_operation() {
     crash_everywhere(&StoreConfig { durability: Durability::Written, ..plain() }, None, 63, &mut count);
     // A purge is written to a new block, while the tombstone of a limit ends the block before.
     crash_everywhere(&with(Limits { msgs_max: Some(8), ..limits }), None, 35, &mut count);
+    // A hole takes the tombstone of a limit.
+    crash_everywhere(&with(Limits { msgs_per_subject_max: Some(2), ..limits }), None, 7, &mut count);
     count.tell("streams", 1400);
 }
 
@@ -357,6 +386,27 @@ fn nothing_promised_is_broken_by_a_crash_without_memory() {
         crash_everywhere(&config, None, seed, &mut count);
     }
     count.tell("streams without memory", 300);
+}
+
+/// Each sync replaces all messages, and no maintenance runs.
+#[test]
+fn a_deletion_leaves_no_blocks_behind_in_a_busy_stream_with_a_limit_on_bytes() {
+    let (disk, now) = (SimDisk::new(1), Timestamp::from_nanos(1));
+    let config = StoreConfig { limits: Limits { bytes_max: Some(900), ..Limits::default() }, ..plain() };
+    let mut store = FileStore::open(location(&disk, None), config, now).expect("it opens");
+    let mut files = Vec::new();
+    for round in 0..40 {
+        for _ in 0..40 {
+            store.append(NewMessage { subject: b"a", headers: b"", payload: &[7; 30] }, now).expect("there is space");
+        }
+        store.sync_now().expect("the disk works");
+        files.push(disk.files().iter().filter(|(path, _)| path.extension().is_some_and(|it| it == "blk")).count());
+        if round == 5 {
+            store.remove(store.state().first_seq, Removal::Tombstone).expect("the disk works").expect("it was there");
+        }
+    }
+    assert!(files[39] <= files[5] + 1, "{files:?}");
+    assert_eq!(store.state().msgs, 14);
 }
 
 #[test]

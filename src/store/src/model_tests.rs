@@ -360,11 +360,17 @@ fn the_memory_store_does_what_the_model_does() {
 #[test]
 fn the_file_store_does_what_the_model_does_and_keeps_it_over_restarts() {
     let mut count = 0;
-    for (what, config, cipher) in configs() {
+    for (what, config, cipher) in configs().into_iter().filter(|(what, ..)| test_size::is_chosen(what)) {
         // Ciphers take their time without optimisation.
         let (usual, steps) = if cipher.is_some() { (1, STEPS / 4) } else { (3, STEPS) };
-        // In seed 27, a block goes before an earlier one, whose small message would fit under the limit again.
-        for seed in (0..seeds(usual)).chain((what == "bytes").then_some(27)) {
+        let chosen = match what {
+            // A block becomes empty while an earlier one stays, whose small message would fit under the limit again.
+            "bytes" => Some(27),
+            // The block after the first message is rewritten without records, and then removed.
+            "lazy" => Some(5),
+            _ => None,
+        };
+        for seed in (0..seeds(usual)).chain(chosen) {
             count += 1;
             let (mut rng, mut model) = (Rng::seeded(seed), Model::new(model_config(config.limits)));
             eprintln!("{what}, seed {seed}");

@@ -188,6 +188,7 @@ impl<B: Backing> BlockStore<B> {
             let full = self.catalog.last_index();
             let Some(index) = self.catalog.blocks().iter().take(full).position(is_mostly_dead) else { return Ok(None) };
             self.ensure_loaded(index)?;
+            LimitTombstones::of(self).write_before_block(index)?;
             if !self.drop_block(index)? {
                 break index;
             }
@@ -196,7 +197,6 @@ impl<B: Backing> BlockStore<B> {
         let number = block.number;
         let time = block.last.time;
         if let Some(dead) = first_dead(block) {
-            LimitTombstones::of(self).write_before_block(index)?;
             self.write_tombstone(dead, time)?;
         }
         // Reading may have shown that it is damaged.

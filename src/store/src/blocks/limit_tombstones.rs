@@ -39,14 +39,21 @@ impl<'a, B: Backing> LimitTombstones<'a, B> {
         if self.0.pending.removed_by_limits.is_empty() { Ok(()) } else { self.write_below(u64::MAX) }
     }
 
-    /// Writes those of the messages before a block that is about to lose its dead records.
+    /// Whether only the dead records of a block may keep a message of an earlier block away.
     ///
     /// Suppose `max_bytes` has dropped the small message 1 and the large message 2. Without the record of 2, message 1 would fit again.
+    pub(super) fn rely_on_block(&self, index: usize) -> bool {
+        let store = &*self.0;
+        let before = store.catalog.edge_before(index).seq;
+        store.config.limits.bytes_max.is_some()
+            && !store.is_applying()
+            && store.catalog.first().seq > before
+            && store.pending.removed_by_limits.first().is_some_and(|seq| seq <= before)
+    }
+
+    /// Writes those that a block needs before it is rewritten without its dead records.
     pub(super) fn write_before_block(&mut self, index: usize) -> Result<()> {
-        if self.0.config.limits.bytes_max.is_none() || self.0.is_applying() {
-            return Ok(());
-        }
-        self.write_below(self.0.catalog.edge_before(index).seq + 1)
+        if self.rely_on_block(index) { self.write_below(self.0.catalog.edge_before(index).seq + 1) } else { Ok(()) }
     }
 
     fn write_below(&mut self, end: u64) -> Result<()> {

@@ -250,10 +250,16 @@ impl<B: Backing> BlockStore<B> {
 
     /// Removes a block from the catalog if nothing in it is live or needed and it is not the last.
     pub(super) fn drop_if_empty(&mut self, seq: u64) -> Result<()> {
-        match self.catalog.block_index(seq).map(|index| self.drop_block(index)) {
-            Some(Err(error)) if self.is_applying() => Err(error),
+        let is_empty = |index: &usize| self.catalog.blocks().get(*index).is_some_and(Block::is_empty);
+        let Some(mut index) = self.catalog.block_index(seq).filter(is_empty) else { return Ok(()) };
+        // The blocks that it would wait for go first. Maintenance could fall behind a busy stream.
+        while index > 0 && LimitTombstones::of(self).rely_on_block(index) && self.drop_block(0).unwrap_or(false) {
+            index -= 1;
+        }
+        match self.drop_block(index) {
+            Err(error) if self.is_applying() => Err(error),
             // The removal that has emptied it has succeeded. The failed read is reported, and maintenance tries again.
-            Some(Ok(_) | Err(_)) | None => Ok(()),
+            Ok(_) | Err(_) => Ok(()),
         }
     }
 
@@ -269,7 +275,12 @@ impl<B: Backing> BlockStore<B> {
         if self.names_earlier_record(index) {
             return Ok(false);
         }
-        if block.records.is_none() {
+        let is_unread = block.records.is_none();
+        // The first block goes within two syncs. Tombstones for its messages would hold up the block that gets them, and so on for ever.
+        if LimitTombstones::of(self).rely_on_block(index) && !self.needed_tombstones(0).is_empty() {
+            return Ok(false);
+        }
+        if is_unread {
             self.ensure_loaded(index)?;
         }
         if !self.needed_tombstones(index).is_empty() || self.missing().is_some() {
@@ -282,8 +293,9 @@ impl<B: Backing> BlockStore<B> {
             // again.
             self.write_tombstone(self.catalog.last().seq, self.catalog.last().time)?;
         }
-        // The high-water mark accounts for the blocks before the first message.
-        let is_inner = |block: &&Block| self.catalog.first().seq < block.last.seq && !self.is_applying();
+        // The high-water mark accounts for the blocks before the first message. A block without records ends where the one
+        // before does, which may be at that message.
+        let is_inner = |block: &&Block| self.catalog.first().seq <= block.last.seq && !self.is_applying();
         if let Some(number) = self.catalog.blocks().get(index).filter(is_inner).map(|block| block.number) {
             // On a full disk, the room matters more than a false report.
             let blocks = &mut self.catalog.blocks().iter().map(|block| block.number);
@@ -293,7 +305,6 @@ impl<B: Backing> BlockStore<B> {
                 return Ok(false);
             }
         }
-        LimitTombstones::of(self).write_before_block(index)?;
         self.retire_block(index);
         Ok(true)
     }
