@@ -72,8 +72,8 @@ mod usage;
 pub use blocks::catalog::lasts::LastSteps;
 pub use blocks::held_messages::{HeldMessages, StoreAccess};
 pub use blocks::{
-    Backing, BlockStore, CacheState, CountSteps, Hold, MessageReader, NoBacking, STEP_LEN, ScrubStep, Searched,
-    SideFiles, StoreMemory, supersedes,
+    Backing, BlockStore, CacheState, CountSteps, Hold, MessageReader, NoBacking, STEP_LEN, Searched, SideFiles,
+    StoreMemory, supersedes,
 };
 pub use config::{Limits, Occupancy, StoreConfig};
 pub use consumer::{ConsumerLocation, FileConsumerStore, MemoryConsumerStore, StateWrite};
@@ -99,7 +99,7 @@ pub use replica_store::{Ahead, ReplicaStore};
 pub use scrub_pace::ScrubPace;
 pub use snapshot_write::{SnapshotOutcome, SnapshotWrite};
 pub use staging::{Base, Fetch, Staging, StagingAccess};
-pub use state::{Appended, FilteredState, Lost, Purge, Purged, Removal, StreamState, SubjectState};
+pub use state::{Appended, FilteredState, Lost, Purge, Purged, Removal, ScrubStep, StreamState, SubjectState};
 pub use state_move::move_state;
 pub use store_level::{LevelError, check_level, raise_level, read_level};
 pub use store_scan::consumer::{

@@ -186,3 +186,14 @@ impl Purge {
         }
     }
 }
+
+/// How far a scrub has come.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct ScrubStep {
+    /// Bytes of blocks that were verified.
+    pub bytes: u64,
+    /// Damaged blocks that were whole in memory and were rewritten from there.
+    pub mended: u64,
+    /// Whether the last block was verified; the next step begins with the first one again.
+    pub is_round_done: bool,
+}

@@ -10,14 +10,14 @@ use store_scan::filter::Filter;
 use crate::blocks::catalog::lasts::LastSteps;
 use crate::blocks::enforcement::Enforcer;
 use crate::blocks::held_messages::HeldMessages;
-use crate::blocks::{Backing, BlockStore, CacheState, CountSteps, ScrubStep, Searched, StoreMemory};
+use crate::blocks::{Backing, BlockStore, CacheState, CountSteps, Searched, StoreMemory};
 use crate::config::{Occupancy, StoreConfig};
 use crate::error::Result;
 use crate::ledger::Position;
 use crate::message::{NewMessage, StoredMessage};
 use crate::placement::{Placement, Reprieve};
 use crate::removed_ids::RemovedId;
-use crate::state::{Appended, FilteredState, Lost, Purge, Purged, Removal, StreamState, SubjectState};
+use crate::state::{Appended, FilteredState, Lost, Purge, Purged, Removal, ScrubStep, StreamState, SubjectState};
 use crate::sync_request::{SyncOutcome, SyncRequest};
 use crate::usage::{RemovedMessage, UsageChange};
 

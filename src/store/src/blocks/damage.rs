@@ -13,21 +13,10 @@ use clock::Timestamp;
 use super::limit_tombstones::LimitTombstones;
 use super::{Backing, BlockStore, Parsed};
 use crate::error::{Error, Result};
-use crate::state::Purge;
+use crate::state::{Purge, ScrubStep};
 
 /// How long to wait before another attempt to rewrite a damaged block, if there was no space or no place for the copy.
 const MENDING_PAUSE: Duration = Duration::from_secs(600);
-
-/// How far a scrub has come.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct ScrubStep {
-    /// Bytes of blocks that were verified.
-    pub bytes: u64,
-    /// Damaged blocks that were whole in memory and were rewritten from there.
-    pub mended: u64,
-    /// Whether the last block was verified; the next step begins with the first one again.
-    pub is_round_done: bool,
-}
 
 impl<B: Backing> BlockStore<B> {
     /// Copies damaged blocks to where they are kept, and only then rewrites them without the damage: a Go server would

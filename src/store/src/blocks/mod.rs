@@ -71,7 +71,6 @@ pub(crate) use block::Block;
 pub(crate) use catalog::Catalog;
 pub use catalog::{CacheState, CountSteps, MessageReader, STEP_LEN, Searched, StoreMemory};
 pub(crate) use content::{Content, Parsed, side_counts};
-pub use damage::ScrubStep;
 pub use hold::Hold;
 pub(crate) use hold::verify_block;
 pub(crate) use side_state::SideState;

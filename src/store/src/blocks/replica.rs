@@ -149,7 +149,7 @@ impl<B: Backing> ReplicaStore for BlockStore<B> {
     fn scrub_number(&mut self, number: u64) -> Result<u64> {
         self.flush()?;
         let Some(index) = self.catalog.index_of(number) else { return Ok(0) };
-        let mut step = super::ScrubStep::default();
+        let mut step = crate::state::ScrubStep::default();
         self.scrub_block(index, &mut step).map(|()| step.bytes)
     }
 
