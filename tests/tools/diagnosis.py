@@ -420,6 +420,9 @@ def a_rolling_restart_of_the_busy_site_causes_no_false_warning() -> None:
                 runs += 1
         # The site's workers do give up some jobs, so this one is true.
         by_cause = {(each["cause"], each["stream"]): each for each in warnings}
+        # After the balancer has moved their consumer, it is about the target until the next dead letter.
+        if of_target := by_cause.pop(("", "DEAD"), None):
+            assert "dead letters, the last one from" in of_target["summary"], of_target
         assert set(by_cause) == {("stored_dead_letters", "JOBS")}, by_cause
         print(f"no false warning in {runs} runs")
 
