@@ -121,7 +121,9 @@ fn run(number: u64, duration: Duration) -> Result<()> {
         drop(finish);
         clients.into_iter().for_each(|client| said.absorb(client.join().expect("the client saw no anomaly")));
         Result::Ok(injected)
-    })?;
+    });
+    // Only a panic prints the logs of the cluster.
+    let injected = injected.expect("the cluster recovers");
 
     workers.into_iter().for_each(|workers| workers.finish(&cluster));
     let unacknowledged = said.log_waiting.len();
