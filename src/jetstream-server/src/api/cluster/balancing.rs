@@ -4,6 +4,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use jetstream_node::KnownServer;
+use memory_budget::Cause;
 use server_core::Batch;
 
 use crate::api::call::Api;
@@ -29,9 +30,12 @@ fn review(api: &Api, batch: &mut Batch) {
     let begin = |stream, to| {
         cluster.owner(stream).and_then(|it| it.command(batch, |runner, shell| runner.yield_to(to, shell))) == Some(true)
     };
-    let own = (node.id(), context.clock.mono(), cluster.balance_delay());
+    let now = context.clock.mono();
+    let is_behind =
+        || context.streams().published.memory.slowed(now).iter().any(|it| it.cause == Cause::PublishersWait);
+    let own = (node.id(), now, cluster.balance_delay());
     let servers = servers.collect::<Vec<_>>();
-    if balancer.review(own, (&servers, &cluster.metadata()), |stream| node.leader_of(stream), begin) {
+    if balancer.review(own, (&servers, &cluster.metadata()), |stream| node.leader_of(stream), is_behind, begin) {
         schedule_review(&context);
     }
 }
