@@ -15,6 +15,8 @@ const MOVE_PAUSE: Duration = Duration::from_millis(250);
 /// How often, and for how long after the last move, refused moves are tried again. Their replicas may still be catching up.
 const RETRY_PAUSE: Duration = Duration::from_secs(2);
 const RETRY_SPAN: Duration = Duration::from_mins(10);
+/// For how long a server with its share keeps looking. The moves of the others can end here, also those meant for a third server.
+const SETTLE_SPAN: Duration = Duration::from_secs(10);
 /// Moves that one server begins together.
 const MOVES_MAX: usize = 32;
 
@@ -40,8 +42,8 @@ struct Candidate {
 #[derive(Clone, Copy, Debug)]
 struct Rounds {
     next: Moment,
-    /// Until then, moves that were refused are tried again.
-    last: Moment,
+    /// The first round, or the last one that has begun or put off a move.
+    since: Moment,
 }
 
 /// A server as this one knows it from its server heartbeats.
@@ -132,7 +134,7 @@ impl Balancer {
             if has_returned && !delay.is_zero() {
                 let has_kept_running = before.is_some_and(|before| before.incarnation == incarnation);
                 let first = if has_kept_running && was_drained(server) { now } else { now + delay };
-                self.rounds = Some(Rounds { next: first, last: first + RETRY_SPAN });
+                self.rounds = Some(Rounds { next: first, since: first });
             }
         }
     }
@@ -154,7 +156,7 @@ impl Balancer {
         is_behind: bool,
         mut begin: impl FnMut(StreamId, ServerId) -> bool,
     ) {
-        let Some(Rounds { last, .. }) = self.rounds.take_if(|rounds| rounds.next <= now) else { return };
+        let Some(Rounds { since, .. }) = self.rounds.take_if(|rounds| rounds.next <= now) else { return };
         let willing = self.servers.iter().filter(|(_, candidate)| candidate.is_willing);
         let mut counts: BTreeMap<ServerId, usize> = willing.map(|(server, _)| (*server, 0)).collect();
         for group in groups {
@@ -177,16 +179,17 @@ impl Balancer {
                 }
             }
         }
+        let span = if is_uneven { RETRY_SPAN } else { SETTLE_SPAN };
         let was_postponing = std::mem::replace(&mut self.is_postponing, is_uneven && is_behind);
         if self.is_postponing {
             if !was_postponing {
                 tracing::info!("JetStream balances the stream leaders when publishers no longer wait for this server");
             }
-            self.rounds = Some(Rounds { next: now + RETRY_PAUSE, last: now + RETRY_SPAN });
+            self.rounds = Some(Rounds { next: now + RETRY_PAUSE, since: now });
         } else if moves > 0 {
-            self.rounds = Some(Rounds { next: now + MOVE_PAUSE, last: now + RETRY_SPAN });
-        } else if is_uneven && now < last {
-            self.rounds = Some(Rounds { next: now + RETRY_PAUSE, last });
+            self.rounds = Some(Rounds { next: now + MOVE_PAUSE, since: now });
+        } else if now < since + span {
+            self.rounds = Some(Rounds { next: now + RETRY_PAUSE, since });
         }
     }
 }
@@ -231,6 +234,21 @@ mod tests {
             });
         }
         assert!(moved_at.is_some_and(|at| flood_end <= at && at < flood_end + DELAY), "{moved_at:?}");
+    }
+
+    #[test]
+    fn a_server_with_its_share_passes_on_a_leader_that_has_missed_its_goal() {
+        let mut balancer = after(&[Some(1), Some(2)], false, DELAY);
+        let mut goals = Vec::new();
+        for leaders in [[0, 1, 1], [0, 0, 1]] {
+            let group = |(n, leader)| LedGroup { stream: StreamId(n), leader: ServerId(leader), voters: &VOTERS };
+            let groups: Vec<_> = (0..).zip(leaders).map(group).collect();
+            balancer.run(VOTERS[0], balancer.next_deadline().unwrap(), &groups, false, |_, to| {
+                goals.push(to);
+                true
+            });
+        }
+        assert_eq!(goals, [VOTERS[2]]);
     }
 
     #[test]
