@@ -5,7 +5,7 @@
 The package is taken from cargo's own copy, in the version of the workspace's lock file. A temporary copy of it under target/official gets
 our launcher (tests/official/launcher) in place of the one that isn't published. Tests that need what this server doesn't have yet stand in
 not_applicable.txt. A test that fails on nats-server runs there again alone, at most twice, and the output says so. A failure of nats-rs
-always stands.
+always stands. The package's test binaries become the modules of one program, which is built much sooner.
 """
 
 import argparse
@@ -34,25 +34,29 @@ BINARY_MAX_SECONDS = 300
 NATS_SERVER_TRIES = 3
 # These give a server 200 ms to create a stream, which includes a sync. Only a long run has them, last and alone, because a sync also
 # waits for what other programs have written.
-TIMED = {"jetstream_api_timeout_tests": ["every_api_call_is_bounded"]}
+TIMED = {"jetstream_api_timeout_tests::every_api_call_is_bounded"}
 
 # What the tests need of the package's development dependencies; the others serve its benches and examples.
 DEV_DEPENDENCIES = """
 [dev-dependencies]
 nats-server = {{ path = {launcher} }}
 futures = {{ version = "0.3", default-features = false, features = ["std", "async-await"] }}
-jsonschema = {{ version = "0.17.1", default-features = false }}
-num = "0.4"
 rand = "0.10"
-reqwest = {{ version = "0.11", default-features = false, features = ["json"] }}
 ring = "0.17"
 tokio = {{ version = "1", features = ["rt-multi-thread"] }}
-tracing-subscriber = "0.3"
+
+[[test]]
+name = "official"
+path = "tests/official.rs"
 
 [workspace]
 
+# As the dependencies of our workspace, which this build shares where their features are the same.
 [profile.dev]
 debug = false
+incremental = false
+lto = "off"
+codegen-units = 1
 """
 
 
@@ -78,74 +82,83 @@ def without_sections(manifest, names):
     return "\n".join(kept) + "\n"
 
 
-def make_copy():
-    copy = WORK / "async-nats"
-    shutil.rmtree(copy, ignore_errors=True)
-    shutil.copytree(package_folder(), copy)
-    (copy / "Cargo.lock").unlink(missing_ok=True)
+def write_if_changed(path, text):
+    """Leaves the time of an unchanged file, so that cargo builds nothing again."""
+    if not path.exists() or path.read_text() != text:
+        path.write_text(text)
+
+
+def as_module(name, text):
+    """The text of a test binary, as a module of the one program."""
+    text = text.replace("use crate::", f"use crate::{name}::")
+    # This test needs GitHub, and it alone needs an HTTP client and a validator of schemas, which take minutes to build.
+    return re.sub(r"(use jsonschema|#\[tokio::test\]\s*async fn schemas\()", r"#[cfg(any())] \1", text)
+
+
+def make_copy(left_out):
+    """Copies the package; gives the copy, and the names of the package's test binaries."""
+    package = package_folder()
+    copy = WORK / package.name
+    shutil.copytree(package, copy, dirs_exist_ok=True, ignore=shutil.ignore_patterns("Cargo.*"))
     shutil.copy(ROOT / "Cargo.lock", copy / "Cargo.lock")
-    manifest = without_sections((copy / "Cargo.toml").read_text(), ["dev-dependencies", "bench", "example"])
-    manifest += DEV_DEPENDENCIES.format(launcher=json.dumps(str(HERE / "launcher")))
-    (copy / "Cargo.toml").write_text(manifest)
-    return copy
+    manifest = (package / "Cargo.toml").read_text()
+    names = re.findall(r'^\[\[test\]\]\nname = "(\w+)"', manifest, re.MULTILINE)
+    manifest = without_sections(manifest, ["dev-dependencies", "bench", "example", "test"])
+    write_if_changed(copy / "Cargo.toml", manifest + DEV_DEPENDENCIES.format(launcher=json.dumps(str(HERE / "launcher"))))
+    modules = [name for name in names if name not in left_out]
+    text = "".join(f"mod {name} {{\n{as_module(name, (copy / 'tests' / f'{name}.rs').read_text())}\n}}\n" for name in modules)
+    write_if_changed(copy / "tests/official.rs", text)
+    return copy, names
 
 
-def binaries_of(copy):
-    """The names of the test binaries of the package."""
-    return re.findall(r'^\[\[test\]\]\nname = "(\w+)"', (copy / "Cargo.toml").read_text(), re.MULTILINE)
-
-
-def build(copy, names):
-    """Builds test binaries; gives name and path of each."""
-    command = [CARGO, "test", "--no-run", "--message-format", "json-render-diagnostics", "--quiet"]
-    command += [argument for name in names for argument in ("--test", name)]
-    # Dependencies that have the same features as in the workspace are built already.
-    # The variables that describe a running test would make cargo run their build scripts again.
+def build(copy):
+    """Builds the program with all tests; gives its path."""
+    command = [CARGO, "test", "--no-run", "--message-format", "json-render-diagnostics", "--quiet", "--test", "official"]
+    # The variables that describe a running test would make cargo run the build scripts of the dependencies again.
     environment = {name: value for name, value in os.environ.items() if not name.startswith(("CARGO_PKG_", "CARGO_MANIFEST_"))}
     environment["CARGO_TARGET_DIR"] = str(ROOT / "target")
     built = subprocess.run(command, cwd=copy, env=environment, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
     if built.returncode != 0:
         sys.exit("tests/official: the tests of async-nats could not be built\n" + built.stderr.decode())
     artifacts = [json.loads(line) for line in built.stdout.splitlines() if line.startswith(b"{")]
-    binaries = {
-        artifact["target"]["name"]: artifact["executable"]
-        for artifact in artifacts
-        if artifact.get("executable") and artifact["target"]["kind"] == ["test"]
-    }
-    if set(binaries) != set(names):
-        sys.exit(f"tests/official: of {sorted(names)} only {sorted(binaries)} were built")
-    return binaries
+    [executable] = [it["executable"] for it in artifacts if it.get("executable") and it["target"]["kind"] == ["test"]]
+    return executable
 
 
 def tests_of(executable, copy):
+    """The tests of each binary of the package. Their names begin with that of the binary."""
     listed = subprocess.run([executable, "--list", "--format", "terse"], cwd=copy, check=True, stdout=subprocess.PIPE, text=True)
-    return [line.removesuffix(": test") for line in listed.stdout.splitlines() if line.endswith(": test")]
+    tests = {}
+    for test in re.findall(r"^(\S+): test$", listed.stdout, re.MULTILINE):
+        tests.setdefault(test.partition("::")[0], []).append(test)
+    return tests
 
 
 def not_applicable():
-    """What is left out: the names of whole binaries, and pairs of a binary and a test."""
+    """What is left out: the names of whole binaries, and of single tests."""
     lines = (HERE / "not_applicable.txt").read_text().splitlines()
-    named = [line.strip().partition("::") for line in lines if line.strip() and not line.startswith("#")]
-    return {binary for binary, _, test in named if test == "*"}, {(binary, test) for binary, _, test in named if test != "*"}
+    named = {line.strip() for line in lines if line.strip() and not line.startswith("#")}
+    return {name.removesuffix("::*") for name in named if name.endswith("::*")}, {name for name in named if not name.endswith("::*")}
 
 
-def applicable(copy, asked):
-    """Builds what can be run; gives path and tests of each binary, and how much is left out."""
-    names = binaries_of(copy)
+def applicable(asked):
+    """Builds what can be run; gives the copy, the path and tests of each binary, and how much is left out."""
     whole, single = (set(), set()) if asked.all else not_applicable()
-    binaries = build(copy, [name for name in names if name not in whole])
-    tests = {name: tests_of(executable, copy) for name, executable in binaries.items()}
-    unknown = (whole - set(names)) | {f"{name}::{test}" for name, test in single if test not in tests.get(name, [])}
+    copy, names = make_copy(whole)
+    executable = build(copy)
+    tests = tests_of(executable, copy)
+    unknown = (whole - set(names)) | single.difference(*tests.values())
     if unknown:
         sys.exit(f"tests/official: not_applicable.txt names {sorted(unknown)}, which don't exist")
-    timed = {(name, test) for name in TIMED for test in TIMED[name]}
-    left_out = single if is_long() else single | timed
+    left_out = single if is_long() else single | TIMED
+
+    def is_chosen(test):
+        return test not in left_out and (not asked.tests or test.partition("::")[2] in asked.tests)
+
     chosen = {
-        name: (executable, [test for test in tests[name] if (name, test) not in left_out and (not asked.tests or test in asked.tests)])
-        for name, executable in sorted(binaries.items())
-        if not asked.binary or name in asked.binary
+        name: (executable, list(filter(is_chosen, tests[name]))) for name in sorted(tests) if not asked.binary or name in asked.binary
     }
-    return chosen, f"{len(single)} tests and {len(whole)} binaries are not applicable yet"
+    return copy, chosen, f"{len(single)} tests and {len(whole)} binaries are not applicable yet"
 
 
 def verdicts(executable, copy, server, tests, threads):
@@ -179,7 +192,7 @@ def first_verdicts(chosen, copy, servers, threads):
             with in_use[name]:
                 started = time.monotonic()
                 executable, tests = chosen[name]
-                tests = [test for test in tests if test not in TIMED.get(name, [])]
+                tests = [test for test in tests if test not in TIMED]
                 said, text = verdicts(executable, copy, server, tests, threads) if tests else ({}, "")
                 found[name] = (said, text, time.monotonic() - started)
         return found
@@ -193,19 +206,19 @@ def add_timed_verdicts(outcome, chosen, copy, servers):
     """Runs the timed tests one by one."""
     os.sync()
     for name, (executable, tests) in chosen.items():
-        for test in (test for test in tests if test in TIMED.get(name, [])):
+        for test in (test for test in tests if test in TIMED):
             for side, server in servers.items():
                 (found, text, seconds), (said, more) = outcome[side][name], verdicts(executable, copy, server, [test], 1)
                 outcome[side][name] = (found | said, text + more, seconds)
 
 
-def repeat_on_nats_server(name, executable, copy, server, found):
+def repeat_on_nats_server(executable, copy, server, found):
     """Runs alone what has failed on nats-server, and changes the verdicts."""
     for test in found:
         for attempt in range(2, NATS_SERVER_TRIES + 1):
             if found[test] not in ("ok", "ignored"):
                 found[test] = verdicts(executable, copy, server, [test], 1)[0][test]
-                print(f"      {name}::{test}: {found[test]} on nats-server in try {attempt}")
+                print(f"      {test}: {found[test]} on nats-server in try {attempt}")
 
 
 def our_server(path):
@@ -230,12 +243,11 @@ def arguments():
 def main():
     asked = arguments()
     if asked.build_only:
-        applicable(make_copy(), asked)
+        applicable(asked)
         return
     servers = {"nats-server": program("NATS_SERVER")} if is_long() else {}
     servers["nats-rs"] = our_server(program("NATS_RS_BIN"))
-    copy = make_copy()
-    chosen, left_out = applicable(copy, asked)
+    copy, chosen, left_out = applicable(asked)
     chosen = {name: (executable, tests) for name, (executable, tests) in chosen.items() if tests}
     passed = failed = 0
     outcome = first_verdicts(chosen, copy, servers, asked.threads)
@@ -243,7 +255,7 @@ def main():
         add_timed_verdicts(outcome, chosen, copy, servers)
     for name, (executable, tests) in chosen.items():
         if "nats-server" in servers:
-            repeat_on_nats_server(name, executable, copy, servers["nats-server"], outcome["nats-server"][name][0])
+            repeat_on_nats_server(executable, copy, servers["nats-server"], outcome["nats-server"][name][0])
         for side in servers:
             found, text, _ = outcome[side][name]
             if not set(found.values()) <= {"ok", "ignored"}:
@@ -254,7 +266,7 @@ def main():
                 passed += 1
             else:
                 failed += 1
-                print(f"FAIL  {name}::{test}: " + ", ".join(f"{verdict} on {side}" for side, verdict in got.items()))
+                print(f"FAIL  {test}: " + ", ".join(f"{verdict} on {side}" for side, verdict in got.items()))
         seconds = ", ".join(f"{outcome[side][name][2]:.0f} s on {side}" for side in servers)
         print(f"      {name}: {len(tests)} tests, {seconds}")
     print(f"{passed} passed on {' and '.join(servers)}, {failed} failed; {left_out}")
