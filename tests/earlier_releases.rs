@@ -6,11 +6,12 @@
 use std::env;
 use std::path::{Path, PathBuf};
 
-const RELEASES: [Release; 4] = [
+const RELEASES: [Release; 5] = [
     Release { commit: "7e798bbd", level: 1 },
     Release { commit: "bfa9840d", level: 2 },
     Release { commit: "c8804cb2", level: 3 },
     Release { commit: "ab25beb0", level: 4 },
+    Release { commit: "d51dd0f1", level: 4 },
 ];
 
 #[derive(Clone, Copy, Debug)]

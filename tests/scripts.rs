@@ -69,6 +69,13 @@ fn the_runner_installs_or_names_what_is_missing_before_it_builds() {
 }
 
 #[test]
+fn the_runner_lints_every_target_and_keeps_a_proof() {
+    if has_programs(&["git", "clippy-driver"]) {
+        succeed(&mut script("runner.py"));
+    }
+}
+
+#[test]
 fn the_official_clients_behave_alike_on_both_servers() {
     succeed(&mut script("interop/run.py"));
 }

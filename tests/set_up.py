@@ -50,7 +50,7 @@ def otherwise_one_command_is_printed_and_the_other_tests_run() -> None:
 def without_python_only_the_unit_tests_run() -> None:
     status, output = run({"python3": "exit 1"})
     assert status == 0 and f"{PACKAGES} python3-venv\n" in output and "SKIPPED the stage cluster" in output
-    assert output.count("--filterset") == 1 and "--filterset not package(tests)" in output
+    assert output.count("--filterset") == 1 and "--filterset not (package(tests)" in output
 
 
 def ci_fails_only_for_what_its_stages_need() -> None:

@@ -9,7 +9,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 OURS, GO = "nats-rs", "nats-server"
-LAST_RELEASE = "ab25beb0"
+LAST_RELEASE = "d51dd0f1"
 DEFAULTS = {"NATS_SERVER": ROOT / "tests/.venv/bin/nats-server", "NODE": "node", "NPM": "npm"}
 
 

@@ -405,6 +405,28 @@ fn the_workspace_holds_no_copies_of_lints() {
     }
 }
 
+/// Rustdoc takes seconds for each crate, so it only gets those with examples. An example in another crate would never run.
+#[test]
+fn rustdoc_tests_exactly_the_crates_with_examples() {
+    let runner = fs::read_to_string(root().join("tests/run")).expect("it exists");
+    let (_, rest) = runner.split_once("\nexamples() {").expect("tests/run has this function");
+    let tested: Vec<&str> = rest.split_whitespace().take_while(|word| *word != "}").collect();
+    for (package, folder) in crates().filter(|(_, folder)| folder.join("lib.rs").exists()) {
+        let has_examples =
+            sources_without_tests(&folder).iter().any(|path| has_example(&fs::read_to_string(path).expect("UTF-8")));
+        let manifest = fs::read_to_string(folder_of(package).join("Cargo.toml")).expect("it exists");
+        assert_eq!(!manifest.contains("doctest = false"), has_examples, "`doctest` in the manifest of {package}");
+        let is_listed = tested.iter().any(|name| [Some(*name), name.strip_prefix("nats-rs-")].contains(&Some(package)));
+        assert_eq!(is_listed, has_examples, "{package} in the function `examples` of tests/run");
+    }
+}
+
+fn has_example(text: &str) -> bool {
+    let comments = text.lines().filter_map(|line| line.trim().strip_prefix("///").or(line.trim().strip_prefix("//!")));
+    let fences = comments.filter_map(|comment| comment.trim().strip_prefix("```"));
+    fences.step_by(2).any(|language| language != "text")
+}
+
 /// The type for which a line such as `impl<B: Backing> ReplicaStore for BlockStore<B> {` starts a block.
 fn implemented_type(line: &str) -> Option<&str> {
     let rest = line.strip_prefix("impl").filter(|rest| rest.starts_with([' ', '<']))?;
