@@ -1,4 +1,4 @@
-"""The share of a server's CPU time that only one thread at a time can use: the predictions of docs/sizing.md.
+"""The share of a server's CPU time that only one thread at a time can use, for docs/internals/threads.md.
 
     NATS_RS_BIN=target/release/nats-rs tests/.venv/bin/python tests/bench/cores.py BENCH [--write]
 
@@ -25,7 +25,7 @@ from support.programs import OURS, program
 from support.server import Server, Workspace
 from support.wait import wait_until
 
-PAGE = Path(__file__).resolve().parents[2] / "docs/sizing.md"
+PAGE = Path(__file__).resolve().parents[2] / "docs/internals/threads.md"
 ONE, THREE, FAN_IN = "50 streams", "50 streams, three replicas", "Fan-in"
 PUBLISHERS = 50
 # The bench ends its loads after this time too.
@@ -217,7 +217,7 @@ def table(loads: dict[str, dict[str, float]]) -> str:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("bench", metavar="BENCH")
-    parser.add_argument("--write", action="store_true", help="also write the table to docs/sizing.md")
+    parser.add_argument("--write", action="store_true", help="also write the table to docs/internals/threads.md")
     chosen = parser.parse_args()
     check_symbols()
     # Polling would add to the whole, and so make each share look smaller.
