@@ -18,10 +18,17 @@ CORES = 0.1
 PASSWORD = "U*U"
 PASSWORD_HASH = "$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW"
 CALLOUT_SECONDS = 0.02
+# An impatient device tries again every 1.75 s, and each abandoned attempt costs about 80 µs, much of it in the kernel.
+# So 2,000 of them take nine tenths of the server's time, and the machine decides whether their storm ends.
+# This many take less than a quarter.
+IMPATIENT_DEVICES_MAX = 500
 
 
-async def storms(server: Server, crowd: Crowd, restarts: bool = False) -> AsyncIterator[Figure]:
-    """The clients of the first storm wait. Those of the second give up after a tenth of its length, or a second."""
+async def storms(server: Server, crowd: Crowd, restarts: bool = False, must_end: bool = True) -> AsyncIterator[Figure]:
+    """The clients of the first storm wait. Those of the second give up after a tenth of its length, or a second.
+
+    Unless the second one `must_end`, it has no goal, and only its rate beside that of nats-server counts.
+    """
     timeout = 5.0 * PATIENCE_SECONDS
     seconds_max = timeout
     for kind in "patient", "impatient":
@@ -33,7 +40,8 @@ async def storms(server: Server, crowd: Crowd, restarts: bool = False) -> AsyncI
             outside = await crowd.storm(timeout, seconds_max)
         length = time.monotonic() - begin
         yield Figure(f"{kind}: length", length, "s")
-        yield Figure(f"{kind}: left outside", outside, "clients", goal=0)
+        yield Figure(f"{kind}: left outside", outside, "clients", goal=0 if must_end or kind == "patient" else None)
+        yield Figure(f"{kind}: logins", (crowd.count - outside) / length, "a second")
         yield Figure(
             f"{kind}: CPU for a client", 1000 * (cpu_seconds(server) - cpu) / crowd.count, "ms", kind == "patient"
         )
@@ -80,7 +88,8 @@ async def enrolled(port: int, scale: float, user: str = "device", **options: obj
 
 async def devices(server: Server, scale: float) -> AsyncIterator[Figure]:
     """2,000 MQTT devices resume their sessions, each with two subscriptions of QoS 1."""
-    async for figure in storms(server, await enrolled(start_broker(server), scale)):
+    crowd = await enrolled(start_broker(server), scale)
+    async for figure in storms(server, crowd, must_end=crowd.count <= IMPATIENT_DEVICES_MAX):
         yield figure
 
 

@@ -3,6 +3,7 @@
 NATS_RS_BIN=target/release/nats-rs tests/.venv/bin/python tests/bench/fleet/run.py --sides nats-rs nats-server
 
 It fails if nats-rs leaves work undone, or if its work for one unit is three times that at the first scale.
+With both sides, it ends with the ratio of each figure.
 """
 
 import argparse
@@ -48,6 +49,14 @@ async def measure(name: str, side: str, scale: float, goals: dict[str, float], s
     return keeps_goals
 
 
+def print_ratios(section: Section) -> None:
+    figures = {(*row, side): value for row, side, value in section.run["cells"] if not isinstance(value, str)}
+    for (*row, side), ours in figures.items():
+        if side == OURS and (theirs := figures.get((*row, GO))) is not None:
+            ratio = f"{ours / theirs:.2f}" if theirs else f"{ours:.1f} against 0"
+            print(f"{' '.join(row)}, nats-rs divided by nats-server: {ratio}")
+
+
 def main() -> None:
     descriptions = "\n".join(f"{name}: {load.__doc__}" for name, load in LOADS.items())
     parser = argparse.ArgumentParser(
@@ -64,6 +73,7 @@ def main() -> None:
     for name, side in itertools.product(chosen.only, chosen.sides):
         goals: dict[str, float] = {}
         results += [asyncio.run(measure(name, side, scale, goals, section)) for scale in chosen.scales]
+    print_ratios(section)
     section.finish()
     sys.exit(not all(results))
 
