@@ -48,15 +48,6 @@ tokio = {{ version = "1", features = ["rt-multi-thread"] }}
 [[test]]
 name = "official"
 path = "tests/official.rs"
-
-[workspace]
-
-# As the dependencies of our workspace, which this build shares where their features are the same.
-[profile.dev]
-debug = false
-incremental = false
-lto = "off"
-codegen-units = 1
 """
 
 
@@ -95,15 +86,26 @@ def as_module(name, text):
     return re.sub(r"(use jsonschema|#\[tokio::test\]\s*async fn schemas\()", r"#[cfg(any())] \1", text)
 
 
+def join_workspace(copy):
+    """Makes the copy a member of a copy of our workspace. Its dependencies then get our features and profiles, so most are built already."""
+    for name in "src", "cmd", "tui", "tests", "packaging":
+        (WORK / name).unlink(missing_ok=True)
+        (WORK / name).symlink_to(ROOT / name)
+    manifest = (ROOT / "Cargo.toml").read_text()
+    write_if_changed(WORK / "Cargo.toml", manifest.replace("\nmembers = [", f'\nmembers = ["{copy.name}",'))
+    shutil.copy(ROOT / "Cargo.lock", WORK)
+
+
 def make_copy(left_out):
     """Copies the package; gives the copy, and the names of the package's test binaries."""
     package = package_folder()
     copy = WORK / package.name
     shutil.copytree(package, copy, dirs_exist_ok=True, ignore=shutil.ignore_patterns("Cargo.*"))
-    shutil.copy(ROOT / "Cargo.lock", copy / "Cargo.lock")
+    join_workspace(copy)
     manifest = (package / "Cargo.toml").read_text()
     names = re.findall(r'^\[\[test\]\]\nname = "(\w+)"', manifest, re.MULTILINE)
     manifest = without_sections(manifest, ["dev-dependencies", "bench", "example", "test"])
+    manifest = manifest.replace('name = "async-nats"', 'name = "official"', 1)
     write_if_changed(copy / "Cargo.toml", manifest + DEV_DEPENDENCIES.format(launcher=json.dumps(str(HERE / "launcher"))))
     modules = [name for name in names if name not in left_out]
     text = "".join(f"mod {name} {{\n{as_module(name, (copy / 'tests' / f'{name}.rs').read_text())}\n}}\n" for name in modules)
@@ -114,6 +116,7 @@ def make_copy(left_out):
 def build(copy):
     """Builds the program with all tests; gives its path."""
     command = [CARGO, "test", "--no-run", "--message-format", "json-render-diagnostics", "--quiet", "--test", "official"]
+    command += ["--package", "official", "--package", "nats-rs"]
     # The variables that describe a running test would make cargo run the build scripts of the dependencies again.
     environment = {name: value for name, value in os.environ.items() if not name.startswith(("CARGO_PKG_", "CARGO_MANIFEST_"))}
     environment["CARGO_TARGET_DIR"] = str(ROOT / "target")
