@@ -18,6 +18,7 @@ mod operator;
 mod queues;
 mod rates;
 mod scripts;
+mod sides;
 mod starting;
 mod store;
 mod system;

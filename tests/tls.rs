@@ -1,6 +1,6 @@
 //! TLS and the PROXY protocol on a running server: certificates that change, slow clients, what monitoring reports.
 //!
-//! What both servers must do alike runs against Go's as well.
+//! A long run repeats on nats-server what both servers must do alike.
 
 use std::fs;
 use std::sync::Arc;
@@ -13,7 +13,8 @@ use support::{
     Certificate, Implementation, Launch, Peer, Server, TestAuthority, http_get_tls, unverifying_client, wait_until,
 };
 
-const BOTH: [Implementation; 2] = [Implementation::NatsRs, Implementation::NatsServer];
+use crate::sides::tested_servers;
+
 const CONNECT: &str = "{\"verbose\":false,\"pedantic\":false,\"protocol\":1}";
 
 /// An authority and what it has signed.
@@ -94,7 +95,7 @@ fn reload(server: &Server) {
 
 #[test]
 fn a_new_certificate_is_used_after_a_reload() {
-    for implementation in BOTH {
+    for implementation in tested_servers() {
         let credentials = Credentials::new();
         let server = credentials.start(implementation, "}");
         let mut old = connect(&server, &unknown_client()).expect("a connection");
@@ -191,7 +192,7 @@ fn changed_certificates_are_used_without_a_reload_unless_they_are_bad() {
 
 #[test]
 fn a_proxy_can_have_the_certificate_instead_of_the_server() {
-    for implementation in BOTH {
+    for implementation in tested_servers() {
         let config = "tls {}\nallow_non_tls: true";
         let server = Launch::new(implementation).config(config).ready_when_listening().start().expect("a server");
         let mut plain = server.open().expect("a connection");
@@ -227,7 +228,7 @@ fn a_damaged_certificate_changes_nothing() {
 fn monitoring_shows_what_was_agreed_on() {
     let credentials = Credentials::new();
     let mut shown = Vec::new();
-    for implementation in BOTH {
+    for implementation in [Implementation::NatsRs, Implementation::NatsServer] {
         let server = credentials.start(implementation, "ca_file: \"@DIR@/ca.pem\", verify: true }");
         let _peer = connect(&server, &credentials.known_client()).expect("a connection");
         let found = connection(&server, "auth=1");
@@ -241,7 +242,7 @@ fn monitoring_shows_what_was_agreed_on() {
 
 #[test]
 fn clients_that_are_no_longer_pinned_are_closed() {
-    for implementation in BOTH {
+    for implementation in tested_servers() {
         let credentials = Credentials::new();
         let server = credentials.start(implementation, "ca_file: \"@DIR@/ca.pem\", verify: true }");
         let mut peer = connect(&server, &credentials.known_client()).expect("a connection");
@@ -262,7 +263,7 @@ fn clients_that_are_no_longer_pinned_are_closed() {
 
 #[test]
 fn too_many_handshakes_in_a_second_are_told_so() {
-    for implementation in BOTH {
+    for implementation in tested_servers() {
         let credentials = Credentials::new();
         let server = credentials.start(implementation, "connection_rate_limit: 2 }");
         let mut peers: Vec<Peer> = (0..6).map(|_| server.open().expect("a connection")).collect();
@@ -385,7 +386,7 @@ fn the_monitoring_port_has_the_same_certificate() {
 
 #[test]
 fn proxies_tell_whom_a_connection_comes_from() {
-    for implementation in BOTH {
+    for implementation in tested_servers() {
         let config = "http: \"127.0.0.1:@HTTP_PORT@\"\nproxy_protocol: true";
         let server = Launch::new(implementation).config(config).ready_when_listening().start().expect("a server");
         let mut peer = server.open().expect("a connection");
@@ -405,7 +406,7 @@ fn proxies_tell_whom_a_connection_comes_from() {
 #[test]
 fn the_proxy_s_header_comes_before_tls() {
     let credentials = Credentials::new();
-    for implementation in BOTH {
+    for implementation in tested_servers() {
         let server = credentials.start(implementation, "}\nproxy_protocol: true\nallow_non_tls: true");
         for header in ["PROXY TCP4 192.0.2.7 192.0.2.2 1234 4222\r\n", "PROXY UNKNOWN\r\n"] {
             let mut peer = server.open().expect("a connection");
@@ -436,7 +437,7 @@ fn trusted_proxies_sign_for_their_connections() {
          authorization {{ users: [ {{user: a, password: a, proxy_required: true}} ] }}",
         proxy.public_key()
     );
-    for implementation in BOTH {
+    for implementation in tested_servers() {
         let server = Launch::new(implementation).config(&config).ready_when_listening().start().expect("a server");
         let mut signed = server.open().expect("a connection");
         let nonce = signed.info().expect("INFO")["nonce"].as_str().expect("a nonce").to_owned();

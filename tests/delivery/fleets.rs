@@ -100,7 +100,7 @@ fn a_further_leafnode_in_the_system_account_costs_no_message_for_each_idle_accou
 
 #[test]
 fn a_reload_closes_the_clients_of_a_removed_user_without_an_error() {
-    for implementation in [Implementation::NatsRs, Implementation::NatsServer] {
+    for implementation in crate::sides::tested_servers() {
         let users = "accounts { A { users: [{ user: other, password: other }, { user: app, password: app }] } }";
         let server = Launch::new(implementation).config(users).start().unwrap();
         let mut client = Client::connect(server.address(), "app").unwrap();

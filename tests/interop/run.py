@@ -1,4 +1,4 @@
-"""Runs the scenarios of the official clients on nats-server and on ours: the same outcome is expected from each client on each server.
+"""Runs the scenarios of the official clients on our server, and in a long run on nats-server: the same outcome is expected of each.
 
     NATS_RS_BIN=… ASYNC_NATS_RUNNER=… tests/interop/run.py [--client NAME]... [--replicated] [SCENARIO]...
 
@@ -198,7 +198,8 @@ def arguments():
 
 def main():
     asked = arguments()
-    servers = {GO: ScenarioServer, OURS: ScenarioServer}
+    # On nats-server, the scenarios only check themselves.
+    servers = {GO: ScenarioServer, OURS: ScenarioServer} if is_long() else {OURS: ScenarioServer}
     if asked.replicated:
         servers = {OURS: replicated.ReplicatedServer}
         ALL_SCENARIOS.update({name: (ALL_SCENARIOS[name][0], outcome) for name, outcome in replicated.OUTCOMES.items()})

@@ -5,11 +5,12 @@ use support::ReservedPort;
 
 use crate::operator::client::{ACCEPTED, Client, REJECTED, outcome};
 use crate::operator::tokens::{Operator, account_keys, merged, now, sign, user};
-use crate::operator::{FULL, OURS, cluster, eventually, on_both, other, start};
+use crate::operator::{FULL, OURS, cluster, eventually, other, start};
+use crate::sides::{on_both, on_ours};
 
 #[test]
 fn updates_reach_connected_clients() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let (operator, [a, signer]) = (Operator::new(), account_keys());
         let first = operator.account(&a, json!({"signing_keys": [signer.public_key()]}));
         let server = start(implementation, &operator.config("resolver: MEM", std::slice::from_ref(&first)))?;
@@ -50,7 +51,7 @@ fn updates_reach_connected_clients() {
 
 #[test]
 fn imports_need_valid_activations() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let (operator, [exporter, importer, third]) = (Operator::new(), account_keys());
         let exports = |revocations| {
             let private =
@@ -96,7 +97,7 @@ fn imports_need_valid_activations() {
 
 #[test]
 fn users_accounts_and_activations_expire() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         // A busy machine may need a longer lifetime to connect in.
         for lifetime in [3, 10, 40] {
             let (operator, [a, b, importer], end) = (Operator::new(), account_keys(), now() + lifetime);
@@ -130,7 +131,7 @@ fn users_accounts_and_activations_expire() {
 
 #[test]
 fn jetstream_follows_the_claims() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let (operator, [a, b]) = (Operator::new(), account_keys());
         let tier = |key, name: &str, streams| {
             operator.account(
@@ -215,7 +216,7 @@ fn valid_and_invalid_accounts() {
     ];
     // Without other servers, nats-server waits for the whole timeout at each unknown account.
     let resolver = FULL.replace("60s", "10ms");
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let server = start(implementation, &operator.config(&resolver, &[operator.account(&exporter, json!({}))]))?;
         let mut admin = operator.admin(&server)?;
         for (claims, is_valid) in &cases {
@@ -229,7 +230,7 @@ fn valid_and_invalid_accounts() {
 
 #[test]
 fn an_activation_must_name_its_issuer_correctly() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let (operator, [exporter, signer, importer]) = (Operator::new(), account_keys());
         let cases = [
             ("own", &exporter, json!({}), true),
@@ -277,7 +278,7 @@ fn a_mirror_receives_nothing_after_its_import_is_withdrawn() {
     };
     let imports = shared.map(|(subject, local, kind)| json!({"account": exporter.public_key(), "subject": subject, "local_subject": local, "type": kind}));
     let accounts = [exports(2), operator.account(&importer, json!({"limits": limits, "imports": imports}))];
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let config = operator.config("resolver: MEM\njetstream { store_dir: \"@DIR@/js\" }", &accounts);
         let server = start(implementation, &config)?;
         let (mut origin, mut copy) = (Client::of(&server, &exporter)?, Client::of(&server, &importer)?);
@@ -302,7 +303,7 @@ fn a_mirror_receives_nothing_after_its_import_is_withdrawn() {
 
 #[test]
 fn latency_and_traces_follow_the_claims() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let (operator, [exporter, importer]) = (Operator::new(), account_keys());
         let export =
             json!({"subject": "help", "type": "service", "service_latency": {"sampling": 100, "results": "latency"}});
@@ -331,7 +332,7 @@ fn latency_and_traces_follow_the_claims() {
 
 #[test]
 fn revocations_apply_in_lame_duck_mode() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let (operator, [a]) = (Operator::new(), account_keys());
         let rest = "resolver: MEM\nlame_duck_grace_period: \"10m\"\nlame_duck_duration: \"20m\"";
         let server = start(implementation, &operator.config(rest, &[operator.account(&a, json!({}))]))?;
@@ -348,7 +349,7 @@ fn revocations_apply_in_lame_duck_mode() {
 
 #[test]
 fn other_accounts_keep_their_services_when_the_system_account_changes() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let (operator, [a, later]) = (Operator::new(), account_keys());
         let accounts = [&a, &later].map(|key| operator.account(key, json!({})));
         let server = start(implementation, &operator.config("resolver: MEM", &accounts))?;
@@ -424,7 +425,7 @@ fn accounts_and_revocations_cross_gateways() {
 
 #[test]
 fn a_stored_account_is_used_without_the_mappings_that_cannot_be_applied() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let (operator, [a]) = (Operator::new(), account_keys());
         let mappings = json!({"bad.>": [{"subject": "archive"}], "good": [{"subject": "better"}]});
         let accounts = [operator.account(&a, json!({"mappings": mappings}))];
@@ -437,7 +438,7 @@ fn a_stored_account_is_used_without_the_mappings_that_cannot_be_applied() {
 
 #[test]
 fn reports_show_the_names_of_accounts_and_count_those_that_are_not_pinned() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let (operator, [a, unpinned]) = (Operator::new(), account_keys());
         let accounts = [&a, &unpinned].map(|key| operator.account(key, json!({"limits": {"mem_storage": -1}})));
         let rest = format!(

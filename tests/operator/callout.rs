@@ -6,7 +6,8 @@ use support::{Certificate, ReservedPort, Result, TestAuthority};
 
 use crate::operator::client::{ACCEPTED, Client, REJECTED};
 use crate::operator::tokens::{Operator, account_keys, claims_of, merged, now, sign, user};
-use crate::operator::{OURS, cluster, eventually, on_both, other, start};
+use crate::operator::{OURS, cluster, eventually, other, start};
+use crate::sides::{on_both, on_ours};
 
 struct Service {
     client: Client,
@@ -112,7 +113,7 @@ fn the_tags_of_a_response_limit_the_user_that_it_names() -> Result<()> {
 
 #[test]
 fn only_the_right_response_is_accepted() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let [issuer, forger] = account_keys();
         let server = start(implementation, &config(&issuer, 60, ""))?;
         let begin = |user, pass| Client::begin(&server, None, json!({"user": user, "pass": pass, "name": "n"}));
@@ -165,7 +166,7 @@ fn only_the_right_response_is_accepted() {
 
 #[test]
 fn without_a_response_the_client_is_rejected() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let server = start(implementation, &config(&KeyPair::new_account(), 1, ""))?;
         assert!(Client::begin(&server, None, json!({"user": "APP", "pass": "p"}))?.line()?.starts_with("-ERR 'Auth"));
         Ok(())
@@ -190,7 +191,7 @@ fn encrypted_requests_cross_a_route() {
 
 #[test]
 fn an_account_delegates_its_logins() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let (operator, [auth, app, third]) = (Operator::new(), account_keys());
         let (own, sentinel) = (user(&auth, json!({})), user(&auth, json!({"name": "sentinel"})));
         let callout =
@@ -247,7 +248,7 @@ fn a_late_response_helps_no_later_client() {
 
 #[test]
 fn the_service_sees_the_certificate_of_a_client() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let ([issuer], authority, folder) = (account_keys(), TestAuthority::new("ca")?, tempfile::tempdir().unwrap());
         let (own, key) = authority.issue("server", &["localhost"])?.write_to(folder.path(), "server")?;
         let ca = folder.path().join("ca.pem");
@@ -305,7 +306,7 @@ fn the_service_decides_about_leafnodes() {
 
 #[test]
 fn a_user_without_a_name_keeps_that_of_its_login_and_failures_are_published() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let [issuer] = account_keys();
         let server = start(implementation, &(config(&issuer, 60, "") + "cluster { name: WEST }"))?;
         let begin = |options| Client::begin(&server, None, options);
@@ -328,7 +329,7 @@ fn a_user_without_a_name_keeps_that_of_its_login_and_failures_are_published() {
 
 #[test]
 fn the_event_of_a_response_that_does_not_fit_names_the_claim() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let [issuer] = account_keys();
         let server = start(implementation, &config(&issuer, 60, ""))?;
         let begin = |options| Client::begin(&server, None, options);

@@ -10,7 +10,8 @@ use support::{Implementation, Result};
 
 use crate::operator::client::{Client, REJECTED, outcome};
 use crate::operator::tokens::{User, claims_of};
-use crate::operator::{OURS, Running, eventually, on_both, start};
+use crate::operator::{OURS, Running, eventually, start};
+use crate::sides::on_both;
 
 /// A home directory, and a shell that finds the program.
 pub struct Shell {

@@ -5,7 +5,8 @@ use support::{Implementation, Result};
 
 use crate::operator::client::Client;
 use crate::operator::tokens::{Operator, account_keys, merged, user};
-use crate::operator::{OURS, Running, eventually, on_both, start};
+use crate::operator::{OURS, Running, eventually, start};
+use crate::sides::on_ours;
 
 /// A server, a client of an account with the stream `S`, and one of an account without JetStream that has these imports.
 fn importing(implementation: Implementation, imports: &[Value]) -> Result<(Running, Client, Client)> {
@@ -30,7 +31,7 @@ fn importing(implementation: Implementation, imports: &[Value]) -> Result<(Runni
 
 #[test]
 fn an_account_that_imports_jetstream_has_no_responders_for_the_rest_of_the_api() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let (_server, _, mut guest) = importing(implementation, &[json!({"subject": "$JS.API.INFO"})])?;
         assert_eq!(guest.json("$JS.API.INFO", "")?["streams"], 1);
         assert_eq!(guest.request("$JS.API.CONSUMER.INFO.S.c", "")?.status(), Some(503));
@@ -40,7 +41,7 @@ fn an_account_that_imports_jetstream_has_no_responders_for_the_rest_of_the_api()
 
 #[test]
 fn an_imported_pull_request_ends_with_its_subscription() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let pull = "$JS.API.CONSUMER.MSG.NEXT.S.c";
         let (_server, mut owner, mut guest) = importing(implementation, &[json!({"subject": pull})])?;
         let consumer = r#"{"stream_name": "S", "config": {"durable_name": "c", "ack_policy": "explicit"}}"#;
@@ -58,7 +59,7 @@ fn an_imported_pull_request_ends_with_its_subscription() {
 
 #[test]
 fn a_fast_batch_passes_an_import() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let (server, mut owner, mut guest) = importing(implementation, &[json!({"subject": "S"})])?;
         guest.run("SUB in.b.> 1\r\n")?;
         for place in ["1.0", "2.1", "3.2"] {
@@ -78,7 +79,7 @@ fn a_fast_batch_passes_an_import() {
 
 #[test]
 fn a_trace_names_an_importing_subscription_by_the_exported_subject() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let import = json!({"subject": "news.>", "local_subject": "theirs.>", "type": "stream", "allow_trace": true});
         let (_server, mut owner, mut guest) = importing(implementation, &[import])?;
         guest.run("SUB theirs.* 1\r\n")?;
@@ -92,7 +93,7 @@ fn a_trace_names_an_importing_subscription_by_the_exported_subject() {
 
 #[test]
 fn a_service_sees_the_issuer_name_and_tags_of_a_user_only_if_the_import_shares_them() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let (operator, [owner, guest]) = (Operator::new(), account_keys());
         let imports = json!([
             {"account": owner.public_key(), "subject": "ask.shared", "type": "service", "share": true},

@@ -6,7 +6,8 @@ use support::{Peer, ReservedPort, Stream};
 
 use crate::operator::client::{ACCEPTED, Client, REJECTED, outcome};
 use crate::operator::tokens::{Operator, User, account_keys, base64, merged, now, sign, user};
-use crate::operator::{OURS, PATIENCE, eventually, on_both, other, start};
+use crate::operator::{OURS, PATIENCE, eventually, other, start};
+use crate::sides::{on_both, on_ours};
 
 #[test]
 fn valid_and_invalid_claims() {
@@ -52,7 +53,7 @@ fn valid_and_invalid_claims() {
         (&strict, json!({"bearer_token": true}), REJECTED),
         (&full, json!({}), "-ERR 'maximum account active connections exceeded'"),
     ];
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let server = start(implementation, &operator.config("resolver: MEMORY", &accounts))?;
         for (index, (issuer, claims, expected)) in cases.iter().enumerate() {
             assert_eq!(outcome(&server, &user(issuer, claims.clone()))?, *expected, "{index}: {claims}");
@@ -84,7 +85,7 @@ fn a_browser_sends_its_jwt_in_a_cookie() {
         ("a.b.c".to_owned(), bearer(&[]), ACCEPTED),
     ];
     let accounts = [operator.account(&a, json!({}))];
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let port = ReservedPort::new()?;
         let block = format!("listen: \"{}\", no_tls: true, jwt_cookie: id, handshake_timeout: \"60s\"", port.address());
         let _server =
@@ -114,7 +115,7 @@ fn permissions_templates_and_limits() {
             merged(json!({"name": "ann", "issuer_account": a.public_key(), "subs": 0, "payload": 0}), &claims),
         )
     };
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let server = start(implementation, &operator.config("resolver: MEMORY", &account))?;
         assert!(!Client::of(&server, &a)?.may_publish("x")?);
         let mut client =
@@ -142,7 +143,7 @@ fn permissions_templates_and_limits() {
 
 #[test]
 fn events_and_connz_show_a_jwt_unless_it_is_a_bearer_token() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let (operator, [a, scoped]) = (Operator::new(), account_keys());
         let scope = json!({"kind": "user_scope", "key": scoped.public_key(), "template": {"bearer_token": true}});
         let account = [operator.account(&a, json!({"signing_keys": [scope]}))];
@@ -204,7 +205,7 @@ fn strict_operators_pinned_accounts_and_the_sentinel() {
     );
     let config =
         first.config(&rest, &accounts).replace(&format!("{:?}", first.jwt), &format!("{:?}", [&first.jwt, &second]));
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let server = start(implementation, &config)?;
         first.admin(&server)?;
         let mut client = Client::begin(&server, None, json!({}))?.accepted()?;

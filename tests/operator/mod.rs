@@ -1,4 +1,4 @@
-//! Operator mode and auth callout. Most scenarios run on both servers with the same expectations.
+//! Operator mode and auth callout. A long run repeats most scenarios on nats-server.
 
 mod accounts;
 mod callout;
@@ -27,17 +27,6 @@ const PATIENCE: Duration = Duration::from_secs(60);
 
 const FULL: &str =
     "resolver { type: full, dir: \"@DIR@/jwt\", allow_delete: true, interval: \"200ms\", timeout: \"60s\" }\n";
-
-/// Runs a scenario on both servers at once. A panic names the server as its thread.
-fn on_both(scenario: impl Fn(Implementation) -> Result<()> + Sync) {
-    std::thread::scope(|scope| {
-        for implementation in [THEIRS, OURS] {
-            let (thread, scenario) =
-                (std::thread::Builder::new().name(implementation.short_name().to_owned()), &scenario);
-            thread.spawn_scoped(scope, move || scenario(implementation).expect("the scenario")).expect("a thread");
-        }
-    });
-}
 
 fn other(implementation: Implementation) -> Implementation {
     if implementation == OURS { THEIRS } else { OURS }

@@ -13,7 +13,8 @@ use support::{FaultSwitches, Launch, ReservedPort};
 
 use crate::operator::client::{ACCEPTED, Client, REJECTED, outcome};
 use crate::operator::tokens::{Operator, account_keys, merged, now, sign, user};
-use crate::operator::{FULL, OURS, THEIRS, cluster, eventually, launch, on_both, other, start};
+use crate::operator::{FULL, OURS, THEIRS, cluster, eventually, launch, other, start};
+use crate::sides::{on_both, on_ours};
 
 #[test]
 fn claims_services_and_the_takeover_of_a_directory() {
@@ -153,7 +154,7 @@ fn account_server(pages: HashMap<String, String>) -> (String, Arc<Mutex<HashMap<
 
 #[test]
 fn an_account_server_must_return_the_requested_account() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let (operator, [a, unknown, swapped]) = (Operator::new(), account_keys());
         let pages = [(&a, &a), (&swapped, &a), (&operator.system, &operator.system)]
             .map(|(path, key)| (path.public_key(), operator.account(key, json!({}))));
@@ -202,7 +203,7 @@ fn accounts_that_are_first_used_at_once_are_fetched_once() -> support::Result<()
 
 #[test]
 fn a_reload_has_changed_the_preloaded_accounts_when_it_is_confirmed() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let (operator, [removed, changed]) = (Operator::new(), account_keys());
         let [of_removed, old] = [&removed, &changed].map(|key| operator.account(key, json!({})));
         let server = start(implementation, &operator.config("resolver: MEM", &[of_removed.clone(), old.clone()]))?;
@@ -223,7 +224,7 @@ fn a_reload_has_changed_the_preloaded_accounts_when_it_is_confirmed() {
 
 #[test]
 fn a_hard_deletion_leaves_no_file_and_the_account_can_return() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let (operator, [a]) = (Operator::new(), account_keys());
         let resolver = FULL.replace("full,", "full, hard_delete: true,");
         let server = start(implementation, &operator.config(&resolver, &[operator.account(&a, json!({}))]))?;
@@ -286,7 +287,7 @@ fn a_cache_does_not_accept_logins_to_a_loaded_account_beyond_its_ttl() -> suppor
 
 #[test]
 fn the_system_account_fills_an_empty_resolver() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let (operator, [a]) = (Operator::new(), account_keys());
         let server = start(implementation, &format!("operator: {:?}\n{FULL}", operator.jwt))?;
         let forged = user(&a, json!({"issuer_account": operator.system.public_key()}));
@@ -302,7 +303,7 @@ fn the_system_account_fills_an_empty_resolver() {
 
 #[test]
 fn an_operator_can_be_named_by_its_key() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let (operator, [a, foreign]) = (Operator::new(), account_keys());
         let accounts = [operator.account(&a, json!({})), Operator::new().account(&foreign, json!({}))];
         let config = operator.config("resolver: MEM", &accounts).replace(

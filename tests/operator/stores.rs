@@ -8,8 +8,8 @@ use serde_json::{Value, json};
 
 use crate::operator::client::{ACCEPTED, Client, REJECTED, outcome};
 use crate::operator::commands::Shell;
-use crate::operator::on_both;
 use crate::operator::tokens::User;
+use crate::sides::on_both;
 
 const BACKUP: &str = include_str!("../fixtures/operator/backup.json");
 

@@ -2,8 +2,9 @@
 
 use support::{Frame, OFFERS_DEFLATE, Random, Result, deflate};
 
+use crate::sides::on_ours;
+use crate::websocket::Running;
 use crate::websocket::client::{CONNECT, Socket, binary};
-use crate::websocket::{Running, on_both};
 
 const ECHO: &[u8] = b"SUB a 1\r\nPUB a 2\r\nhi\r\n";
 
@@ -41,7 +42,7 @@ fn every_valid_form_carries_the_same_bytes() {
             vec![frame(0xc2, deflate(&ECHO[..4])), binary(&ECHO[4..12]), frame(0xc2, deflate(&ECHO[12..]))],
         ),
     ];
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let server = Running::start(implementation, "compression: true", "")?;
         for (title, frames) in &cases {
             let frames = [&frames[..], &[frame(0x88, b"\x03\xe8bye")]].concat();
@@ -83,7 +84,7 @@ fn control_frames_and_the_reasons_for_closing() {
             "-ERR 'invalid client protocol' | close 1002 Bad Client Protocol Version".into(),
         ),
     ];
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let server = Running::start(implementation, "", "max_payload: 1024")?;
         for (title, frames, expected) in &cases {
             server.judge(title, &transcript(&server, "", frames)?, expected);
@@ -124,7 +125,7 @@ fn invalid_frames_close_the_connection() {
         ([frame(0x42, [0]), frame(0xc0, "")].concat(), "1002 invalid continuation frame"),
         (frame(0xc2, [0xff; 9]), "1007 compressed message is damaged"),
     ];
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let server = Running::start(implementation, "compression: true", "")?;
         let plain = cases.iter().map(|(bytes, text)| ("", bytes, format!("close 1002 {text}")));
         for (headers, bytes, expected) in
@@ -140,7 +141,7 @@ fn invalid_frames_close_the_connection() {
 
 #[test]
 fn the_largest_length_allocates_nothing() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let server = Running::start(implementation, "", "")?;
         let mut socket = Socket::open(&server, "")?;
         socket.peer.send([&long_header(0x82, (1 << 63) - 1), CONNECT.as_bytes(), b"PING\r\n"].concat())?;
@@ -154,7 +155,7 @@ fn browsers_get_small_frames_and_only_longer_writes_are_compressed() {
     const SAFARI: &str = "User-Agent: Mozilla/5.0 Version/17 Safari/605.1\r\n";
     let mut random = Random::new(1);
     let text: String = (0..4000).map(|_| format!("{{\"number\":{}}}", random.below(100_000))).collect();
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let server = Running::start(implementation, "compression: true", "")?;
         for (agent, offer, has_large_frames) in [
             ("", "", true),

@@ -109,7 +109,7 @@ fn an_endless_message_ends_at_64_kib_only_before_the_login() -> Result<()> {
 #[test]
 fn a_compressed_message_of_a_client_may_exceed_max_payload() {
     let message = deflate(&[b"PUB a 1\r\nx\r\n".repeat(500), b"PING\r\n".to_vec()].concat());
-    crate::websocket::on_both(|implementation| {
+    crate::sides::on_ours(|implementation| {
         let server = Running::start(implementation, COMPRESSING, "max_payload: 1024")?;
         let bytes = [binary(CONNECT), Frame::masked(0xc2, &message), Frame::masked(0x88, b"")].concat();
         let got = outcome(&mut Socket::open(&server, OFFERS_DEFLATE)?, &bytes)?;

@@ -7,8 +7,9 @@ use sha2::{Digest, Sha256};
 use support::{Certificate, Result, TestAuthority};
 use tempfile::TempDir;
 
+use crate::sides::on_ours;
+use crate::websocket::Running;
 use crate::websocket::client::{ACCEPTED, REJECTED, Socket, flush, log_in, stream};
-use crate::websocket::{Running, on_both};
 
 /// An authority, and the files of a server that it has signed.
 pub struct Certificates {
@@ -59,7 +60,7 @@ fn the_authorization_of_the_port_replaces_that_of_the_server() {
         ("authorization { token: t }", main, "-s--w"),
         ("authorization { user: web, password: w }", "", "ssbss"),
     ];
-    on_both(|implementation| {
+    on_ours(|implementation| {
         for (block, rest, expected) in cases {
             let server = Running::start(implementation, block, rest)?;
             let letter = |[websocket, standard]: [bool; 2]| {
@@ -85,7 +86,7 @@ fn users_may_be_limited_to_one_port_and_each_has_its_default() {
             no_auth_user: plain"#
         )
     };
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let server = Running::start(implementation, "", &users("one"))?;
         let logins = [user("web", "w"), user("plain", "p"), user("any", "a"), String::new()];
         let got: Vec<_> = logins.iter().map(|login| accepted(&server, login)).collect::<Result<_>>()?;
@@ -107,7 +108,7 @@ fn users_may_be_limited_to_one_port_and_each_has_its_default() {
 
 #[test]
 fn a_client_with_the_token_of_the_port_stays_after_a_reload() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let block = "authorization { token: web }";
         let server = Running::start(implementation, block, "authorization { token: old, timeout: 60 }")?;
         let mut peer = stream(&server, None, "")?;
@@ -134,7 +135,7 @@ fn cookies_fill_what_connect_leaves_empty() {
     ];
     let of_token =
         [("t=secret", "", ACCEPTED), ("t=wrong", "", REJECTED), ("t=secret", r#""auth_token":"wrong""#, REJECTED)];
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let token = "authorization { timeout: 60, token: secret }";
         for (block, rest, cases) in
             [(names, users, &of_users[..]), (names, token, &of_token), ("", users, &[("u=ann; p=a; =a", "", REJECTED)])]
@@ -152,7 +153,7 @@ fn cookies_fill_what_connect_leaves_empty() {
 
 #[test]
 fn the_port_has_its_own_time_to_log_in() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let server = Running::start(
             implementation,
             "authorization { timeout: 0.2 }",
@@ -170,7 +171,7 @@ fn the_port_has_its_own_time_to_log_in() {
 
 #[test]
 fn certificates_name_users_and_are_pinned_and_renewed() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let (old, new) = (Certificates::new()?, Certificates::new()?);
         let [ann, bob, eve] = ["ann", "bob", "eve"]
             .map(|name| old.authority.issue(name, &[&format!("{name}.example")]).expect("a certificate"));
@@ -211,7 +212,7 @@ fn certificates_name_users_and_are_pinned_and_renewed() {
 
 #[test]
 fn the_pins_of_the_standard_port_do_not_apply() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let certificates = Certificates::new()?;
         let other = pin(&certificates.authority.issue("other", &["other.example"])?);
         let (block, rest) =

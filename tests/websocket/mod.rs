@@ -1,4 +1,4 @@
-//! Clients over WebSocket, in raw bytes. Most scenarios run on both servers with the same expectations.
+//! Clients over WebSocket, in raw bytes. A long run repeats most scenarios on nats-server.
 //!
 //! Leafnodes and clusters are in `tests/links`, cookies with JWTs in `tests/operator`, and browsers in `tests/interop`.
 
@@ -20,17 +20,6 @@ const THEIRS: Implementation = Implementation::NatsServer;
 
 /// How long anything may take on a busy machine.
 const PATIENCE: Duration = Duration::from_secs(60);
-
-/// Runs a scenario on both servers at once. A panic names the server as its thread.
-fn on_both(scenario: impl Fn(Implementation) -> Result<()> + Sync) {
-    std::thread::scope(|scope| {
-        for implementation in [THEIRS, OURS] {
-            let (thread, scenario) =
-                (std::thread::Builder::new().name(implementation.short_name().to_owned()), &scenario);
-            thread.spawn_scoped(scope, move || scenario(implementation).expect("the scenario")).expect("a thread");
-        }
-    });
-}
 
 /// A server with a WebSocket port.
 struct Running {

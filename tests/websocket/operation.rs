@@ -7,9 +7,10 @@ use rustix::process::Signal;
 use serde_json::{Value, json};
 use support::{Frame, Implementation, Result};
 
+use crate::sides::{on_both, on_ours};
 use crate::websocket::client::{ACCEPTED, CONNECT, Socket, binary, flush, log_in, stream};
 use crate::websocket::logins::Certificates;
-use crate::websocket::{OURS, Running, THEIRS, eventually, on_both};
+use crate::websocket::{OURS, Running, THEIRS, eventually};
 
 /// What a server says about its WebSocket port and a client on it.
 fn reports(implementation: Implementation, block: &str, rest: &str, tls: Option<&Certificates>) -> Result<Value> {
@@ -67,7 +68,7 @@ fn both_servers_report_the_same() -> Result<()> {
 
 #[test]
 fn a_closed_connection_has_its_reason() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let server = Running::start(implementation, "", "")?;
         for (index, (frame, reason)) in
             [(Frame::masked(0x88, b""), "Client Closed"), (Frame::masked(0x83, b""), "Read Error")]
@@ -84,7 +85,7 @@ fn a_closed_connection_has_its_reason() {
 
 #[test]
 fn the_port_has_its_own_ping_interval() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let server = Running::start(implementation, "ping_interval: \"100ms\"", "ping_interval: \"10m\"")?;
         let mut standard = server.server.open()?;
         assert_eq!(log_in(&mut standard, "")?, ACCEPTED);

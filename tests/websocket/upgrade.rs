@@ -2,9 +2,10 @@
 
 use support::{OFFERS_DEFLATE, Peer, Result, upgrade_request};
 
+use crate::sides::on_ours;
 use crate::websocket::client::{CONNECT, Socket, binary};
 use crate::websocket::logins::Certificates;
-use crate::websocket::{OURS, PATIENCE, Running, on_both};
+use crate::websocket::{OURS, PATIENCE, Running};
 
 const USUAL: &str = "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n\
                      Sec-WebSocket-Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n";
@@ -57,7 +58,7 @@ fn valid_and_invalid_requests() {
         ("an unknown extension", with("Sec-WebSocket-Extensions: x-webkit-deflate-frame\r\n"), "101"),
         ("a small window", with("Sec-WebSocket-Extensions: permessage-deflate; server_max_window_bits=9\r\n"), "101"),
     ];
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let server = Running::start(implementation, "compression: true", "")?;
         for (title, request, expected) in &cases {
             server.judge(title, &response(&server, request)?, expected);
@@ -92,7 +93,7 @@ fn a_foreign_page_is_rejected() {
         ("http://[::1]:82", "ynyn"),
         ("null", "ynnn"),
     ];
-    on_both(|implementation| {
+    on_ours(|implementation| {
         for (index, block) in ["", "same_origin: true", listed, both].into_iter().enumerate() {
             let server = Running::start(implementation, block, "")?;
             for ((origin, verdicts), name) in
@@ -109,7 +110,7 @@ fn a_foreign_page_is_rejected() {
 
 #[test]
 fn a_request_must_come_in_time_and_is_no_client_before() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let server = Running::start(implementation, "handshake_timeout: \"200ms\"", "")?;
         for start in ["", "GET / HTTP/1.1\r\nHost: a\r\n"] {
             let mut peer = Peer::open(server.address())?;
@@ -138,7 +139,7 @@ fn a_request_may_come_byte_by_byte_with_frames_behind_it() -> Result<()> {
 
 #[test]
 fn a_waiting_upgrade_makes_no_room_for_a_client_too_many() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let server = Running::start(implementation, "", "max_connections: 1")?;
         let _waiting = Peer::open(server.address())?;
         let mut first = Socket::open(&server, "")?;
@@ -152,7 +153,7 @@ fn a_waiting_upgrade_makes_no_room_for_a_client_too_many() {
 
 #[test]
 fn a_plain_request_on_a_port_with_tls_is_a_bad_request() {
-    on_both(|implementation| {
+    on_ours(|implementation| {
         let certificates = Certificates::new()?;
         let server = Running::start(implementation, &certificates.block(""), "")?;
         assert_eq!(response(&server, &upgrade_request("/", ""))?, "400");
