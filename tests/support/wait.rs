@@ -5,10 +5,12 @@ use std::time::{Duration, Instant};
 
 use crate::{Error, Result};
 
-/// Time between two looks at a condition.
+/// The shortest time between two looks at a condition.
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
 
-/// Calls `look` every 2 ms until it returns a value, and returns that.
+/// Calls `look` until it returns a value, and returns that.
+///
+/// A look often costs a server more than 2 ms, so the pauses grow to 50 ms. They add at most a twentieth to a measured wait.
 ///
 /// # Errors
 /// [`Error::Deadline`] naming `what` when `patience` is over; an error of `look` itself at once.
@@ -21,7 +23,7 @@ pub fn wait_until<T>(what: &str, patience: Duration, mut look: impl FnMut() -> R
         if start.elapsed() >= patience {
             return Err(Error::Deadline { what: what.into(), patience, seen: String::new() });
         }
-        thread::sleep(POLL_INTERVAL);
+        thread::sleep((start.elapsed() / 20).clamp(POLL_INTERVAL, Duration::from_millis(50)));
     }
 }
 
