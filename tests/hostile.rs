@@ -249,8 +249,9 @@ fn hostile_connections_cost_little_and_are_dropped_on_time() {
     println!("{hostile} connected in {:?}; {held} are open and take {each} bytes each", start.elapsed());
     assert!(held > hostile as u64 / 2, "too few are open at once to say what one costs: {held}");
 
+    // Only a deadline against hanging: the limits on time are checked below.
     let patience = TLS_TIMEOUT + AUTH_TIMEOUT + LATE_MAX + Duration::from_secs(2);
-    while open(&attackers) > 0 && start.elapsed() < patience * 2 {
+    while open(&attackers) > 0 && start.elapsed() < patience * 6 {
         attackers.iter_mut().for_each(Attacker::turn);
         std::thread::sleep(Duration::from_millis(100));
     }
