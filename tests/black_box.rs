@@ -12,6 +12,6 @@ fn our_server_answers_every_script_as_go_does() {
 
 #[test]
 fn our_server_delivers_exactly_what_the_permissions_allow() {
-    let rounds = test_size::size("12", "100", "1000");
+    let rounds = test_size::size("4", "100", "1000");
     succeed(Command::new(env!("CARGO_BIN_EXE_permissions")).args(["--side", "ours", "--rounds", rounds]));
 }

@@ -70,7 +70,7 @@ fn mutations_of_the_corpus_find_nothing() {
     for target in chosen() {
         let seeds: Vec<Vec<u8>> = corpus(target).into_iter().map(|(_, input)| input).collect();
         let mut mutator = Mutator::new(seed, seeds, target.words);
-        for round in 0..test_size::size(3000, 100_000, 1_000_000) {
+        for round in 0..test_size::size(1000, 100_000, 1_000_000) {
             judge(target, mutator.next(), &format!("mutation {round} of seed {seed}"));
         }
     }

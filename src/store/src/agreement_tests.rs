@@ -204,7 +204,7 @@ fn written(seed: u64) -> (SimDisk, StoreLocation) {
 
 #[test]
 fn about_mutilated_stores_of_ours() {
-    let (stores, rounds) = (test_size::size(12, 240, 1200), 60);
+    let (stores, rounds) = (test_size::size(12, 240, 1200), test_size::size(20, 60, 60));
     let mut differences = Vec::new();
     for seed in 0..stores {
         let (disk, StoreLocation { dir, keys, .. }) = written(seed);

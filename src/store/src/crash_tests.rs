@@ -14,7 +14,7 @@ use store_format::cipher::{Cipher, ServerKey};
 use stream_model::{Bounds, Message, Model, Requests, matches};
 
 use crate::agreement_tests::disagreement;
-use crate::fixtures::{CrashCount, seeds};
+use crate::fixtures::{CrashCount, few_seeds, seeds};
 use crate::model_tests::model_config;
 use crate::stream_store::StreamStore;
 use crate::{
@@ -348,7 +348,7 @@ fn nothing_promised_is_broken_by_a_crash_at_any_operation() {
     ];
     let mut count = CrashCount::default();
     for (config, cipher, usual) in cases {
-        for seed in 0..seeds(usual) {
+        for seed in 0..few_seeds(1, usual) {
             crash_everywhere(&config, cipher, seed, &mut count);
         }
     }
@@ -382,7 +382,7 @@ fn nothing_promised_is_broken_by_a_crash_without_memory() {
     let mut count = CrashCount::default();
     // In seed 9, a power cut keeps the stamps of a new state, and the old state. In seed 4, a deletion is written to a new block,
     // while the tombstone of a limit ends the block before.
-    for seed in (0..seeds(2)).chain([4, 9]) {
+    for seed in (0..few_seeds(0, 2)).chain([4, 9]) {
         crash_everywhere(&config, None, seed, &mut count);
     }
     count.tell("streams without memory", 300);
@@ -522,7 +522,7 @@ fn erasures_that_share_their_syncs_break_no_promise_at_any_operation() {
             if witness.doomed.is_empty() {
                 continue;
             }
-            let mixed = (0..6).map(|n| CrashOutcome::Mixed(crash_at * 7 + n));
+            let mixed = (0..test_size::size(2, 6, 6)).map(|n| CrashOutcome::Mixed(crash_at * 7 + n));
             for outcome in [CrashOutcome::Killed, CrashOutcome::Lost].into_iter().chain(mixed) {
                 let after = disk.after_crash(outcome);
                 crate::sync_names(&after, &crate::StorePaths::beside(Path::new("/data"))).expect("the disk works");

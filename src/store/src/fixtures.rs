@@ -138,7 +138,12 @@ pub(crate) fn mutilate(disk: &SimDisk, path: &Path, rng: &mut Rng) -> String {
 
 /// How many seeds a test of crashes runs, of which a sample has `usual`.
 pub(crate) fn seeds(usual: u64) -> u64 {
-    usual * test_size::size(1, 20, 100)
+    few_seeds(usual, usual)
+}
+
+/// The same for a test whose seeds take seconds each, and of which a sample has only `sample`.
+pub(crate) fn few_seeds(sample: u64, usual: u64) -> u64 {
+    test_size::size(sample, 20 * usual, 100 * usual)
 }
 
 /// What a test of crashes has run.

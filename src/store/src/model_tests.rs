@@ -11,7 +11,7 @@ use store_format::cipher::{Cipher, ServerKey};
 use stream_model::{Config, Discard, Message, Model, Outcome, SECOND};
 
 use crate::blocks::Backing;
-use crate::fixtures::seeds;
+use crate::fixtures::few_seeds;
 use crate::stream_store::StreamStore;
 use crate::{
     BlockStore, Durability, Error, FileStore, Filter, Limits, MemoryStore, NewMessage, Purge, Refusal, Removal,
@@ -342,7 +342,7 @@ fn the_memory_store_does_what_the_model_does() {
         if cipher.is_some() || config.is_compressed {
             continue;
         }
-        for seed in 0..6 {
+        for seed in 0..test_size::size(2, 6, 6) {
             let (mut rng, mut model) = (Rng::seeded(seed), Model::new(model_config(config.limits)));
             let mut store = MemoryStore::new(config.clone());
             let mut msgs_max = 0;
@@ -370,7 +370,7 @@ fn the_file_store_does_what_the_model_does_and_keeps_it_over_restarts() {
             "lazy" => Some(5),
             _ => None,
         };
-        for seed in (0..seeds(usual)).chain(chosen) {
+        for seed in (0..few_seeds(1, usual)).chain(chosen) {
             count += 1;
             let (mut rng, mut model) = (Rng::seeded(seed), Model::new(model_config(config.limits)));
             eprintln!("{what}, seed {seed}");

@@ -165,7 +165,8 @@ fn a_replica_equals_the_model_and_its_files_follow() {
 
 #[test]
 fn after_a_crash_at_any_disk_operation_the_state_is_that_of_the_model() {
-    crash_everywhere((0..seeds(3)).map(|seed| Case { is_encrypted: false, ..Case::new(seed, 30) }));
+    let seeds = if test_size::is_long() { seeds(3) } else { 1 };
+    crash_everywhere((0..seeds).map(|seed| Case { is_encrypted: false, ..Case::new(seed, 30) }));
 }
 
 #[test]

@@ -9,7 +9,7 @@ use store_format::consumer_switches::SwitchState;
 
 use super::FileConsumerStore;
 use super::tests::{apply, keys, location, maintain, sync};
-use crate::fixtures::{CrashCount, seeds};
+use crate::fixtures::{CrashCount, few_seeds, seeds};
 use crate::{AckPolicy, ConsumerStore, ConsumerStoreConfig, Delivery, Position, StateWrite, StoreKeys, SwitchChange};
 
 const STEPS: u64 = 40;
@@ -181,14 +181,14 @@ fn no_promised_change_is_lost_by_a_crash_at_any_operation() {
     let mut count = CrashCount::default();
     // In seed 219, an update of sealed metadata is killed between its second copy and its files.
     // In seed 97, an update follows the first `o.dat`, whose name is not synced.
-    for seed in (0..seeds(16)).chain([97, 219]) {
+    for seed in (0..few_seeds(6, 16)).chain([97, 219]) {
         let policy = [AckPolicy::Explicit, AckPolicy::All, AckPolicy::None, AckPolicy::Explicit][seed as usize % 4];
         let max_deliver = (seed % 3 == 0).then_some(2);
         let config = ConsumerStoreConfig { max_deliver, ..ConsumerStoreConfig::new(policy) };
         let keys = (seed % 5 == 4).then(|| keys("k"));
         crash_everywhere(keys.as_ref(), config, seed, &mut count);
     }
-    count.tell("consumers", 1300);
+    count.tell("consumers", test_size::size(800, 1300, 1300));
 }
 
 /// `o.dat` has none of them, so it must never be without a log that fits it.

@@ -158,7 +158,7 @@ fn a_crash_at_any_point_leaves_what_was_acknowledged() {
             let (disk, mut model) = (new_disk(), Model::default());
             disk.crash_at(crash_at);
             let is_done = work(&disk, is_sealed, &mut model).is_ok();
-            let mixed = (0..3).map(|seed| CrashOutcome::Mixed(crash_at * 3 + seed));
+            let mixed = (0..test_size::size(1, 3, 3)).map(|seed| CrashOutcome::Mixed(crash_at * 3 + seed));
             for outcome in [CrashOutcome::Lost, CrashOutcome::Kept].into_iter().chain(mixed) {
                 model.check(&disk.after_crash(outcome), is_sealed, &format!("{is_sealed} {crash_at} {outcome:?}"));
             }
