@@ -1,4 +1,21 @@
-//! [`SyncWork`]: the steps of a transfer that wait for the disk or take long.
+//! [`SyncWork`]: the slow steps of copying a stream from its leader to a replica that is too far behind for the log.
+//!
+//! Such a copy is called a transfer. Its steps read, hash and write whole blocks, which would hold up the stream's
+//! clients. So the sender and the receiver only describe each step as a `Job`. Another thread runs the job, and returns
+//! the result as a [`SyncDone`].
+//!
+//! A transfer has these jobs:
+//!
+//! 1. `EncodeSnapshot`: the leader encodes a snapshot, which lists the blocks of the stream.
+//! 2. `Begin`: the receiver decodes the snapshot, and prepares a staging area beside its store.
+//! 3. `FindBase`: for each block, the receiver looks for a copy that it already has, and hashes that copy. The copy is
+//!    called the base, and may be shorter than the leader's block.
+//! 4. `ReadBlock`: the leader reads the block. If the block begins with the base, the leader sends only the bytes after
+//!    the base. Otherwise it sends the whole block.
+//! 5. `PutBlock`: the receiver joins the bytes that it keeps and those that it has received, and stages the block.
+//! 6. `Finish`: after the last block, the receiver makes the staged blocks and the snapshot durable.
+//!
+//! `Discard` removes the staged blocks when they are no longer needed.
 
 use std::sync::Arc;
 
@@ -20,23 +37,24 @@ pub(super) struct Fetching {
     pub(super) lineage: Lineage,
 }
 
-/// Work for the transfer with this number on this server.
+/// A job, with the number by which this server knows the job's transfer.
 #[derive(Debug)]
 pub(crate) struct SyncWork(pub(super) u64, pub(super) Job);
 
 /// The result of [`SyncWork`].
 #[derive(Debug)]
 pub(crate) enum SyncDone {
-    /// For an outgoing transfer: the part, how many of the receiver's bytes are right, and the bytes after them.
+    /// The leader has read something to send. The fields are the number of the transfer, the number of the block (or
+    /// `SNAPSHOT_PART`), and the result: how many bytes of its base the receiver can keep, and the bytes that follow.
     Read(u64, u64, Result<(u64, Bytes), LocalFault>),
-    /// For an incoming transfer.
+    /// The receiver has run a job. The fields are the number of the transfer and the result.
     Stored(u64, Result<Stored, LocalFault>),
 }
 
 #[derive(Debug)]
 pub(super) enum Job {
     EncodeSnapshot(Arc<HeldSnapshot>),
-    /// Reads a block, of which the receiver has a length and a hash.
+    /// Reads a block for the receiver. `had` is the length and the hash of the receiver's base.
     ReadBlock {
         held: Arc<HeldSnapshot>,
         block: u64,

@@ -1,4 +1,16 @@
-//! Turns the [`Staging`] of one server into its part of a [`Layout`]: its streams, its consumers, and the Raft groups of nats-server.
+//! Rewrites the copy of one server's store so that a clustered nats-server can start on it.
+//!
+//! There are two inputs. [`Staging`] is the copy, in which each replica has applied its whole Raft log. [`Layout`] says
+//! which servers get each stream and consumer under nats-server. [`assemble`] changes only the copy:
+//!
+//! - It removes the streams and consumers whose files this server does not keep. If the layout still gives this server
+//!   a replica of such a stream, that replica starts empty, and nats-server fills it from another server.
+//! - It gives the remaining streams and consumers the configurations that the layout has for them.
+//! - If the chosen nats-server is too old to read our `index.db`, it writes tombstones for the deletions that only this
+//!   file records. Otherwise the deleted messages would return.
+//! - It writes the Raft files that nats-server expects for each replicated stream and consumer, and for the meta group.
+//!
+//! Finally it syncs the copy. The caller then exchanges the copy with the real store.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -19,7 +31,7 @@ use super::super::place::now;
 use super::layout::{GoVersion, Layout, PlacedConsumer, PlacedStream};
 use super::staging::Staging;
 
-/// Removes what this server does not keep, writes the rest as the layout has it, and syncs all.
+/// Changes the copy in `staging` to match this server's part of `layout`, and syncs the copy.
 pub(super) fn assemble(staging: &Staging, layout: &Layout, system_account: &str, keys: &KeyRing) -> Result<()> {
     let root = &staging.root;
     let own = staging.report.server;
