@@ -10,7 +10,7 @@ const TUNING: [(&str, &str); 6] = [
     ("jetstream.meta_compact", COMPACTION),
     ("jetstream.meta_compact_size", COMPACTION),
     ("jetstream.meta_compact_sync", COMPACTION),
-    ("jetstream.max_concurrent_io", "a fixed number of threads waits for the disk"),
+    ("jetstream.max_concurrent_io", "the server's pools of threads limit the disk operations"),
     ("jetstream.cluster_traffic", "replication has its own connections"),
     ("ocsp_cache.save_interval", "each response is saved when it arrives"),
 ];
