@@ -241,7 +241,9 @@ mod repeated {
 
     #[test]
     fn storms_of_logins_end_and_grow_with_their_size() {
-        let loads = ["devices", "devices_tls", "devices_bcrypt", "devices_callout", "tenants_resolver"];
+        // At full size, the impatient storm of these has no goal, but a ratio.
+        succeed(script("bench/fleet/run.py").args(["--only", "devices", "--sides", "nats-rs", "nats-server"]));
+        let loads = ["devices_tls", "devices_bcrypt", "devices_callout", "tenants_resolver"];
         succeed(script("bench/fleet/run.py").arg("--only").args(loads));
     }
 

@@ -31,7 +31,7 @@ jobs:
         run: |
           rustup toolchain install 1.95 --component clippy,rustfmt && rustup default 1.95
           echo "version=$(rustc --version | cut -d ' ' -f 2)" >> "$GITHUB_OUTPUT"
-      # The test stages share one build. The lints have their own.
+      # The stages that start processes share one build. The lints and the unit tests have their own.
       - uses: actions/cache@v6
         with:
           path: |
@@ -39,7 +39,7 @@ jobs:
             target/debug
             tests/.cache
           key: >-
-            ${{ matrix.stage == 'lint' && 'lint' || 'tests' }}-${{ steps.rust.outputs.version }}-${{ hashFiles('Cargo.*', 'tests/run') }}
+            ${{ (matrix.stage == 'lint' || matrix.stage == 'unit') && matrix.stage || 'tests' }}-${{ steps.rust.outputs.version }}-${{ hashFiles('Cargo.*', 'tests/run') }}
       # Power cuts, full disks and the package need root.
       - run: sudo env "PATH=$PATH" "RUSTUP_HOME=$HOME/.rustup" "CARGO_HOME=$HOME/.cargo" .ci/run ${{ matrix.stage }}
       - name: Let the cache read what root has built

@@ -11,6 +11,14 @@ permissions:
 
 jobs:
   long:
+    # One after another, the stages would exceed the time limit of a job.
+    strategy:
+      fail-fast: false
+      matrix:
+        stages:
+          - unit server links cluster faults tools docs
+          - clients manual embed drill storms aging bursts containers
+          - upgrade hour slow-server slow-cluster
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     steps:
@@ -21,11 +29,11 @@ jobs:
           persist-credentials: false
       - run: rustup toolchain install 1.95 && rustup default 1.95
       # Power cuts, full disks and the package need root.
-      - run: sudo env "PATH=$PATH" "RUSTUP_HOME=$HOME/.rustup" .ci/run long
+      - run: sudo env "PATH=$PATH" "RUSTUP_HOME=$HOME/.rustup" .ci/run long ${{ matrix.stages }}
       - uses: actions/upload-artifact@v7
         if: always()
         with:
-          name: reports
+          name: reports-${{ strategy.job-index }}
           path: target/nextest/long/*.xml
 
   advisories:

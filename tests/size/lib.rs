@@ -3,8 +3,8 @@
 //! | Variable | Values | Meaning |
 //! |---|---|---|
 //! | `TEST_SIZE` | `sample` (the default) | each feature and kind of fault at least once; time is only a deadline against hanging |
-//! | | `long` | what `./tests/run long` does in two hours, with the limits on latency |
-//! | | `soak` | the sizes that `docs/internals/trials.md` reports; single tests take hours |
+//! | | `long` | what `./tests/run long` does, with the limits on latency |
+//! | | `soak` | the largest sizes; single tests take hours |
 //! | `TEST_SEED` | `7`, or a range such as `100..350` | the seeds of a random test |
 //! | `TEST_ONLY` | a part of a name | the cases of a test that has many: scripts, fuzz targets, known bugs, mixes of servers |
 
