@@ -18,7 +18,7 @@ const ACCOUNTS: &str = "accounts {
 system_account: SYS
 no_auth_user: app";
 
-const EXTENDS: &str = "store_dir: \"@DIR@/store\", domain: all, extension_hint: will_extend";
+pub(super) const EXTENDS: &str = "store_dir: \"@DIR@/store\", domain: all, extension_hint: will_extend";
 
 const BOTH_STORE: &str = "streams with the same subjects on both sides both store a message";
 
@@ -32,7 +32,7 @@ fn start_hub(size: usize) -> (Cluster, Vec<ReservedPort>) {
     (launch.start().unwrap(), ports)
 }
 
-fn accept(port: &ReservedPort) -> String {
+pub(super) fn accept(port: &ReservedPort) -> String {
     format!("leafnodes {{ listen: \"{}\", no_advertise: true }}", port.address())
 }
 
@@ -57,7 +57,7 @@ fn start_leafnode(name: &str, hub: &ReservedPort, accounts: &[&str]) -> Server {
     server
 }
 
-fn wait_for_health(server: &Server, text: &str) {
+pub(super) fn wait_for_health(server: &Server, text: &str) {
     let reported = || {
         let health = server.monitor("/healthz")?.text();
         if health.contains(text) { Ok(()) } else { Err(health.into()) }
@@ -66,7 +66,7 @@ fn wait_for_health(server: &Server, text: &str) {
 }
 
 /// Waits until a leafnode that cannot join is healthy and warns of it.
-fn wait_for_conflict(server: &Server, cause: &str) {
+pub(super) fn wait_for_conflict(server: &Server, cause: &str) {
     let reported = || {
         let health = server.monitor("/healthz")?.json()?;
         let warnings = health["warnings"].to_string();
@@ -108,6 +108,14 @@ fn wait_for_info(server: &Server, stream: &str, holds: impl Fn(&Value) -> bool) 
 fn reload(server: &Server, old: &str, new: &str) {
     fs::write(server.config_path(), fs::read_to_string(server.config_path()).unwrap().replace(old, new)).unwrap();
     server.signal(Signal::HUP).unwrap();
+}
+
+/// Reloads, and waits until the change is in effect.
+pub(super) fn reloaded(server: &Server, old: &str, new: &str) {
+    let count = || server.log().matches("Reloaded server configuration").count();
+    let before = count();
+    reload(server, old, new);
+    retry("the reload", || if count() > before { Ok(()) } else { Err(server.log().into()) }).unwrap();
 }
 
 #[test]
@@ -501,24 +509,17 @@ fn requests_reach_no_other_tenant_in_any_order_of_start_join_and_login() {
 fn requests_reach_no_other_tenant_after_a_reload_of_either_side() {
     let (hub, port) = start_hub_with_two_tenants();
     let leafnode = start_leafnode("L", &port, &["APP", "SYS"]);
-    let reloaded = |server: &Server, old: &str, new: &str| {
-        let count = || server.log().matches("Reloaded server configuration").count();
-        let before = count();
-        reload(server, old, new);
-        retry("the reload", || if count() > before { Ok(()) } else { Err(server.log().into()) }).unwrap();
-    };
     let mut checks = Vec::new();
     // The login changes to one that has not succeeded yet.
     wait_for_tenant(&leafnode, "app");
     reloaded(&leafnode, "app:app", "shop:wrong");
     trespass(&leafnode)();
-    // A stream that the other tenant places here opens no way to its others.
+    // The other tenant cannot place a stream here.
     reloaded(&leafnode, "shop:wrong", "shop:shop");
     wait_for_tenant(&leafnode, "shop");
-    hub.api("STREAM.CREATE.NEAR", &json!({"name": "NEAR", "placement": {"cluster": "L"}})).unwrap();
-    wait_for_info(&leafnode, "NEAR", |info| info["cluster"]["leader"] == "L");
+    let refused = api(hub.server(0), "STREAM.CREATE.NEAR", &json!({"name": "NEAR", "placement": {"cluster": "L"}}));
+    assert_eq!(refused["error"]["err_code"], 10035, "{refused}");
     checks.push(trespass(&leafnode));
-    assert_eq!(api(&leafnode, "STREAM.DELETE.NEAR", &Value::Null)["success"], true);
     // The remote is disabled, and then belongs to no account of the requests any more.
     reloaded(&leafnode, "account: APP", "account: APP, disabled: true");
     checks.push(trespass(&leafnode));

@@ -12,6 +12,7 @@ mod features;
 mod hanging_disk;
 mod healing;
 mod kept_consumers;
+mod leafnode_names;
 mod leafnodes;
 mod levels;
 mod life;

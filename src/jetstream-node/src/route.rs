@@ -98,6 +98,11 @@ pub trait ClusterView {
     /// Returns the streams of a cluster of nats-servers, until all its servers have been taken over.
     fn awaited_streams(&self) -> Option<Arc<AwaitedStreams>>;
 
+    /// Whether a server is a leafnode that has announced that the hub may mean another tenant by this account.
+    fn withholds(&self, _server: ServerId, _account: &str) -> bool {
+        false
+    }
+
     /// Returns why a request must wait although there may be a leader: the response could deny a stream or consumer that a server
     /// has not entered yet.
     fn why_too_early(
@@ -224,8 +229,16 @@ impl<V: ClusterView> Routing<'_, V> {
                 Responder::Nobody
             }
             Request::AccountInfo | Request::StreamNames | Request::StreamList | Request::DeletedStreams => meta_leader,
-            Request::AccountStreamMove(..) | Request::AccountStreamCancelMove(..) => meta_leader,
             Request::Stream(_, stream) if is_done || stage == Stage::ChecksConsumers => self.leader(account, stream),
+            Request::Stream(Verb::Update | Verb::Delete | Verb::Rescue, stream)
+            | Request::Stream(Verb::PeerRemove | Verb::PeerEvacuate | Verb::CancelMove, stream)
+            | Request::AccountStreamMove(_, stream)
+            | Request::AccountStreamCancelMove(_, stream)
+                if !self.is_system && self.is_withheld(stream) =>
+            {
+                Responder::Nobody
+            }
+            Request::AccountStreamMove(..) | Request::AccountStreamCancelMove(..) => meta_leader,
             Request::Stream(
                 Verb::Create | Verb::Update | Verb::Delete | Verb::Restore | Verb::Undelete | Verb::Rescue,
                 _,
@@ -255,14 +268,13 @@ impl<V: ClusterView> Routing<'_, V> {
         self.cluster.meta_leader().is_some() && visible(self.metadata, self.account, stream).is_some_and(is_offline)
     }
 
-    /// Whether a request names a stream that has a replica in the cluster of this server, or has deleted one. A leafnode keeps the
-    /// streams that it has under the name of an account which the hub calls differently, so that they can be moved and deleted.
-    pub fn concerns_near_stream(&self, request: ApiRequest<'_>, stage: Stage) -> bool {
-        if matches!(stage, Stage::Deleted { .. }) {
-            return true;
-        }
-        let record = stream_of(request).and_then(|stream| self.metadata.find(self.account, stream));
-        record.is_some_and(|record| record.assignment.servers_with_data.iter().any(|server| self.is_near(*server)))
+    /// Whether the live servers of a stream are all leafnodes on which its account may belong to another tenant.
+    ///
+    /// Such a server follows no move or deletion. But the record would change, and take effect if the name is confirmed later.
+    fn is_withheld(&self, stream: &str) -> bool {
+        let Some(record) = visible(self.metadata, self.account, stream) else { return false };
+        let live = || record.assignment.servers_with_data.iter().filter(|server| self.cluster.is_live(**server));
+        live().next().is_some() && live().all(|server| self.cluster.withholds(*server, self.account))
     }
 
     /// The leader of a stream. Only the meta leader knows for certain that a stream does not exist.

@@ -420,6 +420,9 @@ impl JetStream {
                 batch.recover();
             }
         });
+        for account in closed.values() {
+            account.state().hub_logins.release();
+        }
         if let Some(cluster) = self.cluster() {
             let batch = &mut Batch::new(RECOVERY_BATCH, Rng::from_system());
             cluster.node().find_logs_again(&owners.iter().filter_map(|owner| owner.logged_as(batch)).collect());
@@ -439,7 +442,7 @@ impl JetStream {
     /// Takes over a configuration that was read again.
     pub(crate) fn reload(&self, options: &Options) {
         let start = self.context.settings();
-        let settings = Settings::new(options, start.memory).with_room_of(&start, options);
+        let settings = Settings::new(options, start.memory).with_room_of(&start, options).with_remotes_of(&start);
         if let Err(error) = check_accounts(options, &settings) {
             tracing::error!("{error}");
         }
@@ -579,11 +582,7 @@ fn check_accounts(options: &Options, settings: &Settings) -> Result<(), JetStrea
 /// The accounts that have JetStream, with their limits: those that are configured so, or the only one there is.
 fn enabled_accounts(options: &Options) -> Vec<(::account::AccountName, AccountLimits)> {
     let configured = &options.accounts.jetstream;
-    let is_single = options.accounts.accounts.iter().all(|account| {
-        let name = account.name.to_string();
-        name == ::account::AccountName::GLOBAL || Some(&account.name) == options.system_account().as_ref()
-    });
-    if is_single && !options.operator.is_enabled() {
+    if options.has_only_global_account() {
         return vec![(::account::AccountName::new(::account::AccountName::GLOBAL), AccountLimits::UNLIMITED)];
     }
     configured.iter().map(|(name, options)| (name.clone(), account_limits(options))).collect()

@@ -120,10 +120,6 @@ impl InternalReceiver for JsReceiver {
         self.endpoint == Endpoint::Api
     }
 
-    fn has_streams(&self) -> bool {
-        self.account.stream_count() > 0
-    }
-
     fn has_stream_of(&self, subject: &[u8]) -> bool {
         let stream = stream_of_ack(subject, &self.route).or_else(|| stream_of_flow_control(subject, &self.route));
         stream.and_then(|stream| std::str::from_utf8(stream).ok()).is_some_and(|stream| {

@@ -59,6 +59,14 @@ impl Options {
         (!self.accounts.has_no_system_account).then(|| self.accounts.system_account.clone().unwrap_or_else(default))
     }
 
+    /// Whether no account is configured besides the global one and the system account. The global one then has JetStream.
+    pub fn has_only_global_account(&self) -> bool {
+        let system = self.system_account();
+        let mut names = self.accounts.accounts.iter().map(|account| &account.name);
+        !self.operator.is_enabled()
+            && names.all(|name| name.as_str() == account::AccountName::GLOBAL || Some(name) == system.as_ref())
+    }
+
     /// Whether the server accepts or solicits connections to other servers.
     pub fn has_peers(&self) -> bool {
         [&self.cluster.listen, &self.gateway.listen, &self.leafnodes.listen].iter().any(|listen| listen.port.is_some())

@@ -50,6 +50,32 @@ pub fn start_warnings(options: &Options) -> Vec<String> {
     warnings
 }
 
+/// Returns the accounts with JetStream that have no remote, if this server may extend the JetStream of a hub.
+///
+/// In operator mode there are none, because the name of an account is its key.
+pub fn accounts_without_remote(options: &Options) -> Vec<&str> {
+    if !options.has_clustered_jetstream() || options.system_remotes().next().is_none() || options.operator.is_enabled()
+    {
+        return Vec::new();
+    }
+    let mut names: Vec<&str> = options.accounts.jetstream.keys().map(AccountName::as_str).collect();
+    if options.has_only_global_account() {
+        names = vec![AccountName::GLOBAL];
+    }
+    for remote in &options.leafnodes.remotes {
+        names.retain(|name| *name != remote.account.as_ref().map_or(AccountName::GLOBAL, AccountName::as_str));
+    }
+    names
+}
+
+/// Returns the sentence about [`accounts_without_remote`] for the log and for `config check`.
+pub fn describe_accounts_without_remote(names: &[&str]) -> String {
+    format!(
+        "On a leafnode that extends the JetStream of a hub, an account without a remote shares its streams with the hub's account of the same name: {}",
+        names.join(", ")
+    )
+}
+
 /// What a server logs when it starts with passwords that are not hashed.
 pub const PLAIN_PASSWORDS: &str = "Plaintext passwords detected, use nkeys or bcrypt";
 

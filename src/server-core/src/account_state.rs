@@ -102,7 +102,8 @@ pub struct AccountState {
     pub throttle: AccountThrottle,
     /// The largest message that a hub with the same JetStream takes in this account, as it has last announced; 0 without such a hub.
     pub hub_payload_max: AtomicU64,
-    /// Whether its remote logs in to an account of another name on that hub. The hub then takes its JetStream requests.
+    /// Whether a remote has logged in to an account of another name on that hub. While such a connection is open, the hub takes the
+    /// JetStream requests of the account on it.
     pub is_renamed_by_hub: AtomicBool,
     pub hub_logins: crate::HubLogins,
     /// Where answers to requests from other accounts go.

@@ -1,9 +1,10 @@
 //! The seam between the connections that carry replicated JetStream and the part of the server that reads their frames.
 
+use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::sync::{Arc, Weak};
 
-use parking_lot::Mutex;
+use parking_lot::{Mutex, MutexGuard};
 use protocol::Frame;
 
 use crate::batch::Batch;
@@ -47,19 +48,31 @@ pub enum HubState {
     Conflict(String),
 }
 
-/// The [`HubState`], and the leafnode connections whose rules depend on it. The lock is a leaf.
+/// The [`HubState`], the accounts that are shared with the hub, and the leafnode connections whose rules depend on them. The lock is a leaf.
 #[derive(Debug, Default)]
-pub struct HubStateCell(Mutex<(HubState, Vec<Weak<Connection>>)>);
+pub struct HubStateCell(Mutex<Watched>);
+
+#[derive(Debug, Default)]
+struct Watched {
+    state: HubState,
+    shared: BTreeMap<String, bool>,
+    watchers: Vec<Weak<Connection>>,
+}
 
 impl HubStateCell {
     /// Returns the state.
     pub fn get(&self) -> HubState {
-        self.0.lock().0.clone()
+        self.0.lock().state.clone()
+    }
+
+    /// Returns, for each account that has had remotes, whether the hub has the same name for it. Empty unless this server is a member.
+    pub fn shared_accounts(&self) -> BTreeMap<String, bool> {
+        self.0.lock().shared.clone()
     }
 
     /// Has a connection check its rules after each later change.
     pub fn watch(&self, connection: &Arc<Connection>) {
-        let watchers = &mut self.0.lock().1;
+        let watchers = &mut self.0.lock().watchers;
         watchers.retain(|watcher| watcher.strong_count() > 0);
         watchers.push(Arc::downgrade(connection));
     }
@@ -67,15 +80,27 @@ impl HubStateCell {
     /// Sets the state, and returns whether it has changed.
     pub fn set(&self, state: HubState) -> bool {
         let mut cell = self.0.lock();
-        if std::mem::replace(&mut cell.0, state) == cell.0 {
+        if std::mem::replace(&mut cell.state, state) == cell.state {
             return false;
         }
-        let watchers: Vec<_> = cell.1.iter().filter_map(Weak::upgrade).collect();
-        drop(cell);
-        for connection in &watchers {
-            connection.send(ConnectionCommand::Reauthorize);
-        }
+        notify(cell);
         true
+    }
+
+    /// Sets what [`Self::shared_accounts`] returns.
+    pub fn set_shared_accounts(&self, shared: BTreeMap<String, bool>) {
+        let mut cell = self.0.lock();
+        if std::mem::replace(&mut cell.shared, shared) != cell.shared {
+            notify(cell);
+        }
+    }
+}
+
+fn notify(cell: MutexGuard<'_, Watched>) {
+    let watchers: Vec<_> = cell.watchers.iter().filter_map(Weak::upgrade).collect();
+    drop(cell);
+    for connection in &watchers {
+        connection.send(ConnectionCommand::Reauthorize);
     }
 }
 

@@ -154,11 +154,6 @@ pub trait InternalReceiver: Send + Sync {
         false
     }
 
-    /// Whether it takes the JetStream requests of an account that has streams on this server.
-    fn has_streams(&self) -> bool {
-        false
-    }
-
     /// Whether it is a stream that has no room for the deliveries of consumers.
     fn holds_consumers(&self) -> bool {
         false

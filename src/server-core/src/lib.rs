@@ -58,7 +58,7 @@ pub use event_source::EventSource;
 pub use frames::{
     FrameReceiver, HubState, HubStateCell, LeafnodeCarrier, Neighbours, ReplicationHost, ReplicationSender,
 };
-pub use hub_logins::{HubLogin, HubLogins, HubName};
+pub use hub_logins::{AccountRemotes, HubLogin, HubLogins};
 pub use imports::{
     CROSSINGS_MAX, ImportChain, ImportingSubscription, OwedReply, ReplyRoutes, ServiceRoute, sweep_replies,
 };

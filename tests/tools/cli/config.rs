@@ -58,7 +58,17 @@ fn settings_are_checked_against_each_other_as_before_a_start() {
         ("against.conf", "max_payload: 2MB\nmax_pending: 1MB\nno_auth_user: nobody\n"),
         ("plain.conf", "authorization { user: u, password: p }\nprof_port: 6060\n"),
         ("empty.conf", ""),
+        (
+            "leaf.conf",
+            "server_name: L\njetstream { store_dir: /data, extension_hint: will_extend }\nsystem_account: S\n\
+             accounts { A { jetstream: enabled }, B { jetstream: enabled }, C { jetstream: enabled }, D {}, S {} }\n\
+             leafnodes { remotes: [{ url: \"nats://hub\", account: S }, { url: \"nats://hub\", account: B }] }",
+        ),
     ]);
+    let leaf = files.tool.run("config check --strict {}", &[&files.path("leaf.conf")]);
+    let said = leaf.succeeds();
+    assert!(said.starts_with("note: ") && said.contains("account of the same name: A, C\n"), "{said}");
+
     let against = files.tool.run("config check {} -o json", &[&files.path("against.conf")]);
     assert_eq!(against.status, 4, "{against:?}");
     let checked: Value = serde_json::from_str(&against.stdout).expect("JSON");

@@ -66,6 +66,8 @@ struct Finding {
 enum Severity {
     Error,
     Warning,
+    /// A consequence of the configuration that may be intended. It does not fail even a strict check.
+    Note,
 }
 
 /// Checks all files; any error in them fails the command with the status of findings.
@@ -119,7 +121,12 @@ fn check(path: &Path) -> CheckedFile {
                 Some(Finding::at(Severity::Warning, holder.position.as_ref(), holder.warning.clone()?, None))
             });
             let warnings = warned.chain(at_start).chain(missing).chain(shared);
-            let findings: Vec<Finding> = contradictions.into_iter().chain(warnings).collect();
+            let mut findings: Vec<Finding> = contradictions.into_iter().chain(warnings).collect();
+            let without_remote = options::accounts_without_remote(&loaded.options);
+            if !without_remote.is_empty() {
+                let message = options::describe_accounts_without_remote(&without_remote);
+                findings.push(Finding::at(Severity::Note, None, message, None));
+            }
             let valid = findings.iter().all(|finding| finding.severity != Severity::Error);
             CheckedFile {
                 file,
@@ -168,6 +175,7 @@ impl Finding {
         let severity = match self.severity {
             Severity::Error => "error",
             Severity::Warning => "warning",
+            Severity::Note => "note",
         };
         let place = match (&self.file, self.line, self.column) {
             (Some(file), Some(line), Some(column)) => format!("{file}:{line}:{column}: "),

@@ -24,9 +24,13 @@ pub(super) fn answer(message: &InternalMessage) -> Option<Answer> {
 /// The answer to a request that only the stream or consumer itself would answer: as if nobody listened. None if others have
 /// received the request.
 pub(super) fn no_responders(message: &InternalMessage) -> Option<Answer> {
-    let mut headers = header_line("Nats-Subject", &message.subject);
+    (message.others == OtherReceivers::None).then(|| Answer::bare(no_responders_headers(&message.subject)))
+}
+
+pub(super) fn no_responders_headers(subject: &str) -> Vec<u8> {
+    let mut headers = header_line("Nats-Subject", subject);
     headers.splice(.."NATS/1.0".len(), *b"NATS/1.0 503");
-    (message.others == OtherReceivers::None).then(|| Answer::bare(headers))
+    headers
 }
 
 /// The form of request that is most like a subject.

@@ -7,7 +7,7 @@ use std::thread::JoinHandle;
 use arc_swap::ArcSwapOption;
 use clock::{Clock, Moment, Rng};
 use disk::RealDisk;
-use jetstream_api::ErrorCode;
+use jetstream_api::{ErrorCode, HubName};
 use jetstream_meta::{
     ClusterMetadata, HubStanding, Meta, MetaContext, MetaFiles, MetaOutput, MetaSettings, MetaStatus, Observations,
     Request, RequestId, Routes, ServerInfo, ServerUsage, StreamReport,
@@ -168,6 +168,10 @@ impl Observations for Cluster {
 
     fn has_hub(&self) -> bool {
         self.node.has_hub()
+    }
+
+    fn name_on_hub(&self, account: &str) -> HubName {
+        self.context.upgrade().map_or(HubName::Unknown, |context| self.name_on_hub(&context, account, LinkKind::Direct))
     }
 }
 

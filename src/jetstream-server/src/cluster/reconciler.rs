@@ -20,6 +20,7 @@ use server_core::Batch;
 use store::StoreDirectory;
 use threads::fault::{self, Fault};
 
+use super::hub_names::HubNames;
 use super::reconciliation::Pass;
 use super::shared_usage::SharedUsage;
 use super::take_over::has_inventory;
@@ -115,7 +116,7 @@ impl Cluster {
         self.reconciler.core().is_adopting()
     }
 
-    /// Starts the streams of an account that has just got JetStream.
+    /// Reconciles the streams of an account that has just got JetStream, or another name on the hub.
     pub(crate) fn open_account(&self, account: &str) {
         self.reconciler.input(|core| core.handle_account(account));
     }
@@ -201,6 +202,7 @@ pub(super) fn start(
         commit_at: None,
         tick_at: now,
         quorums: QuorumWatch::default(),
+        hub_names: HubNames::default(),
     };
     threads::tasks::start_plain_thread("reconciler".to_owned(), || {}, move || driver.run())
 }
@@ -214,6 +216,7 @@ struct Driver {
     commit_at: Option<Moment>,
     tick_at: Moment,
     quorums: QuorumWatch,
+    hub_names: HubNames,
 }
 
 impl Driver {
@@ -246,7 +249,11 @@ impl Driver {
         let reconciler = &cluster.reconciler;
         if now >= self.tick_at {
             self.tick_at = now + TICK;
-            cluster.exchange_usage(&self.context, &self.accounts.read());
+            // A restore or a reload may hold the lock for long, and the usage must not wait for it.
+            if let Some(_reconciling) = reconciler.reconciliation.try_lock() {
+                self.hub_names.review(&cluster, &self.context, &self.accounts.read());
+            }
+            cluster.exchange_usage(&self.context, &self.accounts.read(), &self.hub_names.withheld);
         }
         if !reconciler.core().has_metadata() {
             return;
@@ -289,7 +296,7 @@ impl Driver {
         let reconciler = &self.cluster.reconciler;
         let is_first = !reconciler.core().has_started();
         let must_wait = || {
-            cluster.exchange_usage(context, &self.accounts.read());
+            cluster.exchange_usage(context, &self.accounts.read(), &self.hub_names.withheld);
             let others = cluster.announced_revisions();
             reconciler.core().waits_for_metadata(&cluster.metadata(), &others, context.clock.mono())
         };

@@ -4,12 +4,12 @@ use std::ops::DerefMut;
 use std::sync::Arc;
 
 use clock::Moment;
-use jetstream_api::{ApiError, StreamConfig};
+use jetstream_api::{ApiError, HubName, StreamConfig};
 use jetstream_meta::take_over::Inventories;
 use jetstream_meta::{ClusterMetadata, Done, Request, StoredStream, StreamRecord};
 use jetstream_node::{Action, Availability, EndKind, LocalState, Reconciliation, RunningStream, StreamName, TakeOver};
 use parking_lot::{Mutex, RwLock};
-use raft_group::{Assignment, HealthProblem, Incarnation, ServerId, StreamId};
+use raft_group::{Assignment, HealthProblem, Incarnation, LinkKind, ServerId, StreamId};
 use server_core::Batch;
 use threads::fault;
 
@@ -188,6 +188,15 @@ impl LocalState for Local<'_> {
     fn is_account_unknown(&self) -> bool {
         let context = self.pass.context;
         !context.settings().has_resolver && !context.published.view().accounts.contains_key(&*self.name.0)
+    }
+
+    fn name_on_hub(&self) -> HubName {
+        let Pass { cluster, context, .. } = self.pass;
+        // In this order: a login either finds the account reserved, or is recorded before the name is read.
+        if let Some(account) = &self.account {
+            cluster.reserve_account(context, account.state());
+        }
+        cluster.name_on_hub(context, &self.name.0, LinkKind::Direct)
     }
 
     fn running(&mut self) -> Option<RunningStream> {

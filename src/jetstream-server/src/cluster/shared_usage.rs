@@ -36,6 +36,9 @@ struct Held {
     /// The kinds of storage for which leaders must accept no more messages. Older builds ignore it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     overfull: Vec<StorageType>,
+    /// The accounts whose streams on this leafnode the hub must not change, because it may mean another tenant. Older builds ignore it.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    withheld: BTreeSet<String>,
     /// The whole list leaves out the accounts that hold nothing, and a list of changes those that are as in the whole list.
     accounts: BTreeMap<String, TierBytes>,
 }
@@ -150,6 +153,11 @@ impl SharedUsage {
         self.has_overfull.load(Ordering::Relaxed)
             && self.servers.load().iter().any(|(server, held)| held.overfull.contains(&storage) && counts(*server))
     }
+
+    /// Whether a live server has announced that it withholds the streams of an account.
+    pub(super) fn withholds(&self, server: ServerId, account: &str) -> bool {
+        self.servers.load().get(&server).is_some_and(|held| held.withheld.contains(account))
+    }
 }
 
 /// The default of `max_file_store` does not count: it shrinks with each restart, and the reserve of the disk is a bound already.
@@ -165,7 +173,12 @@ fn overfull(context: &JetStreamContext) -> Vec<StorageType> {
 
 impl Cluster {
     /// Publishes what this server holds, and gives each account what the others hold of it.
-    pub(super) fn exchange_usage(&self, context: &JetStreamContext, accounts: &JsAccounts) {
+    pub(super) fn exchange_usage(
+        &self,
+        context: &JetStreamContext,
+        accounts: &JsAccounts,
+        withheld: &BTreeSet<String>,
+    ) {
         let excess = context.usage.excess(context.settings().room);
         let was_over_limit = self.node.set_over_limit(excess.is_some());
         if let Some(excess) = excess.filter(|_| !was_over_limit) {
@@ -177,6 +190,7 @@ impl Cluster {
             memory: context.usage.bytes(StorageType::Memory),
             file: context.usage.bytes(StorageType::File),
             overfull: overfull(context),
+            withheld: withheld.clone(),
             accounts: BTreeMap::new(),
         };
         let others = self.node.servers();

@@ -41,4 +41,8 @@ impl ClusterView for Cluster {
     fn awaited_streams(&self) -> Option<Arc<AwaitedStreams>> {
         self.awaited_streams.load_full()
     }
+
+    fn withholds(&self, server: ServerId, account: &str) -> bool {
+        self.reconciler.usage.withholds(server, account)
+    }
 }

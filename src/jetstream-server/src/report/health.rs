@@ -44,7 +44,6 @@ impl JetStream {
             return (JetStreamHealth::Checked(vec![HealthFinding::new(HealthFindingKind::JetStream, text)]), warnings);
         }
         let accounts = self.accounts();
-        warnings.extend(accounts.values().filter_map(|account| renaming_warning(account)));
         let mut batch = self.report_batch.lock();
         batch.begin(self.context().clock.now());
         let mut search =
@@ -62,18 +61,6 @@ fn disk_warning() -> Option<HealthFinding> {
     let text =
         format!("JetStream has met unreadable sectors in {count} reads since its start; the log names the files");
     (count > 0).then(|| HealthFinding::new(HealthFindingKind::JetStream, text))
-}
-
-/// The hub cannot take the requests of such an account, or nothing would reach its streams on this leafnode.
-fn renaming_warning(account: &JsAccount) -> Option<HealthFinding> {
-    let is_renamed = account.state().is_renamed_by_hub.load(std::sync::atomic::Ordering::Relaxed);
-    (is_renamed && account.stream_count() > 0).then(|| {
-        let text = format!(
-            "The account '{}' has another name on the hub, but streams under its own name on this leafnode, so its clients do not see those of the hub; back these streams up, delete them and restore them",
-            account.name()
-        );
-        HealthFinding::new(HealthFindingKind::JetStream, text)
-    })
 }
 
 fn meta_fault(cluster: &Cluster, status: &MetaStatus) -> Option<String> {

@@ -18,7 +18,7 @@ use crate::batch::Batch;
 use crate::deliver::{Delivery, Message, Publisher};
 use crate::interest::RemoteMatch;
 use crate::outbound::Appended;
-use crate::subscription::{Receiver, SubscriptionRef};
+use crate::subscription::SubscriptionRef;
 use crate::wire_trace;
 
 /// The peers that were chosen for queue groups, each with the names of these groups.
@@ -55,7 +55,7 @@ impl<'a> Delivery<'a> {
             } else if from.ingress.is_some_and(|ingress| !ingress.serves(queue)) {
                 None
             } else if queue == SERVER_QUEUE && !local.is_empty() {
-                match self.hub_for_request(local, remote) {
+                match self.hub_for_request(remote) {
                     Some(hub) => Some(Member::Remote(hub)),
                     None => self.to_queue(batch, local).then_some(Member::Local),
                 }
@@ -96,10 +96,8 @@ impl<'a> Delivery<'a> {
     }
 
     /// The hub that takes a JetStream request in place of this server, because it has another name for the account.
-    fn hub_for_request(&self, local: &[SubscriptionRef], remote: &'a [RemoteMatch]) -> Option<&'a RemoteMatch> {
-        let has_streams =
-            |member: &SubscriptionRef| matches!(&member.receiver, Receiver::Internal(it) if it.has_streams());
-        if !self.from.account.is_renamed_by_hub.load(Ordering::Relaxed) || local.iter().any(has_streams) {
+    fn hub_for_request(&self, remote: &'a [RemoteMatch]) -> Option<&'a RemoteMatch> {
+        if !self.from.account.is_renamed_by_hub.load(Ordering::Relaxed) {
             return None;
         }
         remote.iter().find(|member| {

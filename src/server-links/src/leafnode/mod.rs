@@ -153,10 +153,10 @@ impl Leafnode {
             self.sharing = if self.info.shares_jetstream { wanted } else { Sharing::Separate };
             let account = self.bind(wire, &local_account(&remote))?;
             self.is_renamed = info.remote_account != account.name.as_str() && !wire.view.is_system_account(&account);
+            self.record_login(wire, &remote, &account)?;
             if self.sharing == Sharing::Extended {
                 account.hub_payload_max.store(payload_max, Ordering::Relaxed);
             }
-            self.record_login(wire, &remote, &account);
             let kind = if remote.is_hub { PeerKind::Spoke } else { PeerKind::Hub };
             self.establish(wire, batch, account, kind, remote.isolation.local)?;
             if extension::is_system_remote(&wire.settings.options, &remote) {
@@ -167,7 +167,10 @@ impl Leafnode {
     }
 
     /// Records what the login of a remote shows about the name of its account on the hub.
-    fn record_login(&self, wire: &Wire, remote: &RemoteLeafOptions, account: &AccountState) {
+    ///
+    /// # Errors
+    /// Streams that belong to another tenant than this login may still run in the account. The place from [`Self::bind`] is given back.
+    fn record_login(&self, wire: &Wire, remote: &RemoteLeafOptions, account: &AccountState) -> Handled {
         let options = &wire.settings.options;
         let domain = &self.info.domain;
         let may_be_hub = domain.is_empty() || Some(domain) == options.jetstream.domain.as_ref();
@@ -178,10 +181,15 @@ impl Leafnode {
             is_extended: self.sharing == Sharing::Extended,
             is_renamed: self.is_renamed,
         };
-        account.hub_logins.record(login, &options.leafnodes.remotes);
-        if !account.hub_logins.is_renamed() {
-            account.is_renamed_by_hub.store(false, Ordering::Relaxed);
+        if account.hub_logins.record(login) {
+            return Ok(());
         }
+        account.counters.leafnodes.fetch_sub(1, Ordering::AcqRel);
+        let name = account.name.as_str();
+        let text = format!(
+            "The remote of the account {name:?} logs in to an account of another name; it connects again when the streams of the hub's account {name:?} have stopped on this leafnode"
+        );
+        Err(Failure::logged(ClosedReason::ClientClosed, text))
     }
 
     /// Begins to replicate on the connection of the system account, or logs why this server does not get what it has `wanted`.
@@ -450,7 +458,9 @@ impl Leafnode {
             return Ok(());
         }
         let is_member = wire.published.hub_state.get() == HubState::Member;
-        account.is_renamed_by_hub.store(is_member && account.hub_logins.is_renamed(), Ordering::Relaxed);
+        if self.is_renamed && self.sharing == Sharing::Extended {
+            account.is_renamed_by_hub.store(is_member, Ordering::Relaxed);
+        }
         let conflict = wire.peering.hub_conflict().filter(|_| !is_member);
         if self.has_conflict != conflict.is_some() && !self.info.implementation.is_empty() {
             let notice = PeerInfo { connect_info: true, shares_jetstream: conflict.is_none(), ..PeerInfo::default() };
@@ -492,6 +502,13 @@ impl Leafnode {
         let separate =
             || LeafRules::of_jetstream(options, view, account, domain, self.uses_hub_jetstream, self.has_conflict);
         let rules = shared.filter(|_| !is_early && !self.has_conflict).unwrap_or_else(separate)?;
+        let extends_hub = self.sharing == Sharing::Extended && self.remote.is_some() && !self.has_conflict;
+        let rules = if extends_hub && view.is_system_account(account) {
+            let reports = denying(&unshared_reports(wire, &account.name));
+            rules.and(Some(&reports), Some(&reports))?
+        } else {
+            rules
+        };
         let rules = match &self.remote {
             None => rules.and(user.subscribe.as_ref(), None)?.and(Some(&denying(&self.unwanted)), None)?.of_user(user),
             Some(remote) => {
@@ -569,6 +586,21 @@ impl Leafnode {
     pub(crate) fn remove_page(&mut self, batch: &mut Batch) -> bool {
         self.interest.as_mut().is_some_and(|interest| interest.remove_page(batch))
     }
+}
+
+/// Returns the subjects on which users request reports about an account by which the hub may mean another tenant.
+///
+/// Each server imports them into the system account, and all servers there respond about their account of that name.
+fn unshared_reports(wire: &Wire, system: &AccountName) -> Vec<String> {
+    let mut shared = wire.published.hub_state.shared_accounts();
+    for account in wire.settings.options.leafnodes.remotes.iter().map(local_account).filter(|name| name != system) {
+        shared.entry(account.to_string()).or_insert(false);
+    }
+    let unshared = shared.iter().filter(|(_, is_shared)| !**is_shared).map(|(name, _)| name);
+    let subjects =
+        unshared.flat_map(|name| ["CONNZ", "STATZ"].map(|report| format!("$SYS.REQ.ACCOUNT.{name}.{report}")));
+    // An account whose name does not fit into a subject has no such import.
+    subjects.filter(|subject| is_valid_subject(subject) && is_literal(subject)).collect()
 }
 
 /// A spoke that publishes what its user may not is disconnected; such messages of a hub are only dropped.

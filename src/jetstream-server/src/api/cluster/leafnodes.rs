@@ -9,25 +9,27 @@
 //! and so does one that exceeds the hub's `max_payload`.
 //!
 //! An account that has another name on the hub is the exception. The cluster knows its streams under the hub's name, so its
-//! requests cross its own leafnode connection, like those of a leafnode without JetStream.
+//! requests cross its own leafnode connection, like those of a leafnode without JetStream. Nothing crosses the link in
+//! its name: see [`Cluster::name_on_hub`].
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use jetstream_api::api_subjects::ApiRequest;
+use jetstream_api::{ErrorCode, HubName};
 use jetstream_node::{HOLD_TIMEOUT, pause_after};
-use raft_group::{LinkKind, ServerId};
+use raft_group::ServerId;
 use serde::{Deserialize, Serialize};
-use server_core::{AccountState, Arrival, Batch, HubName, InternalDelivery, InternalMessage, OtherReceivers};
+use server_core::{AccountState, Arrival, Batch, InternalDelivery, InternalMessage, OtherReceivers};
 
 use super::envelope::Envelope;
 use super::routing::{is_traffic, route_again};
 use super::survey::send_carried;
-use crate::account::JsAccount;
+use crate::api::answer::Answer;
 use crate::api::call::Api;
-use crate::api::context::ApiContext;
 use crate::api::queue::Held;
+use crate::api::unknown::no_responders_headers;
 use crate::cluster::Cluster;
 
 /// Larger responses do not fit into a frame.
@@ -68,45 +70,6 @@ impl Entrance {
 
 fn is_cut_off(cluster: &Cluster, account: &AccountState) -> bool {
     cluster.metadata().is_leafnode(cluster.node().id()) && account.counters.leafnodes.load(Ordering::Relaxed) == 0
-}
-
-/// Whether a request would have gone to the hub, which has another name for its account, if that connection were open.
-pub(super) fn has_missed_hub(account: Option<&Arc<JsAccount>>, request: &InternalDelivery<'_>) -> bool {
-    request.account.is_renamed_by_hub.load(Ordering::Relaxed)
-        && is_of_own_client(request)
-        && account.is_none_or(|account| account.stream_count() == 0)
-}
-
-/// A request that was held counts as relayed, although it has not left this server.
-fn is_of_own_client(request: &InternalDelivery<'_>) -> bool {
-    request.arrival != Arrival::Relayed
-        || Envelope::read(request).is_some_and(|it| it.entrance.is_none() && it.state.was_held())
-}
-
-/// Returns the name that the hub has for the account of a request, compared with the name under which it would leave this server.
-/// The hub may have an account of that name which belongs to another tenant. `link` is the way that the request is about to take.
-pub(super) fn name_on_hub(
-    context: &ApiContext,
-    cluster: &Cluster,
-    request: &InternalDelivery<'_>,
-    link: LinkKind,
-) -> HubName {
-    let metadata = cluster.metadata();
-    let own = cluster.node().id();
-    let has_joined = metadata.server(own).is_some();
-    // Only the metadata can show that this server is no leafnode, and a new server has none.
-    let is_of_hub = has_joined && !metadata.is_leafnode(own) && link != LinkKind::Hub;
-    let has_crossed = || Envelope::read(request).is_some_and(|envelope| envelope.entrance.is_some());
-    if is_of_hub || context.published.view().is_system_account(request.account) || has_crossed() {
-        return HubName::Same;
-    }
-    let settings = context.settings();
-    let remotes = settings.remotes.get(request.account.name.as_str()).map_or(&[][..], Vec::as_slice);
-    if !has_joined && !remotes.is_empty() {
-        return HubName::Unknown;
-    }
-    let is_hub = |name: &str| metadata.servers().any(|it| it.info.cluster == name && !metadata.is_leafnode(it.id));
-    request.account.hub_logins.name(remotes, is_hub)
 }
 
 /// Sends a request on the link to a server. Returns whether there is one.
@@ -160,24 +123,23 @@ impl Api {
         }
     }
 
-    /// Takes a request or a response of another server, which has `waited` here for its account or for the client's interest.
+    /// Takes a request or a response of another server, which has `waited` here for its account, for the name of that on the hub, or
+    /// for the client's interest.
     pub(super) fn take_carried(&self, from: ServerId, carried: Carried, waited: Duration, batch: &mut Batch) {
         let (context, Some(cluster)) = (self.context(), self.cluster()) else { return };
         let view = context.published.view();
         let named = || view.accounts.get(carried.account.as_str()).map(|entry| Arc::clone(&entry.state));
         let state = if carried.is_system { view.system_account.clone() } else { named() };
-        if carried.is_response {
-            let subjects = (carried.subject.as_bytes(), &b""[..]);
-            if let Some(state) = &state {
-                _ = self.publish(batch, state, subjects, &carried.headers, &carried.payload);
-            }
+        if carried.is_response && state.is_none() {
             return;
         }
+        let link = cluster.node().link_kind(from);
+        let on_hub = state.as_ref().map(|state| cluster.name_on_hub(&context, state.name.as_str(), link));
         // A stream responds to these by itself, so its messages cannot take the detour.
         let needs_interest = !carried.reply.is_empty() && ApiRequest::parse(&carried.subject).is_some_and(is_traffic);
-        let is_ready =
-            state.as_ref().is_some_and(|state| !needs_interest || state.has_receiver(carried.reply.as_bytes()));
-        if !is_ready && waited < HOLD_TIMEOUT {
+        let is_ready = on_hub == Some(HubName::Same)
+            && state.as_ref().is_some_and(|state| !needs_interest || state.has_receiver(carried.reply.as_bytes()));
+        if !is_ready && on_hub != Some(HubName::Other) && waited < HOLD_TIMEOUT {
             if state.is_none() && waited.is_zero() {
                 cluster.load_account(&carried.account);
             }
@@ -190,15 +152,26 @@ impl Api {
             context.requests.hold(Held::Request, &share, pause, bytes, again);
             return;
         }
-        let Carried { account: name, subject, reply, headers, payload, others, .. } = carried;
-        let Some(account) = state else {
-            // The client would get the same from an account without JetStream on this server.
-            let error = jetstream_api::ErrorCode::NotEnabledForAccount.error();
-            let payload = crate::api::answer::Answer::system_refusal(error).payload;
-            let response = Carried { is_response: true, account: name, subject: reply, payload, ..Carried::default() };
-            send_carried(cluster, from, response, batch);
+        let Carried { is_response, account: name, subject, reply, headers, payload, others, .. } = carried;
+        // The refusal returns on the link. In the account, another tenant could receive it, or the audit advisory with the request.
+        let Some(account) = state.filter(|_| on_hub == Some(HubName::Same)) else {
+            let mut response = Carried { is_response: true, account: name, subject: reply, ..Carried::default() };
+            match on_hub.and_then(HubName::obstacle) {
+                // The client would get the same from an account without JetStream on this server.
+                None => response.payload = Answer::system_refusal(ErrorCode::NotEnabledForAccount.error()).payload,
+                // The client would take a body for a message of the stream.
+                Some(_) if needs_interest => response.headers = no_responders_headers(&subject),
+                Some(_) => response.payload = Answer::system_refusal(ErrorCode::ClusterNotAvail.error()).payload,
+            }
+            if !response.subject.is_empty() {
+                send_carried(cluster, from, response, batch);
+            }
             return;
         };
+        if is_response {
+            self.publish(batch, &account, (subject.as_bytes(), b""), &headers, &payload);
+            return;
+        }
         let others = match others {
             (_, true) => OtherReceivers::Services,
             (true, false) => OtherReceivers::Subscribers,

@@ -7,10 +7,10 @@ use std::time::Duration;
 
 use jetstream_api::leftovers::Leftover;
 use jetstream_api::response::INFOS_MAX;
-use jetstream_api::{StreamInfo, json};
+use jetstream_api::{HubName, StreamInfo, json};
 use jetstream_meta::take_over::InventoryMessage;
 use parking_lot::Mutex;
-use raft_group::{ServerId, StreamId};
+use raft_group::{LinkKind, ServerId, StreamId};
 use serde::{Deserialize, Serialize};
 use server_core::Batch;
 
@@ -143,7 +143,7 @@ impl Api {
         }
         for (server, question) in questions {
             if server == cluster.node().id() {
-                let findings = self.examine(cluster, &question, batch);
+                let findings = self.examine(cluster, server, &question, batch);
                 self.take_findings(number, server, findings, batch);
             } else if !send(
                 cluster,
@@ -176,12 +176,19 @@ impl Api {
         finish(findings, batch);
     }
 
-    /// This server's answer.
-    fn examine(&self, cluster: &Cluster, question: &Question, batch: &mut Batch) -> Findings {
+    /// Returns this server's answer for the server `to`. It has nothing of an account by which that may mean another tenant.
+    fn examine(&self, cluster: &Cluster, to: ServerId, question: &Question, batch: &mut Batch) -> Findings {
         let metadata = cluster.metadata();
         let now = batch.now;
         let mut findings = Findings::default();
+        let context = self.context();
+        let link = cluster.node().link_kind(to);
+        let obstacle = |account: &str| cluster.name_on_hub(&context, account, link).obstacle();
         for record in question.streams.iter().filter_map(|stream| metadata.stream(StreamId(*stream))) {
+            if let Some(obstacle) = obstacle(&record.account) {
+                findings.offline.insert(record.name().to_owned(), obstacle.to_owned());
+                continue;
+            }
             let Some(owner) = cluster.owner(record.id) else {
                 findings.offline.extend(cluster.local_fault(record.id).map(|why| (record.name().to_owned(), why)));
                 continue;
@@ -190,6 +197,9 @@ impl Api {
                 let members = cluster_info(cluster, record, owner.replica_status(batch).as_ref());
                 findings.infos.push(StreamInfo { cluster: Some(members), domain: String::new(), ..info });
             }
+        }
+        if obstacle(&question.account).is_some() {
+            return findings;
         }
         if let Some(account) = self.account(&question.account).filter(|_| question.wants_counts) {
             let has_tiers = !account.policy().tiers.is_empty();
@@ -241,14 +251,16 @@ impl Api {
         if let Some(carried) = carried {
             self.take_carried(from, carried, Duration::ZERO, batch);
         }
-        if let Some(Undeleted { account, stream, created }) = undeleted {
+        // Both name their stream by a time in nanoseconds, so they need no confirmed name. An erasure must not be lost to a reconnect.
+        let may_be_ours = |account: &str| cluster.name_on_hub(&context, account, LinkKind::Direct) != HubName::Other;
+        if let Some(Undeleted { account, stream, created }) = undeleted.filter(|it| may_be_ours(&it.account)) {
             context.deleted.supersede(&account, &stream, clock::Timestamp::from_nanos(created));
         }
-        if let Some(erasure) = erased {
+        if let Some(erasure) = erased.filter(|it| may_be_ours(&it.account)) {
             context.erasures.push(erasure);
         }
         if let Some(question) = question {
-            let findings = Some(self.examine(cluster, &question, batch));
+            let findings = Some(self.examine(cluster, from, &question, batch));
             send(cluster, from, &ApiMessage { survey, findings, ..ApiMessage::default() }, batch);
         }
         if let Some(findings) = findings {
