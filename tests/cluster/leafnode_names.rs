@@ -177,7 +177,13 @@ impl Row<'_> {
     fn check_reports(&self) {
         let Self { hub, leafnode, account, remote, .. } = *self;
         for (near, far) in [(hub, leafnode), (leafnode, hub)] {
-            let info = connect(far, account).info().clone();
+            let stranger = connect(far, account);
+            let info = stranger.info();
+            // The far server may also respond about the account that the remote logs in to.
+            let lists_stranger = |report: Value| {
+                let mut connections = report["data"]["connections"].as_array().into_iter().flatten();
+                report["server"]["name"] == info["server_name"] && connections.any(|it| it["cid"] == info["client_id"])
+            };
             let crosses = || {
                 let mut client = connect(near, account);
                 client.send_request("$SYS.REQ.ACCOUNT.PING.CONNZ", &[], b"").unwrap();
@@ -185,7 +191,7 @@ impl Row<'_> {
                 // This request takes the same way there and back, behind the first.
                 let behind = format!("$SYS.REQ.SERVER.{}.CONNZ", info["server_id"].as_str().unwrap());
                 assert_eq!(connect(near, "sys").request(&behind, &[], b"").unwrap().status(), None);
-                client.take_unread().unwrap().iter().any(|it| it.json()["server"]["name"] == info["server_name"])
+                client.take_unread().unwrap().iter().any(|it| lists_stranger(it.json()))
             };
             if remote.is_shared() {
                 retry("the report", || if crosses() { Ok(()) } else { Err(account.into()) }).unwrap();
