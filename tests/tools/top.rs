@@ -5,7 +5,7 @@ use std::os::unix::process::ExitStatusExt;
 use serde_json::{Value, json};
 use support::{Cluster, Implementation, Launch, Server};
 
-use crate::tools::run::{run, run_as, start};
+use crate::tools::run::{run, run_as, run_at, start};
 use crate::tools::terminal::Terminal;
 
 #[test]
@@ -130,6 +130,25 @@ fn streams_and_consumers_are_seen_over_both_ways() {
     assert_eq!(consumer["rates"]["delivered"], 0.0, "{json:?}");
     let unknown = run(&["top", "-m", &port, "--once", "--view", "streams", "--sort", "pending"]);
     assert_eq!(unknown.status, 2, "{unknown:?}");
+}
+
+#[test]
+fn the_login_of_flags_and_of_the_selected_context_is_used() {
+    let (server, _store) = jetstream();
+    let host = server.address().to_string();
+    let with_flags = |password| run(&["top", "--once", "-s", &host, "--user", "sys", "--password", password]);
+    with_flags("sys").fails(0, "Source: S1 over $SYS");
+    with_flags("wrong").fails(7, "does not accept this user");
+
+    let home = tempfile::tempdir().expect("a folder");
+    let select = |user| {
+        let words = ["context", "add", user, "-s", &host, "--user", user, "--password", user, "--select"];
+        run_at(home.path(), &words).succeeds();
+    };
+    select("sys");
+    assert_eq!(run_at(home.path(), &["top", "-o", "json"]).ok_json()["source"], "S1 over $SYS");
+    select("a");
+    Terminal::at_home(home.path(), &["top"], (80, 24)).wait_for(&["only the account A", "ORDERS"]);
 }
 
 #[test]

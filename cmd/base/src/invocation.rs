@@ -83,6 +83,16 @@ impl Invocation {
         self.global.server.context.as_ref().is_some_and(|name| !name.is_empty())
     }
 
+    /// Whether `--server` was typed, and no flag that gives a login.
+    pub fn is_host_typed_without_login(&self) -> bool {
+        let logins = ["context", "user", "token", "creds", "nkey", "jwt", "tlscert"];
+        self.is_typed("server") && !logins.iter().any(|flag| self.is_typed(flag))
+    }
+
+    fn is_typed(&self, flag: &str) -> bool {
+        self.global.typed.iter().any(|typed| typed == flag)
+    }
+
     /// Returns a text in which each suggested command connects as this run does. Hints and remarks get that by themselves.
     pub fn suggesting(&self, text: &str) -> String {
         self.connection_flags().added_to(text)
@@ -191,7 +201,7 @@ impl Invocation {
 
     /// Puts what was typed over the fields of a context that is going to be kept: variables are for one run.
     pub fn apply_typed_flags(&self, context: &mut Context) {
-        self.apply(context, |flag| self.global.typed.iter().any(|typed| typed == flag));
+        self.apply(context, |flag| self.is_typed(flag));
     }
 
     fn apply(&self, context: &mut Context, is_meant: impl Fn(&str) -> bool) {

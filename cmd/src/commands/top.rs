@@ -25,7 +25,9 @@ const PORT: u16 = 8222;
 
 const LONG_ABOUT: &str = "Monitor servers in the terminal, like nats-top
 
-Reads the monitoring port of the host given with -s, at -m; default: http://127.0.0.1:8222. Uses the system account instead if a server name or --context is given, or if -s or NATS_URL is the URL of a NATS server and no port is given. Only the system account shows a whole cluster. For a user of another account, the dashboard shows its streams and consumers.
+Logs in like any other command, with the login flags or a context. Only the system account shows a whole cluster. For a user of another account, the dashboard shows its streams and consumers.
+
+With -m, with --http, or with -s HOST and no login flag, it reads a monitoring port instead; default: http://127.0.0.1:8222. It also does that without a login, or if the login cannot show the view, unless a server name, --context or the URL of a NATS server is given.
 
 In the dashboard, press ? for a list of keys: 3 shows the streams, Enter opens the consumers of one; 5 shows all servers, Enter switches to one; 6 shows the Raft groups. i shows graphs of the selected row, m its messages, a the advisories. After a confirmation, P pauses a consumer, R resumes it, and L elects another leader. If standard output is not a terminal, the command prints one snapshot.";
 
@@ -196,23 +198,15 @@ pub(crate) fn translate_arguments(arguments: Vec<OsString>) -> Vec<OsString> {
 /// Shows the dashboard, or prints a snapshot when that is asked for or nobody could see the dashboard.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let mut options = options(args, invocation)?;
-    let mut source = source(args, invocation).await?;
     let is_dashboard = !args.once
         && args.snapshot.is_none()
         && args.delimiter.is_none()
         && invocation.output.is_table()
         && tui::terminal::is_available();
+    let source = source(args, is_dashboard, invocation).await?;
     if is_dashboard {
-        if let Source::System(system) = &source
-            && matches!(args.look.view, View::Overview | View::Streams | View::Consumers)
-            && system.is_refused().await
-        {
-            // A plain connection prints no remarks into the screen.
-            let jetstream = client::JetStream::new(invocation.connect().await?, &invocation.context()?.jetstream);
-            source = Source::Account(AccountSource::new(jetstream).await?);
-            if options.view == StartView::Overview {
-                options.view = StartView::Streams;
-            }
+        if matches!(source, Source::Account(_)) && options.view == StartView::Overview {
+            options.view = StartView::Streams;
         }
         let mut accounts = Vec::new();
         for context in &args.contexts {
@@ -313,13 +307,87 @@ fn options(args: &Args, invocation: &Invocation) -> Result<Options, CommandError
     Ok(options)
 }
 
-async fn source(args: &Args, invocation: &Invocation) -> Result<Source, CommandError> {
-    let Some(address) = monitoring_address(args, invocation)? else {
-        let connection = invocation.connect().await?;
-        let system = SystemSource::connect(connection, args.name.as_deref()).await.map_err(top_error)?;
-        return Ok(Source::System(system));
-    };
+/// Where the command line says that samples come from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Asked {
+    Port,
+    Login,
+    /// The login, if there is one and it can show the view. Otherwise the monitoring port.
+    Either,
+}
+
+fn asked(args: &Args, invocation: &Invocation) -> Asked {
     let place = &args.place;
+    let server = invocation.server().unwrap_or_default();
+    if place.http.is_some() {
+        Asked::Port
+    } else if args.name.is_some() {
+        Asked::Login
+    } else if place.port.is_some() || place.https_port.is_some() || is_http(&server) {
+        Asked::Port
+    } else if server.contains("://")
+        || server.contains([',', '@'])
+        || (server.is_empty() && invocation.is_context_asked_for())
+    {
+        Asked::Login
+    } else if invocation.is_host_typed_without_login() {
+        // This is the command line of nats-top, which knows neither variables nor contexts.
+        Asked::Port
+    } else {
+        Asked::Either
+    }
+}
+
+fn is_http(server: &str) -> bool {
+    ["http://", "https://"].iter().any(|scheme| server.starts_with(scheme))
+}
+
+async fn source(args: &Args, is_dashboard: bool, invocation: &Invocation) -> Result<Source, CommandError> {
+    let asked = asked(args, invocation);
+    if asked == Asked::Port {
+        return port(args, invocation);
+    }
+    let source = if asked == Asked::Login || invocation.context()?.has_login() {
+        login(args, asked, is_dashboard, invocation).await?
+    } else {
+        port(args, invocation)?
+    };
+    // The dashboard has it in its title.
+    if asked == Asked::Either && !is_dashboard {
+        invocation.remark(&format!("Source: {}", source.name()));
+    }
+    Ok(source)
+}
+
+/// Logs in, and returns the source that shows the most of what this user may see.
+async fn login(args: &Args, asked: Asked, is_dashboard: bool, invocation: &Invocation) -> Result<Source, CommandError> {
+    // A plain connection prints no remarks into the screen.
+    let connection = invocation.connect().await?;
+    let system = SystemSource::connect(connection.clone(), args.name.as_deref()).await.map_err(top_error)?;
+    let is_account_enough = is_dashboard && matches!(args.look.view, View::Overview | View::Streams | View::Consumers);
+    // Where nothing can replace the system account, the first sample reports its error.
+    if (asked == Asked::Login && !is_account_enough) || !system.is_refused().await {
+        return Ok(Source::System(system));
+    }
+    if is_account_enough {
+        let jetstream = client::JetStream::new(connection, &invocation.context()?.jetstream);
+        if asked == Asked::Login || jetstream.account_info().await.is_ok() {
+            return Ok(Source::Account(AccountSource::new(jetstream).await?));
+        }
+    }
+    invocation.remark("This user is not in the system account, so top reads the monitoring port");
+    port(args, invocation)
+}
+
+fn port(args: &Args, invocation: &Invocation) -> Result<Source, CommandError> {
+    let place = &args.place;
+    let server = invocation.server().unwrap_or_default();
+    let address = match (&place.http, place.https_port, place.port) {
+        (Some(url), ..) => url.clone(),
+        (None, None, None) if is_http(&server) => server,
+        (None, Some(port), _) => format!("https://{}:{port}", host_of(&server)?),
+        (None, None, port) => format!("http://{}:{}", host_of(&server)?, port.unwrap_or(PORT)),
+    };
     let files = TlsFiles {
         authorities: place.cacert.clone(),
         certificate: place.cert.clone(),
@@ -327,35 +395,6 @@ async fn source(args: &Args, invocation: &Invocation) -> Result<Source, CommandE
         is_unverified: place.insecure,
     };
     Ok(Source::Http(HttpSource::new(&address, &files, invocation.timeout()).map_err(top_error)?))
-}
-
-/// The address of the monitoring port; none when the system account is meant: by the name of a server, a context, or
-/// the URL of a NATS server without a monitoring port.
-fn monitoring_address(args: &Args, invocation: &Invocation) -> Result<Option<String>, CommandError> {
-    let place = &args.place;
-    if let Some(url) = &place.http {
-        return Ok(Some(url.clone()));
-    }
-    let server = invocation.server().unwrap_or_default();
-    if args.name.is_some() {
-        return Ok(None);
-    }
-    if place.port.is_none()
-        && place.https_port.is_none()
-        && ["http://", "https://"].iter().any(|scheme| server.starts_with(scheme))
-    {
-        return Ok(Some(server));
-    }
-    let is_port_given = place.port.is_some() || place.https_port.is_some();
-    let is_nats = server.contains("://") || server.contains([',', '@']);
-    if !is_port_given && (is_nats || (server.is_empty() && invocation.is_context_asked_for())) {
-        return Ok(None);
-    }
-    let host = host_of(&server)?;
-    Ok(Some(match (place.https_port, place.port) {
-        (Some(port), _) => format!("https://{host}:{port}"),
-        (None, port) => format!("http://{host}:{}", port.unwrap_or(PORT)),
-    }))
 }
 
 /// The host in what -s says, in brackets when it is an IPv6 address.
@@ -427,6 +466,31 @@ mod tests {
     fn other_commands_are_left_alone() {
         for words in [&["nats-rs", "pub", "top", "-o", "x"][..], &["nats-rs", "rtt"], &["nats-rs"], &[]] {
             assert_eq!(translated(words), words);
+        }
+    }
+
+    #[test]
+    fn the_flags_of_a_monitoring_port_win_over_a_login() {
+        for (line, expected) in [
+            ("", Asked::Either),
+            ("--user u --password p", Asked::Either),
+            ("-s h --user u --password p", Asked::Either),
+            ("-s h --context c", Asked::Either),
+            ("-s h", Asked::Port),
+            ("-m 1 --user u --password p", Asked::Port),
+            ("--http http://h --context c", Asked::Port),
+            ("-s https://h", Asked::Port),
+            ("-s nats://h", Asked::Login),
+            ("--context c", Asked::Login),
+            ("n1", Asked::Login),
+        ] {
+            let words: Vec<OsString> =
+                ["x", "top"].into_iter().chain(line.split_whitespace()).map(Into::into).collect();
+            let root = crate::cli::definition().mut_args(|flag| flag.env(None));
+            let cli = crate::cli::parse_with(root, &words).expect(line);
+            let crate::commands::Command::Top(args) = cli.command else { panic!("{line}") };
+            let found = crate::runtime::run(cli.global, false, async |invocation| Ok(asked(&args, invocation)));
+            assert_eq!(found.ok(), Some(expected), "{line}");
         }
     }
 

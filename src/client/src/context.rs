@@ -146,6 +146,13 @@ impl Context {
         redact_servers(self.servers())
     }
 
+    /// Whether it tells a server who connects. A client certificate can do that too.
+    pub fn has_login(&self) -> bool {
+        let ContextLogin { token, user, creds, nkey, password: _ } = &self.login;
+        let logins = [token, user, creds, nkey, &self.user_jwt, &self.tls.cert];
+        self.url.contains('@') || logins.iter().any(|login| !login.is_empty())
+    }
+
     /// Checks what the official tool checks before it saves.
     ///
     /// # Errors
