@@ -147,6 +147,7 @@ fn the_login_of_flags_and_of_the_selected_context_is_used() {
     };
     select("sys");
     assert_eq!(run_at(home.path(), &["top", "-o", "json"]).ok_json()["source"], "S1 over $SYS");
+    Terminal::at_home(home.path(), &["top"], (80, 24)).wait_for(&["S1 over $SYS", "without the system account"]);
     select("a");
     Terminal::at_home(home.path(), &["top"], (80, 24)).wait_for(&["only the account A", "ORDERS"]);
 }

@@ -21,6 +21,7 @@ use crate::state::connection::{ConnectionState, Connections};
 use crate::state::server::Server;
 use crate::state::servers::{Latencies, ServerReport, ServersSample};
 use crate::state::sort::SortKey;
+use crate::state::traffic::Traffic;
 use crate::system::SystemSource;
 
 /// Samples are never taken more often than this, nor less often.
@@ -134,6 +135,7 @@ pub enum Update {
 /// The answers that a sample is made of.
 pub(crate) struct Readings {
     pub(crate) varz: Varz,
+    pub(crate) system_traffic: Option<Traffic>,
     pub(crate) connections: Connections,
     /// None when nothing was asked of JetStream.
     pub(crate) jsz: Option<JetStreamReports>,
@@ -182,7 +184,8 @@ impl Source {
         let assets = readings.jsz.as_ref().map(Assets::try_from).transpose();
         let assets =
             assets.map_err(|source| Error::Malformed { address: self.name(), path: "jsz".to_owned(), source })?;
-        Ok(Sample { server: Server::from(&readings.varz), connections: readings.connections, assets, at: clock.mono() })
+        let server = Server { system_traffic: readings.system_traffic, ..Server::from(&readings.varz) };
+        Ok(Sample { server, connections: readings.connections, assets, at: clock.mono() })
     }
 
     /// Takes a sample of all servers. A monitoring port reports only its own server.

@@ -51,6 +51,7 @@ pub(crate) fn sample(second: u64) -> Sample {
                 ..Load::default()
             },
             traffic: traffic(second, 1_000),
+            system_traffic: None,
         },
         connections: Connections { total: 4, list: (5..9).map(|cid| connection(cid, second, now)).collect() },
         assets: Some(assets(second)),

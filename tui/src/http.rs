@@ -83,7 +83,7 @@ impl HttpSource {
             Some(options) => Some(JetStreamReports::alone(&varz, &options, self.get(&jsz_path(&options)).await?)),
             None => None,
         };
-        Ok(Readings { varz, connections: monitor_api::Connz::into(connz), jsz })
+        Ok(Readings { varz, system_traffic: None, connections: monitor_api::Connz::into(connz), jsz })
     }
 
     /// Asks for the Raft groups of this server, whose name is `name`.

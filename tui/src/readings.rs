@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use client::survey::{LedStream, led_streams};
 use clock::{Timestamp, parse_duration};
-use monitor_api::{ConnectionInfo, Connz, Jsz, ServerInfo, ServerStats, Varz};
+use monitor_api::{AccountStat, ConnectionInfo, Connz, Jsz, ServerInfo, ServerStats, Varz};
 
 use crate::conn::JetStreamReports;
 use crate::state::assets::{Assets, Consumer, ConsumerId, Stream, StreamId, Totals, Writes};
@@ -26,7 +26,14 @@ impl From<&Varz> for Server {
                 in_bytes: messages.in_bytes,
                 out_bytes: messages.out_bytes,
             },
+            system_traffic: None,
         }
+    }
+}
+
+impl From<&AccountStat> for Traffic {
+    fn from(AccountStat { received, sent, .. }: &AccountStat) -> Self {
+        Self { in_msgs: received.messages, out_msgs: sent.messages, in_bytes: received.bytes, out_bytes: sent.bytes }
     }
 }
 

@@ -5,9 +5,11 @@ use std::time::Duration;
 
 use client::diagnosis::RollCall;
 use client::survey::{RaftGroup, Survey};
-use client::{ServerAnswer, ServerSelection, ServerSource, ask_servers};
-use monitor_api::server_subject::ServerRequest;
-use monitor_api::{Connz, ConnzOptions, Jsz, JszOptions, NoOptions, ServerFilter, ServerStats, Varz};
+use client::{ServerAnswer, ServerSelection, ServerSource, ask_about_accounts, ask_servers, order_server};
+use monitor_api::server_subject::{ACCOUNT_PING_STATZ, ServerRequest};
+use monitor_api::{
+    Accstatz, AccstatzOptions, Connz, ConnzOptions, Jsz, JszOptions, NoOptions, ServerFilter, ServerStats, Varz,
+};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -17,6 +19,7 @@ use crate::state::board::Row;
 use crate::state::connection::{Connection, Connections};
 use crate::state::server::Server;
 use crate::state::servers::{Latencies, ServerLinks, ServerReport};
+use crate::state::traffic::Traffic;
 
 /// One server, asked over a connection whose user belongs to the system account.
 ///
@@ -28,6 +31,8 @@ pub struct SystemSource {
     /// Name or id; the connected server when none.
     wanted: Option<String>,
     server_name: String,
+    /// The ID of the system account, if its traffic is wanted and the user may request it.
+    account: Option<String>,
 }
 
 impl std::fmt::Debug for SystemSource {
@@ -44,13 +49,13 @@ impl SystemSource {
     pub async fn connect(connection: client::Connection, server: Option<&str>) -> Result<Self, Error> {
         let Some(wanted) = server else {
             let server_name = connection.client().server_info().server_name;
-            return Ok(Self { connection, wanted: None, server_name });
+            return Ok(Self { connection, wanted: None, server_name, account: None });
         };
         let servers = ServerSelection::One(wanted.to_owned());
         let answers: Vec<ServerAnswer<serde_json::Value>> =
             ask_servers(&connection, ServerRequest::Statsz, &NoOptions {}, &servers, Some(1)).await?;
         let found = answers.into_iter().next().ok_or_else(|| Error::UnknownServer { name: wanted.to_owned() })?;
-        Ok(Self { connection, wanted: Some(wanted.to_owned()), server_name: found.server.name })
+        Ok(Self { connection, wanted: Some(wanted.to_owned()), server_name: found.server.name, account: None })
     }
 
     /// Whether the user is outside the system account, or may not query servers.
@@ -60,6 +65,37 @@ impl SystemSource {
             asked,
             Err(Error::Request { source: client::Error::NoResponders { .. } | client::Error::PermissionDenied { .. } })
         )
+    }
+
+    /// Adds the traffic of the system account to all later samples, for the graphs. A user who may not request it asks only once.
+    pub(crate) async fn count_own_traffic(&mut self) {
+        self.account = self.connection.user_info().await.ok().flatten().map(|user| user.account);
+        if self.own_traffic(&self.server_name).await.is_none() {
+            self.account = None;
+        }
+    }
+
+    fn own_traffic_options(&self) -> Option<AccstatzOptions> {
+        Some(AccstatzOptions { accounts: vec![self.account.clone()?], include_unused: true })
+    }
+
+    /// Returns the traffic of the system account on one server. A failure only leaves a gap in the graphs.
+    async fn own_traffic(&self, server: &str) -> Option<Traffic> {
+        let mut options = serde_json::to_value(self.own_traffic_options()?).ok()?;
+        options["server_name"] = server.into();
+        options["exact_match"] = true.into();
+        let answer = order_server(&self.connection, ACCOUNT_PING_STATZ, &options).await.ok()?;
+        // nats-server 2.10 ignores `exact_match`.
+        let report = answer.report.ok()?.filter(|_| answer.server.name == server)?;
+        serde_json::from_value::<Accstatz>(report).ok()?.account_statz.first().map(Traffic::from)
+    }
+
+    /// The same for all servers, by ID.
+    async fn own_traffic_of_all(&self) -> HashMap<String, Traffic> {
+        let Some(options) = self.own_traffic_options() else { return HashMap::new() };
+        let answers = ask_about_accounts::<Accstatz>(&self.connection, ACCOUNT_PING_STATZ, &options).await;
+        let traffic = |it: ServerAnswer<Accstatz>| Some((it.server.id, it.report.ok()?.account_statz.first()?.into()));
+        answers.unwrap_or_default().into_iter().filter_map(traffic).collect()
     }
 
     pub(crate) const fn connection(&self) -> &client::Connection {
@@ -82,10 +118,12 @@ impl SystemSource {
     pub(crate) async fn server_reports(&self) -> Result<Vec<ServerReport>, Error> {
         let all = ServerSelection::Matching(ServerFilter::default());
         let with_latency = JszOptions { latency: true, ..JszOptions::default() };
-        let (varz, statsz, jsz) = tokio::join!(
+        let (varz, statsz, jsz, own_traffic) = tokio::join!(
+            biased;
             ask_servers::<Varz>(&self.connection, ServerRequest::Varz, &NoOptions {}, &all, None),
             ask_servers::<ServerStats>(&self.connection, ServerRequest::Statsz, &NoOptions {}, &all, None),
             ask_servers::<Jsz>(&self.connection, ServerRequest::Jsz, &with_latency, &all, None),
+            self.own_traffic_of_all(),
         );
         let varz = varz?;
         let statsz = statsz?;
@@ -100,7 +138,8 @@ impl SystemSource {
         let mut latencies: HashMap<String, Latencies> =
             answers.filter_map(|answer| Some((answer.server.id, Latencies::of(&answer.report.ok()?)?))).collect();
         let report = |answer: ServerAnswer<Varz>| {
-            let server = Server::from(&answer.report.ok()?);
+            let system_traffic = own_traffic.get(&answer.server.id).copied();
+            let server = Server { system_traffic, ..Server::from(&answer.report.ok()?) };
             Some(ServerReport {
                 server,
                 links: links.remove(&answer.server.id),
@@ -132,6 +171,7 @@ impl SystemSource {
             ..ConnzOptions::default()
         };
         let varz: Varz = self.report(&target, ServerRequest::Varz, &NoOptions {}).await?;
+        let system_traffic = self.own_traffic(&varz.identity.server_name).await;
         let links = &varz.traffic.connections;
         let is_alone = links.routes + links.leafnodes == 0 && varz.gateway.name.is_empty();
         let connections = if is_alone || query.server.is_some() || self.wanted.is_some() {
@@ -143,7 +183,7 @@ impl SystemSource {
             Some(options) => Some(self.jetstream(&target, &varz, &options).await?),
             None => None,
         };
-        Ok(Readings { varz, connections, jsz })
+        Ok(Readings { varz, system_traffic, connections, jsz })
     }
 
     /// Returns the first connections of all servers together. The diagnosis names a server that does not respond.

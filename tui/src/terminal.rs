@@ -47,7 +47,7 @@ pub fn is_available() -> bool {
 /// When the first sample fails, or the terminal does. Later failures are shown on the screen. A filter that cannot
 /// be read is [`Error::Filter`].
 pub async fn run(
-    source: Source,
+    mut source: Source,
     logins: Logins,
     options: &Options,
     ending: impl Future<Output = ()>,
@@ -55,6 +55,9 @@ pub async fn run(
     let clock = Clock::real();
     let mut app = App::new(options, source.name()).map_err(|reason| Error::Filter { reason })?;
     app.set_reach(matches!(source, Source::Account(_)), logins.system.is_some() || !logins.accounts.is_empty());
+    if let Source::System(system) = &mut source {
+        system.count_own_traffic().await;
+    }
     let first = source.sample(app.query(), &clock).await?;
     app.handle_sample(first);
     if app.query().is_for_all_servers {

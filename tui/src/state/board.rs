@@ -12,7 +12,7 @@ use super::connection::Connection;
 use super::list::Keyed;
 use super::server::Server;
 use super::servers::ServerBoard;
-use super::traffic::{Rates, Traffic};
+use super::traffic::{GraphRates, Rates, Traffic};
 use super::trends::Trends;
 use crate::conn::Sample;
 use crate::findings::Findings;
@@ -64,6 +64,7 @@ pub(crate) struct Board {
     pub(crate) rows: Vec<Row>,
     pub(crate) trends: Trends<ConnectionKey>,
     pub(crate) rates: Option<Rates>,
+    pub(crate) graph: GraphRates,
     pub(crate) traffic_trend: Trends<()>,
     pub(crate) growth: Growth,
     /// Streams and consumers; none until a sample has them.
@@ -106,7 +107,9 @@ impl Board {
         let comparable = passed.filter(|_| is_same_run);
         self.rates = comparable.and_then(|span| server.traffic.rates_since(&self.server.traffic, span));
         self.growth = if is_same_run { growth(&self.server, &server) } else { Growth::default() };
-        self.traffic_trend.add(&[self.rates], at);
+        let graph = comparable.map(|span| self.graph.next(self.server.counters(), server.counters(), span));
+        self.graph = graph.unwrap_or_default();
+        self.traffic_trend.add(&[self.graph.rates], at);
         self.rows = rows(connections.list, comparable, &std::mem::take(&mut self.rows));
         self.trends.add(&self.rows, at);
         if let Some(assets) = assets {

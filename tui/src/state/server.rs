@@ -12,6 +12,14 @@ pub struct Server {
     /// What it carries.
     pub load: Load,
     pub traffic: Traffic,
+    /// The part of the system account, if the dashboard polls through that.
+    pub system_traffic: Option<Traffic>,
+}
+
+impl Server {
+    pub(crate) const fn counters(&self) -> (Traffic, Option<Traffic>) {
+        (self.traffic, self.system_traffic)
+    }
 }
 
 /// Who a server is; a change of `id` or `start` is a restart.

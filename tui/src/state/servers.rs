@@ -8,7 +8,7 @@ use clock::Moment;
 
 use super::list::Keyed;
 use super::server::Server;
-use super::traffic::Rates;
+use super::traffic::{GraphRates, Rates};
 use super::trends::Trends;
 use crate::columns;
 
@@ -75,6 +75,7 @@ pub struct ServerLinks {
 pub(crate) struct ServerRow {
     pub(crate) report: ServerReport,
     pub(crate) rates: Option<Rates>,
+    pub(crate) graph: GraphRates,
     /// Whether it did not respond to the latest request; `report` is then an earlier one.
     pub(crate) is_silent: bool,
     seen: Moment,
@@ -127,14 +128,18 @@ impl ServerBoard {
         let mut started = BTreeSet::new();
         for report in sample.reports {
             let server = &report.server;
-            let earlier = before.remove(&server.identity.id).map(|row| row.report.server);
+            let earlier = before.remove(&server.identity.id);
             if earlier.is_none() {
                 started.insert(server.identity.name.clone());
             }
-            let rates = earlier.and_then(|earlier| {
-                server.traffic.rates_since(&earlier.traffic, server.identity.now?.since(earlier.identity.now?))
+            let compared = earlier.and_then(|row| {
+                let earlier = row.report.server;
+                let passed = server.identity.now?.since(earlier.identity.now?);
+                let graph = row.graph.next(earlier.counters(), server.counters(), passed);
+                Some((server.traffic.rates_since(&earlier.traffic, passed), graph))
             });
-            self.rows.push(ServerRow { report, rates, is_silent: false, seen: sample.at });
+            let (rates, graph) = compared.unwrap_or_default();
+            self.rows.push(ServerRow { report, rates, graph, is_silent: false, seen: sample.at });
         }
         // A server that restarts keeps its name and gets a new ID.
         let is_missed = |row: &ServerRow| {

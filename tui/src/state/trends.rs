@@ -208,7 +208,7 @@ impl Graphed for ServerRow {
     ];
 
     fn figures(&self) -> [Option<f64>; 4] {
-        let rate = self.rates.map(|rates| rates.in_msgs);
+        let rate = self.graph.rates.map(|rates| rates.in_msgs);
         let latency = self.report.latency.unwrap_or_default();
         let figures = [rate, seconds(latency.sync), seconds(latency.commit), seconds(Some(self.report.rtt))];
         if self.is_silent { [None; 4] } else { figures }

@@ -130,10 +130,12 @@ fn draw_traffic(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme) {
     if area.height == 0 {
         return;
     }
-    let block = Block::bordered().title(" Traffic ").title_style(theme.title());
+    let board = app.board();
+    let title =
+        if board.server.system_traffic.is_some() { " Traffic without the system account " } else { " Traffic " };
+    let block = Block::bordered().title(title).title_style(theme.title());
     let inside = block.inner(area);
     frame.render_widget(block, area);
-    let board = app.board();
     super::graphs::draw(frame, inside, app, &board.traffic_trend.of(&board.rates), theme);
 }
 
