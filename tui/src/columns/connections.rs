@@ -17,7 +17,7 @@ impl Listed for Row {
             .filters_as(&["server"])
             .shown_if(|_, rows| rows.iter().any(|row| !row.connection.server.is_empty())),
         Column::integer("CID", 0, |row| row.connection.cid).sorts_by("cid", Self::break_tie).filters_as(&["cid"]),
-        Column::text("NAME", 2, |row| &row.connection.client.name)
+        Column::text("NAME", 1, |row| &row.connection.client.name)
             .sorts_as("name")
             .filters_as(&["name"])
             .searched()
@@ -31,17 +31,17 @@ impl Listed for Row {
             .filters_as(&["user"])
             .searched()
             .shown_if(|_, rows| rows.iter().any(|row| !row.connection.client.user.is_empty())),
-        Column::integer("SUBS", 1, |row| row.connection.subscriptions).sorts_as("subs").filters_as(&["subs"]),
+        Column::integer("SUBS", 2, |row| row.connection.subscriptions).sorts_as("subs").filters_as(&["subs"]),
         Column::bytes("PENDING", 1, |row| row.connection.pending_bytes).sorts_as("pending").filters_as(&["pending"]),
-        Column::computed("RATE_WAIT", 1, |_, row| rate_wait(&row.connection))
+        Column::computed("RATE_WAIT", 0, |_, row| rate_wait(&row.connection))
             .shown_if(|_, rows| rows.iter().any(|row| !rate_wait(&row.connection).is_empty())),
-        Column::computed("ROOM_WAIT", 1, |_, row| room_wait(&row.connection))
+        Column::computed("ROOM_WAIT", 0, |_, row| room_wait(&row.connection))
             .shown_if(|_, rows| rows.iter().any(|row| !room_wait(&row.connection).is_empty())),
-        Column::count("MSGS_TO", 3, |row| row.connection.traffic.out_msgs)
+        Column::count("MSGS_TO", 0, |row| row.connection.traffic.out_msgs)
             .with_rate("MSGS_TO/S", |row| Some(row.rates?.out_msgs))
             .sorts_as("msgs_to")
             .filters_as(&["msgs_to"]),
-        Column::count("MSGS_FROM", 3, |row| row.connection.traffic.in_msgs)
+        Column::count("MSGS_FROM", 0, |row| row.connection.traffic.in_msgs)
             .with_rate("MSGS_FROM/S", |row| Some(row.rates?.in_msgs))
             .sorts_as("msgs_from")
             .filters_as(&["msgs_from"]),
@@ -61,13 +61,13 @@ impl Listed for Row {
             .sorts_by("rtt", |a, b| b.connection.rtt.cmp(&a.connection.rtt)),
         Column::computed("IDLE", 6, |app, row| age(app.server_time(), row.connection.last_activity))
             .sorts_by("idle", |a, b| a.connection.last_activity.cmp(&b.connection.last_activity)),
-        Column::text("REASON", 1, |row| &row.connection.reason)
+        Column::text("REASON", 0, |row| &row.connection.reason)
             .sorts_as("reason")
             .filters_as(&["reason"])
             .searched()
             .shown_if(|app, _| app.query().state != ConnectionState::Open),
         // No word of a filter holds a space, so none matches across two subjects.
-        Column::computed("SUBSCRIPTIONS", 2, |_, row| row.connection.subjects.join(" "))
+        Column::computed("SUBSCRIPTIONS", 0, |_, row| row.connection.subjects.join(" "))
             .shown_as(|_, row| row.connection.subjects.join(", "))
             .filters_as(&["subject"])
             .searched()

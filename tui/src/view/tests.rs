@@ -51,6 +51,21 @@ fn connections_in_usual_sizes() {
 }
 
 #[test]
+fn the_connections_of_a_cluster_keep_their_names_and_traffic_at_80_columns() {
+    for options in [Options::default(), connections()] {
+        let mut app = App::new(&options, String::new()).expect("no filter");
+        let mut sample = sample(1);
+        for connection in &mut sample.connections.list {
+            connection.server = "nats-0".to_owned();
+            connection.client.name = "a-name-that-is-longer-than-there-is-room".to_owned();
+        }
+        app.handle_sample(sample);
+        let screen = text(&app, 80, 24);
+        assert!(["NAME", "MSGS_TO", "MSGS_FROM"].iter().all(|title| screen.contains(title)), "{screen}");
+    }
+}
+
+#[test]
 fn connections_with_rates_subjects_and_reversed_order() {
     let mut app = app(&connections());
     press(&mut app, "s opending\nS");
