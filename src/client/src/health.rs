@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use jetstream_api::{ClusterInfo, ConsumerConfig, ConsumerInfo, StreamConfig, StreamInfo, StreamState};
+use jetstream_api::{ClusterInfo, ConsumerConfig, ConsumerInfo, PeerInfo, StreamConfig, StreamInfo, StreamState};
 use monitor_api::{AccountInfo, Healthz};
 
 use crate::check::{Bounds, CheckStatus, Limits};
@@ -114,7 +114,7 @@ pub struct Member<'a> {
 }
 
 /// What is wrong with a member of a group.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum MemberTrouble<'a> {
     /// Its server does not respond.
     Offline,
@@ -127,6 +127,11 @@ pub enum MemberTrouble<'a> {
 impl<'a> Member<'a> {
     pub fn of_stream(replica: &'a StreamReplica) -> Self {
         Self { state: replica.state, lag: replica.lag, lag_ns: replica.lag_ns, condition: &replica.condition }
+    }
+
+    /// A follower in the information of a stream.
+    pub fn of_peer(peer: &PeerInfo) -> Self {
+        Self { state: PeerState::of(peer), lag: peer.lag, lag_ns: None, condition: "" }
     }
 
     pub fn of_group(member: &'a RaftMember) -> Self {

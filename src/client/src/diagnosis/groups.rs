@@ -7,7 +7,7 @@ use super::{Finding, Observation, Rule, Scope, Severity};
 use crate::health::{LAG_ENTRIES_MAX, Member, MemberTrouble};
 use crate::quantity::{bytes, count, counted, listed, span};
 use crate::shell::Command;
-use crate::survey::{MetaGroup, PeerState, PlacedStream, StreamReplica, member_name};
+use crate::survey::{LedStream, MetaGroup, PeerState, PlacedStream, StreamReplica, member_name};
 
 pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
     offline_servers(now, earlier, found);
@@ -18,6 +18,7 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
     leaderless_streams(now, earlier, found);
     leaderless_by_own_view(now, earlier, found);
     replicas(now, earlier, found);
+    followers_of_account(now, earlier, found);
     placements(now, earlier, found);
 }
 
@@ -319,6 +320,43 @@ fn replicas(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Fi
                 .run(next)
                 .in_domain(now, &first.domain),
         );
+    }
+}
+
+/// An account sees no servers, but the leader of each of its streams reports the followers. Only an account has that report.
+fn followers_of_account(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
+    fn troubles(stream: &LedStream) -> impl Iterator<Item = (&str, MemberTrouble<'_>)> {
+        let peers = stream.info.cluster.iter().filter(|_| stream.is_led).flat_map(|cluster| &cluster.replicas);
+        peers.filter_map(|it| Some((member_name(&it.name, &it.peer), Member::of_peer(it).trouble(LAG_ENTRIES_MAX)?)))
+    }
+    let mut troubled: BTreeMap<_, Vec<&LedStream>> = BTreeMap::new();
+    for stream in &now.streams {
+        for trouble in troubles(stream) {
+            let was_seen = |before: &LedStream| troubles(before).any(|it| it == trouble);
+            if earlier.is_none_or(|earlier| earlier.stream(stream).is_some_and(was_seen)) {
+                troubled.entry(trouble).or_default().push(stream);
+            }
+        }
+    }
+    for ((server, trouble), streams) in troubled {
+        let Some(first) = streams.first() else { continue };
+        let catching_up = "Stop no other server until they are current.";
+        let (severity, rule, summary, advice) = match trouble {
+            MemberTrouble::Offline => {
+                (Severity::Critical, Rule::ServerOffline, format!("server {server} is offline"), "Start it.")
+            }
+            MemberTrouble::Lagging => {
+                (Severity::Critical, Rule::Replica, format!("replicas on {server} are lagging"), catching_up)
+            }
+            MemberTrouble::Recovering(_) => {
+                (Severity::Warning, Rule::Replica, format!("replicas on {server} are not current"), catching_up)
+            }
+        };
+        let titles = listed(streams.iter().map(|it| it.title()));
+        let finding = Finding::new(severity, rule, summary)
+            .on_server(server)
+            .because([format!("this concerns {}: {titles}", counted(streams.len() as u64, "stream"))]);
+        found.push(finding.advise(advice).run(now.stream_info(first)));
     }
 }
 

@@ -284,3 +284,21 @@ fn a_new_leader_knows_long_jobs_and_old_backlogs_from_stored_state() {
         assert_eq!(severities(&polled, &polled), [expected]);
     }
 }
+
+#[test]
+fn an_account_sees_the_followers_that_stay_offline_or_behind() {
+    let seen = |follower: Value| {
+        let mut stream = observed("abc", &[]).streams.remove(0);
+        stream.info.cluster = serde_json::from_value(json!({"leader": "a", "replicas": [follower]})).unwrap();
+        Observation::of_account(vec![stream], Vec::new())
+    };
+    let current = seen(json!({"name": "c", "current": true}));
+    for (follower, rule, text) in [
+        (json!({"name": "c", "offline": true}), Rule::ServerOffline, "server c is offline"),
+        (json!({"name": "c", "lag": 5000}), Rule::Replica, "replicas on c are lagging"),
+    ] {
+        let now = seen(follower);
+        assert_eq!(found(&now, &now)[0], (rule, text.to_owned()));
+        assert_eq!(found(&now, &current), found(&current, &current), "it may pass by itself");
+    }
+}

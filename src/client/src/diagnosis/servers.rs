@@ -363,7 +363,7 @@ fn unread(now: &Observation, found: &mut Vec<Finding>) {
     }
     found.extend(now.unread.iter().map(|what| warning(format!("not checked: {what}"))));
     if now.scope == Scope::OneAccount {
-        let finding = warning("not checked: servers, replicas, disks and other accounts".to_owned());
+        let finding = warning("not checked: servers, disks and other accounts".to_owned());
         found.push(finding.advise(
             "Log in as a user of the system account (--user, --creds or --context), or check one server through its \
              monitoring port with --http URL.",
