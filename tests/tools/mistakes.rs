@@ -7,6 +7,7 @@ use crate::tools::run::tool::Tool;
 
 const CONFIG: &str = r#"
 server_name: north
+http: "127.0.0.1:@HTTP_PORT@"
 jetstream { store_dir: "@DIR@/store" }
 accounts {
   SHOP { jetstream: enabled, users: [{user: shop, password: SECRET}] }
@@ -63,11 +64,19 @@ fn an_error_names_the_mistake_and_its_commands_connect_in_the_same_way() {
         admin(line).fails(3, "has no stream \"ORDERS\"; that is in the account SHOP");
     }
     admin("stream info ORDERS").fails(5, "--account");
+    shop("stream info ORDERS --account SHOP").succeeds();
+    shop("consumer why ORDERS billing --account SHOP --interval 1ms").fails(4, "does not advance");
+    shop("stream info ORDERS --account OTHER").fails(6, "system account user");
     let undelete = admin("stream undelete");
     assert!(undelete.status == 5 && !undelete.stderr.contains("--account"), "{undelete:?}");
 
     let url = format!("nats://{}", server.address());
     let report = tool.run(&format!("doctor --expect 2 --interval 0 -s {url} --user admin --password SECRET"), &[]);
     assert!(report.stdout.contains(&format!("nats-rs server ls --server {url} --user admin\n")), "{report:?}");
+    report.fails(4, "Add your password");
+    let port = format!("http://127.0.0.1:{}", server.http_port());
+    let report = crate::tools::run::run(&["doctor", "--interval", "0", "--expect", "2", "--http", &port]);
+    assert!(report.stdout.contains(&format!("--account SHOP --server {url}\n")), "{report:?}");
+    assert!(!report.stdout.contains("Next: nats-rs server"), "{report:?}");
     tool.run("-p 1 -sd data -js", &[]).fails(2, "nats-rs serve -p 1 -sd data -js");
 }

@@ -25,6 +25,7 @@ pub struct HttpSource {
     base_url: String,
     /// The whole address, for people.
     address: String,
+    host: String,
     client: Client,
     timeout: Duration,
 }
@@ -65,6 +66,7 @@ impl HttpSource {
         Ok(Self {
             base_url: format!("{scheme}://{shown_host}:{port}{}", base_path.trim_end_matches('/')),
             address: address.trim_end_matches('/').to_owned(),
+            host: shown_host,
             client: Client { tls: Arc::new(tls), proxies: Proxies::default(), body_bytes_max: ANSWER_BYTES_MAX },
             timeout,
         })
@@ -73,6 +75,11 @@ impl HttpSource {
     /// The address as given.
     pub fn address(&self) -> &str {
         &self.address
+    }
+
+    /// The host, as it stands in a URL.
+    pub fn host(&self) -> &str {
+        &self.host
     }
 
     /// Asks for the server, its connections and what is wanted of JetStream, one after the other.

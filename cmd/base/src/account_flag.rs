@@ -9,7 +9,7 @@ use crate::error::{CommandError, CommandErrorKind};
 use crate::invocation::Invocation;
 use crate::lookup::Lookup;
 use crate::shell;
-use crate::system_account::system_error;
+use crate::system_account::{is_outside, system_error};
 
 /// The flag of commands about one account.
 #[derive(Debug, Default, clap::Args)]
@@ -28,7 +28,16 @@ impl AccountFlag {
     /// The same on an open connection.
     pub async fn through(&self, own: JetStream) -> Result<JetStream, CommandError> {
         let Some(name) = &self.account else { return Ok(own) };
-        Box::pin(own.find_account(name)).await.map_err(system_error)?.ok_or_else(|| {
+        let found = Box::pin(own.find_account(name)).await;
+        // Suggested commands name the account for the system user, and must work for its own users too.
+        if found.as_ref().is_err_and(is_outside)
+            && let Ok(Some(user)) = Box::pin(own.connection().user_info()).await
+            && !name.is_empty()
+            && [user.account, user.account_name].contains(name)
+        {
+            return Ok(own);
+        }
+        found.map_err(system_error)?.ok_or_else(|| {
             CommandError::message(
                 CommandErrorKind::NotFound,
                 format!("no server has JetStream for an account {name:?}"),

@@ -89,6 +89,12 @@ impl Invocation {
         self.is_typed("server") && !logins.iter().any(|flag| self.is_typed(flag))
     }
 
+    /// Whether a password or token was typed, which suggested commands do not repeat.
+    pub fn is_secret_typed(&self) -> bool {
+        let is_in_url = self.is_typed("server") && self.server().is_some_and(|url| url.contains('@'));
+        is_in_url || self.is_typed("password") || self.is_typed("token")
+    }
+
     fn is_typed(&self, flag: &str) -> bool {
         self.global.typed.iter().any(|typed| typed == flag)
     }

@@ -109,9 +109,13 @@ impl Examination {
         }
         let mut now = observe_port(port).await.map_err(port_error)?;
         if let Some(jetstream) = account {
+            now.read_own_account(jetstream).await;
             now.read_buckets(jetstream).await;
         }
         let mut diagnosis = diagnose(&now, earlier.as_ref());
+        if account.is_none() {
+            diagnosis.client_url = now.client_port().map(|number| format!("nats://{}:{number}", port.host()));
+        }
         diagnosis.expect_whole_cluster(&now);
         diagnosis.expect_servers(self.expect.unwrap_or(0));
         Ok(diagnosis)
@@ -183,11 +187,21 @@ impl View for Report {
 /// No server can be queried; there are problems.
 pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let mut diagnosis = args.examination.diagnose(invocation).await?;
-    invocation.connection_flags().add_to_findings(&mut diagnosis.findings);
+    let mut flags = invocation.connection_flags();
+    // Otherwise the commands for the server of `--http` would go to this host.
+    if invocation.server().is_none() && invocation.context_name()?.is_none() {
+        flags.0.extend(diagnosis.client_url.take().map(|url| ("--server", Some(url))));
+    }
+    flags.add_to_findings(&mut diagnosis);
+    let lacks_secret = invocation.is_secret_typed() && diagnosis.findings.iter().any(|it| !it.command.is_empty());
     let critical = diagnosis.count(Severity::Critical);
     let warnings = diagnosis.count(Severity::Warning);
     let healthy = critical + warnings == 0;
     invocation.output.show(&Report { healthy, diagnosis, is_complete: args.all })?;
+    if lacks_secret && invocation.output.is_table() {
+        invocation.output.flush()?;
+        invocation.remark_lines("Add your password or token to the commands, or save the login: nats-rs context add");
+    }
     if healthy {
         return Ok(());
     }

@@ -1,7 +1,7 @@
 //! The connection flags of a run, for the commands that it suggests. Without them, a pasted command would go to the servers of
 //! the selected context.
 
-use crate::diagnosis::Finding;
+use crate::diagnosis::{Diagnosis, Scope};
 use crate::shell;
 
 const PROGRAM: &str = "nats-rs ";
@@ -59,15 +59,33 @@ const OF_ACCOUNT_USERS: [&str; 9] = [
     "stream undelete",
 ];
 
+/// The commands in findings that only a user of the system account can run, by their first word.
+const OF_SYSTEM_USERS: [&str; 3] = ["meta", "raft", "server"];
+
 /// Flags with their values, none of which is a secret.
 #[derive(Clone, Debug, Default)]
 pub struct ConnectionFlags(pub Vec<(&'static str, Option<String>)>);
 
 impl ConnectionFlags {
-    pub fn add_to_findings(&self, findings: &mut [Finding]) {
+    /// Makes the commands of the findings work for the user who has asked for them. Those that need the system account become
+    /// part of the advice, unless the diagnosis was made through that account.
+    pub fn add_to_findings(&self, diagnosis: &mut Diagnosis) {
+        let Diagnosis { findings, scope, own_account, .. } = diagnosis;
+        let is_account_user = *scope == Scope::OneAccount || !own_account.is_empty();
         for finding in findings {
-            finding.advice = self.added_for_system_user(&finding.advice);
-            finding.command = self.added_to(&finding.command);
+            let advice = &finding.advice;
+            finding.advice = if is_account_user { self.added_to(advice) } else { self.added_for_system_user(advice) };
+            let words = || finding.command.split(' ').take_while(|word| *word != "--");
+            let is_of_other_account =
+                is_account_user && finding.about.account != *own_account && words().any(|word| word == "--account");
+            let is_of_servers = words().nth(1).is_some_and(|word| OF_SYSTEM_USERS.contains(&word));
+            if *scope != Scope::AllServers && (is_of_servers || is_of_other_account) {
+                let command = std::mem::take(&mut finding.command);
+                finding.advice =
+                    format!("{} With a system account user, run: {command}", finding.advice).trim().to_owned();
+            } else {
+                finding.command = self.added_to(&finding.command);
+            }
         }
     }
 
@@ -147,20 +165,51 @@ fn closing_quote(text: &str, quote: char) -> Option<usize> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::diagnosis::{Rule, Severity};
+    use crate::diagnosis::{About, Finding, Rule, Severity};
 
-    #[test]
-    fn advice_does_not_send_the_system_user_to_a_command_of_an_account() {
-        let mut findings = [Finding {
-            about: Default::default(),
+    /// Returns the advice and the command that a reader gets of a finding about the account `A`.
+    fn fitted(scope: Scope, own_account: &str, advice: &str, command: &str) -> [String; 2] {
+        let finding = Finding {
+            about: About { account: "A".to_owned(), ..About::default() },
             severity: Severity::Notice,
             rule: Rule::Deleted,
             summary: String::new(),
             evidence: Vec::new(),
-            advice: "See `nats-rs consumer pending`, then `nats-rs stream rmm`.".to_owned(),
-            command: String::new(),
-        }];
-        ConnectionFlags(vec![("--context", Some("admin".to_owned()))]).add_to_findings(&mut findings);
-        assert_eq!(findings[0].advice, "See `nats-rs consumer pending --context admin`, then `nats-rs stream rmm`.");
+            advice: advice.to_owned(),
+            command: command.to_owned(),
+        };
+        let own_account = own_account.to_owned();
+        let mut diagnosis = Diagnosis { findings: vec![finding], scope, own_account, ..Diagnosis::default() };
+        ConnectionFlags(vec![("--context", Some("c".to_owned()))]).add_to_findings(&mut diagnosis);
+        let finding = diagnosis.findings.remove(0);
+        [finding.advice, finding.command]
+    }
+
+    #[test]
+    fn advice_does_not_send_the_system_user_to_a_command_of_an_account() {
+        let advice = |scope| fitted(scope, "", "See `nats-rs consumer pending`, then `nats-rs stream rmm`.", "");
+        assert_eq!(
+            advice(Scope::AllServers)[0],
+            "See `nats-rs consumer pending --context c`, then `nats-rs stream rmm`."
+        );
+        assert!(advice(Scope::OneAccount)[0].ends_with("`nats-rs stream rmm --context c`."));
+    }
+
+    #[test]
+    fn the_next_command_is_one_that_its_reader_can_run() {
+        let (of_servers, of_stream) = ("nats-rs server ls", "nats-rs stream info S --account A");
+        for (scope, own_account, command, is_next) in [
+            (Scope::AllServers, "", of_servers, true),
+            (Scope::OneServer, "", of_servers, false),
+            (Scope::OneServer, "A", of_stream, true),
+            (Scope::OneServer, "B", of_stream, false),
+        ] {
+            let expected = if is_next {
+                [String::new(), format!("{command} --context c")]
+            } else {
+                [format!("With a system account user, run: {command}"), String::new()]
+            };
+            assert_eq!(fitted(scope, own_account, "", command), expected);
+        }
     }
 }

@@ -6,6 +6,7 @@ use client::diagnosis::{Cause, Reason, RollCall, reasons};
 use client::survey::PeerState;
 use client::{JetStream, next_from};
 use clock::Clock;
+use cmd_base::account_flag::AccountFlag;
 use cmd_base::argument;
 use cmd_base::connection_flags::ConnectionFlags;
 use cmd_base::error::{CommandError, CommandErrorKind};
@@ -60,16 +61,20 @@ enum State {
 /// Prints why a consumer does not advance.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let jetstream = invocation.jetstream().await?.with_history();
-    let earlier = query(args, &jetstream).await?;
+    // A user may name their own account. The queries report why any other cannot be found.
+    let named = AccountFlag { account: args.account.clone() }.through(jetstream.clone()).await;
+    let is_own = named.is_ok_and(|named| named.other_account().is_none());
+    let account = args.account.as_deref().filter(|_| !is_own);
+    let earlier = query(args, account, &jetstream).await?;
     tokio::time::sleep(args.interval).await;
-    let (reasons, info) = match query(args, &jetstream).await? {
+    let (reasons, info) = match query(args, account, &jetstream).await? {
         State::Leaderless(detail) => (vec![Reason::no_quorum(&detail)], None),
         State::Led(found) => {
             let (stream, info) = *found;
             let earlier = if let State::Led(earlier) = &earlier { Some(&earlier.1) } else { None };
             let mut reasons = reasons(&stream, &info, earlier, info.ts.unwrap_or_else(|| Clock::real().wall()));
             if reasons.iter().all(|reason| reason.cause == Cause::CaughtUp) {
-                let reader = args.account.is_none().then_some(&jetstream);
+                let reader = account.is_none().then_some(&jetstream);
                 reasons = unmatched(reader, &stream, &info).await?.map_or(reasons, |reason| vec![reason]);
             }
             (reasons, Some(info))
@@ -94,7 +99,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         reasons,
         info,
         flags,
-        account: args.account.as_deref(),
+        account,
     })?;
     if stuck {
         return Err(CommandError::message(CommandErrorKind::Findings, text).of_ours());
@@ -102,8 +107,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     Ok(())
 }
 
-async fn query(args: &Args, jetstream: &JetStream) -> Result<State, CommandError> {
-    if let Some(account) = &args.account {
+async fn query(args: &Args, account: Option<&str>, jetstream: &JetStream) -> Result<State, CommandError> {
+    if let Some(account) = account {
         return query_servers(args, account, jetstream).await;
     }
     let found =

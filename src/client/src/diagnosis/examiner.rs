@@ -437,15 +437,19 @@ pub async fn observe_account(jetstream: &JetStream) -> Result<Observation, Error
         jetstream.account_info().await.map_err(|error| unread.push(format!("the limits of the account: {error}")));
     let mut observation = Observation::of_account(streams, unread);
     observation.usage.extend(limits.map(|info| (Default::default(), AccountUsage { info, ..AccountUsage::default() })));
-    // The findings are right without the name, too.
-    if let Ok(Some(user)) = jetstream.connection().user_info().await {
-        observation.own_account = if user.account_name.is_empty() { user.account } else { user.account_name };
-    }
+    observation.read_own_account(jetstream).await;
     observation.mqtt_refusals = mqtt_refusals;
     Ok(observation)
 }
 
 impl Observation {
+    /// Notes the account of the user. The findings are right without its name, too.
+    pub async fn read_own_account(&mut self, jetstream: &JetStream) {
+        if let Ok(Some(user)) = jetstream.connection().user_info().await {
+            self.own_account = if user.account_name.is_empty() { user.account } else { user.account_name };
+        }
+    }
+
     /// Reads a little of each bucket of an observed account, for the notices about its contents. A user who may not read messages
     /// gets none.
     pub async fn read_buckets(&mut self, jetstream: &JetStream) {

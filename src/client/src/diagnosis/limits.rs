@@ -32,7 +32,7 @@ pub(super) fn find(now: &Observation, _earlier: Option<&Observation>, found: &mu
         let whole = TierUsage { memory, storage, reserved_memory, reserved_storage, streams, consumers, limits };
         let tiers = usage.info.tiers.iter().map(|(name, tier)| (name.as_str(), tier));
         for (name, tier) in tiers.chain(usage.info.tiers.is_empty().then_some(("", &whole))) {
-            let next = Command::new(["stream", "report"]).option("--account", &usage.name);
+            let next = Command::new(["stream", "report"]).option("--account", now.account_flag(&usage.name));
             let findings = of_tier(now, &usage.name, name, tier).into_iter();
             found.extend(
                 findings.map(|finding| finding.in_account(&usage.name).run(next.clone()).in_domain(now, &usage.domain)),

@@ -62,6 +62,15 @@ pub struct Diagnosis {
     pub findings: Vec<Finding>,
     /// The number of findings that were left out on request.
     pub ignored: usize,
+    /// Whose reports were checked.
+    #[serde(skip)]
+    pub scope: Scope,
+    /// The account of the user who has asked, if that is not the system account and is known.
+    #[serde(skip)]
+    pub own_account: String,
+    /// Where clients reach a server that was checked only through its monitoring port.
+    #[serde(skip)]
+    pub client_url: Option<String>,
 }
 
 impl Diagnosis {
@@ -116,5 +125,8 @@ pub fn diagnose(now: &Observation, earlier: Option<&Observation>) -> Diagnosis {
         consumers: now.streams.iter().map(|stream| stream.consumers.len()).sum(),
         findings,
         ignored: 0,
+        scope: now.scope,
+        own_account: now.own_account.clone(),
+        client_url: None,
     }
 }

@@ -66,7 +66,7 @@ impl ServerReports {
 #[derive(Clone, Debug, Default)]
 pub struct Observation {
     pub(super) scope: Scope,
-    /// The account of [`Scope::OneAccount`], if its user may request that.
+    /// The account of a user outside the system account, if that user may request it.
     pub(super) own_account: String,
     /// By name.
     pub(super) servers: Vec<ServerReports>,
@@ -174,6 +174,11 @@ impl Observation {
         self.scope == Scope::OneServer && reports.any(|varz| varz.cluster.port != 0)
     }
 
+    /// Returns the port for clients of the server whose monitoring port was read.
+    pub fn client_port(&self) -> Option<i32> {
+        Some(self.servers.first()?.varz.as_ref()?.listener.port)
+    }
+
     /// Whether a server of this name responded, or is a member of a meta group.
     pub fn knows(&self, server: &str) -> bool {
         self.server(server).is_some() || self.metas.iter().any(|meta| meta.peer(server).is_some())
@@ -219,7 +224,12 @@ impl Observation {
     /// Returns the value of `--account` for a command about a stream, or nothing if the command needs none. That flag needs a
     /// system user, which a server whose clients use the global account seldom has.
     pub(super) fn account_to_name<'a>(&self, stream: &'a LedStream) -> &'a str {
-        if self.scope == Scope::OneServer && stream.account == "$G" { "" } else { &stream.account_name }
+        self.account_flag(&stream.account_name)
+    }
+
+    /// The same for the readable name of an account.
+    pub(super) fn account_flag<'a>(&self, account: &'a str) -> &'a str {
+        if self.scope == Scope::OneServer && account == "$G" { "" } else { account }
     }
 
     /// Returns the command that shows a stream.

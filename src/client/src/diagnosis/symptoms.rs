@@ -140,8 +140,6 @@ fn judge(now: &Observation, report: &SymptomReport, accounts: &BTreeMap<&str, Jo
 
 fn command(now: &Observation, next: NextReport, account: &str) -> Option<Command> {
     let account = if account == SymptomCount::OTHER_ACCOUNTS { "" } else { account };
-    // As for streams: a server whose clients use the global account seldom has a system user.
-    let other_account = if now.scope == super::Scope::OneServer && account == "$G" { "" } else { account };
     let report = |name| Command::new(["server", "report", name]);
     Some(match next {
         NextReport::Connections => report("connections").option("--account", account),
@@ -156,7 +154,7 @@ fn command(now: &Observation, next: NextReport, account: &str) -> Option<Command
         NextReport::Storage => report("storage"),
         NextReport::Latency => report("latency"),
         NextReport::Streams | NextReport::Consumers => {
-            Command::new(["stream", "report"]).option("--account", other_account)
+            Command::new(["stream", "report"]).option("--account", now.account_flag(account))
         }
         NextReport::Log => return None,
     })

@@ -242,7 +242,7 @@ impl App {
     /// Takes in a new diagnosis.
     pub fn handle_findings(&mut self, mut findings: Findings) {
         if let Ok(diagnosis) = &mut findings.diagnosis {
-            self.connection_flags.add_to_findings(&mut diagnosis.findings);
+            self.connection_flags.add_to_findings(diagnosis);
         }
         self.live.findings = Some(findings);
         self.live.mark_consumers();
