@@ -47,8 +47,9 @@ const CONNECTING: [&str; 35] = [
 
 /// Commands in the advice of findings that a user of the system account cannot run. The findings mostly come from such a user, whose
 /// flags would lead to the wrong account.
-const OF_ACCOUNT_USERS: [&str; 9] = [
+const OF_ACCOUNT_USERS: [&str; 10] = [
     "consumer edit",
+    "consumer reset",
     "consumer rm",
     "consumer unpin",
     "stream check",

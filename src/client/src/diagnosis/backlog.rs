@@ -78,12 +78,27 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
         let severity = if age >= WAIT_MAX && is_sure { Severity::Warning } else { Severity::Notice };
         let summary =
             format!("stream {} has jobs that no consumer will take, the oldest from {} ago", stream.title(), span(age));
-        let advice = "Add a consumer for their subjects. Publish those again that have exceeded max_deliver, and delete the originals.";
+        let mut advice = "Add a consumer for their subjects.".to_owned();
+        if let Some(reset) = reset_command(stream) {
+            let reset = now.directed(&reset.to_string(), now.domain_of(stream));
+            advice += &format!(
+                " If they have exceeded max_deliver, a user of the account can deliver all jobs again: {reset}"
+            );
+        }
         let next = Command::new(["stream", "get"]).name(&stream.info.config.name).name(&state.first_seq.to_string());
         let finding = Finding::new(severity, Rule::Consumer, summary).of_stream(stream).with_cause("never_taken");
         let next = if now.scope == Scope::OneAccount { next } else { now.stream_info(stream) };
         found.push(finding.because([fact]).advise(advice).run(next).in_domain(now, now.domain_of(stream)));
     }
+}
+
+/// Returns the reset of the consumer that has most likely given up on jobs. A work queue still has exactly the unfinished ones.
+fn reset_command(stream: &LedStream) -> Option<Command> {
+    let consumers = stream.consumers.iter().map(|consumer| &consumer.info);
+    let limited = consumers.filter(|info| info.config.as_ref().is_some_and(|config| config.max_deliver > 0));
+    let consumer = limited.max_by_key(|info| info.num_redelivered)?;
+    let command = Command::new(["consumer", "reset"]).name(&stream.info.config.name).name(&consumer.name);
+    Some(command.option("--sequence", &stream.info.state.first_seq.to_string()))
 }
 
 /// Describes the messages of a work queue that no consumer will remove.

@@ -302,3 +302,15 @@ fn an_account_sees_the_followers_that_stay_offline_or_behind() {
         assert_eq!(found(&now, &current), found(&current, &current), "it may pass by itself");
     }
 }
+
+#[test]
+fn jobs_that_have_exceeded_max_deliver_lead_to_a_reset() {
+    let advice = |max_deliver: i64| {
+        let queue = config(json!({"retention": "workqueue"}));
+        let old = ("abc", "$/state", json!({"first_seq": 3, "first_ts": "2026-01-01T00:00:00Z"}));
+        let now = observed("abc", &[queue, old, ("a", "$c/config", json!({"max_deliver": max_deliver}))]);
+        diagnose(&now, None).findings.into_iter().find(|it| it.about.cause == "never_taken").unwrap().advice
+    };
+    assert!(advice(1).ends_with(": nats-rs consumer reset S c --sequence 3"), "{}", advice(1));
+    assert!(!advice(-1).contains("reset"));
+}
