@@ -110,7 +110,7 @@ fn reports_warn_of_servers_that_do_not_respond() {
     for &implementation in IMPLEMENTATIONS {
         let seed = free_address();
         let first = start(Launch::new(implementation), "east-1", &cluster(&seed, &seed));
-        let second = start(Launch::new(implementation), "east-2", &cluster(&free_address(), &seed));
+        let mut second = start(Launch::new(implementation), "east-2", &cluster(&free_address(), &seed));
         eventually("sys", &first, "server report routes", |list| length(list) == 8);
         second.signal(Signal::STOP).expect("it runs");
         eventually("sys", &first, "server ls --timeout 1s", |list| length(list) == 1);
@@ -122,6 +122,10 @@ fn reports_warn_of_servers_that_do_not_respond() {
             let partial = run("sys", &first, &format!("server {line} --timeout 1s"));
             assert!(partial.status == 0 && partial.stderr.contains(warning), "{partial:?}");
         }
+        // A server that has no connections any more is not waited for, so this timeout is never reached.
+        second.kill().expect("it runs");
+        eventually("sys", &first, "server report routes --timeout 1s", |list| length(list) == 0);
+        run("sys", &first, "server ls --timeout 1h").succeeds();
     }
 }
 

@@ -19,15 +19,17 @@ pub struct Patience {
     pub expected: Option<usize>,
     /// After those, or after the first, further responses are collected until there is a pause of this length.
     pub quiet: Duration,
+    /// With this many, the wait ends at once.
+    pub enough: Option<usize>,
 }
 
 impl Patience {
     /// Waits until no answer comes for 300 ms.
-    pub const UNTIL_QUIET: Self = Self { expected: None, quiet: Duration::from_millis(300) };
+    pub const UNTIL_QUIET: Self = Self { expected: None, quiet: Duration::from_millis(300), enough: None };
 
     /// Waits for so many answers, at most for the connection's timeout.
     pub const fn for_answers(expected: usize) -> Self {
-        Self { expected: Some(expected), quiet: Duration::ZERO }
+        Self { expected: Some(expected), quiet: Duration::ZERO, enough: Some(expected) }
     }
 }
 
@@ -60,7 +62,7 @@ pub(crate) async fn gather_matching(
     let start = Instant::now();
     connection.publish(subject, Some(&inbox), None, payload).await?;
     let mut collected = Vec::new();
-    let enough = patience.expected.filter(|_| patience.quiet.is_zero()).unwrap_or(ANSWERS_MAX).min(ANSWERS_MAX);
+    let enough = patience.enough.unwrap_or(ANSWERS_MAX).min(ANSWERS_MAX);
     while collected.len() < enough {
         let left = connection.timeout().saturating_sub(start.elapsed());
         let may_be_quiet = collected.len() >= patience.expected.unwrap_or(1);

@@ -8,7 +8,7 @@ use std::time::Duration;
 use async_nats::Message;
 use bytes::Bytes;
 use monitor_api::server_subject::ServerRequest;
-use monitor_api::{ServerApiError, ServerFilter, ServerId, ServerInfo, ServerStats};
+use monitor_api::{Leafz, ServerApiError, ServerFilter, ServerId, ServerInfo, ServerStats, ServerTopology};
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -96,7 +96,7 @@ pub fn is_server_id(text: &str) -> bool {
 /// Asks the selected servers for a report.
 ///
 /// `options` is the report's own request, an object. Answers come in the order of their arrival. How many are waited
-/// for is `expected`; where that is unknown, it is one for one server, the number of servers that the first one knows
+/// for is `expected`; where that is unknown, it is one for one server, the number of servers that can still respond
 /// for all, and else until no further answer comes. If servers are missing, the connection gets a notice.
 ///
 /// # Errors
@@ -110,10 +110,10 @@ pub async fn ask_servers<T: DeserializeOwned>(
     expected: Option<usize>,
 ) -> Result<Vec<ServerAnswer<T>>, Error> {
     let (subject, filter) = address(request, servers);
-    let patience = match (expected, servers) {
-        (Some(expected), _) => Patience::for_answers(expected),
-        (None, ServerSelection::One(_)) => Patience::for_answers(1),
-        (None, ServerSelection::Matching(_)) => Patience::UNTIL_QUIET,
+    let (patience, known) = match (expected, servers) {
+        (Some(expected), _) => (Patience::for_answers(expected), 0),
+        (None, ServerSelection::One(_)) => (Patience::for_answers(1), 0),
+        (None, ServerSelection::Matching(_)) => (Patience::UNTIL_QUIET, 0),
         (None, ServerSelection::All) => all_servers(connection).await?,
     };
     let payload = payload(options, &filter)?;
@@ -121,7 +121,7 @@ pub async fn ask_servers<T: DeserializeOwned>(
         gather_matching(connection, &subject, payload, patience, |answer| is_selected(answer, &filter)).await?;
     if answers.is_empty() {
         connection.add_notice("no server responded".to_owned());
-    } else if let Some(known) = patience.expected.filter(|known| expected.is_none() && answers.len() < *known) {
+    } else if answers.len() < known {
         connection.add_notice(format!("only {} of {known} known servers responded", answers.len()));
     }
     let read = if request == ServerRequest::Idz { bare_answer } else { answer };
@@ -211,17 +211,49 @@ pub(crate) fn payload(options: &impl Serialize, filter: &ServerFilter) -> Result
     Ok(serde_json::to_vec(&object).map_err(failed)?.into())
 }
 
-async fn all_servers(connection: &Connection) -> Result<Patience, Error> {
+/// Returns how long to wait for all servers, and how many the first one knows.
+async fn all_servers(connection: &Connection) -> Result<(Patience, usize), Error> {
     let subject = ServerRequest::Statsz.ping_subject();
     let first: Vec<ServerAnswer<ServerStats>> =
         ask(connection, &subject, Bytes::new(), Patience::for_answers(1)).await?;
     let topology = first.into_iter().next().and_then(|answer| answer.report.ok()).unwrap_or_default().topology;
     let peers: BTreeSet<&str> = topology.routes.iter().map(|route| route.name.as_str()).collect();
-    Ok(match usize::try_from(topology.active_servers).unwrap_or(usize::MAX) {
-        0 => Patience::UNTIL_QUIET,
-        1 if peers.is_empty() && topology.gateways.is_empty() => Patience::for_answers(1),
-        known => Patience { expected: Some(known.max(peers.len() + 1)), quiet: NEWCOMER_WAIT },
-    })
+    let known = match usize::try_from(topology.active_servers).unwrap_or(usize::MAX) {
+        0 => return Ok((Patience::UNTIL_QUIET, 0)),
+        1 if peers.is_empty() && topology.gateways.is_empty() => return Ok((Patience::for_answers(1), 1)),
+        known => known.max(peers.len() + 1),
+    };
+    let reachable = if known > peers.len() + 1 { reachable_servers(connection, known).await? } else { known };
+    Ok((Patience { expected: Some(reachable), quiet: NEWCOMER_WAIT, enough: None }, known))
+}
+
+/// Returns how many of the `known` servers can respond. Servers count one that was killed until they miss its heartbeats, but
+/// its connections close at once. So if all servers that are connected to others have responded, there are no more.
+async fn reachable_servers(connection: &Connection, known: usize) -> Result<usize, Error> {
+    let quick = Patience { enough: Some(known), ..Patience::UNTIL_QUIET };
+    let answers: Vec<ServerAnswer<ServerStats>> =
+        ask(connection, &ServerRequest::Statsz.ping_subject(), Bytes::new(), quick).await?;
+    let heard: BTreeSet<&str> = answers.iter().flat_map(|it| [it.server.name.as_str(), &it.server.cluster]).collect();
+    let linked: BTreeSet<&str> =
+        answers.iter().flat_map(|it| &it.report).flat_map(|stats| linked_names(&stats.topology)).collect();
+    if answers.is_empty() || answers.len() == known || !linked.is_subset(&heard) {
+        return Ok(known);
+    }
+    // A leafnode that shares the system account may be behind a slow line. A user who may not find that out waits.
+    let Ok(Some(user)) = Box::pin(connection.user_info()).await else { return Ok(known) };
+    let all = Patience::for_answers(answers.len());
+    let Ok(reports) = ask::<Leafz>(connection, &ServerRequest::Leafz.ping_subject(), Bytes::new(), all).await else {
+        return Ok(known);
+    };
+    let mut leafnodes = reports.iter().flat_map(|it| &it.report).flat_map(|leafz| &leafz.leafs).map(|it| &it.identity);
+    let is_one_missing = leafnodes.any(|leaf| leaf.account == user.account && !heard.contains(leaf.name.as_str()));
+    Ok(if is_one_missing { known } else { answers.len() })
+}
+
+/// Returns the servers to which a server has routes, and the clusters to which it has gateways.
+pub(crate) fn linked_names(topology: &ServerTopology) -> impl Iterator<Item = &str> {
+    let servers = topology.routes.iter().map(|route| route.name.as_str());
+    servers.chain(topology.gateways.iter().map(|gateway| gateway.name.as_str())).filter(|name| !name.is_empty())
 }
 
 async fn ask<T: DeserializeOwned>(

@@ -27,7 +27,7 @@ use crate::error::Error;
 use crate::jetstream::JetStream;
 use crate::quantity::listed;
 use crate::survey::{LedConsumer, LedStream, Survey};
-use crate::system::{ServerAnswer, answer, payload};
+use crate::system::{ServerAnswer, answer, linked_names, payload};
 
 /// The pause that ends a roll call if all known servers have responded.
 const QUIET_IF_COMPLETE: Duration = Duration::from_millis(100);
@@ -108,8 +108,7 @@ impl RollCall {
             heard.extend([info.name.clone(), info.cluster.clone()]);
             if let Some(topology) = &topology {
                 known = known.max(topology.active_servers);
-                connected.extend(topology.routes.iter().map(|route| route.name.clone()).filter(|it| !it.is_empty()));
-                connected.extend(topology.gateways.iter().map(|gateway| gateway.name.clone()));
+                connected.extend(linked_names(topology).map(str::to_owned));
             }
             let time = info.time.nanos();
             let clock_offset = Some(time.saturating_sub(clock.wall().nanos())..=time.saturating_sub(sent));
