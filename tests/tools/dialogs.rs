@@ -49,6 +49,29 @@ fn names_that_are_left_out_are_chosen_from_a_list() {
 }
 
 #[test]
+fn a_person_gets_one_line_for_a_change_and_no_details_of_the_server() {
+    let js = JetStream::start();
+    let screen = |line: &str| {
+        let mut terminal = js.at_terminal(&line.split(' ').collect::<Vec<_>>());
+        assert!(terminal.wait_for_end().success(), "{}", terminal.screen());
+        terminal.screen().trim_end().to_owned()
+    };
+    for (line, expected) in [
+        ("stream add S --subjects s --metadata a=b", "Created the stream S: subjects s, file storage, 1 replica"),
+        ("stream edit S --max-age 7d --yes", "Changed the stream S: max_age: not set → 7d"),
+        ("consumer add S C --pull", "Created the consumer S > C: pull, ack explicit, 0 messages waiting"),
+        ("kv add B --ttl 1h", "Created the bucket B: history 1, file storage, 1 replica, max age 1h"),
+    ] {
+        assert_eq!(screen(line), expected);
+    }
+    let has_fraction = |text: &str| text.split_whitespace().any(|word| word.ends_with('Z') && word.contains('.'));
+    let seen = screen("stream info S");
+    assert!(seen.contains("Metadata: a=b") && !seen.contains("_nats.") && !has_fraction(&seen), "{seen}");
+    let piped = js.run(&["stream", "add", "T"]).stdout;
+    assert!(piped.contains("Duplicate Window") && has_fraction(&piped), "{piped}");
+}
+
+#[test]
 fn a_chosen_name_does_not_become_a_flag() {
     let js = JetStream::start();
     js.run(&["req", "$JS.API.STREAM.CREATE.--help", r#"{"name":"--help"}"#]).succeeds();

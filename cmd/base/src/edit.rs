@@ -8,6 +8,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
+use crate::audience;
 use crate::document;
 use crate::error::{CommandError, CommandErrorKind};
 use crate::invocation::Invocation;
@@ -142,7 +143,7 @@ impl EditFlags {
         }
         if changes.is_empty() {
             invocation.remark(&format!("No changes: {} already matches", edit.name));
-            return Ok(invocation.output.show(&edit.unchanged)?);
+            return Ok(invocation.output.show_or_say(&edit.unchanged, None)?);
         }
         if edit.is_asked {
             let list: Vec<&str> = changes.iter().map(|change| change.setting.as_str()).collect();
@@ -150,7 +151,8 @@ impl EditFlags {
             invocation.confirm_changes(&change_blocks(&changes), &question).await?;
         }
         let changed = change(edit.wanted).await?;
-        Ok(invocation.output.show(&changed)?)
+        let list: Vec<String> = changes.iter().map(Change::to_text).collect();
+        Ok(invocation.output.show_or_say(&changed, Some(format!("Changed {}: {}", edit.name, list.join("; "))))?)
     }
 }
 
@@ -169,7 +171,14 @@ impl Change {
     }
 
     fn text_of(&self, value: &Value) -> String {
-        let text = settings::to_text(&self.setting, value);
+        let mut value = value.clone();
+        if let (Value::Object(pairs), "metadata") = (&mut value, self.setting.as_str()) {
+            pairs.retain(|key, _| audience::shows_metadata(key));
+            if pairs.is_empty() {
+                value = Value::Null;
+            }
+        }
+        let text = settings::to_text(&self.setting, &value);
         if text.is_empty() { "not set".to_owned() } else { text }
     }
 }

@@ -42,6 +42,7 @@ impl Invocation {
     /// Prepares a run.
     pub fn new(global: GlobalArgs, signals: Signals) -> Self {
         let output = Output::stdout(global.output.format(), global.output.color).with_personality(global.personality);
+        crate::audience::decide(&output, global.personality);
         Self { output, global, signals, farewells: TaskTracker::new(), kept: None }
     }
 

@@ -8,6 +8,7 @@
 
 pub mod account_flag;
 pub mod argument;
+pub mod audience;
 pub mod change_report;
 pub mod condition;
 pub mod connection_flags;

@@ -74,7 +74,8 @@ impl StoredRecord {
     /// The message for people.
     pub fn lines(&self, style: Style) -> String {
         let subject = harmless(&self.subject, style);
-        let mut text = format!("[{}] Subject: {subject} Received: {}\n", self.seq, self.time);
+        let mut text =
+            format!("[{}] Subject: {subject} Received: {}\n", self.seq, crate::audience::time_text(&self.time));
         for (name, values) in &self.headers {
             for value in values {
                 text.push_str(&format!("  {}: {}\n", harmless(name, style), harmless(value, style)));

@@ -113,16 +113,6 @@ pub fn date(time: Option<clock::Timestamp>) -> String {
     seconds.replace('T', " ") + "Z"
 }
 
-/// A time with its distance from now: `2024-05-06T07:08:09Z (3m5s ago)`; `never` for none.
-pub fn moment(time: Option<clock::Timestamp>) -> String {
-    let Some(time) = time else { return "never".to_owned() };
-    let now = clock::Clock::real().wall();
-    if time > now {
-        return format!("{time} (in {})", span(time.since(now)));
-    }
-    format!("{time} ({} ago)", span(now.since(time)))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -169,7 +159,7 @@ mod tests {
             assert!(rounded.abs_diff(value) <= value / 20, "{value:?}: {rounded:?}");
         }
         let time = clock::Timestamp::parse("2024-05-06T07:08:09Z");
-        assert_eq!((human_input::time(&date(time)).ok(), human_input::time(&moment(time)).ok()), (time, time));
+        assert_eq!(human_input::time(&date(time)).ok(), time);
     }
 
     #[test]

@@ -88,7 +88,7 @@ fn lines(app: &App, row: &Row, theme: Theme) -> Vec<Line<'static>> {
     let is_raw = app.settings().is_raw;
     let client = &connection.client;
     let text = |value: &str| if value.is_empty() { "-".to_owned() } else { clean(value).into_owned() };
-    let time = |value: Option<clock::Timestamp>| value.map_or_else(|| "-".to_owned(), |time| time.to_string());
+    let time = |value: Option<clock::Timestamp>| text(&client::quantity::date(value));
     let traffic = &connection.traffic;
     let mut lines = vec![
         labelled(theme, &[("name ", text(&client.name)), ("host ", clean(&app.host_of(row)).into_owned())]),

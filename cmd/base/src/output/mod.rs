@@ -137,6 +137,15 @@ impl Output {
         }
     }
 
+    /// Prints what a command has created or changed. A person gets only the sentence, or nothing where a remark has said it.
+    pub fn show_or_say(&mut self, value: &impl View, sentence: Option<String>) -> io::Result<()> {
+        if crate::audience::is_person() {
+            self.blocks(sentence.map(Block::sentence).as_slice())
+        } else {
+            self.show(value)
+        }
+    }
+
     /// Prints a list: `view` makes the form for people, programs get an array or one line per item, also when it is empty.
     pub fn show_list<T: Serialize>(&mut self, items: &[T], view: impl FnOnce(&[T]) -> Vec<Block>) -> io::Result<()> {
         match self.format {

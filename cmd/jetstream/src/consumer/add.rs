@@ -1,15 +1,18 @@
 //! `nats-rs consumer add`.
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 use clock::plain_duration;
+use cmd_base::audience;
 use cmd_base::edit::{read_config, save_config};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, View};
+use cmd_base::quantity::counted;
 use jetstream_api::request::ConsumerAction;
 use jetstream_api::{
-    AccountLimits, AckPolicy, ConsumerConfig, ConsumerContext, ServerLimits, StreamConfig, check_consumer,
+    AccountLimits, AckPolicy, ConsumerConfig, ConsumerContext, ConsumerInfo, ServerLimits, StreamConfig, check_consumer,
 };
 
 use super::config_flags::ConfigFlags;
@@ -72,9 +75,32 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
             info.name
         ));
     }
-    show(info.clone(), invocation)?;
+    if audience::is_person() {
+        let sentence = created_text(&info, invocation.timeout());
+        invocation.output.blocks(&[Block::sentence(sentence)])?;
+        // Warnings about the consumer follow.
+        invocation.output.flush()?;
+    } else {
+        show(info.clone(), invocation)?;
+    }
     warn_of_filters(&info, &jetstream, invocation).await;
     args.target.provide(&info, true, &jetstream, invocation).await
+}
+
+/// The response is the same if the consumer existed with this configuration. Only one that is older than the request shows that.
+fn created_text(info: &ConsumerInfo, timeout: Duration) -> String {
+    let config = info.config.clone().unwrap_or_default();
+    let mut facts =
+        vec![if config.is_pull() { "pull".to_owned() } else { format!("push to {}", config.deliver_subject) }];
+    facts.extend((!config.filters().is_empty()).then(|| format!("filter {}", config.filters().join(" "))));
+    facts.push(format!("ack {}", config.ack_policy));
+    facts.push(format!("{} waiting", counted(info.num_pending, "message")));
+    let what = format!("consumer {} > {}", info.stream_name, info.name);
+    if info.ts.zip(info.created).is_some_and(|(now, created)| now.since(created) > timeout) {
+        format!("The {what} already exists: {}", facts.join(", "))
+    } else {
+        format!("Created the {what}: {}", facts.join(", "))
+    }
 }
 
 /// The configuration as a server without limits would take it, for a stream that stores what the consumer asks for.

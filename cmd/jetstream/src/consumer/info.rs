@@ -3,6 +3,7 @@
 use client::switches;
 use clock::plain_duration;
 use cmd_base::account_flag::AccountFlag;
+use cmd_base::audience;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Fields, View};
@@ -48,7 +49,7 @@ pub(crate) struct ConsumerView(pub ConsumerInfo);
 impl View for ConsumerView {
     fn view(&self) -> Vec<Block> {
         let info = &self.0;
-        let created = quantity::moment(info.created);
+        let created = audience::moment(info.created);
         let head = format!("Consumer {} of the stream {}, created {created}", info.name, info.stream_name);
         let mut blocks = vec![Block::sentence(head)];
         blocks.extend(info.config.as_ref().map(config_block));
@@ -159,6 +160,6 @@ fn key_text(key: &OldestKey, info: &ConsumerInfo) -> String {
 }
 
 fn position(at: &SequenceInfo) -> String {
-    let time = at.last_active.map_or_else(String::new, |time| format!(", {}", quantity::moment(Some(time))));
+    let time = at.last_active.map_or_else(String::new, |time| format!(", {}", audience::moment(Some(time))));
     format!("consumer sequence {}, stream sequence {}{time}", at.consumer_seq, at.stream_seq)
 }

@@ -8,6 +8,7 @@ use client::{JetStream, next_from};
 use clock::Clock;
 use cmd_base::account_flag::AccountFlag;
 use cmd_base::argument;
+use cmd_base::audience;
 use cmd_base::connection_flags::ConnectionFlags;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::findings::wrapped;
@@ -202,7 +203,7 @@ impl View for Explanation<'_> {
         if let Some(info) = &self.info {
             let ago = |time: Option<clock::Timestamp>| match (time, info.ts) {
                 (Some(time), Some(now)) => format!("{} ago", quantity::span(now.since(time))),
-                (time, _) => quantity::moment(time),
+                (time, _) => audience::moment(time),
             };
             let fields = Fields::titled("State")
                 .row("Unprocessed", quantity::count(info.num_pending))

@@ -8,6 +8,7 @@ use jetstream_api::{ErrorCode, StreamConfig};
 use super::copied_ttls;
 use super::info::BucketStatus;
 use super::settings::{OriginFlags, SettingFlags};
+use crate::stream::info::created_text;
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -28,21 +29,23 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let jetstream = invocation.jetstream().await?;
     let adds_ttls = copied_ttls::are_missing(&config, &jetstream).await;
     let wanted = StreamConfig { allow_msg_ttl: config.allow_msg_ttl || adds_ttls, ..config.clone() };
-    let info = match jetstream.create_stream(&wanted).await {
+    let (info, is_new) = match jetstream.create_stream(&wanted).await {
         // Another tool or an earlier release may have made the same bucket without TTLs. Then that creation succeeds again.
         Err(Error::Api { error }) if adds_ttls && error.is(ErrorCode::StreamNameExist) => {
             jetstream.create_stream(&config).await?;
             let info = jetstream.update_stream(&wanted).await?;
             invocation.remark(&format!("The bucket {} already exists, and now allows TTLs", args.bucket));
-            info
+            (info, false)
         }
         created => {
             let (info, is_new) = created?;
             if !is_new {
                 invocation.remark(&format!("The bucket {} already exists with the same configuration", args.bucket));
             }
-            info
+            (info, is_new)
         }
     };
-    Ok(invocation.output.show(&BucketStatus::of(&args.bucket, info))?)
+    let history = format!("history {}", info.config.max_msgs_per_subject);
+    let sentence = is_new.then(|| created_text(&format!("the bucket {}", args.bucket), vec![history], &info.config));
+    Ok(invocation.output.show_or_say(&BucketStatus::of(&args.bucket, info), sentence)?)
 }

@@ -3,9 +3,9 @@
 use bytes::Bytes;
 use client::KeyValueEntry;
 use clock::Timestamp;
+use cmd_base::audience;
 use cmd_base::message::body_lines;
 use cmd_base::output::{Block, Style, View, harmless};
-use cmd_base::quantity;
 use cmd_base::record_line::{ApiMessage, RecordLine};
 use data_encoding::BASE64;
 use jetstream_api::headers::{MARKER_REASON, TTL};
@@ -116,7 +116,13 @@ impl EntryRecord {
             (Some(value), _) | (None, Some(value)) => format!(": {}", harmless(value, style)),
             (None, None) => String::new(),
         };
-        format!("[{}] {} {} > {}{value}\n", self.created, self.operation, self.bucket, harmless(&self.key, style))
+        format!(
+            "[{}] {} {} > {}{value}\n",
+            audience::time_text(&self.created),
+            self.operation,
+            self.bucket,
+            harmless(&self.key, style)
+        )
     }
 
     /// The value in a cell of a table.
@@ -162,7 +168,7 @@ impl View for EntryRecord {
             (Some(value), _) | (None, Some(value)) => value.clone().into_bytes(),
             (None, None) => Vec::new(),
         };
-        let created = quantity::moment(Timestamp::parse(&self.created));
+        let created = audience::moment(Timestamp::parse(&self.created));
         let head = format!("{} > {} revision: {} created: {created}", self.bucket, self.key, self.revision);
         vec![Block::sentence(head), Block::data(body_lines(&body, Style::default()))]
     }

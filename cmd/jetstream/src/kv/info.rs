@@ -2,6 +2,7 @@
 
 use client::KeyValue;
 use clock::plain_duration;
+use cmd_base::audience;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Fields, View};
@@ -70,7 +71,7 @@ impl View for BucketStatus {
         let notes = config.metadata.iter().filter(|(key, _)| !key.starts_with("_nats."));
         let origin = |name: &str| name.strip_prefix(STREAM_PREFIX).unwrap_or(name).to_owned();
         let sources = config.sources.iter().map(|source| origin(&source.name)).collect::<Vec<_>>().join(", ");
-        let created = quantity::moment(self.stream.created);
+        let created = audience::moment(self.stream.created);
         let fields = Fields::titled("Configuration")
             .row_if("Description", &config.description)
             .row("Values Stored", quantity::count(self.values))

@@ -7,6 +7,7 @@ use jetstream_api::object_store::ObjectStoreConfig;
 
 use super::info::StoreStatus;
 use crate::bucket_flags::{BucketFlags, StorageFlag};
+use crate::stream::info::created_text;
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -37,5 +38,6 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     if !is_new {
         invocation.remark(&format!("The object store {} already exists with the same configuration", args.bucket));
     }
-    Ok(invocation.output.show(&StoreStatus::of(&args.bucket, info))?)
+    let sentence = is_new.then(|| created_text(&format!("the object store {}", args.bucket), Vec::new(), &info.config));
+    Ok(invocation.output.show_or_say(&StoreStatus::of(&args.bucket, info), sentence)?)
 }

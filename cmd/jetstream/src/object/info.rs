@@ -2,6 +2,7 @@
 
 use client::ObjectStore;
 use clock::plain_duration;
+use cmd_base::audience;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::lookup::Lookup;
@@ -77,7 +78,7 @@ impl View for StoreStatus {
         let notes = config.metadata.iter().filter(|(key, _)| !key.starts_with("_nats."));
         let ttl = config.max_age;
         let yes = |is_so: bool| if is_so { "yes" } else { "no" };
-        let created = quantity::moment(self.stream.created);
+        let created = audience::moment(self.stream.created);
         let fields = Fields::titled("Configuration")
             .row_if("Description", &config.description)
             .row("Size", quantity::bytes(self.bytes))
@@ -103,7 +104,7 @@ impl View for ObjectView {
         let link = info.options.as_ref().and_then(|options| options.link.as_ref());
         let mut fields = Fields::titled(format!("Object {} > {}", info.bucket, info.name))
             .row_if("Description", &info.description)
-            .row("Modified", quantity::moment(info.mtime))
+            .row("Modified", audience::moment(info.mtime))
             .row("Size", quantity::bytes(info.size))
             .row("Chunks", quantity::count(u64::from(info.chunks)))
             .row_if("Digest", &info.digest)

@@ -1,6 +1,7 @@
 //! `nats-rs object verify`.
 
 use client::ObjectStore;
+use cmd_base::audience;
 use cmd_base::edit::DIFFERENT;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
@@ -79,7 +80,7 @@ async fn verify(store: &ObjectStore, mut info: ObjectInfo) -> Result<Option<Row>
 async fn report_stray_chunks(store: &ObjectStore, invocation: &Invocation) -> Result<(), CommandError> {
     for stray in store.stray_chunks().await? {
         let chunks = quantity::counted(stray.count, "chunk");
-        let time = quantity::moment(Some(stray.time));
+        let time = audience::moment(Some(stray.time));
         let purge = shell::Command::new(["stream", "purge"])
             .name(&store.info().config.name)
             .option("--subject", &stray.subject);

@@ -3,6 +3,7 @@
 use std::pin::pin;
 
 use client::ObjectStore;
+use cmd_base::audience;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::escaped_line;
@@ -33,7 +34,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         };
         let chunks = |count| quantity::counted(count, "chunk");
         invocation.output.record(&info, |_| {
-            let time = info.mtime.map_or_else(String::new, |time| time.to_string());
+            let time = info.mtime.map_or_else(String::new, |time| audience::time(time).to_string());
             let name = escaped_line(&info.name);
             let size = quantity::bytes(info.size);
             match info.deleted {

@@ -6,10 +6,12 @@ use cmd_base::edit::{read_config, save_config};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, View};
-use jetstream_api::{AccountLimits, ApiError, ServerLimits, StreamConfig, StreamContext, check_stream};
+use jetstream_api::{
+    AccountLimits, ApiError, RetentionPolicy, ServerLimits, StreamConfig, StreamContext, check_stream,
+};
 
 use super::config_flags::{ConfigFlags, FileFlag};
-use super::info::StreamView;
+use super::info::{StreamView, created_text};
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -60,7 +62,12 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         invocation.remark(&format!("The stream {} already exists with the same configuration", config.name));
     }
     invocation.output.announce(&format!("Created the stream {}", config.name))?;
-    Ok(invocation.output.show(&StreamView(info))?)
+    let made = &info.config;
+    let mut facts = Vec::new();
+    facts.extend((!made.subjects.is_empty()).then(|| format!("subjects {}", made.subjects.join(" "))));
+    facts.extend((made.retention != RetentionPolicy::Limits).then(|| format!("{} retention", made.retention)));
+    let sentence = is_new.then(|| created_text(&format!("the stream {}", made.name), facts, made));
+    Ok(invocation.output.show_or_say(&StreamView(info), sentence)?)
 }
 
 /// A configuration without limits.

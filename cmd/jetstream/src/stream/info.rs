@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use client::survey::PeerState;
 use cmd_base::account_flag::AccountFlag;
+use cmd_base::audience;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns, Fields, View};
@@ -44,7 +45,7 @@ pub(crate) struct StreamView(pub StreamInfo);
 impl View for StreamView {
     fn view(&self) -> Vec<Block> {
         let info = &self.0;
-        let created = quantity::moment(info.created);
+        let created = audience::moment(info.created);
         let mut blocks = vec![Block::sentence(format!("Stream {}, created {created}", info.config.name))];
         blocks.extend(config_blocks(&info.config));
         blocks.extend(info.cluster.as_ref().and_then(cluster_block));
@@ -80,6 +81,19 @@ pub(super) fn config_blocks(config: &StreamConfig) -> Vec<Block> {
         .row("Message Size", quantity::limit(i64::from(config.max_msg_size), quantity::exact_bytes))
         .row("Consumers", quantity::limit(config.max_consumers, quantity::count));
     vec![Block::Fields(with_routes(head, config)), Block::Fields(limits)]
+}
+
+/// Returns the sentence about a new stream, bucket or object store: what is special to its kind, then its storage and limits.
+pub(crate) fn created_text(what: &str, mut facts: Vec<String>, config: &StreamConfig) -> String {
+    let set = |limit: i64| u64::try_from(limit).ok().filter(|limit| *limit > 0);
+    facts.extend(config.mirror.as_deref().map(|mirror| format!("mirror of {}", source_text(mirror))));
+    facts.extend(config.sources.iter().map(|source| format!("source {}", source_text(source))));
+    facts.push(format!("{} storage", config.storage));
+    facts.push(quantity::counted(set(config.num_replicas).unwrap_or(1), "replica"));
+    facts.extend(config.max_age.positive().map(|age| format!("max age {}", plain_duration(age))));
+    facts.extend(set(config.max_bytes).map(|bytes| format!("max {}", quantity::exact_bytes(bytes))));
+    facts.extend(set(config.max_msgs).map(|count| format!("max {}", quantity::counted(count, "message"))));
+    format!("Created {what}: {}", facts.join(", "))
 }
 
 fn with_routes(fields: Fields, config: &StreamConfig) -> Fields {
@@ -185,7 +199,7 @@ fn leader_text(cluster: &ClusterInfo) -> String {
     match cluster.leader_since {
         _ if cluster.leader.is_empty() => "none".to_owned(),
         None => cluster.leader.clone(),
-        since => format!("{}, since {}", cluster.leader, quantity::moment(since)),
+        since => format!("{}, since {}", cluster.leader, audience::moment(since)),
     }
 }
 
@@ -213,12 +227,13 @@ pub(super) fn state_block(state: &StreamState) -> Block {
 
 fn position(seq: u64, time: Option<clock::Timestamp>) -> String {
     match time {
-        Some(_) => format!("{} at {}", quantity::count(seq), quantity::moment(time)),
+        Some(_) => format!("{} at {}", quantity::count(seq), audience::moment(time)),
         None => quantity::count(seq),
     }
 }
 
 /// Metadata in one line.
 pub(crate) fn pairs(metadata: &BTreeMap<String, String>) -> String {
-    metadata.iter().map(|(key, value)| format!("{key}={value}")).collect::<Vec<_>>().join(", ")
+    let shown = metadata.iter().filter(|(key, _)| audience::shows_metadata(key));
+    shown.map(|(key, value)| format!("{key}={value}")).collect::<Vec<_>>().join(", ")
 }

@@ -1,5 +1,6 @@
 //! Events for people and as CloudEvents.
 
+use cmd_base::audience;
 use cmd_base::output::escaped_line;
 use serde::Serialize;
 use serde_json::Value;
@@ -43,7 +44,7 @@ pub(super) fn short(subject: &str, event: &Value) -> String {
 
 /// Several lines with the fields that matter, or the whole JSON of an event that is not known.
 pub(super) fn full(subject: &str, event: &Value) -> String {
-    let time = text(event, "/timestamp").unwrap_or_default();
+    let time = audience::time_text(text(event, "/timestamp").unwrap_or_default());
     let id = text(event, "/id").unwrap_or_default();
     let head = escaped_line(&format!("[{time}] [{id}] {}", title(subject, event))) + "\n\n";
     let fields = fields(subject, event);

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use async_nats::Message;
+use cmd_base::audience;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::local_file;
@@ -148,7 +149,8 @@ impl Printer {
         let subject = message.subject.as_str();
         let mut text = match (place, &message.reply) {
             (Some(Place { stream, seq, time }), _) => format!(
-                "[#{number}]{stamp} Received JetStream message: stream: {stream} seq {seq} / subject: {subject} / time: {time}"
+                "[#{number}]{stamp} Received JetStream message: stream: {stream} seq {seq} / subject: {subject} / time: {}",
+                audience::time_text(time)
             ),
             (None, Some(inbox)) => {
                 format!("[#{number}]{stamp} Received on {subject:?} with reply {:?}", inbox.as_str())

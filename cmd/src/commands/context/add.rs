@@ -75,6 +75,6 @@ impl Changes {
         if self.select {
             files.select(name)?;
         }
-        info::show(name, context, files, invocation)
+        info::show_saved(name, context, files, invocation)
     }
 }

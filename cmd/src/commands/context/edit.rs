@@ -26,5 +26,5 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         CommandError::new(CommandErrorKind::Failed, error).hint("the context was not changed; edit it again")
     })?;
     files.save(&args.name, &mut edited).await?;
-    info::show(&args.name, &edited, &files, invocation)
+    info::show_saved(&args.name, &edited, &files, invocation)
 }

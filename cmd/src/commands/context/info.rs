@@ -1,6 +1,7 @@
 //! `nats-rs context info`.
 
 use client::{Context, ContextFiles};
+use cmd_base::audience;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::official::context::NamedContext;
@@ -49,6 +50,27 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         invocation.remark(&format!("Connected to {} ({}), version {}", info.server_name, info.server_id, info.version));
     }
     Ok(())
+}
+
+/// Prints a context that was just saved; for a person in one line.
+pub(super) fn show_saved(
+    name: &str,
+    context: &Context,
+    files: &ContextFiles,
+    invocation: &mut Invocation,
+) -> Result<(), CommandError> {
+    if !audience::is_person() {
+        return show(name, context, files, invocation);
+    }
+    let mut sentence = format!("Saved the context {name}: {}", context.servers_redacted());
+    // A user without a password may be a token.
+    if !context.login.user.is_empty() && !context.login.password.is_empty() {
+        sentence += &format!(", user {}", context.login.user);
+    }
+    if files.selected()?.as_deref() == Some(name) {
+        sentence += "; it is selected";
+    }
+    Ok(invocation.output.blocks(&[Block::sentence(sentence)])?)
 }
 
 /// Prints a context with its secrets hidden.
