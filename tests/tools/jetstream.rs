@@ -217,6 +217,8 @@ fn conditions_choose_streams_and_consumers() {
     assert!(wrong.status == 2 && wrong.stderr.contains("missing value"), "{wrong:?}");
     js.json(&["consumer", "add", "FULL", "C"]);
     js.json(&["consumer", "add", "FULL", "D", "--deliver", "new"]);
+    js.json(&["consumer", "add", "EMPTY", "C"]);
+    assert_eq!(js.json(&["consumer", "ls", "--names"]), json!(["EMPTY > C", "FULL > C", "FULL > D"]));
     let behind = ["consumer", "ls", "FULL", "--names", "--expression", "state.num_pending > 5"];
     assert_eq!(js.json(&behind), json!(["C"]));
     js.json(&["stream", "add", "ALL", "--source", "FULL", "--source", "EMPTY"]);

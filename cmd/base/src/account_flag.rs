@@ -1,5 +1,7 @@
 //! `--account` and `--all-accounts`: the streams and consumers of other accounts, for a user of the system account.
 
+use std::collections::BTreeSet;
+
 use client::survey::LedStream;
 use client::{JetStream, Listed};
 use jetstream_api::{ConsumerInfo, StreamInfo};
@@ -80,6 +82,9 @@ pub struct Row<T> {
     /// What the API says of it.
     #[serde(flatten)]
     pub info: T,
+    /// Whether the list has the consumers of several streams.
+    #[serde(skip)]
+    names_stream: bool,
 }
 
 impl<T> std::ops::Deref for Row<T> {
@@ -92,7 +97,7 @@ impl<T> std::ops::Deref for Row<T> {
 
 impl<T> From<T> for Row<T> {
     fn from(info: T) -> Self {
-        Self { account: None, info }
+        Self { account: None, info, names_stream: false }
     }
 }
 
@@ -104,11 +109,12 @@ impl<T> Row<T> {
 }
 
 impl Row<ConsumerInfo> {
-    /// Returns its name, in a list of all accounts after those of the account and the stream.
+    /// Returns its name, after those of the account and the stream if the list has several.
     pub fn title(&self) -> String {
-        match self.account {
-            Some(_) => format!("{} > {}", self.qualified(&self.stream_name), self.name),
-            None => self.name.clone(),
+        if self.names_stream {
+            format!("{} > {}", self.qualified(&self.stream_name), self.name)
+        } else {
+            self.name.clone()
         }
     }
 }
@@ -123,7 +129,7 @@ impl AccountsFlag {
         let jetstream = self.one.jetstream(invocation).await?;
         let mut listed = if self.all_accounts {
             let reported = of_all_accounts(&jetstream, subject, false, invocation).await?;
-            rows(reported, |stream| Row { account: Some(stream.account_name), info: stream.info })
+            rows(reported, |stream| Row { account: Some(stream.account_name), ..Row::from(stream.info) })
         } else {
             rows(jetstream.streams(subject).await?, Row::from)
         };
@@ -131,7 +137,7 @@ impl AccountsFlag {
         Ok(listed)
     }
 
-    /// Returns the consumers of a stream, or without one those of all accounts, by account, stream and name.
+    /// Returns the consumers of a stream, or without one those of all streams, by account, stream and name.
     pub async fn consumers(
         &self,
         stream: Option<&str>,
@@ -141,6 +147,8 @@ impl AccountsFlag {
         let mut listed = Listed::default();
         if let Some(stream) = stream {
             listed = rows(jetstream.consumers(stream).await?, Row::from);
+        } else if !self.all_accounts && jetstream.other_account().is_none() {
+            listed = of_own_streams(&jetstream, invocation).await?;
         } else {
             let reported = of_all_accounts(&jetstream, "", true, invocation).await?;
             for name in &reported.missing {
@@ -148,7 +156,8 @@ impl AccountsFlag {
             }
             for stream in reported.items {
                 for consumer in stream.consumers {
-                    let row = Row { account: Some(stream.account_name.clone()), info: consumer.info };
+                    let account = self.all_accounts.then(|| stream.account_name.clone());
+                    let row = Row { account, info: consumer.info, names_stream: true };
                     // A follower would show a backlog of 0.
                     if consumer.is_led { listed.items.push(row) } else { listed.missing.push(row.title()) }
                 }
@@ -157,6 +166,30 @@ impl AccountsFlag {
         listed.items.sort_by_cached_key(Row::title);
         Ok(listed)
     }
+}
+
+/// Returns the consumers of all streams of the user's account, and prints which streams could not be asked.
+async fn of_own_streams(
+    jetstream: &JetStream,
+    invocation: &Invocation,
+) -> Result<Listed<Row<ConsumerInfo>>, CommandError> {
+    let Listed { items, missing, offline } = jetstream.streams("").await?;
+    let silent: BTreeSet<String> = missing.into_iter().chain(offline.into_keys()).collect();
+    for name in &silent {
+        invocation.remark(&format!("The stream {name} did not respond"));
+    }
+    let mut all = Listed::default();
+    for stream in items.iter().filter(|it| it.state.consumer_count > 0 && !silent.contains(&it.config.name)) {
+        let listed = match jetstream.consumers(&stream.config.name).await {
+            Err(error) if error.is_unknown_stream() => continue,
+            listed => listed?,
+        };
+        let title = |consumer: String| format!("{} > {consumer}", stream.config.name);
+        all.items.extend(listed.items.into_iter().map(|info| Row { account: None, info, names_stream: true }));
+        all.missing.extend(listed.missing.into_iter().map(title));
+        all.offline.extend(listed.offline.into_iter().map(|(name, reason)| (title(name), reason)));
+    }
+    Ok(all)
 }
 
 /// Returns the streams of one domain, and prints which other domains exist.

@@ -11,8 +11,8 @@ use crate::official;
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
 pub struct Args {
-    /// Name of the stream; none with --all-accounts
-    #[arg(required = true, conflicts_with = "all_accounts")]
+    /// Name of the stream; default: all streams
+    #[arg(conflicts_with = "all_accounts")]
     stream: Option<String>,
     /// Print only names
     #[arg(short, long)]
