@@ -14,8 +14,20 @@ use crate::early_flags;
 const SYNONYMS: [&[&str]; 3] = [&["info", "show"], &["rm", "del", "delete", "remove"], &["ls", "list"]];
 
 /// Verbs whose meanings are close but differ between groups, so they are only suggested.
-const RELATED: [&[&str]; 3] =
-    [&["get", "cat", "view", "next", "read"], &["add", "create", "new"], &["info", "describe", "status"]];
+const RELATED: [&[&str]; 4] = [
+    &["get", "cat", "view", "next", "read"],
+    &["add", "create", "new"],
+    &["info", "describe", "status"],
+    &["put", "set"],
+];
+
+/// Words that other tools have, with their group and what to use instead. A similar spelling would lead elsewhere.
+const ELSEWHERE: [(&str, &str, &str); 4] = [
+    ("nats-rs", "status", "'nats-rs doctor' checks the servers, streams and consumers"),
+    ("nats-rs", "cluster", "'nats-rs server ls' lists the servers of a cluster"),
+    ("cluster", "status", "'nats-rs doctor' checks the servers, streams and consumers"),
+    ("stream", "tail", "'nats-rs sub --stream STREAM --last' follows a stream"),
+];
 
 /// Gives all commands below this one their synonyms, as aliases that help does not list.
 pub(crate) fn with_synonyms(group: Command) -> Command {
@@ -72,9 +84,13 @@ pub(crate) fn with_tips(mut error: clap::Error, arguments: &[OsString], root: &C
         let (before, from_wrong) = words.split_at(words.iter().position(|word| *word == wrong).unwrap_or(0));
         let group = named(before);
         error.remove(ContextKind::SuggestedSubcommand);
+        error.remove(ContextKind::Suggested);
         let noun = from_wrong.get(1).and_then(|word| group.find_subcommand(word));
+        let elsewhere = ELSEWHERE.iter().find(|(name, word, _)| *name == group.get_name() && *word == wrong);
         if let Some(noun) = noun.filter(|noun| noun.find_subcommand(&wrong).is_some()) {
             tip = Some(format!("the verb comes last: '{} {wrong}'", noun.get_name()));
+        } else if let Some((.., text)) = elsewhere {
+            tip = Some((*text).to_owned());
         } else if let Some(name) = meant_command(group, &wrong) {
             error.insert(ContextKind::SuggestedSubcommand, ContextValue::String(name.to_owned()));
         }
@@ -138,6 +154,10 @@ mod tests {
             ("stream inf", "exists: 'info'"),
             ("object cat A B", "exists: 'get'"),
             ("consumer get A B", "exists: 'next'"),
+            ("status", "'nats-rs doctor'"),
+            ("cluster status", "'nats-rs server ls'"),
+            ("kv set B k v", "exists: 'put'"),
+            ("stream tail S", "'nats-rs sub --stream"),
             ("ls stream", "the verb comes last: 'stream ls'"),
             ("apply a.yaml -f", "--yes applies"),
             ("apply a.yaml --force", "--yes applies"),
@@ -145,6 +165,8 @@ mod tests {
             let error = cli::parse_with(root.clone(), &words(line)).expect_err(line);
             let text = with_tips(error, &words(line), &root).to_string();
             assert!(text.contains(tip), "{line}: {text}");
+            // For an unknown flag, clap also names a similar one.
+            assert!(line.ends_with("--force") || text.matches("tip:").count() == 1, "{line}: {text}");
         }
     }
 
