@@ -85,6 +85,23 @@ Common:
 Flags override the configuration file. They take one or two dashes, and their value as -x=VALUE or -x VALUE.
 ";
 
+/// The column of [`USAGE`] at which the descriptions start.
+const DESCRIPTION_COLUMN: usize = 35;
+
+/// Returns the flags that the help lists, each with the name of its value if it takes one.
+pub(crate) fn flags() -> Vec<(&'static str, Option<&'static str>)> {
+    let mut flags = Vec::new();
+    for line in USAGE.lines().filter(|line| line.trim_start().starts_with('-')) {
+        // Flags that reach beyond that column have their description in the next line.
+        let spelling = line.get(..DESCRIPTION_COLUMN).filter(|start| start.ends_with(' ')).unwrap_or(line);
+        let words: Vec<&str> = spelling.split_whitespace().map(|word| word.trim_end_matches(',')).collect();
+        for (at, flag) in words.iter().enumerate().filter(|(_, word)| word.starts_with('-')) {
+            flags.push((*flag, words.iter().skip(at).find(|word| !word.starts_with('-')).copied()));
+        }
+    }
+    flags
+}
+
 /// How a `tls` block looks; its keys follow.
 const TLS_EXAMPLE: &str = r#"TLS is configured in the tls block of a configuration file:
 
