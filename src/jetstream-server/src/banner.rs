@@ -7,24 +7,12 @@ use store_format::cipher::Cipher;
 
 use super::settings::Settings;
 
-const TITLE: [&str; 7] = [
-    r"    _ ___ _____ ___ _____ ___ ___   _   __  __",
-    r" _ | | __|_   _/ __|_   _| _ \ __| /_\ |  \/  |",
-    r"| || | _|  | | \__ \ | | |   / _| / _ \| |\/| |",
-    r" \__/|___| |_| |___/ |_| |_|_\___/_/ \_\_|  |_|",
-    "",
-    "         https://docs.nats.io/jetstream",
-    "",
-];
-
 /// Tells the settings.
 pub(super) fn report(settings: &Settings, paths: &store::StorePaths) {
     if settings.is_temporary {
         tracing::warn!("Temporary storage directory used, data could be lost on system reboot");
     }
-    for line in TITLE {
-        tracing::info!("{line}");
-    }
+    tracing::info!("https://docs.nats.io/jetstream");
     tracing::info!("---------------- JETSTREAM ----------------");
     tracing::info!("  Strict:          {}", settings.strictness == Strictness::Strict);
     tracing::info!("  Max Memory:      {}", friendly_bytes(settings.room.memory_bytes));
