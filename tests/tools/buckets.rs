@@ -48,6 +48,20 @@ fn keys_are_stored_changed_followed_and_deleted() {
 }
 
 #[test]
+fn an_empty_argument_is_an_empty_value_except_for_an_update() {
+    let js = JetStream::start();
+    js.json(&["kv", "add", "B"]);
+    for (words, expected) in [
+        (&["kv", "create", "B", "k", ""][..], ""),
+        (&["kv", "update", "B", "k", "", "1"], "input"),
+        (&["kv", "put", "B", "k", ""], ""),
+    ] {
+        js.run_with_input(words, b"input").succeeds();
+        assert_eq!(js.run(&["kv", "get", "B", "k", "--raw"]).succeeds(), expected, "{words:?}");
+    }
+}
+
+#[test]
 fn keys_of_other_clients_are_read_and_removed_but_not_made() {
     let js = JetStream::start();
     js.json(&["kv", "add", "B"]);

@@ -26,7 +26,7 @@ pub struct Args {
 
 /// Stores a value for a new key.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let value = value(args.value.as_deref()).await?;
+    let value = value(args.value.as_deref(), invocation.personality()).await?;
     let jetstream = invocation.jetstream().await?;
     let revision = KeyValue::open(&jetstream, &args.bucket).await?.create(&args.key, value, args.ttl).await?;
     let text = args.value.clone().unwrap_or_default();

@@ -37,7 +37,7 @@ impl View for Stored {
 
 /// Stores a value.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let value = value(args.value.as_deref()).await?;
+    let value = value(args.value.as_deref(), invocation.personality()).await?;
     let jetstream = invocation.jetstream().await?;
     let revision = KeyValue::open(&jetstream, &args.bucket).await?.put(&args.key, value).await?;
     let text = args.value.clone().unwrap_or_default();

@@ -22,7 +22,9 @@ pub struct Args {
 
 /// Stores a value behind another.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let value = value(Some(&args.value)).await?;
+    // The revision follows the value, which therefore cannot be left out.
+    let given = Some(args.value.as_str()).filter(|text| !text.is_empty());
+    let value = value(given, invocation.personality()).await?;
     let jetstream = invocation.jetstream().await?;
     let bucket = KeyValue::open(&jetstream, &args.bucket).await?;
     let revision = bucket.update(&args.key, value, args.revision).await?;
