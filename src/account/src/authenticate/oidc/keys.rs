@@ -22,6 +22,8 @@ const TRIES_MAX: usize = 4;
 pub enum KeyError {
     #[error("it is not a JSON Web Key Set")]
     NotKeySet,
+    #[error("{0}")]
+    NotText(String),
     #[error("it is not JSON with an issuer and a jwks_uri")]
     NotDiscovery,
     #[error("it is that of the issuer {got:?}")]
@@ -156,9 +158,10 @@ impl KeySet {
     /// Reads a JSON Web Key Set. Keys that cannot be used are left out, because issuers also list those for encryption.
     ///
     /// # Errors
-    /// [`KeyError::NotKeySet`].
+    /// [`KeyError::NotText`], [`KeyError::NotKeySet`].
     pub fn decode(document: &[u8]) -> Result<Self, KeyError> {
-        let document: Value = serde_json::from_slice(document).map_err(|_| KeyError::NotKeySet)?;
+        let text = human_input::text_bytes(document).map_err(|error| KeyError::NotText(error.to_string()))?;
+        let document: Value = serde_json::from_slice(text).map_err(|_| KeyError::NotKeySet)?;
         let keys = document["keys"].as_array().ok_or(KeyError::NotKeySet)?;
         Ok(Self(keys.iter().filter_map(Key::read).collect()))
     }

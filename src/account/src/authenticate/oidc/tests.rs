@@ -359,3 +359,11 @@ fn an_encoded_claim_is_one_token_that_no_other_value_has() {
         }
     }
 }
+
+#[test]
+fn a_key_set_is_read_as_editors_save_it() {
+    let text = json!({"keys": [jwk(1)]}).to_string();
+    assert_eq!(KeySet::decode(format!("\u{feff}{text}").as_bytes()).unwrap().len(), 1);
+    let utf16: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    assert!(KeySet::decode(&utf16).is_err_and(|error| error.to_string().contains("UTF-8")));
+}
