@@ -71,13 +71,14 @@ impl Mqtt {
         cluster: impl Fn() -> ClusterFacts + Send + Sync + 'static,
     ) -> Self {
         let hash = short_hash(&published.view().info.server_name);
+        let releases = ReleaseCounts::new(published.memory.caches());
         let server = Server {
             published,
             hash,
             timeout: options.mqtt.api_timeout,
             memory: OfflineMemory::default(),
             stream_imports: StreamImports::default(),
-            releases: ReleaseCounts::default(),
+            releases,
             accounts: Mutex::default(),
             options: ArcSwap::new(options),
             problems: Mutex::default(),

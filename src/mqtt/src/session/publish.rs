@@ -266,10 +266,10 @@ impl Attached {
     pub(super) fn handle_release(&mut self, batch: &mut Batch, client: &mut ClientSession, id: u16) {
         let Unreleased { bytes, kept } =
             self.publications.unreleased.get_mut(&id).map(std::mem::take).unwrap_or_default();
+        let now = batch.now.mono;
         if self.loads.contains(id) || self.publications.is_releasing(id) {
             self.loads.skip(id);
-        } else if !kept.is_some_and(|kept| self.loads.start_kept(id, kept)) {
-            let now = batch.now.mono;
+        } else if !kept.is_some_and(|kept| self.loads.start_kept(id, kept, now)) {
             let deadline = now + self.stored.requests.account.server.timeout;
             let number = self.loads.start(id, bytes.unwrap_or_else(|| client.payload_max()), now, deadline);
             self.stored.get_unreleased(batch, id, number);

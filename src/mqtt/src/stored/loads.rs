@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use clock::Moment;
 use jetstream_api::StoredMessage;
+use meter::{Charge, Meter};
 
 /// What one session loads at a time; then the client's next PUBREL waits.
 const WAITING_MAX: usize = 1024;
@@ -24,7 +25,7 @@ const WAITING_BYTES_MAX: usize = 4 << 20;
 const SERVER_RELEASES_MAX: usize = 1024;
 
 /// The kept messages of a server: enough for 1,024 in flight on each of eight connections, at 1 KiB.
-const SERVER_KEPT_BYTES_MAX: usize = 8 << 20;
+const SERVER_KEPT_BYTES_MAX: u64 = 8 << 20;
 
 /// A larger message would take the room of many small ones.
 const KEPT_BYTES_MAX: usize = 16 << 10;
@@ -32,34 +33,39 @@ const KEPT_BYTES_MAX: usize = 16 << 10;
 /// What keeping a message takes besides its bytes.
 const KEPT_OVERHEAD_BYTES: usize = 256;
 
-/// A message is kept for one to two of these times. Later, its stream may have been replaced.
-pub(crate) const KEPT_TIME: Duration = Duration::from_secs(5);
+/// A later PUBREL does not use the kept message, because its stream may have been replaced.
+const KEPT_TIME: Duration = Duration::from_secs(5);
 
 /// What the sessions of a server have together.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub(crate) struct ReleaseCounts {
     /// The releases, each from its PUBREL until its message is deleted.
     in_progress: Arc<AtomicUsize>,
-    kept_bytes: Arc<AtomicUsize>,
+    kept_bytes: Meter,
 }
 
-/// A part of one of the [`ReleaseCounts`], until it is dropped.
-#[derive(Debug)]
-pub(crate) struct Counted {
-    count: Arc<AtomicUsize>,
-    amount: usize,
+impl ReleaseCounts {
+    /// The kept messages count as one of the `caches` of the memory budget.
+    pub(crate) fn new(caches: &Meter) -> Self {
+        Self { in_progress: Arc::default(), kept_bytes: caches.new_share() }
+    }
 }
+
+/// One of the releases in progress, until it is dropped.
+#[derive(Debug)]
+pub(crate) struct Counted(Arc<AtomicUsize>);
 
 impl Counted {
-    fn new(count: &Arc<AtomicUsize>, amount: usize) -> Self {
-        count.fetch_add(amount, Relaxed);
-        Self { count: Arc::clone(count), amount }
+    fn new(count: &Arc<AtomicUsize>) -> Self {
+        count.fetch_add(1, Relaxed);
+        Self(Arc::clone(count))
     }
 }
 
 impl Drop for Counted {
     fn drop(&mut self) {
-        self.count.fetch_sub(self.amount, Relaxed);
+        let before = self.0.fetch_sub(1, Relaxed);
+        debug_assert!(before > 0, "a release ends once");
     }
 }
 
@@ -68,20 +74,23 @@ impl Drop for Counted {
 pub(crate) struct KeptMessage {
     /// Its sequence is 0 until the stream has acknowledged it.
     pub(crate) message: Box<StoredMessage>,
-    pub(crate) until: Moment,
-    _counted: Counted,
+    until: Moment,
+    _charge: Charge,
 }
 
 impl KeptMessage {
     /// Copies a message, unless it is large or the server keeps too many.
     pub(crate) fn new(counts: &ReleaseCounts, headers: &[u8], payload: &[u8], now: Moment) -> Option<Self> {
         let bytes = headers.len() + payload.len();
-        if bytes > KEPT_BYTES_MAX || counts.kept_bytes.load(Relaxed) >= SERVER_KEPT_BYTES_MAX {
+        if bytes > KEPT_BYTES_MAX || counts.kept_bytes.own() >= SERVER_KEPT_BYTES_MAX {
+            return None;
+        }
+        let mut charge = Charge::new(counts.kept_bytes.clone());
+        if !charge.resize((bytes + KEPT_OVERHEAD_BYTES) as u64) {
             return None;
         }
         let message = StoredMessage { headers: headers.to_vec(), data: payload.to_vec(), ..StoredMessage::default() };
-        let counted = Counted::new(&counts.kept_bytes, bytes + KEPT_OVERHEAD_BYTES);
-        Some(Self { message: Box::new(message), until: now + KEPT_TIME, _counted: counted })
+        Some(Self { message: Box::new(message), until: now + KEPT_TIME, _charge: charge })
     }
 }
 
@@ -159,10 +168,11 @@ impl Loads {
         number
     }
 
-    /// Takes a PUBREL whose message is kept. Returns `false` if it needs a get all the same, which slows a busy server's sessions.
-    pub(crate) fn start_kept(&mut self, id: u16, kept: KeptMessage) -> bool {
+    /// Takes a PUBREL whose message is kept. Returns `false` if it needs a get all the same: it is late, or the server is busy,
+    /// and gets slow its sessions.
+    pub(crate) fn start_kept(&mut self, id: u16, kept: KeptMessage, now: Moment) -> bool {
         assert!(kept.message.seq > 0 && !self.contains(id), "a stored message is released once");
-        if self.is_server_busy() {
+        if kept.until <= now || self.is_server_busy() {
             return false;
         }
         self.push(id, kept.message.data.len(), State::Done(Found::Message(kept.message)));
@@ -176,7 +186,7 @@ impl Loads {
 
     fn push(&mut self, id: u16, bytes: usize, state: State) {
         self.waiting_bytes += bytes;
-        self.waiting.push_back(Load { id, bytes, state, counted: Counted::new(&self.counts.in_progress, 1) });
+        self.waiting.push_back(Load { id, bytes, state, counted: Counted::new(&self.counts.in_progress) });
     }
 
     fn is_server_busy(&self) -> bool {
@@ -250,13 +260,17 @@ mod tests {
 
     const PAUSE: Duration = Duration::from_secs(1);
 
+    fn counts() -> ReleaseCounts {
+        ReleaseCounts::new(&Meter::new(1 << 30))
+    }
+
     fn start(loads: &mut Loads, id: u16, bytes: usize) -> u64 {
         loads.start(id, bytes, Moment::default(), Moment::default() + 5 * PAUSE)
     }
 
     #[test]
     fn releases_keep_their_order_when_gets_are_lost_or_repeated() {
-        let (mut loads, now) = (Loads::new(ReleaseCounts::default(), Some(PAUSE)), Moment::default());
+        let (mut loads, now) = (Loads::new(counts(), Some(PAUSE)), Moment::default());
         let [lost, second] = [7, 3].map(|id| start(&mut loads, id, 10));
         loads.skip(7);
         loads.finish(second, None);
@@ -271,7 +285,7 @@ mod tests {
 
     #[test]
     fn a_session_always_loads_one_message_and_more_only_within_the_limits() {
-        let count = ReleaseCounts::default();
+        let count = counts();
         let fill = |bytes| {
             let mut loads = Loads::new(count.clone(), None);
             while loads.has_room() {
@@ -288,12 +302,34 @@ mod tests {
 
     #[test]
     fn a_server_keeps_only_small_messages_and_only_so_many() {
-        let counts = ReleaseCounts::default();
+        let counts = counts();
         let keep = |bytes| KeptMessage::new(&counts, b"", &vec![0; bytes], Moment::default());
         assert!(keep(100_000).is_none());
         let kept = Vec::from_iter(std::iter::from_fn(|| keep(10_000)));
         assert!((500..1000).contains(&kept.len()));
         drop(kept);
         assert!(keep(10_000).is_some());
+    }
+
+    #[test]
+    fn kept_messages_count_among_the_caches_and_stay_within_a_small_budget() {
+        let caches = Meter::new(1 << 20);
+        let counts = ReleaseCounts::new(&caches);
+        let kept = Vec::from_iter(std::iter::from_fn(|| KeptMessage::new(&counts, b"", &[0; 1000], Moment::default())));
+        assert!((caches.max() / 2..=caches.max()).contains(&caches.used()), "{}", caches.used());
+        drop(kept);
+        assert_eq!(caches.used(), 0);
+    }
+
+    #[test]
+    fn a_late_release_does_not_trust_its_kept_message() {
+        let (counts, stored_at) = (counts(), Moment::default());
+        let is_used = |released_at| {
+            let mut kept = KeptMessage::new(&counts, b"", b"x", stored_at).unwrap();
+            kept.message.seq = 1;
+            Loads::new(counts.clone(), None).start_kept(7, kept, released_at)
+        };
+        assert!(is_used(stored_at + PAUSE));
+        assert!(!is_used(stored_at + 60 * PAUSE));
     }
 }

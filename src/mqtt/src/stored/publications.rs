@@ -11,7 +11,7 @@ use jetstream_api::{ErrorCode, PubAck};
 use server_core::Batch;
 
 use super::copies::Copies;
-use super::loads::{Counted, KEPT_TIME, KeptMessage, Unreleased};
+use super::loads::{Counted, KeptMessage, Unreleased};
 use super::{Failure, StoredSession, unreleased_prefix};
 use crate::account_sessions::AccountSessions;
 use crate::codec::{AckKind, Reason, Version, encode};
@@ -146,8 +146,6 @@ pub(crate) struct Publications {
     may_be_lost: bool,
     /// The packet IDs with QoS 2 that the client has used on this connection and not released.
     pub(crate) unreleased: BTreeMap<u16, Unreleased>,
-    /// When their kept messages are looked at.
-    kept_check_at: Option<Moment>,
 }
 
 impl Publications {
@@ -163,7 +161,6 @@ impl Publications {
             leaders: Leaders::default(),
             may_be_lost: false,
             unreleased: BTreeMap::new(),
-            kept_check_at: None,
         }
     }
 
@@ -183,7 +180,7 @@ impl Publications {
     pub(crate) fn deadline(&self) -> Option<Moment> {
         let oldest = self.pending.iter().find(|pending| pending.awaited != 0);
         let own = oldest.map(|oldest| oldest.check_at.map_or(oldest.deadline, |at| at.min(oldest.deadline)));
-        own.into_iter().chain(self.copies.deadline()).chain(self.kept_check_at).min()
+        own.into_iter().chain(self.copies.deadline()).min()
     }
 
     /// Whether another message could reach a new leader, and overtake those that were lost with the old one.
@@ -370,7 +367,6 @@ impl Publications {
                 {
                     let kept = pending.kept.take().and_then(|kept| with_sequence(kept, response, &requests.account));
                     *unreleased = Unreleased { bytes: Some(pending.payload_bytes), kept };
-                    self.kept_check_at.get_or_insert(batch.now.mono + KEPT_TIME);
                 }
             }
             Ok(()) => {}
@@ -431,14 +427,6 @@ impl Publications {
     /// it again when it resumes its session.
     pub(crate) fn check_deadline(&mut self, batch: &mut Batch, requests: &Requests) -> Result<(), Failure> {
         let now = batch.now.mono;
-        if self.kept_check_at.take_if(|at| *at <= now).is_some() {
-            for unreleased in self.unreleased.values_mut() {
-                unreleased.kept.take_if(|kept| kept.until <= now);
-                if unreleased.kept.is_some() {
-                    self.kept_check_at = Some(now + KEPT_TIME);
-                }
-            }
-        }
         if self.pending.is_empty() {
             self.pending = VecDeque::new();
             self.copies.release_memory();
