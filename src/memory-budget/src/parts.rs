@@ -56,6 +56,7 @@ impl Parts {
             self.senders += 1;
         }
         *sent += bytes;
+        debug_assert!(*sent < PART_BYTES_MIN || self.senders > 0, "a sender that can be a cause has a part");
         let is_beside_unpaced = !is_unpaced && (self.has_unpaced_cause || self.had_unpaced_cause);
         let spare_bytes = if is_beside_unpaced { self.queue_bytes } else { self.queue_bytes / 4 };
         if *sent >= PART_BYTES_MIN && *sent > spare_bytes / self.senders.max(self.senders_before) {

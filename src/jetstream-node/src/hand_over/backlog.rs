@@ -59,6 +59,7 @@ impl Backlog {
     }
 
     pub(super) fn push(&mut self, message: Box<[u8]>) {
+        debug_assert!(!self.is_cut, "no message follows one that was turned away");
         self.waiting_bytes += message.len() as u64;
         self.messages.push_back(message);
     }

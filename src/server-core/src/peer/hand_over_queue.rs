@@ -116,6 +116,7 @@ impl HandOverMember {
     /// Lets the messages that enter the cluster here choose the other member. On return, all that have chosen this server have been
     /// delivered.
     pub fn yield_own_messages(&mut self, barrier: &DeliveryBarrier) {
+        debug_assert_eq!(self.weight, 0, "its own clients change over last");
         self.set_choosing_itself(false);
         barrier.wait();
     }
