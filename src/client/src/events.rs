@@ -1,11 +1,9 @@
 //! [`Events`]: what servers remember of the last day. Each responds for itself, and their rows are merged here.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, Instant};
+use std::collections::BTreeMap;
+use std::time::Duration;
 
-use async_nats::StatusCode;
 use clock::Timestamp;
-use futures_util::StreamExt;
 use monitor_api::server_subject::ACCOUNT_PING_EVENTS;
 use monitor_api::{Change, EventRow, EventsOptions, EventsReport, ServerInfo, SizeSamples};
 use serde::Serialize;
@@ -14,11 +12,8 @@ use crate::connection::Connection;
 use crate::error::Error;
 use crate::jetstream::{JetStream, is_imported};
 use crate::quantity::{date, listed, one_line};
-use crate::system::{answer, payload};
-
-/// The pause that ends the wait for servers to which no other one is connected. Most likely, they are offline.
-const QUIET: Duration = Duration::from_millis(300);
-const SERVERS_MAX: usize = 10_000;
+use crate::roll::{Others, Roll, Waits};
+use crate::system::payload;
 
 /// What has happened, as far as the user may know it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -84,44 +79,26 @@ impl Events {
             return Ok(None);
         }
         let subject = ACCOUNT_PING_EVENTS;
-        let inbox = connection.client().new_inbox();
-        let mut responses = connection.subscribe(&inbox, None).await?;
-        let start = Instant::now();
-        connection.publish(subject, Some(&inbox), None, payload(options, &Default::default())?).await?;
+        let waits = Waits { first: patience, linked: patience, newcomers: Duration::ZERO };
+        let others_of =
+            |report: &EventsReport| Others { linked: report.linked.clone(), members: report.members.clone(), count: 0 };
+        let request = payload(options, &Default::default())?;
+        let Roll { answers, mut silent, .. } = match Roll::call(connection, subject, request, waits, others_of).await {
+            Err(Error::NoResponders { .. }) => return Ok(None),
+            roll => roll?,
+        };
         let mut reports = Vec::new();
-        // Servers and clusters, by name.
-        let [mut heard, mut linked, mut members] = [const { BTreeSet::<String>::new() }; 3];
-        while reports.len() < SERVERS_MAX {
-            let wait = if reports.is_empty() || !linked.is_subset(&heard) {
-                patience.saturating_sub(start.elapsed())
-            } else if !members.is_subset(&heard) {
-                QUIET
-            } else {
-                break;
-            };
-            let next = tokio::time::timeout(wait, responses.next());
-            let Ok(Some(message)) = connection.unless_denied(subject, next).await? else { break };
-            connection.show_answer(&message);
-            if message.status == Some(StatusCode::NO_RESPONDERS) {
-                return Ok(None);
+        for answer in answers {
+            match answer.report {
+                Ok(report) => reports.push((answer.server, report)),
+                // A server that refuses the request counts as silent.
+                Err(_) => silent.extend([answer.server.name]),
             }
-            let answer = answer::<EventsReport>(subject, &message, Duration::ZERO)?;
-            // A server that refuses the request counts as silent.
-            let Ok(report) = answer.report else {
-                members.insert(answer.server.name);
-                continue;
-            };
-            heard.extend([answer.server.name.clone(), answer.server.cluster.clone()]);
-            linked.extend(report.linked.iter().cloned());
-            members.extend(report.members.iter().cloned());
-            reports.push((answer.server, report));
         }
         if reports.is_empty() {
-            connection.denied(subject)?;
             return Err(Error::RequestTimeout { subject: subject.to_owned(), timeout: patience });
         }
-        let silent = linked.union(&members).filter(|name| !heard.contains(*name)).cloned().collect();
-        Ok(Some(Self { silent, ..Self::merge(reports) }))
+        Ok(Some(Self { silent: silent.into_iter().collect(), ..Self::merge(reports) }))
     }
 
     fn merge(mut reports: Vec<(ServerInfo, EventsReport)>) -> Self {

@@ -52,6 +52,7 @@ mod reading;
 mod removals;
 mod renewed;
 mod report;
+mod roll;
 mod second_stream;
 pub mod secret;
 mod service;

@@ -21,7 +21,7 @@ use crate::gather::{Patience, gather, gather_matching};
 /// Server ids are public nkeys of this length that begin with `N`.
 const SERVER_ID_CHARS: usize = 56;
 /// How long to wait for servers that the first one does not know yet: it counts them by their heartbeats.
-const NEWCOMER_WAIT: Duration = Duration::from_millis(100);
+pub(crate) const NEWCOMER_WAIT: Duration = Duration::from_millis(100);
 
 /// Which servers are meant.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

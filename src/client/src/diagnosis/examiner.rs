@@ -6,9 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use async_nats::StatusCode;
 use bytes::Bytes;
-use clock::Clock;
+use clock::{Clock, Timestamp};
 use futures_util::future::join_all;
 use futures_util::{StreamExt, stream};
 use monitor_api::server_subject::ServerRequest;
@@ -27,15 +26,10 @@ use crate::error::Error;
 use crate::events::Events;
 use crate::jetstream::JetStream;
 use crate::quantity::listed;
+use crate::roll::{Others, QUIET, Roll, Waits};
 use crate::survey::{LedConsumer, LedStream, Survey};
-use crate::system::{ServerAnswer, answer, linked_names, payload};
+use crate::system::{NEWCOMER_WAIT, ServerAnswer, answer, linked_names, payload};
 
-/// The pause that ends a roll call if all known servers have responded.
-const QUIET_IF_COMPLETE: Duration = Duration::from_millis(100);
-/// The same if some have not. Servers count others for a while after those were killed.
-const QUIET: Duration = Duration::from_millis(300);
-/// A roll call takes no more responses.
-const SERVERS_MAX: usize = 10_000;
 /// Requests that wait for their responses at one time.
 const REQUESTS_MAX: usize = 32;
 /// The time between two round trips to one server.
@@ -79,45 +73,21 @@ impl RollCall {
     /// [`Error::Answer`]. No response at all is an empty roll call.
     pub async fn take(connection: &Connection, patience: Duration) -> Result<Self, Error> {
         let subject = ServerRequest::Statsz.ping_subject();
-        let inbox = connection.client().new_inbox();
-        let mut responses = connection.subscribe(&inbox, None).await?;
-        let clock = Clock::real();
-        let start = Instant::now();
         let own_id = connection.server_info().server_id;
-        let sent = clock.wall().nanos();
-        connection.publish(&subject, Some(&inbox), None, Bytes::new()).await?;
+        let waits = Waits { first: connection.timeout(), linked: patience, newcomers: NEWCOMER_WAIT };
+        let others_of = |stats: &ServerStats| Others {
+            linked: linked_names(&stats.topology).map(str::to_owned).collect(),
+            members: Vec::new(),
+            count: stats.topology.active_servers,
+        };
+        let roll = Roll::call(connection, &subject, Bytes::new(), waits, others_of).await?;
         let mut servers = Vec::new();
-        let mut known = 0_u64;
-        // Servers and clusters, by name.
-        let mut connected = BTreeSet::new();
-        let mut heard = BTreeSet::new();
-        while servers.len() < SERVERS_MAX {
-            let wait = match servers.len() as u64 {
-                0 => connection.timeout(),
-                _ if !connected.is_subset(&heard) => patience.saturating_sub(start.elapsed()).max(QUIET),
-                count if count < known => QUIET,
-                _ => QUIET_IF_COMPLETE,
-            };
-            let next = tokio::time::timeout(wait, responses.next());
-            let Ok(Some(message)) = connection.unless_denied(&subject, next).await? else { break };
-            connection.show_answer(&message);
-            if message.status == Some(StatusCode::NO_RESPONDERS) {
-                return Err(Error::NoResponders { subject });
-            }
-            let ServerAnswer { server: info, report, .. } = answer::<ServerStats>(&subject, &message, start.elapsed())?;
+        for ServerAnswer { server: info, rtt, report } in roll.answers {
             let topology = report.ok().map(|stats| stats.topology);
-            heard.extend([info.name.clone(), info.cluster.clone()]);
-            if let Some(topology) = &topology {
-                known = known.max(topology.active_servers);
-                connected.extend(linked_names(topology).map(str::to_owned));
-            }
-            let time = info.time.nanos();
-            let clock_offset = Some(time.saturating_sub(clock.wall().nanos())..=time.saturating_sub(sent));
+            let offset_from = |own: Timestamp| info.time.nanos().saturating_sub(own.nanos());
+            let clock_offset = Some(offset_from(roll.sent + rtt)..=offset_from(roll.sent));
             let is_connected = info.id == own_id;
             servers.push(ServerReports { info, is_connected, topology, clock_offset, ..ServerReports::default() });
-        }
-        if servers.is_empty() {
-            connection.denied(&subject)?;
         }
         servers.sort_by(|a, b| a.info.name.cmp(&b.info.name));
         Ok(Self { servers })
