@@ -71,6 +71,20 @@ impl JetStream {
     }
 }
 
+impl SentHeaders {
+    /// As [`JetStream::publish`], with these headers in either form.
+    pub async fn publish(self, jetstream: &JetStream, subject: &str, payload: Bytes) -> Result<PubAck, Error> {
+        match self {
+            Self::Map(headers) => jetstream.publish(subject, headers, payload).await,
+            block @ Self::Block(_) => {
+                let mut window = jetstream.ack_window(1).await?;
+                window.publish_any(subject, block, payload).await?;
+                window.take().await?.ok_or(Error::ConnectionLost)?.ack
+            }
+        }
+    }
+}
+
 impl AckWindow {
     /// Publishes a message; where the window is full, an answer is awaited before and given back.
     ///

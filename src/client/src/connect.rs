@@ -28,7 +28,7 @@ const HEAD_START_MAX: Duration = Duration::from_secs(1);
 pub(crate) struct Connected {
     pub(crate) client: Client,
     pub(crate) dialer: Arc<Dialer>,
-    pub(crate) raw_dialer: Option<RawDialer>,
+    pub(crate) raw_dialer: RawDialer,
     /// With it, `client` is not connected.
     pub(crate) any_headers: Option<AnyHeaders>,
 }
@@ -62,9 +62,11 @@ pub(crate) async fn connect(
             let raw = RawDialer::like_library(settings, server, named.clone(), Arc::clone(&login), tls);
             let addresses = addresses.clone();
             attempts.push(async move {
-                let (client, any_headers) = match raw.clone().filter(|_| reception == Reception::AnyHeaders) {
-                    Some(raw) => Box::pin(attempt_without_library(raw, addresses, options, notices)).await?,
-                    None => (attempt(first, addresses, options, settings.timeout).await?, None),
+                let (client, any_headers) = match reception {
+                    Reception::AnyHeaders => {
+                        Box::pin(attempt_without_library(raw.clone(), addresses, options, notices)).await?
+                    }
+                    Reception::Library => (attempt(first, addresses, options, settings.timeout).await?, None),
                 };
                 Ok::<_, ConnectError>(Connected { client, dialer, raw_dialer: raw, any_headers })
             });

@@ -67,7 +67,7 @@ pub struct ConnectionSettings {
 pub enum Reception {
     /// Responses of servers, and stored messages, which can be read again.
     Library,
-    /// Messages of applications, with any headers. Over WebSocket, this is the same as `Library`.
+    /// Messages of applications, with any headers.
     AnyHeaders,
 }
 
@@ -103,8 +103,7 @@ pub enum NoticeKind {
 pub struct Connection {
     client: Client,
     dialer: Arc<Dialer>,
-    /// `None` for WebSocket.
-    raw_dialer: Option<Arc<RawDialer>>,
+    raw_dialer: Arc<RawDialer>,
     /// Once it exists, everything is sent and subscribed through it.
     any_headers: Arc<OnceCell<Arc<AnyHeaders>>>,
     notices: Arc<Notices>,
@@ -160,7 +159,7 @@ impl Connection {
         Ok(Self {
             client,
             dialer,
-            raw_dialer: raw_dialer.map(Arc::new),
+            raw_dialer: Arc::new(raw_dialer),
             any_headers: Arc::new(OnceCell::new_with(any_headers.map(Arc::new))),
             notices,
             timeout,
@@ -172,10 +171,10 @@ impl Connection {
     }
 
     /// Continues over a second connection that no header of a message can break. Earlier subscriptions stay with the first. Returns
-    /// `false` for WebSocket, and if the server refuses that connection.
+    /// `false` if the server refuses that connection.
     pub(crate) async fn leave_library(&self) -> bool {
         let open = || async {
-            let dialer = RawDialer::clone(self.raw_dialer.as_deref().ok_or(())?);
+            let dialer = RawDialer::clone(&self.raw_dialer);
             let opened =
                 Box::pin(AnyHeaders::open(dialer, self.client.new_inbox(), &self.notices)).await.map_err(drop)?;
             self.notices.is_library_replaced.store(true, Ordering::Relaxed);
@@ -328,7 +327,7 @@ impl Connection {
     ) -> Result<(), Error> {
         let refused = |reason: &str| Err(Error::Send { subject: subject.to_owned(), reason: reason.to_owned() });
         let Some(wire) = self.wire() else {
-            return refused("its headers need a second connection, which is not possible here or over WebSocket");
+            return refused("its headers need a second connection, which the server has refused");
         };
         if [subject].into_iter().chain(reply).any(|word| Word::required(word.as_bytes()).is_none()) {
             return refused("invalid subject");

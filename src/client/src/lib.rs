@@ -67,6 +67,7 @@ mod tls;
 mod unfinished;
 mod upload;
 mod user_info;
+mod websocket;
 pub mod wire;
 
 pub use account_names::AccountNames;

@@ -105,20 +105,17 @@ impl RawDialer {
         })
     }
 
-    /// Prepares connections like those of the client library, which begin with `first`. Returns `None` for WebSocket.
+    /// Prepares connections like those of the client library, which begin with `first`.
     pub(crate) fn like_library(
         settings: &ConnectionSettings,
         first: &ServerAddr,
         mut named: Vec<ServerAddr>,
         login: Arc<Login>,
         tls: ClientConfig,
-    ) -> Option<Self> {
-        if named.iter().any(ServerAddr::is_websocket) {
-            return None;
-        }
+    ) -> Self {
         let with_login = named.iter().find(|address| address.has_user_pass()).cloned();
         named.sort_by_key(|address| address != first);
-        Some(Self {
+        Self {
             named,
             advertised: Vec::new(),
             refusing: Vec::new(),
@@ -134,7 +131,7 @@ impl RawDialer {
             takes_info: true,
             name: settings.name.clone(),
             timeout: settings.timeout,
-        })
+        }
     }
 
     /// Connects to the first server that responds, and sends `CONNECT`. A rejected login shows as `-ERR` in what follows.
@@ -198,6 +195,10 @@ impl RawDialer {
 
     /// Takes the addresses from an `INFO` of the last server.
     pub(crate) fn learn(&mut self, info: &Value) {
+        // A cluster advertises its WebSocket ports like ordinary ones, and they are often behind a proxy.
+        if self.named.iter().any(ServerAddr::is_websocket) {
+            return;
+        }
         let (name, needs_tls) = &self.last;
         self.advertised = advertised(info, self.is_leaf, *needs_tls, name);
     }
@@ -233,14 +234,21 @@ impl RawDialer {
     async fn dial_one(&mut self, address: &ServerAddr, name: &str) -> io::Result<Box<dyn RawStream>> {
         let socket = self.open_socket(address).await?;
         socket.set_nodelay(true)?;
-        let is_tls_first = self.is_tls_first
-            && (!self.is_leaf || tokio::time::timeout(LEAF_INFO_WAIT, socket.peek(&mut [0])).await.is_err());
+        let is_tls_first = if address.is_websocket() {
+            address.scheme() == "wss"
+        } else {
+            self.is_tls_first
+                && (!self.is_leaf || tokio::time::timeout(LEAF_INFO_WAIT, socket.peek(&mut [0])).await.is_err())
+        };
         let mut stream: Box<dyn RawStream> = Box::new(socket);
         if is_tls_first {
             stream = self.secure(stream, name).await?;
         }
+        if address.is_websocket() {
+            stream = crate::websocket::upgrade(stream, address).await?;
+        }
         let info = read_info(&mut stream).await?;
-        let needs_tls = info["tls_required"] == true || address.tls_required();
+        let needs_tls = !address.is_websocket() && (info["tls_required"] == true || address.tls_required());
         if needs_tls && !is_tls_first {
             stream = self.secure(stream, name).await?;
         }

@@ -106,8 +106,16 @@ fn a_message_returns_unchanged_or_stays_and_does_not_stop_the_others() {
     queues.add("S", json!({"max_msg_size": 200, "republish": {"src": "S.>", "dest": "A.>"}}));
     queues.add("A", json!({}));
     queues.copies("S", &[("a", b"", 201), ("a", b"K: caf\xe9\r\n", 1), ("a", b"", 200), ("a", b"K: v\r\n", 1)]);
-    queues.redrive("S", "", (9, "is not UTF-8"), [2, 2]);
-    queues.js.wait_for("STREAM.INFO.A", "/state/messages", &json!(2));
+    queues.redrive("S", "", (9, "it has 201 bytes"), [3, 1]);
+    queues.js.wait_for("STREAM.INFO.A", "/state/messages", &json!(3));
+    let returned = queues.client.api("STREAM.MSG.GET.S", &json!({"seq": 1})).expect("it responds");
+    // In base64, the block begins with `NATS/1.0\r\nK: caf\xe9\r`.
+    let block = returned["message"]["hdrs"].as_str().expect("it has headers");
+    assert!(block.starts_with("TkFUUy8xLjANCks6IGNhZukN"), "{returned}");
+
+    queues.add("R", json!({"allow_rollup_hdrs": true}));
+    queues.copies("R", &[("a", b"", 1), ("a", b"K: v\nNats-Rollup: all\r\n", 1)]);
+    queues.redrive("R", "", (9, "contains a line break"), [1, 1]);
 
     queues.add("T", json!({"subject_transform": {"src": "T.>", "dest": "T.v1.>"}}));
     queues.copies("T", &[("v1.a", b"", 1)]);

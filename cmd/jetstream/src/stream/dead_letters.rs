@@ -9,9 +9,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::pin::pin;
 
-use async_nats::HeaderMap;
-use client::JetStream;
 use client::switches::dead_letter_filter;
+use client::{JetStream, SentHeaders};
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
@@ -199,14 +198,12 @@ impl DeadLetters {
         if let Some(other) = HeaderBlock::new(&copy.headers).get(dead_letter::DOMAIN).filter(|it| *it != own_domain) {
             return Ok(Outcome::OtherDomain(String::from_utf8_lossy(other).into_owned()));
         }
-        // The client library sends only text, and a replacement character would change the message.
-        let is_needed = |name: &str| !is_for_jetstream(name) || (to.is_none() && name == dead_letter::SUBJECT);
-        let not_text = HeaderBlock::new(&copy.headers).fields().find_map(|(name, value)| {
-            let is_text = str::from_utf8(name).is_ok() && str::from_utf8(value).is_ok();
-            Some(String::from_utf8_lossy(name).into_owned()).filter(|name| !is_text && is_needed(name))
-        });
-        if let Some(name) = not_text {
-            return Ok(Outcome::Unfit(format!("its header {name:?} is not UTF-8, which this command cannot publish")));
+        // A replacement character would change the subject.
+        let block = copy.headers.clone();
+        let is_subject_odd =
+            |(name, value): (&[u8], &[u8])| name == dead_letter::SUBJECT.as_bytes() && str::from_utf8(value).is_err();
+        if to.is_none() && HeaderBlock::new(&block).fields().any(is_subject_odd) {
+            return Ok(Outcome::Unfit("its subject is not UTF-8; choose one with --to".to_owned()));
         }
         let mut copy = StoredRecord::of(&self.target.name, copy);
         let subject = match to.map_or_else(|| original_subject(&copy, destination), |to| Ok(to.to_owned())) {
@@ -218,12 +215,14 @@ impl DeadLetters {
             return Ok(Outcome::Unfit(format!("the stream {stream} would store it under a random subject")));
         };
         let earlier = subject.starts_with(dead_letter::SUBJECT_PREFIX).then(|| earlier_origin(&copy.headers));
+        let earlier = earlier.unwrap_or_default();
+        let block = returning_block(&block, &earlier);
         copy.headers.retain(|name, _| !is_for_jetstream(name));
-        copy.headers.extend(earlier.unwrap_or_default());
+        copy.headers.extend(earlier);
         let id = format!("redrive:{}:{}:{}", copy.stream, copy.seq, copy.time);
         let payload_max = jetstream.connection().client().max_payload();
         let len_max = destination.config().msg_len_max().map_or(payload_max, |max| max.min(payload_max));
-        let (headers, len) = match headers_that_fit(&copy, &id, len_max) {
+        let (headers, len) = match headers_that_fit(&copy, block, &id, len_max) {
             Ok(fitting) => fitting,
             Err(reason) => return Ok(Outcome::Unfit(reason)),
         };
@@ -245,7 +244,7 @@ impl DeadLetters {
             // `Nats-Expected-Stream` would be stored and republished, and a stream that receives it from there would reject it.
             let publishing = async {
                 jetstream.check_sole_receiver(&subject).await?;
-                jetstream.publish(&subject, headers, std::mem::take(&mut copy.body)).await
+                headers.publish(jetstream, &subject, std::mem::take(&mut copy.body)).await
             };
             match publishing.await {
                 Ok(ack) if ack.stream == stream => is_duplicate = ack.duplicate,
@@ -297,25 +296,48 @@ fn unfit(error: client::Error) -> Result<Outcome, CommandError> {
     Err(error.into())
 }
 
-/// Returns the headers to publish, and the length of the message with them.
+/// Returns the header block with which a message returns: its own fields in their bytes, and the `earlier` ones.
+fn returning_block(stored: &[u8], earlier: &BTreeMap<String, Vec<String>>) -> Vec<u8> {
+    let own = HeaderBlock::new(stored).fields().filter(|(name, _)| !is_for_jetstream(&String::from_utf8_lossy(name)));
+    let earlier =
+        earlier.iter().flat_map(|(name, values)| values.iter().map(move |value| (name.as_bytes(), value.as_bytes())));
+    let mut block = b"NATS/1.0\r\n".to_vec();
+    for (name, value) in own.chain(earlier) {
+        block.extend([name, b": ", value, b"\r\n"].concat());
+    }
+    block.extend_from_slice(b"\r\n");
+    block
+}
+
+/// Returns the headers to publish, and the length of the message with them. `block` has the headers of `copy` as bytes.
 ///
 /// The original may have just fitted a limit. It then returns without an ID, at the risk of a duplicate after a kill.
-fn headers_that_fit(copy: &StoredRecord, id: &str, len_max: usize) -> Result<(Option<HeaderMap>, usize), String> {
-    const FRAME_LEN: usize = "NATS/1.0\r\n\r\n".len();
-    let line_len = |name: &str, value: &str| name.len() + value.len() + ": \r\n".len();
-    let lines = copy.headers.iter().flat_map(|(name, values)| values.iter().map(move |value| line_len(name, value)));
-    let own_len = FRAME_LEN + lines.sum::<usize>();
-    let mut headers = headers_again(copy)?;
-    let with_id = own_len + line_len(MSG_ID, id);
-    if with_id <= HEADERS_LEN_MAX && with_id + copy.body.len() <= len_max {
-        headers.insert(MSG_ID, id);
-        return Ok((Some(headers), with_id + copy.body.len()));
+fn headers_that_fit(
+    copy: &StoredRecord,
+    block: Vec<u8>,
+    id: &str,
+    len_max: usize,
+) -> Result<(SentHeaders, usize), String> {
+    // What follows a line break could become a header for JetStream, such as `Nats-Rollup`.
+    if HeaderBlock::new(&block).fields().any(|(name, value)| name.iter().chain(value).any(|it| b"\r\n".contains(it))) {
+        return Err("one of its headers contains a line break".to_owned());
     }
-    let len = copy.body.len() + if headers.is_empty() { 0 } else { own_len };
+    let with_id = protocol::set_header(&block, MSG_ID, id.as_bytes());
+    let has_id = with_id.len() <= HEADERS_LEN_MAX && with_id.len() + copy.body.len() <= len_max;
+    let block = if has_id { with_id } else { block };
+    let has_fields = HeaderBlock::new(&block).fields().next().is_some();
+    let len = copy.body.len() + if has_fields { block.len() } else { 0 };
     if len > len_max {
         return Err(format!("it has {len} bytes, and max_payload or max_msg_size allows {len_max}"));
     }
-    Ok(((!headers.is_empty()).then_some(headers), len))
+    if client::is_odd_block(&block) {
+        return Ok((SentHeaders::Block(block), len));
+    }
+    let mut headers = headers_again(copy)?;
+    if has_id {
+        headers.insert(MSG_ID, id);
+    }
+    Ok((SentHeaders::Map(has_fields.then_some(headers)), len))
 }
 
 /// Reads the subject of the original from a copy.

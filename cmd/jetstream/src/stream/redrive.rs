@@ -167,15 +167,7 @@ async fn publish_again(record: StoredRecord, to: Option<&str>, jetstream: &JetSt
     let subject = to.unwrap_or(&record.subject);
     jetstream.check_sole_receiver(subject).await?;
     let body = body_of(&record).map_err(|text| CommandError::message(CommandErrorKind::Failed, text))?;
-    let ack = match headers {
-        client::SentHeaders::Map(headers) => jetstream.publish(subject, headers, body).await?,
-        block @ client::SentHeaders::Block(_) => {
-            let mut window = jetstream.ack_window(1).await?;
-            window.publish_any(subject, block, body).await?;
-            window.take().await?.ok_or(client::Error::ConnectionLost)?.ack?
-        }
-    };
-    Ok(ack.duplicate)
+    Ok(headers.publish(jetstream, subject, body).await?.duplicate)
 }
 
 /// The messages that advisories in a stream tell of.

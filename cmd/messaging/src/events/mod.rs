@@ -130,7 +130,7 @@ async fn listen(args: &Args, invocation: &Invocation) -> Result<Events<'static>,
     if subjects.is_empty() {
         return Err(CommandError::usage("no events selected").hint("select all events with --all"));
     }
-    let connection = invocation.connect().await?;
+    let connection = invocation.connect_for(client::Reception::AnyHeaders).await?;
     let mut events = SelectAll::new();
     for subject in &subjects {
         events.push(connection.subscribe(subject, None).await?);

@@ -38,7 +38,7 @@ pub(crate) struct Args {
 pub(super) async fn check(args: &Args, invocation: &Invocation) -> Result<Check, CommandError> {
     let headers = argument::header_map(&args.headers).map_err(CommandError::usage)?;
     let mut check = Check::new("request", args.subject.clone());
-    let connection = match invocation.connect().await {
+    let connection = match invocation.connect_for(client::Reception::AnyHeaders).await {
         Ok(connection) => connection,
         Err(error) => {
             check.critical(format!("connection failed: {}", error.summary()));
