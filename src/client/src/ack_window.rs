@@ -129,6 +129,7 @@ impl AckWindow {
         self.unanswered_bytes += sent.len;
         self.unanswered.insert(self.number, sent);
         self.number = self.number.saturating_add(1);
+        debug_assert!(self.answered.len() <= self.unanswered_max, "each call returns one response");
         Ok(self.answered.pop_front())
     }
 

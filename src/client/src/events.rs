@@ -170,6 +170,7 @@ impl Event {
             own.last = row.last;
             own.detail = row.detail;
         }
+        debug_assert!(self.servers.last().is_none_or(|last| last.as_str() <= server), "servers are merged by name");
         if self.servers.last().is_none_or(|last| last != server) {
             self.servers.push(server.to_owned());
         }

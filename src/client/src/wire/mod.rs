@@ -229,6 +229,7 @@ impl Wire {
 
     /// Ends a subscription of a client, without waiting for room in the queue.
     pub(crate) fn unsubscribe(&self, sid: u64) {
+        debug_assert_eq!(self.shared.role, Role::Client, "a leafnode has no UNSUB");
         self.shared.lock().subscriptions.remove(&sid);
         let line = Outgoing::Bytes(format!("UNSUB {sid}\r\n").into_bytes());
         if let Err(mpsc::error::TrySendError::Full(line)) = self.outgoing.try_send(line)

@@ -31,6 +31,7 @@ pub(super) fn difference<T: Serialize>(old: &T, new: &T) -> String {
         let more = found.split_off(SETTINGS_MAX).len();
         found.push(format!("and {more} more"));
     }
+    debug_assert!(found.iter().all(|part| !part.contains(char::is_control)), "a difference is one line of the log");
     found.join("; ")
 }
 

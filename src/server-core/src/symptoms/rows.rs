@@ -235,6 +235,7 @@ impl AccountRows {
         } else {
             lost = lost.max(fold(rows, &Row::new(Entry { about: About::default(), detail: "", ..entry }), meter));
         }
+        debug_assert!(rows.len() <= ROWS_PER_REASON_MAX + 1, "all further rows are folded into one");
         self.forgotten = self.forgotten.max(lost);
     }
 

@@ -36,6 +36,7 @@ impl Sizes {
         });
         let continued = continued.collect();
         *series = continued;
+        debug_assert!(series.len() <= 3 * self.series_max, "the series fit their part of the budget");
     }
 
     /// Returns the series of one account, or of all.
