@@ -188,8 +188,9 @@ def logins(server: Server, account: str) -> Take:
 @dataclasses.dataclass
 class Pool:
     join: Callable[[Server, str], Take]
-    # The pieces that the first account gets. The second needs a quarter of the lowest number.
+    # The pieces that the first account gets, and those that the second must get then.
     pieces: range
+    needed: int
     jetstream: str = "memory_budget: 128MB"
 
 
@@ -199,17 +200,17 @@ def batch_limits(count: int) -> str:
 
 
 POOLS = [
-    Pool(reply_routes, range(55, 57)),
-    Pool(response_permits, range(55, 57)),
-    Pool(message_ids, range(700, 900)),
-    Pool(message_ids_beside_reserved_memory, range(240, 340)),
-    Pool(atomic_batches, range(32, 33), batch_limits(32)),
-    Pool(fast_batches, range(32, 33), batch_limits(32)),
-    Pool(delayed_wills, range(130, 141), "max_memory_store: 1MB"),
-    Pool(logins, range(30, 165), "memory_budget: 1GB"),
+    Pool(reply_routes, range(55, 57), 13),
+    Pool(response_permits, range(55, 57), 13),
+    Pool(message_ids, range(1250, 1570), 70),
+    Pool(message_ids_beside_reserved_memory, range(440, 600), 100),
+    Pool(atomic_batches, range(32, 33), 8, batch_limits(32)),
+    Pool(fast_batches, range(32, 33), 8, batch_limits(32)),
+    Pool(delayed_wills, range(227, 247), 15, "max_memory_store: 1MB"),
+    Pool(logins, range(30, 165), 7, "memory_budget: 1GB"),
 ]
 if is_long():
-    POOLS.append(Pool(bytes_of_batches, range(530, 540), batch_limits(1000)))
+    POOLS.append(Pool(bytes_of_batches, range(930, 941), 60, batch_limits(1000)))
 
 
 def a_full_pool_leaves_room(workspace: Workspace, pool: Pool) -> None:
@@ -217,7 +218,7 @@ def a_full_pool_leaves_room(workspace: Workspace, pool: Pool) -> None:
     busy, quiet = pool.join(server, "busy"), pool.join(server, "quiet")
     pieces = next((count for count in range(pool.pieces.stop) if not busy()), None)
     assert pieces in pool.pieces, f"the first account gets {pieces} pieces"
-    for number in range(pool.pieces.start // 4):
+    for number in range(pool.needed):
         assert quiet(), f"the second account gets only {number} pieces"
 
 

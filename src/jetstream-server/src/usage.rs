@@ -243,9 +243,11 @@ impl AccountUsage {
         let has_messages = more.message_bytes > 0;
         let has_batches = more.batch_bytes > 0;
         // Both limits of batches have a minimum, so that batches work with little memory storage.
-        let pool_max = meter::max_within(limits.server.memory_bytes.max(BATCH_POOL_BYTES_MIN), limits.has_tenants);
+        let max = limits.server.memory_bytes.max(BATCH_POOL_BYTES_MIN);
+        // The only account of a server never reaches the second half of a doubled pool.
+        let bound = if limits.has_tenants { max } else { u64::MAX };
         let code = if (has_messages && self.server.bytes(storage) > limits.server.of(storage))
-            || (has_batches && !meter::has_room(self.own.batch_bytes(), self.server.batch_bytes(), pool_max))
+            || (has_batches && !meter::has_room_within(self.own.batch_bytes(), self.server.batch_bytes(), max, bound))
         {
             ErrorCode::InsufficientResources
         } else if (has_messages && self.left(storage, replicas, &limits).is_none())
@@ -416,7 +418,7 @@ mod tests {
         };
         assert_eq!(fill(&AccountUsage::new(Arc::default()), false), 1024);
         let server = Arc::new(Usage::default());
-        assert_eq!([(); 2].map(|()| fill(&AccountUsage::new(Arc::clone(&server)), true)), [512, 256]);
+        assert_eq!([(); 2].map(|()| fill(&AccountUsage::new(Arc::clone(&server)), true)), [896, 64]);
     }
 
     #[test]

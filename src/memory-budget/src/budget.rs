@@ -277,16 +277,15 @@ impl MemoryBudget {
     }
 
     /// Whether the message IDs of an account may grow by `bytes`. `reserved`: what other accounts have reserved for streams in memory,
-    /// and not used yet; `None` if the server has no other account.
+    /// and not used yet.
     ///
-    /// An account that is alone leaves an eighth, for one that a reload adds and for the old table while that of its IDs grows.
+    /// The eighth that one account leaves to others also holds the old table while that of its IDs grows.
     #[inline]
-    pub(crate) fn has_room_for_id(&self, account: &AccountMemory, bytes: u64, reserved: Option<u64>) -> bool {
+    pub(crate) fn has_room_for_id(&self, account: &AccountMemory, bytes: u64, reserved: u64) -> bool {
         let used = self.ids.used();
-        let held = self.held.used().saturating_sub(used).saturating_add(reserved.unwrap_or(0));
+        let held = self.held.used().saturating_sub(used).saturating_add(reserved);
         let pool = Plan { limit: self.limit, held }.id_bytes();
-        let max = if reserved.is_some() { pool / 2 } else { pool / 8 * 7 };
-        meter::has_room(account.ids.own() + bytes, used + bytes, max)
+        meter::has_room_within(account.ids.own() + bytes, used + bytes, pool, pool)
     }
 
     /// Counts that the queue of a connection has `after` bytes instead of `before`.

@@ -95,9 +95,9 @@ impl StreamMemory {
 
     /// Whether the message IDs of the stream may take `bytes`.
     ///
-    /// `reserved`: what other accounts have reserved for streams in memory, and not used yet; `None` if the server has no other account.
+    /// `reserved`: what other accounts have reserved for streams in memory, and not used yet.
     #[inline]
-    pub fn has_room_for_id(&self, bytes: u64, reserved: Option<u64>) -> bool {
+    pub fn has_room_for_id(&self, bytes: u64, reserved: u64) -> bool {
         let uncounted = bytes.saturating_sub(self.ids.load(Relaxed));
         self.queue.budget.has_room_for_id(self.account(), uncounted, reserved)
     }
@@ -196,7 +196,7 @@ mod tests {
     }
 
     /// Returns a stream of a new account that has all the IDs which it can get, and their MiB.
-    fn fill_with_ids(budget: &Arc<MemoryBudget>, reserved: Option<u64>) -> (StreamMemory, u64) {
+    fn fill_with_ids(budget: &Arc<MemoryBudget>, reserved: u64) -> (StreamMemory, u64) {
         let events = stream(budget, &budget.new_account(), 0);
         let mut ids = 0;
         while events.has_room_for_id(ids + MIB, reserved) {
@@ -209,21 +209,21 @@ mod tests {
     #[test]
     fn message_ids_leave_room_for_the_ids_and_the_reservations_of_other_accounts() {
         let budget = MemoryBudget::new(1000 * MIB, "", None);
-        let floods = [(); 12].map(|()| fill_with_ids(&budget, Some(300 * MIB)));
-        assert_eq!([floods[0].1, floods[1].1], [250, 125]);
+        let floods = [(); 12].map(|()| fill_with_ids(&budget, 300 * MIB));
+        assert_eq!([floods[0].1, floods[1].1], [437, 31]);
         let carts = stream(&budget, &budget.new_account(), 0);
         carts.count(Held { messages: 300 * MIB, ..Held::default() });
         assert!(!carts.is_exhausted());
     }
 
     #[test]
-    fn an_account_that_is_alone_gets_most_of_the_pool_of_ids_and_some_beside_full_streams() {
+    fn one_account_gets_most_of_the_pool_of_ids_and_some_beside_full_streams() {
         let budget = MemoryBudget::new(1000 * MIB, "", None);
-        let alone = fill_with_ids(&budget, None);
-        assert_eq!((alone.1, fill_with_ids(&budget, Some(0)).1), (700, 50));
+        let alone = fill_with_ids(&budget, 0);
+        assert_eq!((alone.1, fill_with_ids(&budget, 0).1), (700, 50));
         let budget = MemoryBudget::new(1000 * MIB, "", None);
         let _full = stream(&budget, &budget.new_account(), 900 * MIB);
-        assert_eq!(fill_with_ids(&budget, Some(0)).1, 50);
+        assert_eq!(fill_with_ids(&budget, 0).1, 87);
     }
 
     #[test]

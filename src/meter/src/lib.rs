@@ -2,6 +2,7 @@
 //!
 //! One rule decides for all pools that accounts share: an account may hold no more than remains free ([`has_room`]). A pool is
 //! twice as large as its `max`. So one account alone gets `max`, a second one half of that, and busy ones converge to equal parts.
+//! [`has_room_within`] applies it to a pool that cannot be that large.
 //!
 //! Memory that has a fixed part of the budget goes by [`Meter::is_within_share`] instead. What can be given back at any time,
 //! like a cache, goes by [`Meter::room`].
@@ -19,10 +20,14 @@ pub const fn has_room(own: u64, used: u64, max: u64) -> bool {
     own.saturating_add(used) <= max.saturating_mul(2)
 }
 
-/// Returns the `max` of a pool that must not exceed `size`. An account that is alone on its server need not leave room for others.
+/// As [`has_room`], for a pool that is doubled only as far as `bound`: a configured limit, or what the memory budget holds.
+///
+/// In a smaller pool, the rule alone would leave one account as little as half of `max`, although no other account needs the rest.
+/// So it applies only once `max` is in use, or seven eighths of the pool. A second account then still gets a sixteenth.
 #[inline]
-pub const fn max_within(size: u64, has_tenants: bool) -> u64 {
-    if has_tenants { size / 2 } else { size }
+pub fn has_room_within(own: u64, used: u64, max: u64, bound: u64) -> bool {
+    let size = bound.clamp(max, max.saturating_mul(2));
+    used <= max.min(size / 8 * 7) || has_room(own, used, size / 2)
 }
 
 /// Counts for one holder, and for the server. Clones count for the same holder.
@@ -165,6 +170,21 @@ mod tests {
             fill(account);
         }
         assert!(accounts.iter().all(|account| account.own().abs_diff(640) <= 2), "{accounts:?}");
+    }
+
+    #[test]
+    fn a_pool_that_cannot_be_doubled_gives_one_account_nearly_all_and_leaves_room_for_others() {
+        let parts = |bound| {
+            let mut used = 0_u64;
+            [(); 3].map(|()| {
+                let own = (1..=9999).take_while(|own| has_room_within(*own, used + own, 1600, bound)).count() as u64;
+                used += own;
+                own
+            })
+        };
+        assert_eq!(parts(0), [1400, 100, 50]);
+        assert_eq!(parts(2000), [1600, 200, 100]);
+        assert_eq!(parts(u64::MAX), [1600, 800, 400]);
     }
 
     #[test]

@@ -592,8 +592,7 @@ impl Environment for StreamEnvironment<'_> {
     }
 
     fn admit(&self, storage: StorageType, held: Footprint, more: Footprint) -> Result<(), ApiError> {
-        let usage = self.owner.account.usage();
-        let reserved = || self.owner.context.settings().has_tenants.then(|| usage.unused_memory_of_others());
+        let reserved = || self.owner.account.usage().unused_memory_of_others();
         if more.id_bytes > 0 && !self.owner.memory.has_room_for_id(held.plus(more).id_bytes, reserved()) {
             record_slowed(self.owner, Cause::Exhausted);
             return Err(ErrorCode::InsufficientResources.error());
