@@ -65,6 +65,13 @@ impl Service {
             }
         }
     }
+
+    /// Returns the request for the queue, unless its holder has no room.
+    fn admit(self, message: InternalMessage, room: &Arc<Shares>) -> Option<Request> {
+        let bytes = message.subject.len() + message.reply.len() + message.headers.len() + message.payload.len();
+        let share = room.take(&self.holder(&message), bytes.max(REQUEST_BYTES_MIN))?;
+        Some(Request { service: self, message, _bytes: share })
+    }
 }
 
 pub(super) struct Request {
@@ -144,10 +151,8 @@ impl Services {
             if !message.may_command && !matches!(service, Service::Found | Service::Packed) {
                 return;
             }
-            let bytes = message.subject.len() + message.reply.len() + message.headers.len() + message.payload.len();
-            let message = message.to_message();
-            if let Some(share) = room.take(&service.holder(&message), bytes.max(REQUEST_BYTES_MIN))
-                && sender.try_send(Request { service, message, _bytes: share }).is_ok()
+            if let Some(request) = service.admit(message.to_message(), &room)
+                && sender.try_send(request).is_ok()
             {
                 return;
             }
@@ -327,4 +332,38 @@ fn status(account: Option<&str>, result: Result<String, ResolverError>, failure:
         body["account"] = json!(account);
     }
     json!({ field: body })
+}
+
+#[cfg(test)]
+mod tests {
+    use server_core::{Arrival, OtherReceivers};
+
+    use super::*;
+
+    #[test]
+    fn neither_a_synchronization_nor_lookups_nor_a_tenant_keep_the_updates_of_the_operator_out() {
+        let system = AccountState::new(AccountName::new("SYS"));
+        let message = |headers: &str| InternalMessage {
+            subject: "s".to_owned(),
+            reply: String::new(),
+            headers: headers.as_bytes().to_vec(),
+            payload: Vec::new(),
+            account: Arc::clone(&system),
+            from: None,
+            others: OtherReceivers::None,
+            arrival: Arrival::First,
+        };
+        let room = Shares::new(32 * REQUEST_BYTES_MIN);
+        let imported = "NATS/1.0\r\nNats-Request-Info: {\"acc\":\"A\"}\r\n\r\n";
+        let senders = [
+            (Service::Packed, ""),
+            (Service::Lookup, ""),
+            (Service::Found, ""),
+            (Service::Update, imported),
+            (Service::Update, ""),
+        ];
+        let waiting = senders
+            .map(|(service, headers)| Vec::from_iter(std::iter::from_fn(|| service.admit(message(headers), &room))));
+        assert_eq!(waiting.map(|requests| requests.len()), [32, 16, 0, 8, 4]);
+    }
 }
