@@ -43,6 +43,7 @@ mod tests;
 
 pub use admission::{AccountPolicy, Totals};
 pub use error::Error;
+pub use leader::REQUESTS_MAX;
 pub use leafnodes::{DroppedClaims, Filtered};
 pub use meta::Meta;
 pub use metadata::{ClusterMetadata, Load};

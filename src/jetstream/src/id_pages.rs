@@ -126,6 +126,7 @@ impl IdPages {
         }
         self.page_bytes += page.capacity_bytes();
         self.len += 1;
+        debug_assert_eq!((self.skipped + self.len).div_ceil(PAGE_LEN), self.pages.len(), "all but the last are full");
         true
     }
 
@@ -157,6 +158,7 @@ impl IdPages {
             self.page_bytes -= page.capacity_bytes();
             self.pages.pop_back();
         }
+        debug_assert_eq!((self.skipped + self.len).div_ceil(PAGE_LEN), self.pages.len(), "no page is empty");
     }
 }
 

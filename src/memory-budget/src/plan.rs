@@ -95,7 +95,10 @@ pub struct Pools {
 }
 
 impl Pools {
-    /// The pools of a budget. Below 1 GiB, their minimums can exceed it if all are full at once.
+    /// The pools of a budget.
+    ///
+    /// Any client can fill those for responses and system requests, so they fit the usable part of every budget from 128 MiB on.
+    /// The other two fill only in a storm of logins or of account updates. With their minimums, all four fit from 1 GiB on.
     pub fn of(limit: u64) -> Self {
         let pools = Self {
             table_bytes: (limit / 4).max(32 * MIB),
@@ -104,8 +107,11 @@ impl Pools {
             resolver_bytes: (limit / 16).max(64 * MIB),
         };
         let Self { table_bytes, login_bytes, system_request_bytes, resolver_bytes } = pools;
-        let halves = table_bytes + login_bytes + system_request_bytes + resolver_bytes;
-        assert!(halves <= limit.max(1024 * MIB) / 2, "the pools fit the budget");
+        let of_clients = table_bytes + system_request_bytes;
+        let usable = Plan { limit: limit.max(128 * MIB), held: 0 }.usable();
+        assert!(of_clients <= usable / 2, "the doubled pools of clients fit the usable memory");
+        let all = of_clients + login_bytes + resolver_bytes;
+        assert!(all <= limit.max(1024 * MIB) / 2, "all doubled pools fit the budget");
         pools
     }
 }
@@ -158,5 +164,18 @@ impl Plan {
     /// For messages that wait for a stream, a sync or a quorum. Publishers begin to wait at an eighth of it.
     pub(crate) fn publish_bytes(self) -> u64 {
         (self.free() / 4).max(8 * MIB)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_pools_fit_every_budget_and_never_shrink_as_it_grows() {
+        let small = (0..8192).map(|count| count * MIB / 2 + count % 7);
+        let limits = small.chain((33..64).map(|bits| 1 << bits)).chain([u64::MAX]);
+        let all: Vec<_> = limits.map(Pools::of).collect();
+        assert!(all.is_sorted_by_key(|pools| pools.table_bytes) && all.is_sorted_by_key(|pools| pools.login_bytes));
     }
 }

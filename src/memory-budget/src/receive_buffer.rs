@@ -37,6 +37,7 @@ impl ReceiveBuffer {
 
     /// Counts a client that begins to wait, and whose buffer can take `bytes`. It takes them whether or not there is room.
     pub fn begin_wait(&mut self, account: &AccountMemory, bytes: u64) {
+        debug_assert!(!self.is_counted(), "a wait is counted once");
         let new = || Box::new(State { meter: account.sockets.clone(), bytes: 0, is_fixed: false });
         let state = self.0.get_or_insert_with(new);
         state.meter.change(std::mem::replace(&mut state.bytes, bytes), bytes);

@@ -52,6 +52,7 @@ impl Shares {
         if fits {
             meter.take(amount as u64);
             held.insert(account.clone(), meter);
+            debug_assert!(self.whole.used() <= self.whole.max().saturating_mul(2), "the accounts fit the pool");
         }
         fits
     }

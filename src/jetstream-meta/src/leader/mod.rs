@@ -30,8 +30,8 @@ use crate::planner::{Context, Planner, label};
 use crate::record::{Phase, StreamRecord};
 use crate::request::{Done, Offer, Request, RequestId, StreamReport};
 
-/// Requests in progress. More get 10008.
-const REQUESTS_MAX: usize = 65_536;
+/// Requests in progress at the meta leader. More get 10008.
+pub const REQUESTS_MAX: usize = 65_536;
 
 /// How long new streams wait for those that a new leafnode brings along. A slow edge must not hold up its hub.
 const OFFERS_WAIT_MAX: Duration = Duration::from_secs(30);

@@ -137,7 +137,10 @@ impl Reconciliation {
         if self.actions.is_empty() {
             self.log_outcome();
         }
-        self.actions.pop_front()
+        let action = self.actions.pop_front();
+        let takes_files = matches!(action, Some(Action::Delete(..) | Action::DeleteFiles(..) | Action::SetAside));
+        assert!(!takes_files || self.hub_name == HubName::Same, "another tenant of the hub deletes no stream here");
+        action
     }
 
     /// Notes that the last action has failed. The name is tried again later; a report may still follow now.

@@ -35,7 +35,7 @@ pub(crate) struct Api {
     context: Arc<ApiContext>,
     accounts: Arc<RwLock<JsAccounts>>,
     transfers: Transfers,
-    /// Requests that wait for the meta group: half of what its leader takes, so that the shares of other accounts fit.
+    /// Requests that wait for the meta group: the pool is as large as what its leader takes.
     pub(super) submitted: Arc<server_core::Shares>,
     surveys: Surveys,
     pub(super) stream_requests: StreamRequests,
@@ -47,7 +47,7 @@ impl Api {
             transfers: Transfers::new(context.streams().published.memory.limit()),
             context,
             accounts,
-            submitted: server_core::Shares::new(32_768),
+            submitted: server_core::Shares::new(jetstream_meta::REQUESTS_MAX / 2),
             surveys: Surveys::default(),
             stream_requests: StreamRequests::default(),
         })
