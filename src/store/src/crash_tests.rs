@@ -59,7 +59,7 @@ impl Witness {
 
     /// A hole in a block can take the tombstone of a limit, and leave that of an unconfirmed removal, which has then come first.
     /// That takes a file system that stores the length of a file before its bytes.
-    pub(crate) fn allow_for_hole(&mut self, config: &StoreConfig, before: &SimDisk, after: &SimDisk) {
+    fn allow_for_hole(&mut self, config: &StoreConfig, before: &SimDisk, after: &SimDisk) {
         if config.limits != Limits::default() && has_hole(before, after) {
             self.requests.begin_removal(self.newly_doomed.clone(), |position| *position <= self.durable_before);
         }

@@ -451,7 +451,6 @@ fn a_journal_that_cannot_be_read_stops_the_start() {
 }
 
 /// Two streams that share the journal: one under random changes, and a neighbour that only grows.
-#[derive(Clone)]
 struct Run {
     witness: Witness,
     neighbour_msgs: u64,
@@ -473,6 +472,12 @@ impl Run {
             let stepped = self.step(server, [&mut store, &mut neighbour], rng, Timestamp::from_nanos(at));
             self.witness.note(&store);
             stepped?;
+            if at % 12 == 0 {
+                // A long entry lets the file be renamed.
+                server.publish(&mut neighbour, &long("beside"))?;
+                self.neighbour_msgs += 1;
+                server.journal.flush()?;
+            }
         }
         Ok(server.journal.close()?)
     }
@@ -486,15 +491,8 @@ impl Run {
     ) -> crate::Result<()> {
         let [store, neighbour] = stores;
         let witness = &mut self.witness;
-        match rng.below(13) {
-            0 | 12 => {
-                // A long entry lets the file be renamed.
-                if rng.below(3) != 0 {
-                    server.publish(neighbour, &long("beside"))?;
-                    self.neighbour_msgs += 1;
-                }
-                return Ok(server.journal.flush()?);
-            }
+        match rng.below(12) {
+            0 => return Ok(server.journal.flush()?),
             1..=4 => return crash_tests::step(store, witness, rng, now),
             _ => crash_tests::append(store, witness, rng, now)?,
         }
@@ -511,13 +509,6 @@ impl Run {
         }
         (0..rng.below(4) / 3).try_for_each(|_| crash_tests::step(store, witness, rng, now))?;
         store.handle_synced(outcome).map(drop)
-    }
-
-    /// Returns what may be expected after a crash in which the length of a file can overtake its bytes.
-    fn with_holes(&self, config: &StoreConfig, before: &SimDisk, after: &SimDisk) -> Self {
-        let mut run = self.clone();
-        run.witness.allow_for_hole(config, before, after);
-        run
     }
 
     /// Starts on what a crash has left, and checks it.
@@ -556,9 +547,7 @@ fn crash_everywhere(
         let what = |outcome| format!("{}\nseed {seed}, stop at {crash_at}, {outcome:?}", run.witness.trace.join("\n"));
         let reordered = CrashOutcome::Reordered(seed * 1_000_003 + crash_at);
         for outcome in [CrashOutcome::Killed, CrashOutcome::Lost, mixed, reordered] {
-            let after = disk.after_crash(outcome);
-            let run = if outcome == mixed { &run.with_holes(config, &disk, &after) } else { &run };
-            run.check(&after, config, cipher, &what(outcome));
+            run.check(&disk.after_crash(outcome), config, cipher, &what(outcome));
             count.outcomes += 1;
         }
         if crash_at % 8 != seed % 8 {
@@ -578,8 +567,7 @@ fn crash_everywhere(
             }
             let second = if again_at % 2 == 0 { CrashOutcome::Lost } else { CrashOutcome::Mixed(again_at) };
             let what = format!("{}, then at {again_at} of the replay, {second:?}", what(first));
-            let after = replaying.after_crash(second);
-            run.with_holes(config, &disk, &after).check(&after, config, cipher, &what);
+            run.check(&replaying.after_crash(second), config, cipher, &what);
             count.outcomes += 1;
         }
     }
