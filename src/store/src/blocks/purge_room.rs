@@ -52,6 +52,10 @@ impl<B: Backing> BlockStore<B> {
         if let Some(seq) = first.filter(|seq| before > self.catalog.msgs() && !self.catalog.is_live(*seq)) {
             self.lost.add_purged(purged.position, Edge { seq, time });
         }
+        // The files of emptied blocks go with the next sync. Their messages must not outlast them in the journal.
+        for retired in &self.pending.retired {
+            self.backing.wipe_copies(retired.number)?;
+        }
         Ok(Purged { msgs: before - self.catalog.msgs(), ..purged })
     }
 

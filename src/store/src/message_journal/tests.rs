@@ -184,7 +184,7 @@ fn a_flush_retires_many_entries_without_a_write_and_no_replay_finds_them() {
 
 #[test]
 fn erasing_purging_and_deleting_wipe_retired_entries_and_spare_the_live_ones_of_others() {
-    for removal in ["erase", "erase a whole block", "purge", "purge a block", "delete"] {
+    for removal in ["erase", "erase a whole block", "purge", "purge a block", "purge a subject", "delete"] {
         let server = Server::start(&SimDisk::new(1));
         let config = StoreConfig { block_len: 30_000, ..StoreConfig::new("S") };
         let mut store = FileStore::open(server.location("S"), config, NOW).expect("the disk works");
@@ -205,6 +205,10 @@ fn erasing_purging_and_deleting_wipe_retired_entries_and_spare_the_live_ones_of_
             }
             "purge" => store.purge(&Purge::All).map(drop),
             "purge a block" => store.purge(&Purge::Below(3)).map(drop),
+            "purge a subject" => {
+                let filter = crate::Filter::new(b"s");
+                store.purge_on_request(&Purge::Matching { filter, below: Some(3) }).map(drop)
+            }
             _ => {
                 drop(store);
                 server.delete("S")
@@ -214,6 +218,19 @@ fn erasing_purging_and_deleting_wipe_retired_entries_and_spare_the_live_ones_of_
         assert!(!keeps_secret(&server.disk), "{removal}");
         assert_eq!(server.after(CrashOutcome::Lost).payloads("T"), ["first", "second", "third"], "{removal}");
     }
+}
+
+#[test]
+fn encrypting_a_block_wipes_its_retired_entries() {
+    let plain = Server::start(&SimDisk::new(1));
+    let mut store = plain.filled("S");
+    assert!(plain.publish(&mut store, &long("a secret")).expect("there is space"));
+    plain.journal.flush().expect("the disk works");
+    drop(store);
+    assert!(keeps_secret(&plain.disk));
+    let encrypted = Server { cipher: Some(Cipher::Aes), ..plain };
+    assert_eq!(encrypted.payloads("S").len(), 3);
+    assert!(!keeps_secret(&encrypted.disk));
 }
 
 #[test]
