@@ -85,7 +85,9 @@ impl SpareDisk {
         if *held_bytes == 0 {
             return false;
         }
-        *held_bytes = held_bytes.saturating_sub(STEP_BYTES);
+        let before = *held_bytes;
+        *held_bytes = before.saturating_sub(STEP_BYTES);
+        assert!(*held_bytes < before, "the file only shrinks here, so the repetitions of an operation end");
         let path = self.0.path.display();
         match self.0.disk.open(&self.0.path, OpenMode::Write).and_then(|file| file.set_len(*held_bytes)) {
             Ok(()) => tracing::warn!("The disk is full; {path} releases space, and has {} KiB left", *held_bytes >> 10),

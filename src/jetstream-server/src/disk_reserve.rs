@@ -104,7 +104,9 @@ impl DiskReserve {
             self.keep_spare(space);
         }
         let is_lacking = space.lacks(reserve, self.lacking_bytes.load(Ordering::Relaxed) > 0);
-        self.credit_bytes.store(if is_lacking { 0 } else { reserve / STEPS }, Ordering::Relaxed);
+        let credit_bytes = if is_lacking { 0 } else { reserve / STEPS };
+        assert!(credit_bytes <= space.free_bytes, "what is admitted without another measurement fits on the disk");
+        self.credit_bytes.store(credit_bytes, Ordering::Relaxed);
         let has_lacked = self.lacking_bytes.swap(if is_lacking { reserve } else { 0 }, Ordering::Relaxed) > 0;
         match (has_lacked, is_lacking) {
             (false, true) => tracing::error!("{}", lack_text(reserve)),

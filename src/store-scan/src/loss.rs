@@ -358,7 +358,7 @@ impl<'a> Rules<'a> {
         let proven = by_bytes.max(self.last_indexed).max(range.next_tombstone).max(later_tombstone);
         self.files_end = self.files_end.max(proven);
         self.last.seq = self.last.seq.max(proven);
-        // The engine fills the last block with zeros in advance, and cuts them off at a start.
+        // Releases up to 0.6.0 filled the last block with zeros in advance. A start cuts them off.
         let is_filling = range.is_zero && range.is_tail && self.scan.numbers.last() == Some(&block.number);
         if !is_filling {
             let highest = highest_believable(&range.hints, first, range.len).unwrap_or(first);

@@ -56,6 +56,11 @@ impl WriteCopies {
         self.offered.as_ref().map(Arc::downgrade)
     }
 
+    /// Whether the next sync would get a copy.
+    pub(crate) fn is_copying(&self) -> bool {
+        self.next.is_some()
+    }
+
     /// Frees the copy of a sync that has ended.
     pub(crate) fn end_sync(&mut self) {
         self.offered = None;

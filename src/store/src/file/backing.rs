@@ -381,6 +381,7 @@ impl Backing for FileBacking {
             self.current.copies.revoke();
         }
         self.current.append(&*file, bytes)?;
+        assert!(!is_lazy || !self.current.copies.is_copying(), "a store that waits for no sync uses no journal");
         self.record_unsynced(file);
         Ok(())
     }

@@ -182,6 +182,10 @@ impl File for GuardedFile {
             self.before_changing_from(offset)?;
             self.has_written.store(true, Ordering::Relaxed);
         }
+        debug_assert!(
+            self.journal.block_at(self.path()).is_none_or(|block| offset >= block.end()),
+            "no replay undoes this write"
+        );
         self.file.write_vectored_at(slices, offset)
     }
 
