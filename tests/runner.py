@@ -145,6 +145,20 @@ def a_proof_is_resumed_and_goes_stale() -> None:
             assert not it.gaps()
 
 
+def a_proof_ends_when_a_test_has_changed_the_tree() -> None:
+    with committed() as (it, _):
+        output = it.run("tests/run prove 100", 1, EDITS="1")
+        assert "M code.rs" in output and "== server" not in output and set(it.proof()) == {"docs"}
+
+
+def releases_are_built_only_for_a_stage_that_runs() -> None:
+    with committed() as (it, _):
+        (it.root / "target/released/7e798bbd/nats-rs").unlink()
+        assert "the git history lacks 7e798bbd" in it.run("tests/run prove 100", 1)
+        assert "bursts" in it.proof() and "upgrade" not in it.proof()
+        it.run("tests/run long hour")
+
+
 def a_release_needs_every_stage_to_have_passed() -> None:
     with committed() as (it, _):
         release = "packaging/release v1.0.0 target/out"
@@ -166,4 +180,6 @@ if __name__ == "__main__":
     a_warning_in_any_target_fails_the_whole_run()
     only_a_whole_stage_on_a_clean_tree_is_recorded()
     a_proof_is_resumed_and_goes_stale()
+    a_proof_ends_when_a_test_has_changed_the_tree()
+    releases_are_built_only_for_a_stage_that_runs()
     a_release_needs_every_stage_to_have_passed()
