@@ -36,6 +36,9 @@ NATS_SERVER_TRIES = 3
 # waits for what other programs have written.
 TIMED = {"jetstream_api_timeout_tests::every_api_call_is_bounded"}
 
+# Four tests publish this many messages, and a sample gives them fewer. The subjects still fill more than one page.
+SAMPLE_COUNTS = {"220_000": "101_000", "51_000": "6_000", "50_000": "5_000"}
+
 # What the tests need of the package's development dependencies; the others serve its benches and examples.
 DEV_DEPENDENCIES = """
 [dev-dependencies]
@@ -82,6 +85,8 @@ def write_if_changed(path, text):
 def as_module(name, text):
     """The text of a test binary, as a module of the one program."""
     text = text.replace("use crate::", f"use crate::{name}::")
+    if name == "jetstream_tests" and not is_long():
+        text = re.sub(r"\b\d+_000\b", lambda count: SAMPLE_COUNTS.get(count[0], count[0]), text)
     # This test needs GitHub, and it alone needs an HTTP client and a validator of schemas, which take minutes to build.
     return re.sub(r"(use jsonschema|#\[tokio::test\]\s*async fn schemas\()", r"#[cfg(any())] \1", text)
 
