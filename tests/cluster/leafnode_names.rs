@@ -43,12 +43,14 @@ impl Remote {
 }
 
 /// The accounts, with their remotes after the join, after a reload, and after a restart.
-const TABLE: [(&str, [Remote; 3]); 8] = [
+const TABLE: [(&str, [Remote; 3]); 10] = [
     ("NONE", [Remote::None; 3]),
     ("SAME", [Remote::Same; 3]),
     ("OTHER", [Remote::Other; 3]),
     ("DOWN", [Remote::Down; 3]),
     ("REMOVED", [Remote::Down, Remote::Removed, Remote::None]),
+    ("REMOVED_SAME", [Remote::Same, Remote::Removed, Remote::None]),
+    ("REMOVED_OTHER", [Remote::Other, Remote::Removed, Remote::None]),
     ("CHANGED", [Remote::Same, Remote::Other, Remote::Other]),
     ("LOST", [Remote::Same, Remote::Down, Remote::Down]),
     ("LATE", [Remote::Same, Remote::Same, Remote::Other]),
@@ -173,30 +175,33 @@ impl Row<'_> {
         }
     }
 
-    /// Users on each side request the connections of their account, and all servers that the request reaches respond.
+    /// Users on each side request reports about their account, and all servers that the request reaches respond.
     fn check_reports(&self) {
         let Self { hub, leafnode, account, remote, .. } = *self;
-        for (near, far) in [(hub, leafnode), (leafnode, hub)] {
+        let reports =
+            [(hub, leafnode, "CONNZ"), (leafnode, hub, "CONNZ"), (hub, leafnode, "STATZ"), (hub, leafnode, "EVENTS")];
+        for (near, far, kind) in reports {
             let stranger = connect(far, account);
             let info = stranger.info();
             // The far server may also respond about the account that the remote logs in to.
-            let lists_stranger = |report: Value| {
+            let is_of_stranger = |report: Value| {
                 let mut connections = report["data"]["connections"].as_array().into_iter().flatten();
-                report["server"]["name"] == info["server_name"] && connections.any(|it| it["cid"] == info["client_id"])
+                report["server"]["name"] == info["server_name"]
+                    && (kind != "CONNZ" || connections.any(|it| it["cid"] == info["client_id"]))
             };
             let crosses = || {
                 let mut client = connect(near, account);
-                client.send_request("$SYS.REQ.ACCOUNT.PING.CONNZ", &[], b"").unwrap();
+                client.send_request(&format!("$SYS.REQ.ACCOUNT.PING.{kind}"), &[], b"").unwrap();
                 client.flush().unwrap();
                 // This request takes the same way there and back, behind the first.
                 let behind = format!("$SYS.REQ.SERVER.{}.CONNZ", info["server_id"].as_str().unwrap());
                 assert_eq!(connect(near, "sys").request(&behind, &[], b"").unwrap().status(), None);
-                client.take_unread().unwrap().iter().any(|it| lists_stranger(it.json()))
+                client.take_unread().unwrap().iter().any(|it| is_of_stranger(it.json()))
             };
             if remote.is_shared() {
                 retry("the report", || if crosses() { Ok(()) } else { Err(account.into()) }).unwrap();
             } else {
-                assert!(!crosses(), "{account}");
+                assert!(!crosses(), "{kind} of {account}");
             }
         }
     }
@@ -286,6 +291,11 @@ fn no_crossing_reaches_another_tenant_in_any_state_of_a_remote() {
             for (account, remotes) in TABLE {
                 let row = Row { hub, leafnode: &leafnode, account, remote: remotes[phase], phase };
                 scope.spawn(move || {
+                    if remotes[0] == Remote::Other && row.remote == Remote::Removed {
+                        // The branch's connection carries requests until it has closed.
+                        let is_refused = |info: &Value| info["error"]["err_code"] == 10008;
+                        wait_for(row.leafnode, account, "STREAM.INFO.HUB", &Value::Null, is_refused);
+                    }
                     row.check_requests_to_hub();
                     if remotes[0] == Remote::Same && phase == 0 {
                         create(row.leafnode, account, json!({"name": "FILE", "allow_direct": true}));

@@ -14,7 +14,7 @@
 //! | a stream that is placed or moved here | `Reconciliation` | 10035, or the move waits | the same |
 //! | a stream that was here before | `Reconciliation` | it serves, but is neither moved nor deleted | it stops, and keeps its files |
 //! | a change of such a stream on the hub | `Routing::responder`, by [`HubNames::withheld`] | 10008 | 10008 |
-//! | a user's request for the connections or statistics of the account | the rules of the system account's connection | dropped | dropped |
+//! | a user's request for the connections, statistics or events of the account | the rules of the system account's connection | dropped | dropped |
 
 use std::collections::{BTreeMap, BTreeSet};
 
