@@ -3,6 +3,7 @@
 NATS_RS_BIN=… tests/tools/events.py [PART_OF_A_NAME]
 """
 
+import itertools
 import json
 import sys
 from pathlib import Path
@@ -14,7 +15,7 @@ from backups.scene import Scene
 from support.busy.connection import Json
 from support.client import NatsClient
 from support.programs import GO, OURS
-from support.server import Server
+from support.server import HOST, Server
 from support.wait import wait_until
 
 APP = {"user": "app", "pass": "app"}
@@ -123,6 +124,33 @@ def an_account_learns_nothing_of_another() -> None:
         assert "denied" not in report.stdout and "findings" in report.stdout, str(report)
 
 
+def accounts_of_one_name_on_a_hub_and_its_leafnode_learn_nothing_of_each_other() -> None:
+    with Scene() as scene:
+        address = f"{HOST}:{scene.reserve_port()}"
+        accounts = "system_account: SYS\naccounts { SYS { users: [{ user: admin, password: admin }] }\n"
+        accounts += "APP { users: [{ user: app, password: app }] } }\n"
+        hub, leafnode = Server(scene, OURS, "hub"), Server(scene, OURS, "edge")
+        hub.configure(f'{accounts}leafnodes {{ listen: "{address}", authorization {{ timeout: 50 }} }}')
+        leafnode.configure(
+            f'{accounts}leafnodes {{ remotes: [{{ url: "nats://admin:admin@{address}", account: SYS }}] }}'
+        )
+        hub.start()
+        leafnode.start()
+        for near, far in (hub, leafnode), (leafnode, hub):
+            admin = f"events --since 1h --server nats://{HOST}:{near.nats_port} --user admin --password admin"
+            wait_until("the system account reads both", lambda admin=admin: len(scene.json(admin)["servers"]) == 2)
+            client = near.nats(**APP).subscribe("inbox.*")
+            client.publish(SUBJECT, reply="inbox.events")
+            client.flush()
+            # This request takes the same way there and back, behind the first.
+            behind = f"$SYS.REQ.SERVER.{far.monitor('/varz')['server_id']}.IDZ"
+            assert ask(near.nats(**{"user": "admin", "pass": "admin"}), behind)["name"] == far.name
+            client.publish(SUBJECT, reply="inbox.end")
+            responses = iter(client.receive, None)
+            first = itertools.takewhile(lambda response: response.subject == "inbox.events", responses)
+            assert [json.loads(response.payload)["server"]["name"] for response in first] == [near.name]
+
+
 def publishers_that_wait_on_no_ack_are_counted_unless_a_service_responds() -> None:
     with Scene() as scene:
         scene.stream("S", subjects=["s.*"], no_ack=True)
@@ -156,6 +184,7 @@ def main() -> None:
         a_single_server_names_requesters,
         a_cluster_names_requesters_and_silent_servers,
         an_account_learns_nothing_of_another,
+        accounts_of_one_name_on_a_hub_and_its_leafnode_learn_nothing_of_each_other,
         publishers_that_wait_on_no_ack_are_counted_unless_a_service_responds,
         a_trace_ends_at_the_consumers,
         nats_server_gets_a_hint,

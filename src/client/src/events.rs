@@ -80,8 +80,13 @@ impl Events {
         }
         let subject = ACCOUNT_PING_EVENTS;
         let waits = Waits { first: patience, linked: patience, newcomers: Duration::ZERO };
-        let others_of =
-            |report: &EventsReport| Others { linked: report.linked.clone(), members: report.members.clone(), count: 0 };
+        // A server behind a leafnode connection may respond first, and does not name the one that this client is connected to.
+        let own = connection.server_info().server_name;
+        let others_of = |report: &EventsReport| Others {
+            linked: report.linked.iter().chain([&own]).cloned().collect(),
+            members: report.members.clone(),
+            count: 0,
+        };
         let request = payload(options, &Default::default())?;
         let Roll { answers, mut silent, .. } = match Roll::call(connection, subject, request, waits, others_of).await {
             Err(Error::NoResponders { .. }) => return Ok(None),

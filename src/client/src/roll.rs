@@ -61,7 +61,7 @@ impl<T: DeserializeOwned> Roll<T> {
         subject: &str,
         request: Bytes,
         waits: Waits,
-        others_of: fn(&T) -> Others,
+        others_of: impl Fn(&T) -> Others,
     ) -> Result<Self, Error> {
         let inbox = connection.client().new_inbox();
         let mut responses = connection.subscribe(&inbox, None).await?;
@@ -89,7 +89,7 @@ impl<T: DeserializeOwned> Roll<T> {
                 return Err(Error::NoResponders { subject: subject.to_owned() });
             }
             let answer = answer::<T>(subject, &message, start.elapsed())?;
-            let others = answer.report.as_ref().map(others_of).unwrap_or_default();
+            let others = answer.report.as_ref().map(&others_of).unwrap_or_default();
             heard.extend([answer.server.name.clone(), answer.server.cluster.clone()]);
             linked.extend(others.linked);
             members.extend(others.members);

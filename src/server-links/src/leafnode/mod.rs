@@ -28,7 +28,7 @@ use crate::wire::{Failure, Handled, RIVAL_REMEDY, Wire, is_word};
 
 pub(crate) use carrier::Carrier;
 use extension::Sharing;
-use rules::LeafRules;
+use rules::{LeafRules, events_requests};
 
 /// The delay after an error that only a changed configuration ends.
 const MISCONFIGURED_DELAY: Duration = Duration::from_secs(30);
@@ -502,9 +502,10 @@ impl Leafnode {
         let separate =
             || LeafRules::of_jetstream(options, view, account, domain, self.uses_hub_jetstream, self.has_conflict);
         let rules = shared.filter(|_| !is_early && !self.has_conflict).unwrap_or_else(separate)?;
-        let extends_hub = self.sharing == Sharing::Extended && self.remote.is_some() && !self.has_conflict;
-        let rules = if extends_hub && view.is_system_account(account) {
-            let reports = denying(&unshared_reports(wire, &account.name));
+        let extends_hub = self.sharing == Sharing::Extended && !self.has_conflict;
+        let rules = if self.remote.is_some() && view.is_system_account(account) {
+            let reports = if extends_hub { unshared_reports(wire, &account.name) } else { events_requests(options) };
+            let reports = denying(&reports);
             rules.and(Some(&reports), Some(&reports))?
         } else {
             rules

@@ -1,8 +1,10 @@
 //! Which subjects cross a leafnode connection.
 
 use account::{AccountName, PeerRules, PermissionError, PermissionsConfig, SubjectPermission};
+use monitor_api::server_subject::ACCOUNT_PING_EVENTS;
 use options::Options;
 use server_core::{AccountState, ServerView};
+use subject::subject::{is_literal, is_valid_subject};
 
 use super::extension::Sharing;
 use crate::permission::{JETSTREAM_SUBJECTS, denying};
@@ -20,6 +22,20 @@ pub(super) struct LeafRules {
 /// Whether `default_js_domain` lets the JetStream requests of an account cross leafnode connections without a domain.
 pub(super) fn has_empty_default_domain(options: &Options, account: &AccountName) -> bool {
     options.accounts.default_js_domains.get(account).is_some_and(String::is_empty)
+}
+
+/// Returns the subjects on which the users of this server's accounts request their events.
+///
+/// These requests travel in the system account. Unless a leafnode extends the JetStream of its hub, nothing shows that a name means
+/// the same tenant on both sides, so they must not cross in either direction. The accounts of an operator are not listed: their
+/// names are public keys, which mean the same everywhere.
+pub(super) fn events_requests(options: &Options) -> Vec<String> {
+    let configured = options.accounts.accounts.iter().map(|account| account.name.as_str());
+    let subjects = configured.chain([AccountName::GLOBAL]).map(|name| format!("$SYS.REQ.ACCOUNT.{name}.EVENTS"));
+    // An account has no such import if its name does not fit into a subject, or would make it that for all accounts.
+    subjects
+        .filter(|subject| is_valid_subject(subject) && is_literal(subject) && subject != ACCOUNT_PING_EVENTS)
+        .collect()
 }
 
 impl LeafRules {
