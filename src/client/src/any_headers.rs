@@ -23,7 +23,7 @@ const VERSION: &str = "NATS/1.0";
 /// With this, a silent server is left after 150 seconds, about as by the client library.
 const PING_INTERVAL: Duration = Duration::from_secs(30);
 /// The unread messages of a subscription, as in the client library. Further ones are dropped with a notice, because waiting would
-/// hold back the responses that the reader needs.
+/// hold back the responses that the reader needs. Output that blocks does not fill it: the same thread reads the socket.
 const UNREAD_MAX: usize = 65_536;
 
 /// A wire with its subscriptions.
@@ -199,8 +199,53 @@ fn received(message: wire::Message) -> Received {
 
 #[cfg(test)]
 mod tests {
+    use futures_util::StreamExt;
+    use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
+    use tokio::net::TcpListener;
+
     use super::*;
+    use crate::connection::{Connection, ConnectionSettings, NoticeKind, Reception};
+    use crate::context::Context;
     use crate::mutate::fuzz;
+
+    /// Acts as a server that sends `count` numbered messages to each subscription.
+    async fn flood(listener: TcpListener, count: usize) {
+        let (reading, mut writing) = listener.accept().await.unwrap().0.into_split();
+        writing.write_all(b"INFO {}\r\n").await.unwrap();
+        let mut lines = BufReader::new(reading).lines();
+        while let Ok(Some(line)) = lines.next_line().await {
+            if let Some(sid) = line.strip_prefix("SUB flood ") {
+                let messages: Vec<_> = (0..count).map(|number| format!("MSG {number} {sid} 0\r\n\r\n")).collect();
+                writing.write_all(messages.concat().as_bytes()).await.unwrap();
+            } else if line == "PING" {
+                writing.write_all(b"PONG\r\n").await.unwrap();
+            }
+        }
+    }
+
+    #[tokio::test]
+    async fn a_full_subscription_keeps_its_messages_reports_the_loss_and_holds_back_no_response() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let settings = ConnectionSettings {
+            context: Context { url: format!("nats://{}", listener.local_addr().unwrap()), ..Context::default() },
+            address: None,
+            name: String::new(),
+            timeout: Duration::from_mins(2),
+            echo: true,
+            trace: None,
+            farewells: tokio_util::task::TaskTracker::new(),
+        };
+        // The excess is larger than the queue of the wire, so a subscription that waited would keep the PONG from being read.
+        let _server = AbortOnDropHandle::new(tokio::spawn(flood(listener, UNREAD_MAX + 1000)));
+        let connection =
+            Connection::open_for(settings, &crate::secret::Environment, Reception::AnyHeaders).await.unwrap();
+        let mut messages = connection.subscribe("flood", None).await.unwrap();
+        connection.sync().await.unwrap();
+        assert_eq!(connection.take_notice().map(|notice| notice.kind), Some(NoticeKind::SlowConsumer));
+        for number in 0..UNREAD_MAX {
+            assert_eq!(messages.next().await.unwrap().subject.as_str(), number.to_string());
+        }
+    }
 
     fn with_block(block: &[u8]) -> Received {
         received(wire::Message { headers: block.to_vec().into(), ..wire::Message::default() })
