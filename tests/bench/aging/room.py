@@ -13,6 +13,7 @@ import time
 from collections import Counter
 from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
+from functools import partial
 from pathlib import Path
 
 sys.dont_write_bytecode = True
@@ -362,11 +363,11 @@ def a_flood_that_is_republished_through_a_route_reaches_its_archive(rig: Rig) ->
     assert_stored(rig, client, "ARCHIVE", 1 + sending.result())
 
 
-def flood_until(is_over: threading.Event, publisher: NatsClient) -> int:
+def flood_until(is_over: threading.Event, publisher: NatsClient, subject: str = "S.x") -> int:
     """Returns the number of messages."""
     count = 0
     while not is_over.is_set():
-        publisher.publish("S.x", b"x" * 64_000)
+        publisher.publish(subject, b"x" * 64_000)
         count += 1
     publisher.flush()
     return count
@@ -425,6 +426,41 @@ def a_change_of_leader_keeps_the_messages_that_wait_in_a_route(rig: Rig) -> None
     for name in ("S", "FLOODED"):
         store(publisher, [f"{name}.x".encode()], 10)
         assert client.stored(name) == count + 2, (name, client.stored(name))
+
+
+def two_flooded_streams_go_from_one_server_to_two_others(rig: Rig) -> None:
+    """Each hand-over needs PONGs from the successor of the other, which hardly reads a route that brings it a flood."""
+    client, switch = start(rig, 0.2)
+    old, *others = rig.servers
+    successors = dict(zip("ST", others, strict=True))
+
+    def step_down(stream: str, to: Server) -> None:
+        request = json.dumps({"placement": {"preferred": to.name}})
+        client.publish(f"$JS.API.STREAM.LEADER.STEPDOWN.{stream}", request, "unheard")
+
+    def move(goals: dict[str, Server]) -> bool:
+        """Returns whether the streams have these leaders. The requests of a successor wait until the hand-over has ended."""
+        leaders = {name: client.api(f"STREAM.INFO.{name}").get("cluster", {}).get("leader") for name in goals}
+        for name, goal in goals.items():
+            if leaders[name] not in (None, "", goal.name):
+                step_down(name, goal)
+        return all(leaders[name] == goal.name for name, goal in goals.items())
+
+    for name in successors:
+        rig.stream(client, name)
+    wait_until("one server leads both", lambda: move(dict.fromkeys(successors, old)))
+    has_moved = threading.Event()
+    switch.touch()
+    sending = {name: aside(partial(flood_until, has_moved, old.nats(**LOGIN), f"{name}.x")) for name in successors}
+    wait_until("both publishers wait", lambda: waiting(old) == {"stream S", "stream T"})
+    wait_until("the successors lead", lambda: move(successors))
+    has_moved.set()
+    switch.unlink()
+    for name, sent in sending.items():
+        count = sent.result()
+        store(client, [f"{name}.x".encode()], 10)
+        assert client.stored(name) == count + 1, (name, count, client.stored(name))
+    assert not any("could not finish a change of leader" in server.log() for server in rig.servers)
 
 
 def a_stream_that_gets_replicas_on_slow_disks_keeps_all_that_waits(rig: Rig) -> None:
@@ -541,6 +577,7 @@ SINGLE = [
 CLUSTERED = [
     a_change_of_leader_keeps_the_messages_that_wait_in_a_route,
     a_leader_that_stops_on_slow_disks_passes_on_all_that_waits,
+    two_flooded_streams_go_from_one_server_to_two_others,
     a_leader_that_loses_its_quorum_logs_how_many_messages_waited,
     a_leader_waits_for_a_worker_on_another_server,
     a_flood_that_is_republished_through_a_route_reaches_its_archive,
