@@ -16,7 +16,7 @@ use crate::imports::{ImportChain, ImportingSubscription, send_request};
 use crate::interest::Matches;
 use crate::internal::{InternalDelivery, InternalReceiver, OtherReceivers, Traced};
 use crate::outbound::{Appended, Line, SHARED_BODY_MIN};
-use crate::peer::{Arrival, Copies, Ingress, SERVER_QUEUE};
+use crate::peer::{Arrival, Copies, Ingress, PeerKind, SERVER_QUEUE};
 use crate::subscription::{Receiver, Subscription, SubscriptionRef};
 use crate::trace::{Trace, disable};
 use crate::translator::{Offer, translate};
@@ -119,9 +119,14 @@ impl<'a> Publisher<'a> {
     }
 
     /// How a message counts for links, if it has so many `receivers` in this account. Each link is one of them.
+    ///
+    /// A route carries the messages of many clients and accounts, so what arrives there always counts as having other receivers.
+    /// A leafnode counts as a client, or its upload would delay all accounts that share the next route.
     #[inline]
     pub(crate) fn fanout(&self, receivers: usize) -> Fanout {
-        if receivers > 1 || self.others != OtherReceivers::None { Fanout::Several } else { Fanout::One }
+        let is_from_leafnode = self.ingress.is_some_and(|ingress| ingress.peer.kind == PeerKind::Spoke);
+        let has_others = self.others != OtherReceivers::None && (!is_from_leafnode || self.import_chain.is_some());
+        if receivers > 1 || has_others { Fanout::Several } else { Fanout::One }
     }
 
     /// Notes that so many bytes were queued for another server. The publisher may have to wait if that link is behind.

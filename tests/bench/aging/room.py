@@ -285,6 +285,36 @@ def a_hub_that_reads_nothing_delays_only_those_who_send_much_to_nobody_else(rig:
     assert subjects == {"plant.camera": 1900, "plant.status": 2, "plant.upload": 200}, subjects
 
 
+def a_flood_from_a_leafnode_keeps_the_route_to_its_stream_short(rig: Rig) -> None:
+    """The other clients of the hub's server, also those of other accounts, wait behind the queue of that route."""
+    address, switch = f"{HOST}:{rig.reserve_port()}", rig.directory / "slow"
+    rig.set_environment(2048, **slow_sync_environment(rig.directory, 0.1, switch))
+    for number, block in enumerate(rig.cluster_blocks()):
+        listener = f'\nleafnodes {{ listen: "{address}", compression: off }}' if number == 0 else ""
+        tags = "" if number == 0 else "\nserver_tags: [far]"
+        jetstream = 'jetstream { store_dir: "$STORE/js", max_buffered_size: 4MB }'
+        Server(rig, OURS, f"S{number}").configure(f"{jetstream}\n{ACCOUNTS}{block}{listener}{tags}")
+    client = rig.start_servers()
+    rig.stream(client, "S", num_replicas=1, placement={"tags": ["far"]})
+    hub, edge = rig.servers[0], Server(rig, OURS, "edge")
+    edge.configure(f'leafnodes {{ remotes: [{{ url: "nats://a:a@{address}", compression: off }}] }}')
+    edge.start()
+    publisher, count, queued = edge.nats(), 1500, []
+    wait_until("the leafnode knows the stream", lambda: publisher.request("S.x").payload)
+    switch.touch()
+    sending = aside(lambda: send(publisher, "S.x", count, 64_000))
+
+    def measure() -> bool:
+        queued.extend(it["pending_size"] for it in hub.monitor("/routez")["routes"])
+        return sending.done()
+
+    wait_until("the leafnode has read all", measure)
+    switch.unlink()
+    sending.result()
+    wait_until("all are stored", lambda: client.stored("S") == 1 + count)
+    assert max(queued) < 16 * MIB, max(queued)
+
+
 def pause_a_leafnode(rig: Rig) -> tuple[Server, Server, NatsClient]:
     """Returns the hub, the leafnode, and its subscriber of `images.*`."""
     address, limits = f"{HOST}:{rig.reserve_port()}", 'max_pending: 1GB, write_deadline: "1000s"'
@@ -586,6 +616,8 @@ if is_long():
     CLUSTERED.append(a_follower_catches_up_from_the_log_on_slow_disks)
     CLUSTERED.append(a_follower_fetches_blocks_on_slow_disks)
     CLUSTERED.append(a_stream_that_gets_replicas_on_slow_disks_keeps_all_that_waits)
+    # A leafnode is read on if the route makes no progress for 500 ms, as with an unoptimised build on a busy machine.
+    CLUSTERED.append(a_flood_from_a_leafnode_keeps_the_route_to_its_stream_short)
     SINGLE.append(a_flood_of_mqtt_publishers_is_stored_and_all_stay_connected)
     SINGLE.append(a_leafnode_that_pauses_within_max_pending_gets_all)
     # A server waits for the counts of the others for 500 ms, which is too short for an unoptimised build.
