@@ -8,6 +8,7 @@ use support::{Client, Cluster, Implementation, Launch, Peer, Proxy, ReservedPort
 
 use crate::cluster::conditions::{create, expect_messages, store};
 use crate::cluster::load::Finish;
+use crate::sides::tested_servers;
 
 const JETSTREAM: &str = "jetstream { store_dir: \"@DIR@/store\" }";
 
@@ -125,7 +126,7 @@ fn a_cluster_forms_through_a_balancer_that_leads_to_one_server_or_to_all() {
 
 #[test]
 fn a_cluster_needs_routes() {
-    for implementation in [Implementation::NatsRs, Implementation::NatsServer] {
+    for implementation in tested_servers() {
         let place = Place::new("A");
         let error = place.launch(implementation, &[&place.cluster("C", &[], "", ""), JETSTREAM]).start().err().unwrap();
         assert!(error.to_string().contains("JetStream cluster requires configured routes"), "{error}");

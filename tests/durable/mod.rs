@@ -26,6 +26,7 @@ pub(crate) mod unfinished;
 use serde_json::{Value, json};
 use support::{Implementation, Launch, Server};
 
+use crate::sides::tested_servers;
 use client::Client;
 use fixture::Fixture;
 
@@ -219,7 +220,7 @@ fn accounts_beside_the_jetstream_directory_stop_the_start() {
 
 #[test]
 fn the_subjects_of_a_stored_mirror_are_ignored() {
-    for implementation in [Implementation::NatsRs, Implementation::NatsServer] {
+    for implementation in tested_servers() {
         let mut server = start(implementation, "store_dir: \"@DIR@/js\"");
         let mut config = json!({ "name": "M", "mirror": { "name": "S" } });
         config = Client::connect(&server).api("STREAM.CREATE.M", &config)["config"].take();

@@ -26,6 +26,8 @@ use player::Player;
 use script::{Conversation, parse};
 use support::{Implementation, Launch, Server};
 
+use crate::sides::tested_servers;
+
 /// Both servers run with this.
 const CONFIG: &str = r#"
 server_name: js
@@ -165,7 +167,7 @@ fn the_system_account_is_refused_jetstream_whoever_else_there_is() {
     let system = "$SYS { jetstream: enabled, users: [{user: s, password: s}] }";
     for others in ["", "A { users: [{user: a, password: a}] }", "A { jetstream: enabled }"] {
         let config = format!("jetstream {{ store_dir: \"@DIR@/store\" }}\naccounts {{ {system}\n{others} }}");
-        for implementation in [Implementation::NatsRs, Implementation::NatsServer] {
+        for implementation in tested_servers() {
             let ended = Launch::new(implementation).config(&config).start().err().expect("it must not start");
             assert!(ended.to_string().contains("the system account"), "{others:?}: {ended}");
         }

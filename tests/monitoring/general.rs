@@ -3,6 +3,7 @@
 use support::{Implementation, Launch, Peer, Result};
 
 use crate::monitoring::sides::{ACCOUNTS, Side, Sides};
+use crate::sides::tested_servers;
 
 /// Endpoints that other programs ask.
 const PATHS: [&str; 14] = [
@@ -103,7 +104,7 @@ fn limits_that_are_off_show_as_such() {
 #[test]
 fn a_base_path_stands_before_every_path() {
     let config = format!("{ACCOUNTS}\nhttp_base_path: /mon\n");
-    for implementation in [Implementation::NatsRs, Implementation::NatsServer] {
+    for implementation in tested_servers() {
         let server = Launch::new(implementation).config(config.as_str()).start().expect("started");
         let status = |path: &str| server.monitor(path).expect("answered").status;
         assert_eq!((status("/mon/varz"), status("/mon"), status("/mon/healthz")), (200, 200, 200), "{implementation}");
@@ -130,7 +131,7 @@ fn the_index_leads_to_the_endpoints() {
 
 #[test]
 fn any_method_is_answered_like_get() {
-    for implementation in [Implementation::NatsRs, Implementation::NatsServer] {
+    for implementation in tested_servers() {
         let server = Launch::new(implementation).config(ACCOUNTS).start().expect("started");
         let address = (std::net::Ipv4Addr::LOCALHOST, server.http_port()).into();
         for method in ["POST", "PUT", "DELETE", "OPTIONS", "PATCH", "BREW"] {

@@ -1,9 +1,9 @@
 //! Limits of accounts that a reload lowers below what there is, on both servers.
 
 use rustix::process::Signal;
-use support::{Implementation, Launch, Peer, Result, Server};
+use support::{Launch, Peer, Result, Server};
 
-const BOTH: [Implementation; 2] = [Implementation::NatsRs, Implementation::NatsServer];
+use crate::sides::tested_servers;
 
 /// One account with these limits.
 fn config(limits: &str) -> String {
@@ -29,7 +29,7 @@ fn reload(server: &Server, limits: &str) -> Result<()> {
 
 #[test]
 fn a_client_with_more_subscriptions_than_it_may_have_now_is_closed() -> Result<()> {
-    for implementation in BOTH {
+    for implementation in tested_servers() {
         let server = Launch::new(implementation).config(config("max_subs: 10")).start()?;
         let (mut many, mut few) = (client(&server)?, client(&server)?);
         many.send("SUB a 1\r\nSUB b 2\r\nSUB c 3\r\n")?;
@@ -45,7 +45,7 @@ fn a_client_with_more_subscriptions_than_it_may_have_now_is_closed() -> Result<(
 
 #[test]
 fn connections_that_an_account_may_not_have_any_more_are_closed() -> Result<()> {
-    for implementation in BOTH {
+    for implementation in tested_servers() {
         let server = Launch::new(implementation).config(config("max_conn: 10")).start()?;
         let mut peers = [client(&server)?, client(&server)?, client(&server)?];
         for peer in &mut peers {

@@ -3,7 +3,7 @@
 use rustix::process::Signal;
 use support::{Implementation, Launch, Peer, Result, Server};
 
-const BOTH: [Implementation; 2] = [Implementation::NatsRs, Implementation::NatsServer];
+use crate::sides::tested_servers;
 
 /// The hash of `xxxxxxxxxx`.
 const HASH: &str = "$2a$04$wGWWWebOr8PBp4Dlziziw.7EQTEGW31.sMPNLPIhZ8TmrpN8171BS";
@@ -35,11 +35,12 @@ fn client(server: &Server, connect: &str) -> Result<Peer> {
 #[test]
 fn clients_stay_that_have_shown_what_is_asked_for_now() -> Result<()> {
     let by_hash = format!("authorization {{ users: [{{user: a, password: \"{HASH}\"}}] }}");
+    let tested = tested_servers();
     for (new, implementations) in [
-        ("authorization { users: [{user: a, password: xxxxxxxxxx}] }", &BOTH[..]),
-        (by_hash.as_str(), &BOTH[..]),
+        ("authorization { users: [{user: a, password: xxxxxxxxxx}] }", &tested[..]),
+        (by_hash.as_str(), &tested[..]),
         // nats-server closes even those that know the token.
-        ("authorization { token: xxxxxxxxxx }", &BOTH[..1]),
+        ("authorization { token: xxxxxxxxxx }", &[Implementation::NatsRs][..]),
     ] {
         for &implementation in implementations {
             let server = start(implementation, "")?;
@@ -62,7 +63,7 @@ fn a_subscription_that_is_withdrawn_is_named() -> Result<()> {
     let with = |subjects: &str| {
         format!("authorization {{ users: [{{user: a, password: x, permissions: {{subscribe: [{subjects}]}}}}] }}")
     };
-    for implementation in BOTH {
+    for implementation in tested_servers() {
         let server = start(implementation, &with("a, b"))?;
         let mut peer = client(&server, r#"{"verbose":false,"user":"a","pass":"x"}"#)?;
         peer.send("SUB a q 3\r\nSUB b 4\r\n")?;

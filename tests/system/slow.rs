@@ -5,13 +5,11 @@ use std::time::{Duration, Instant};
 
 use support::{Error, Implementation, Launch, Peer, Result, Server, wait_until};
 
-use crate::sides::on_ours;
+use crate::sides::{on_ours, tested_servers};
 
 /// Bytes of a message, and how many there are: more than the kernel keeps for a connection.
 const MESSAGE_BYTES: usize = 1_000_000;
 const MESSAGES: usize = 24;
-
-const BOTH: [Implementation; 2] = [Implementation::NatsRs, Implementation::NatsServer];
 
 /// Returns a client that has subscribed, and a producer.
 fn connect(server: &Server) -> Result<(Peer, Peer)> {
@@ -74,7 +72,7 @@ fn a_slow_client_is_closed_unless_writing_is_to_be_tried_again() {
 
 #[test]
 fn what_waits_for_a_client_is_delivered_before_the_server_stops() -> Result<()> {
-    for implementation in BOTH {
+    for implementation in tested_servers() {
         let mut server = Launch::new(implementation).config("max_payload: 1MB").start()?;
         let (mut slow, mut producer) = connect(&server)?;
         flood(&mut producer)?;

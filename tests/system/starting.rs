@@ -7,6 +7,8 @@ use rustix::process::{Pid, Signal, kill_process};
 use serde_json::json;
 use support::{Client, Implementation, Launch, Result};
 
+use crate::sides::tested_servers;
+
 #[test]
 fn a_reload_during_the_start_is_carried_out_afterwards() -> Result<()> {
     let folder = tempfile::tempdir().expect("a folder");
@@ -30,7 +32,7 @@ fn a_reload_during_the_start_is_carried_out_afterwards() -> Result<()> {
 
 #[test]
 fn whoever_waits_for_messages_is_told_that_the_server_stops() -> Result<()> {
-    for implementation in [Implementation::NatsRs, Implementation::NatsServer] {
+    for implementation in tested_servers() {
         let mut server = Launch::new(implementation).config("jetstream { store_dir: \"@DIR@/js\" }").start()?;
         let mut client = Client::connect(server.address(), "")?;
         client.expect_api("STREAM.CREATE.S", &json!({"name": "S", "subjects": ["s"]}));
@@ -50,7 +52,7 @@ fn whoever_waits_for_messages_is_told_that_the_server_stops() -> Result<()> {
 /// A stream whose metadata come out of a pipe that nobody fills keeps a server in its start.
 #[test]
 fn monitoring_answers_while_streams_are_recovered_and_clients_are_refused() -> Result<()> {
-    for implementation in [Implementation::NatsRs, Implementation::NatsServer] {
+    for implementation in tested_servers() {
         let folder = tempfile::tempdir().expect("a folder");
         let stream = folder.path().join("js/jetstream/$G/streams/S");
         std::fs::create_dir_all(&stream).expect("written");
