@@ -132,7 +132,7 @@ def a_proof_is_resumed_and_goes_stale() -> None:
         it.run("tests/run prove 59")
         assert not it.proof()
         it.run("tests/run prove 70")
-        assert set(it.gaps()) == {"hour", "slow-server", "slow-cluster"}
+        assert set(it.gaps()) == {"hour", "slow"}
         second = it.commit("README.md", "")
         assert {name for name, state in it.gaps().items() if state == "stale"} == {"manual", "embed", "containers"}
         it.run("tests/run prove 100")

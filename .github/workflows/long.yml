@@ -18,7 +18,7 @@ jobs:
         stages:
           - unit server links cluster faults tools docs
           - clients manual embed drill storms aging bursts containers
-          - upgrade hour slow-server slow-cluster
+          - upgrade hour slow
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     steps:
