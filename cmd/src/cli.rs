@@ -63,7 +63,7 @@ pub(crate) fn definition() -> Command {
 
 /// The command line as people see it: the help of a command lists its own options and refers to the shared ones.
 pub(crate) fn command() -> Command {
-    with_references(definition())
+    with_references(definition(), |_| true)
 }
 
 /// The same with examples, and with the commands by topic. It serves only to print help.
@@ -71,8 +71,11 @@ pub(crate) fn for_help() -> Command {
     help::by_topic(examples::in_help(command()))
 }
 
-fn with_references(definition: Command) -> Command {
-    help::hide_duplicates(definition.mut_subcommands(|command| refer("", command.args(hidden_options()))))
+/// Prepares the help of those commands of the first level that `is_needed` chooses.
+fn with_references(definition: Command, is_needed: impl Fn(&Command) -> bool) -> Command {
+    help::hide_duplicates(definition.mut_subcommands(|command| {
+        if is_needed(&command) { refer("", command.args(hidden_options())) } else { command }
+    }))
 }
 
 /// Ends the help of a command, and of those below it, with a reference to the shared options.
@@ -103,7 +106,9 @@ pub(crate) fn parse(arguments: &[OsString]) -> Result<Cli, clap::Error> {
 
 /// As [`parse`], with the result of [`definition`].
 pub(crate) fn parse_with(definition: Command, arguments: &[OsString]) -> Result<Cli, clap::Error> {
-    let mut command = with_references(definition);
+    // clap enters only a command that the arguments name. Preparing the others would take a fifth of the time of a short command.
+    let is_typed = |name: &str| arguments.iter().any(|word| word == name);
+    let mut command = with_references(definition, |it| is_typed(it.get_name()) || it.get_all_aliases().any(is_typed));
     if personality(arguments).is_official() {
         command = requiring_stream(command);
     }
