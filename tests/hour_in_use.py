@@ -27,6 +27,7 @@ from support.busy.site import BusySite
 from support.programs import LAST_RELEASE, OURS
 from support.server import Server, memory_bytes
 from support.slow_disk import slow_sync_environment
+from support.wait import wait_until
 
 PERIODS = 12
 UPGRADE_PERIOD = 2
@@ -35,15 +36,18 @@ MEMORY_MIB = 256
 SAMPLES_PER_WAIT = 10
 BURST_MIB = 384
 STALL_SECONDS = 5
-# The first three depend on the machine. The site's workers give up some jobs, and each kill breaks routes.
-EXPECTED_FINDINGS = (
-    "slow_server",
-    "cpu",
-    "disk",
-    "consumer:stored_dead_letters",
-    "consumer:DEAD",
-    "symptom:route_flaps",
-)
+# What the applications do on purpose throughout the hour, by stream and cause.
+PROVOKED_FINDINGS = {
+    # Every other job becomes a dead letter. Its consumer reports that, or after an election the stream that stores it.
+    ("JOBS", "stored_dead_letters"),
+    ("DEAD", ""),
+    # No consumer takes the parked jobs.
+    ("JOBS", "never_taken"),
+    # These workers keep a backlog of many minutes, which grows whenever they receive a message again.
+    ("EVENTS", "falls_behind"),
+    ("JOBS", "falls_behind"),
+    ("ORDERS", "falls_behind"),
+}
 
 
 @dataclasses.dataclass
@@ -84,11 +88,14 @@ def peak(samples: list[Usage]) -> Usage:
 
 
 def warnings_of_doctor(site: BusySite) -> list[str]:
-    ignored = [f"--ignore={each}" for each in EXPECTED_FINDINGS]
-    run = site.run("doctor", *ignored, "--timeout", "60s", "-o", "json", context="admin")
+    run = site.run("doctor", "--timeout", "60s", "-o", "json", context="admin")
     assert run.status in (0, 4), str(run)
-    findings = json.loads(run.stdout)["findings"]
-    return [f"{each['summary']} {each['evidence']}" for each in findings if each["severity"] != "notice"]
+    return [
+        f"{each['summary']} {each['evidence']}"
+        for each in json.loads(run.stdout)["findings"]
+        if each["severity"] != "notice"
+        and not (each["rule"] == "consumer" and (each["stream"], each["cause"]) in PROVOKED_FINDINGS)
+    ]
 
 
 def watch(site: BusySite, until: float, event: str, warnings: list[str]) -> list[tuple[Usage, str]]:
@@ -141,7 +148,10 @@ def burst_and_stall(site: BusySite, number: int) -> str:
 
     begin = time.monotonic()
     count = burst(site, BURST_MIB * MIB, stall)
-    return f"a burst of {count} messages is stored in {time.monotonic() - begin:.0f} s, with a stall of {whose}"
+    seconds = time.monotonic() - begin
+    # A server warns of its disk for ten seconds after a stall.
+    wait_until("no disk counts as slow", lambda: not any("for a sync" in each for each in warnings_of_doctor(site)))
+    return f"a burst of {count} messages is stored in {seconds:.0f} s, with a stall of {whose}"
 
 
 def check_streams(site: BusySite, copy: BusySite, period: Period) -> int:
