@@ -56,6 +56,7 @@ fn the_stores_since_c8804cb2_open_whole_with_the_messages_that_only_their_journa
         "rs-store-c8804cb2-journal-sealed",
         "rs-store-ab25beb0-killed-sealed",
         "rs-store-0.6.0-killed-sealed",
+        "rs-store-0.7.0-killed-sealed",
     ] {
         println!("{name}");
         let fixture = Fixture::unpack(name);
