@@ -469,7 +469,7 @@ def two_flooded_streams_go_from_one_server_to_two_others(rig: Rig) -> None:
         client.publish(f"$JS.API.STREAM.LEADER.STEPDOWN.{stream}", request, "unheard")
 
     def move(goals: dict[str, Server]) -> bool:
-        """Returns whether the streams have these leaders. The requests of a successor wait until the hand-over has ended."""
+        """Returns whether the streams have these leaders. Requests to a successor wait for its hand-over."""
         leaders = {name: client.api(f"STREAM.INFO.{name}").get("cluster", {}).get("leader") for name in goals}
         for name, goal in goals.items():
             if leaders[name] not in (None, "", goal.name):
