@@ -21,6 +21,8 @@
 //! | the length of the rest | uvarint |
 //! | for each record, the length of its subject, and that of its headers if it has the field | uvarints |
 
+use std::collections::BTreeMap;
+
 use crate::FormatError;
 use crate::checksum::{CHECKSUM_LEN, Checksum, Hasher};
 use crate::cipher::AssetKey;
@@ -58,16 +60,8 @@ impl Lengths {
             for _ in 0..RUN_RECORDS_MAX {
                 let rest = plain.get(at..).unwrap_or_default();
                 let Some((word, body, checksum)) = outline(rest) else { break };
-                let Some((&[.., low, high], contents)) = body.split_first_chunk::<FIXED_LEN>() else { break };
-                let subject_len = u16::from_le_bytes([low, high]);
-                if word & HAS_HEADERS == 0 {
-                    put_uvarint(&mut lengths, subject_len.into());
-                } else {
-                    let Some(field) = contents.get(usize::from(subject_len)..).and_then(<[u8]>::first_chunk) else {
-                        break;
-                    };
-                    put_uvarint(&mut lengths, subject_len.into());
-                    put_uvarint(&mut lengths, u32::from_le_bytes(*field).into());
+                if put_lengths(&mut lengths, word, body).is_none() {
+                    break;
                 }
                 identity = identify(identity, word, checksum);
                 at += body.len() + CHECKSUM_LEN;
@@ -93,11 +87,8 @@ impl Lengths {
 
     /// Corrects the lengths in the plain bytes of a block. Returns whether any was wrong.
     pub fn restore(&self, plain: &mut [u8]) -> bool {
-        let mut runs = Cursor::new(&self.runs);
         let mut is_restored = false;
-        while let (Ok(start), Ok(identity), Ok(lengths)) =
-            (runs.uvarint("an offset"), runs.u64("an identity"), runs.counted("the lengths"))
-        {
+        for (start, identity, lengths) in self.runs() {
             let found = usize::try_from(start).ok().and_then(|start| compare_run(plain, start, lengths));
             let Some((_, corrections)) = found.filter(|(found, _)| *found == identity) else { continue };
             for (at, right) in corrections {
@@ -108,6 +99,14 @@ impl Lengths {
             }
         }
         is_restored
+    }
+
+    /// The offset, the identity and the lengths of each run.
+    fn runs(&self) -> impl Iterator<Item = (u64, u64, &[u8])> {
+        let mut runs = Cursor::new(&self.runs);
+        std::iter::from_fn(move || {
+            Some((runs.uvarint("an offset").ok()?, runs.u64("an identity").ok()?, runs.counted("the lengths").ok()?))
+        })
     }
 
     /// The file's bytes; sealed with `key` in an encrypted store.
@@ -132,6 +131,58 @@ impl Lengths {
         let runs = if *is_sealed == 0 { runs.to_vec() } else { key?.unseal(runs).ok()? };
         Some(Self { runs })
     }
+}
+
+/// Compares the lengths of a block that is read in pieces, which need not end with a run.
+///
+/// The identity of a run is known only at its end, so an outdated run can disagree too. [`Lengths::restore`] decides that.
+#[derive(Debug, Default)]
+pub struct LengthsCheck {
+    /// The lengths of the runs that have not begun, by their offsets.
+    later: BTreeMap<u64, Vec<Vec<u8>>>,
+    /// What is left of those that have.
+    begun: Vec<Vec<u8>>,
+}
+
+impl LengthsCheck {
+    pub fn add(&mut self, lengths: &Lengths) {
+        for (start, _, lengths) in lengths.runs() {
+            self.later.entry(start).or_default().push(lengths.to_vec());
+        }
+    }
+
+    /// Whether the records from `offset` of the block on have the recorded lengths. They must follow those of the last call.
+    pub fn agrees(&mut self, offset: usize, plain: &[u8]) -> bool {
+        let mut found = Vec::new();
+        let mut at = 0;
+        while let Some((word, body, _)) = outline(&plain[at..]) {
+            self.begun.retain(|run| !run.is_empty());
+            self.begun.extend(self.later.remove(&((offset + at) as u64)).unwrap_or_default());
+            found.clear();
+            if put_lengths(&mut found, word, body).is_none() || !self.begun.iter().all(|run| run.starts_with(&found)) {
+                return false;
+            }
+            for run in &mut self.begun {
+                run.drain(..found.len());
+            }
+            at += body.len() + CHECKSUM_LEN;
+        }
+        true
+    }
+}
+
+/// Appends the lengths of one record as a run has them. It appends nothing if they are beyond the record.
+fn put_lengths(lengths: &mut Vec<u8>, word: u32, body: &[u8]) -> Option<()> {
+    let (&[.., low, high], contents) = body.split_first_chunk::<FIXED_LEN>()?;
+    let subject_len = u16::from_le_bytes([low, high]);
+    if word & HAS_HEADERS == 0 {
+        put_uvarint(lengths, subject_len.into());
+    } else {
+        let field = contents.get(usize::from(subject_len)..)?.first_chunk()?;
+        put_uvarint(lengths, subject_len.into());
+        put_uvarint(lengths, u32::from_le_bytes(*field).into());
+    }
+    Some(())
 }
 
 /// Returns the identity of the records from `at` on, and where their lengths differ from `lengths`.
@@ -209,6 +260,23 @@ mod tests {
             assert!(lengths.restore(&mut damaged) && damaged == plain, "byte {at}, bit {bit}");
         }
         assert!(lengths.restore(&mut all_flipped) && all_flipped == plain);
+    }
+
+    #[test]
+    fn a_damaged_length_is_noticed_in_its_piece() {
+        let (plain, places) = block(1..=70, b"orders.17", b"payload");
+        let cut = block(1..=9, b"orders.17", b"payload").0.len();
+        let check = |block: &[u8]| {
+            let mut check = LengthsCheck::default();
+            check.add(&Lengths::of(&plain));
+            [(0, &block[..cut]), (cut, &block[cut..])].iter().position(|(offset, piece)| !check.agrees(*offset, piece))
+        };
+        assert_eq!(check(&plain), None);
+        for at in places {
+            let mut damaged = plain.clone();
+            damaged[at] ^= 1;
+            assert_eq!(check(&damaged), Some(usize::from(at >= cut)), "byte {at}");
+        }
     }
 
     #[test]

@@ -19,7 +19,7 @@ use store_format::sources::Sources;
 use super::message_hold::{KeptBlock, ListedBlock, MemoryCount, MessageHold};
 use super::{Backing, BlockStore, Content, Parsed};
 use crate::error::{Error, Result};
-use crate::file::OpenBlock;
+use crate::file::{NextPiece, OpenBlock};
 use crate::message::StoredMessage;
 use crate::stream_store::StreamStore;
 
@@ -35,7 +35,7 @@ pub struct HeldMessages {
     content: Content,
     seqs: VecDeque<u64>,
     /// The file of that block, and where its next piece begins; `None` once `content` has all that is left.
-    rest: Option<(Box<OpenBlock>, usize)>,
+    rest: Option<(Box<OpenBlock>, NextPiece)>,
     /// The positions of sources, if the store knows all of them. They include the messages in flight.
     pub sources: Option<Sources>,
     /// With `sources`, the headers of the messages that were in flight, in order.
@@ -135,16 +135,15 @@ impl HeldMessages {
 
     /// Reads on until `content` has this sequence or a later one. At damage, or in a compressed block, it reads the whole block.
     fn read_up_to(&mut self, seq: u64) -> Result<()> {
-        while let Some((file, offset)) = &mut self.rest
+        while let Some((file, next)) = &mut self.rest
             && self.content.slots().next_back().is_none_or(|last| last.seq < seq)
         {
-            let records = file.read_records(*offset, std::mem::take(&mut self.content).into_bytes())?;
+            let records = file.read_records(next, std::mem::take(&mut self.content).into_bytes())?;
             if records.is_empty() {
                 let hasher = Hasher::for_block(&self.stream, file.number());
                 self.content = Parsed::from_bytes(file.read(records)?, &hasher).content;
                 self.rest = None;
             } else {
-                *offset += records.len();
                 self.content = Content::verified(records);
             }
         }
@@ -163,7 +162,10 @@ impl HeldMessages {
         drop(hold);
         match kept {
             KeptBlock::Memory(content) => self.content = content,
-            KeptBlock::File(file) => self.rest = Some((file, 0)),
+            KeptBlock::File(file) => {
+                let first = file.first_piece();
+                self.rest = Some((file, first));
+            }
         }
         let mut next = listed.first_seq;
         for (first, last) in listed.deleted.ranges().take_while(|(first, _)| *first <= listed.last_seq) {

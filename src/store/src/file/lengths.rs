@@ -6,7 +6,7 @@
 use disk::OpenMode;
 use store_format::checksum::Hasher;
 use store_format::cipher::AssetKey;
-use store_format::lengths::Lengths;
+use store_format::lengths::{Lengths, LengthsCheck};
 use store_scan::files::{LAST_LENGTHS, StreamFiles};
 use store_scan::paths::LENGTHS;
 
@@ -43,6 +43,15 @@ impl LengthFiles<'_> {
             let _ = synced.and_then(|()| path.ancestors().skip(1).take(2).try_for_each(|dir| disk.sync_dir(dir)));
         }
         is_restored
+    }
+
+    /// Returns the lengths that [`Self::restore_durably`] would use, for a reader of pieces.
+    pub(super) fn check(&self, number: u64) -> LengthsCheck {
+        let mut check = LengthsCheck::default();
+        for number in [number, LAST_LENGTHS] {
+            check.add(&self.files.read_lengths(number, self.key.as_ref()).unwrap_or_default());
+        }
+        check
     }
 
     /// Records the lengths of an intact block. Returns whether that has worked.

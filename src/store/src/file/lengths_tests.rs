@@ -90,6 +90,19 @@ fn a_message_that_is_read_without_its_block_is_checked_too() {
 }
 
 #[test]
+fn a_backup_gets_the_right_lengths() {
+    for (is_encrypted, seq) in [(false, 7), (false, 8), (true, 170), (true, 171)] {
+        let (disk, mut store, messages) = filled(is_encrypted);
+        store.stop().expect("there is space");
+        let mut store = open(&disk, is_encrypted);
+        flip(&disk, seq);
+        let mut held = store.hold_messages().expect("the disk works");
+        let next = || held.next_message(&mut |act| act(&mut store)).expect("the disk works");
+        assert!(std::iter::from_fn(next).eq(messages), "encrypted {is_encrypted}, message {seq}");
+    }
+}
+
+#[test]
 fn the_scrub_protects_the_blocks_of_other_programs_and_an_erasure_keeps_the_protection() {
     let (disk, mut store, mut messages) = filled(false);
     store.stop().expect("there is space");

@@ -37,7 +37,7 @@ pub use backing::FileBacking;
 pub use evidence::Evidence;
 pub(crate) use maps::MapFiles;
 pub(crate) use message_ids::{MESSAGE_IDS, OLD_MESSAGE_IDS};
-pub(crate) use open_block::OpenBlock;
+pub(crate) use open_block::{NextPiece, OpenBlock};
 pub(crate) use positions::{POSITIONS, PositionsFile};
 pub use positions::{PREDECESSOR, SOURCE_TIME_PREFIX, SOURCES_SINCE};
 pub use sources_copy::before_damage;

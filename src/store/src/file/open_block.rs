@@ -6,6 +6,7 @@ use disk::{File, OpenMode};
 use store_format::block_file::BlockFile;
 use store_format::checksum::Hasher;
 use store_format::cipher::AssetKey;
+use store_format::lengths::LengthsCheck;
 use store_format::record::{RECORD_LEN_MAX, Record};
 use store_scan::files::FILE_LEN_MAX;
 
@@ -23,6 +24,13 @@ pub(crate) struct OpenBlock {
     /// `None` if the file is missing or its key is damaged. Such a block has no records.
     file: Option<(Arc<dyn File>, Option<AssetKey>)>,
     len: usize,
+}
+
+/// Where a reader of pieces continues.
+#[derive(Debug)]
+pub(crate) struct NextPiece {
+    offset: usize,
+    lengths: LengthsCheck,
 }
 
 impl OpenBlock {
@@ -49,11 +57,17 @@ impl OpenBlock {
         self.len
     }
 
-    /// Reads the intact records that begin at `offset`, into the memory of `bytes`: a piece of them, or one that is larger.
+    pub(crate) fn first_piece(&self) -> NextPiece {
+        NextPiece { offset: 0, lengths: self.backing.length_files().check(self.number) }
+    }
+
+    /// Reads the next intact records into the memory of `bytes`: a piece of them, or one that is larger.
     ///
-    /// The result is empty if none begins there, as in a compressed block. Only [`Self::read`] can make sense of the block then.
-    pub(crate) fn read_records(&self, offset: usize, mut bytes: Vec<u8>) -> Result<Vec<u8>> {
+    /// The result is empty if none begins there, as in a compressed block, or if a length that no checksum covers may be damaged.
+    /// Only [`Self::read`] can make sense of the block then.
+    pub(crate) fn read_records(&self, next: &mut NextPiece, mut bytes: Vec<u8>) -> Result<Vec<u8>> {
         let Some((file, key)) = &self.file else { return Ok(Vec::new()) };
+        let offset = next.offset;
         let read = |bytes: &mut Vec<u8>, len: usize| -> Result<()> {
             let len = len.min(self.len.saturating_sub(offset));
             bytes.reserve_exact(len.saturating_sub(bytes.len()));
@@ -76,6 +90,10 @@ impl OpenBlock {
             intact += len;
         }
         bytes.truncate(intact);
+        if !next.lengths.agrees(offset, &bytes) {
+            bytes.clear();
+        }
+        next.offset += bytes.len();
         Ok(bytes)
     }
 
