@@ -150,6 +150,12 @@ fn the_login_of_flags_and_of_the_selected_context_is_used() {
     Terminal::at_home(home.path(), &["top"], (80, 24)).wait_for(&["S1 over $SYS", "without the system account"]);
     select("a");
     Terminal::at_home(home.path(), &["top"], (80, 24)).wait_for(&["only the account A", "ORDERS"]);
+
+    // With this subscriber, requests for the system account time out instead of finding no responder.
+    let mut peer = server.open().expect("the server listens");
+    peer.handshake(r#"{"user":"a","pass":"a","verbose":false}"#).expect("accepted");
+    peer.send("SUB > 1\r\n").and_then(|()| peer.ping()).expect("subscribed");
+    Terminal::at_home(home.path(), &["top", "--timeout", "3s"], (80, 24)).wait_for(&["only the account A", "ORDERS"]);
 }
 
 #[test]

@@ -61,6 +61,11 @@ impl SystemSource {
     /// Whether the user is outside the system account, or may not query servers.
     pub async fn is_refused(&self) -> bool {
         let asked = self.report::<Varz>(&self.target(), ServerRequest::Varz, &NoOptions {}).await;
+        // A subscriber on `>` receives the request, so it times out. The system account has no JetStream.
+        if matches!(asked, Err(Error::TimedOut { .. })) {
+            let jetstream = client::JetStream::new(self.connection.clone(), &client::ContextJetStream::default());
+            return jetstream.account_info().await.is_ok();
+        }
         matches!(
             asked,
             Err(Error::Request { source: client::Error::NoResponders { .. } | client::Error::PermissionDenied { .. } })
