@@ -98,6 +98,19 @@ def a_subscriber_on_all_subjects_does_not_hide_the_account() -> None:
         scene.fails("doctor --timeout 3s", 4, "1 stream")
 
 
+def every_address_gets_the_login_of_the_first() -> None:
+    with Scene(server_count=3) as scene:
+        apart = Server(scene, OURS, "APART")
+        apart.configure(f'cluster {{ name: C, listen: "{HOST}:{scene.reserve_port()}" }}')
+        apart.start()
+        servers = "admin:admin@" + ",".join(f"{HOST}:{each.nats_port}" for each in scene.members)
+        doctor = DOCTOR.replace("--context admin", "--no-context")
+        for _ in range(3):
+            found = scene.json(f"{doctor} -s {servers}")["findings"]
+            assert not found, found
+        scene.fails(f"{doctor} -s {servers},{HOST}:{apart.nats_port}", 4, "the cluster C is split: server APART")
+
+
 def an_invalid_file_is_named_until_it_is_repaired() -> None:
     with Scene() as scene:
         [server] = scene.members
@@ -439,6 +452,7 @@ def main() -> None:
         doubtful_set_ups_are_notices,
         the_probes_of_a_restricted_user_are_no_symptom,
         a_subscriber_on_all_subjects_does_not_hide_the_account,
+        every_address_gets_the_login_of_the_first,
         an_invalid_file_is_named_until_it_is_repaired,
         a_system_user_sees_the_consumers_and_clients_of_a_cluster,
         consumers_that_their_applications_misuse_are_named,

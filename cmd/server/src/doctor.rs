@@ -76,7 +76,8 @@ impl Examination {
             return self.diagnose_port(&port, None).await;
         }
         let jetstream = invocation.jetstream().await?;
-        let addresses = Address::visit_all(&invocation.connection_settings()?, &client::secret::Environment).await;
+        let context = invocation.connection_settings()?.context;
+        let addresses = Address::visit_all(jetstream.connection(), context.servers()).await;
         let mut examined = Examiner::new(jetstream.connection().clone()).examine(self.interval).await;
         // A subscriber on `>` receives the requests for the servers, so they time out. The system account has no JetStream.
         if matches!(examined, Ok(None)) && jetstream.account_info().await.is_ok() {

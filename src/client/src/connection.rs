@@ -174,13 +174,18 @@ impl Connection {
     /// `false` if the server refuses that connection.
     pub(crate) async fn leave_library(&self) -> bool {
         let open = || async {
-            let dialer = RawDialer::clone(&self.raw_dialer);
+            let dialer = self.raw_dialer();
             let opened =
                 Box::pin(AnyHeaders::open(dialer, self.client.new_inbox(), &self.notices)).await.map_err(drop)?;
             self.notices.is_library_replaced.store(true, Ordering::Relaxed);
             Ok::<_, ()>(Arc::new(opened))
         };
         self.any_headers.get_or_try_init(open).await.is_ok()
+    }
+
+    /// Returns a dialer with the addresses and the login of this connection.
+    pub(crate) fn raw_dialer(&self) -> RawDialer {
+        RawDialer::clone(&self.raw_dialer)
     }
 
     pub(crate) fn wire(&self) -> Option<&crate::wire::Wire> {

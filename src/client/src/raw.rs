@@ -3,6 +3,7 @@
 //! The client library reorders headers, drops its connection at some, and cannot act as a leafnode.
 
 use std::io;
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -170,20 +171,18 @@ impl RawDialer {
         tokio::time::timeout(self.timeout, self.dial_one(&address, address.host())).await?
     }
 
-    /// Opens a socket. A name that stands for several addresses of other machines shares its time between them.
-    async fn open_socket(&self, address: &ServerAddr) -> io::Result<TcpStream> {
-        let found: Vec<_> = address.socket_addrs().await?.collect();
-        let remote = found.iter().filter(|found| !found.ip().is_loopback()).count();
-        let share = self.timeout / u32::try_from(remote.max(1)).unwrap_or(u32::MAX);
-        let mut failure = io::Error::other("the name has no address");
-        for socket_address in found {
-            match tokio::time::timeout(share, TcpStream::connect(socket_address)).await {
-                Ok(Ok(socket)) => return Ok(socket),
-                Ok(Err(error)) => failure = error,
-                Err(elapsed) => failure = elapsed.into(),
-            }
-        }
-        Err(failure)
+    /// Connects to one of the named addresses with the login of all, and returns the `INFO` of its server.
+    pub(crate) async fn visit(mut self, address: &ServerAddr) -> io::Result<ServerInfo> {
+        self.takes_info = false;
+        let visited = tokio::time::timeout(self.timeout, async {
+            let mut stream = self.dial_one(address, address.host()).await?;
+            // The server would take a connection that closes during its login for a failure.
+            stream.write_all(b"PING\r\n").await?;
+            stream.flush().await?;
+            stream.read(&mut [0; 64]).await
+        });
+        visited.await??;
+        Ok(self.greeting)
     }
 
     /// Notes whether the last server has accepted the login.
@@ -232,7 +231,39 @@ impl RawDialer {
     }
 
     async fn dial_one(&mut self, address: &ServerAddr, name: &str) -> io::Result<Box<dyn RawStream>> {
-        let socket = self.open_socket(address).await?;
+        let found: Vec<_> = address.socket_addrs().await?.collect();
+        self.dial_among(&found, address, name).await
+    }
+
+    /// Tries the addresses that a name stands for, until a server greets. Those of other machines share the time.
+    async fn dial_among(
+        &mut self,
+        found: &[SocketAddr],
+        address: &ServerAddr,
+        name: &str,
+    ) -> io::Result<Box<dyn RawStream>> {
+        let remote = found.iter().filter(|found| !found.ip().is_loopback()).count();
+        let share = self.timeout / u32::try_from(remote.max(1)).unwrap_or(u32::MAX);
+        let mut failure = None;
+        for socket_address in found {
+            let mut is_accepted = false;
+            let attempt = async {
+                let socket = TcpStream::connect(socket_address).await?;
+                is_accepted = true;
+                self.log_in(socket, address, name).await
+            };
+            let attempted = tokio::time::timeout(share, attempt).await;
+            match attempted.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())) {
+                Ok(stream) => return Ok(stream),
+                // A closed port must not hide why a server has failed, such as its certificate.
+                Err(error) if is_accepted || failure.is_none() => failure = Some(error),
+                Err(_) => {}
+            }
+        }
+        Err(failure.unwrap_or_else(|| io::Error::other("the name has no address")))
+    }
+
+    async fn log_in(&mut self, socket: TcpStream, address: &ServerAddr, name: &str) -> io::Result<Box<dyn RawStream>> {
         socket.set_nodelay(true)?;
         let is_tls_first = if address.is_websocket() {
             address.scheme() == "wss"
@@ -324,6 +355,34 @@ mod tests {
         let mut rest = Vec::new();
         stream.read_to_end(&mut rest).now_or_never().expect("memory is always ready").unwrap();
         Some((info, rest))
+    }
+
+    #[tokio::test]
+    async fn an_address_that_accepts_but_does_not_greet_is_followed_by_the_next_of_its_name() {
+        let mut found = Vec::new();
+        let mut servers = Vec::new();
+        for greeting in ["", "INFO {\"server_name\":\"second\"}\r\n"] {
+            let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+            found.push(listener.local_addr().unwrap());
+            servers.push(tokio::spawn(async move {
+                let (mut socket, _) = listener.accept().await.unwrap();
+                socket.write_all(greeting.as_bytes()).await.unwrap();
+                socket.shutdown().await.unwrap();
+                socket
+            }));
+        }
+        let settings = ConnectionSettings {
+            context: Context::default(),
+            address: None,
+            name: String::new(),
+            timeout: Duration::from_mins(2),
+            echo: false,
+            trace: None,
+            farewells: tokio_util::task::TaskTracker::new(),
+        };
+        let mut dialer = RawDialer::new(&settings, None, &Environment).await.unwrap();
+        dialer.dial_among(&found, &"nats.example".parse().unwrap(), "nats.example").await.unwrap();
+        assert_eq!(dialer.greeting.server_name, "second");
     }
 
     #[test]

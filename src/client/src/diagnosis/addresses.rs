@@ -3,10 +3,9 @@
 use futures_util::future::join_all;
 
 use super::{Diagnosis, Finding, RollCall, Rule, Severity};
-use crate::connection::{Connection, ConnectionSettings};
+use crate::connection::Connection;
 use crate::context::redact_servers;
 use crate::quantity::{listed, one_line};
-use crate::secret::Lookup;
 
 /// An address, and what has responded there.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -17,20 +16,19 @@ pub struct Address {
 }
 
 impl Address {
-    /// Connects to each address of a context that has several.
-    pub async fn visit_all(settings: &ConnectionSettings, lookup: &(dyn Lookup + Sync)) -> Vec<Self> {
-        let urls: Vec<&str> =
-            settings.context.servers().split(',').map(str::trim).filter(|url| !url.is_empty()).collect();
+    /// Connects to each of several `servers`, with the login of a connection that was opened to them.
+    pub async fn visit_all(connection: &Connection, servers: &str) -> Vec<Self> {
+        let urls: Vec<&str> = servers.split(',').map(str::trim).filter(|url| !url.is_empty()).collect();
         if urls.len() < 2 {
             return Vec::new();
         }
-        join_all(urls.into_iter().map(|url| Self::visit(url, settings.clone(), lookup))).await
+        join_all(urls.into_iter().map(|url| Self::visit(connection, url))).await
     }
 
-    async fn visit(url: &str, mut settings: ConnectionSettings, lookup: &(dyn Lookup + Sync)) -> Self {
-        url.clone_into(&mut settings.context.url);
-        settings.timeout = settings.timeout.min(RollCall::PATIENCE);
-        let found = Connection::open(settings, lookup).await.map(|connection| connection.server_info());
+    async fn visit(connection: &Connection, url: &str) -> Self {
+        let mut dialer = connection.raw_dialer();
+        dialer.timeout = dialer.timeout.min(RollCall::PATIENCE);
+        let found = async { dialer.visit(&url.parse()?).await }.await;
         let found = found.map(|info| (info.server_name, info.cluster.unwrap_or_default()));
         Self { url: redact_servers(url), found: found.map_err(|error| error.to_string()) }
     }
