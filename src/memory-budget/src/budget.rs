@@ -22,6 +22,10 @@ const REPLAN_BYTES: u64 = 1 << 20;
 /// The memory is measured again when the counts have moved by this fraction of the limit: after 2 MiB of 256.
 const SAMPLES_PER_LIMIT: u64 = 128;
 
+/// Every account may have so many bytes of message IDs, about 4,000 IDs. Reservations and streams in memory shrink their pool, so
+/// another account can hold more than all of it.
+const FEW_ID_BYTES: u64 = 256 << 10;
+
 /// The syncs that a message can wait for, one after another: a new file of the Raft log takes five, and a commit needs two servers.
 const SYNCS_IN_SERIES: u32 = 10;
 
@@ -282,10 +286,14 @@ impl MemoryBudget {
     /// The eighth that one account leaves to others also holds the old table while that of its IDs grows.
     #[inline]
     pub(crate) fn has_room_for_id(&self, account: &AccountMemory, bytes: u64, reserved: u64) -> bool {
+        let own = account.ids.own() + bytes;
+        if own <= FEW_ID_BYTES {
+            return true;
+        }
         let used = self.ids.used();
         let held = self.held.used().saturating_sub(used).saturating_add(reserved);
         let pool = Plan { limit: self.limit, held }.id_bytes();
-        meter::has_room_within(account.ids.own() + bytes, used + bytes, pool, pool)
+        meter::has_room_within(own, used + bytes, pool, pool)
     }
 
     /// Counts that the queue of a connection has `after` bytes instead of `before`.

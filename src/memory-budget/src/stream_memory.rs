@@ -217,6 +217,15 @@ mod tests {
     }
 
     #[test]
+    fn an_account_gets_a_few_ids_beside_one_that_has_filled_its_own_reservation_with_ids() {
+        let budget = MemoryBudget::new(1000 * MIB, "", None);
+        let _flood = fill_with_ids(&budget, 0);
+        let modest = stream(&budget, &budget.new_account(), 0);
+        assert!(modest.has_room_for_id(100_000, 700 * MIB));
+        assert!(!modest.has_room_for_id(MIB, 700 * MIB));
+    }
+
+    #[test]
     fn one_account_gets_most_of_the_pool_of_ids_and_some_beside_full_streams() {
         let budget = MemoryBudget::new(1000 * MIB, "", None);
         let alone = fill_with_ids(&budget, 0);
