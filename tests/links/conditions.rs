@@ -6,7 +6,7 @@ use support::{Implementation, Launch, Proxy};
 use crate::links::client::exchange_as;
 use crate::links::config::{ACCOUNTS, KINDS, Kind, cluster, gateway, hub, remote, remotes, spoke};
 use crate::links::network::{MIXES, Node, OURS, count, eventually, run};
-use crate::links::scripted::{Script, accept, converse, listen, merge, open};
+use crate::links::scripted::{Script, accept, converse, line_with, listen, merge, open};
 
 /// Counts the warnings and errors that contain `cause`, ignoring case.
 fn complaints(node: &Node, cause: &str) -> usize {
@@ -198,6 +198,20 @@ fn a_peer_that_does_not_respond_to_pings_is_closed() {
         peer.read_to_close().expect("the server closes the connection");
         a.await_log("stale");
         eventually("connections", 0, || a.connections(kind).len());
+    });
+}
+
+#[test]
+fn a_peer_whose_pongs_are_late_stays_while_it_sends() {
+    run(OURS, &[Kind::Route, Kind::Leaf], |network, kind| {
+        let a = network.start("A", &[ACCOUNTS, "ping_interval: \"200ms\", ping_max: 15", &kind.accepting("")]);
+        let script = Script::new(network, kind);
+        let mut peer = script.join(network);
+        for _ in 0..20 {
+            line_with(&mut peer, "PING");
+            peer.send(script.expand("%MSG t 1;x;")).expect("the connection is open");
+        }
+        assert_eq!(a.connections(kind).len(), 1);
     });
 }
 

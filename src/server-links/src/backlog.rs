@@ -1,4 +1,4 @@
-//! [`Backlog`]: keeps a leafnode or gateway connection open while its PINGs and PONGs wait behind messages.
+//! [`Backlog`]: keeps a connection to another server open while its PINGs and PONGs wait behind messages.
 //!
 //! On a narrow line, that can take longer than all PINGs that may stay unanswered. Closing the connection would lose the messages,
 //! and mirrors would queue them again. So any bytes from the other server count as a response. One that only sends and never
@@ -12,7 +12,6 @@ use std::time::Duration;
 use clock::Moment;
 use server_core::Batch;
 
-use crate::settings::PortKind;
 use crate::wire::Wire;
 
 /// After so long a PING is overdue, and the next PONG is due. Half the interval of PINGs applies if that is less.
@@ -27,7 +26,7 @@ impl Backlog {
     /// Notes that bytes have arrived.
     pub(crate) fn handle_traffic(&mut self, wire: &mut Wire, batch: &mut Batch) {
         let (Some(_), Some(exchange)) = (&wire.timers.last_ping, &wire.exchange) else { return };
-        if wire.kind == PortKind::Route || !wire.is_confirmed {
+        if !wire.is_confirmed {
             return;
         }
         wire.timers.pings_out = 0;
