@@ -28,7 +28,7 @@ use crate::connection::Connection;
 const HISTORY_BYTES_MAX: u64 = 8 << 20;
 /// The accounts that one reason has counts for. Further ones share [`SymptomCount::OTHER_ACCOUNTS`].
 const ACCOUNTS_MAX: usize = 128;
-/// The occurrences in one second that replace the example. The others of a flood only increment a number.
+/// The occurrences in one second that replace the example. The others of a flood are only counted.
 const EXAMPLES_PER_SECOND: u64 = 16;
 const EXAMPLE_BYTES_MAX: usize = 500;
 /// Characters of a name that a client has chosen, so that it cannot displace the rest of an example.

@@ -70,7 +70,7 @@ pub(super) fn write(
     }
 }
 
-/// Cuts off the zeros with which a killed server had filled the last block in advance.
+/// Cuts off the zeros with which a killed server of a release up to 0.6.0 had filled the last block in advance.
 ///
 /// The index would record them as the last checksum, as it does for an empty block. A start does not trust such an index, and
 /// would read the blocks all the same.
