@@ -70,7 +70,11 @@ fn chains<'a>(reports: impl Iterator<Item = (&'a str, &'a Varz)>, time: Timestam
         let of_listeners = varz.certificate_ends();
         for it in &varz.statistics.expiring_certificates {
             if of_listeners.iter().all(|(_, end)| *end != it.not_after) {
-                let files = ends.entry((it.not_after, it.not_before, &it.subject, it.is_authority)).or_default();
+                // Renewing the server's certificates would come too late to replace such an authority, however young it is.
+                let first_end = of_listeners.iter().map(|(_, end)| *end).min();
+                let ends_first = it.is_authority && first_end.is_some_and(|first| it.not_after < first);
+                let start = if ends_first { Timestamp::EPOCH } else { it.not_before };
+                let files = ends.entry((it.not_after, start, &it.subject, it.is_authority)).or_default();
                 files.entry(&it.file).or_default().push(server);
             }
         }

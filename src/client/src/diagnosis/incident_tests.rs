@@ -339,3 +339,17 @@ fn a_short_certificate_is_judged_by_the_share_of_its_lifetime_that_is_left() {
         assert_eq!([23, 7, 5, 2, 0].map(|hours| judged(hours, is_of_port)), expected);
     }
 }
+
+#[test]
+fn a_young_authority_is_a_finding_if_it_ends_before_the_certificate_of_the_server() {
+    let is_found = |hours_of_server: u64| {
+        let now = clock::Timestamp::parse(NOW).unwrap();
+        let after = |hours: u64| (now + std::time::Duration::from_secs(hours * 3600)).to_string();
+        let authority = json!({"is_authority": true, "not_before": after(0), "not_after": after(72)});
+        let own = json!({"not_before": after(0), "not_after": after(hours_of_server)});
+        let varz = json!({"expiring_certificates": [authority, own], "tls_cert_not_after": after(hours_of_server)});
+        let findings = diagnose(&observed("abc", &[("a", "/varz", varz)]), None).findings;
+        findings.iter().any(|finding| finding.rule == Rule::Certificate)
+    };
+    assert_eq!([24, 365 * 24].map(is_found), [false, true]);
+}
