@@ -51,7 +51,7 @@ impl GlobalArgs {
         self.typed = ids.filter(is_typed).map(str::to_owned).collect();
     }
 
-    /// Replaces a password or token that was typed as [`ASK`] with the answer to a question.
+    /// Replaces a password or token that was typed as `ask://` with the answer to a question.
     ///
     /// # Errors
     /// Those of `ask`.
