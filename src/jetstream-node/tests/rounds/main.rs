@@ -42,9 +42,10 @@ const PATHS: [&str; 17] = [
 ];
 
 /// In the first, a power cut brings back the log of a group that the stream has left. The second erases in a torn block.
+/// In the others, the power fails after a rollup of the whole stream, and a publisher repeats an ID.
 #[test]
 fn rare_seeds_equal_the_model() {
-    [1541, 1807].into_iter().for_each(|seed| Run::new(seed, false).play());
+    [1541, 1807, 453, 743].into_iter().for_each(|seed| Run::new(seed, false).play());
 }
 
 #[test]

@@ -205,8 +205,11 @@ impl Stream {
         let seq = entry.seq;
         self.durable_seq = self.durable_seq.max(seq);
         let extra = entry.extra.as_deref();
-        let replaced =
-            extra.filter(|_| !self.rounds.are_held()).map_or(Ok(()), |extra| self.replace(seq, subject, extra));
+        let replacing = extra.filter(|_| !self.rounds.are_held());
+        if replacing.is_some_and(|extra| extra.rollup == Some(Rollup::All)) {
+            self.keep_ids_below(seq, context.now.wall, false);
+        }
+        let replaced = replacing.map_or(Ok(()), |extra| self.replace(seq, subject, extra));
         if entry.outcome == Outcome::Skipped {
             self.record_left(seq);
         }

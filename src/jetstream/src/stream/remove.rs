@@ -1,5 +1,6 @@
 //! Requests that take messages away, or show one.
 
+use clock::Timestamp;
 use jetstream_api::request::{MsgDeleteRequest, MsgGetRequest, PurgeRequest};
 use jetstream_api::{
     ApiError, DiscardPolicy, ErrorCode, RetentionPolicy, StorageType, StoredMessage, StreamConfig, StreamState,
@@ -186,11 +187,22 @@ impl Stream {
         }
     }
 
-    /// Takes note that all messages below a sequence leave the stream.
-    pub(super) fn record_left_below(&mut self, seq: u64) {
+    /// Gives the store the IDs of the messages below `seq`, before a purge or a rollup removes those.
+    ///
+    /// Whole blocks go at once, and the IDs in them. The other way round, a power failure in between would lose them, and a
+    /// repeated message would be stored again. Without `is_synced`, the store syncs them when it removes a block.
+    pub(super) fn keep_ids_below(&mut self, seq: u64, now: Timestamp, is_synced: bool) {
+        // A purge is also the way to drop a block that cannot be read, so a failure does not stop it.
+        if !self.store.config().duplicate_window.is_zero()
+            && let Err(error) = self.read_ids(now)
+        {
+            let (account, name) = (self.consumers.account(), &self.config.name);
+            tracing::warn!("JetStream stream '{account} > {name}' may accept duplicates of purged messages: {error}");
+        }
         if self.keeps_ids() {
             self.left_ids.add(self.dedupe.leave_below(seq));
         }
+        self.left_ids.keep(self.store.as_mut(), self.created, now, is_synced);
     }
 
     /// The message that a request of `STREAM.MSG.GET` names.
@@ -280,19 +292,7 @@ impl Stream {
         let all_below =
             (filter.is_all() && request.keep == 0).then_some(if request.seq == 0 { u64::MAX } else { request.seq });
         if let Some(seq) = all_below {
-            // Whole blocks go at once, and the message IDs in them. So the IDs are synced first. The other way round, a
-            // power failure in between would lose them, and a repeated message would be stored again.
-            // A purge is also the way to drop a block that cannot be read, so a failure does not stop it.
-            if !self.store.config().duplicate_window.is_zero()
-                && let Err(error) = self.read_ids(context.now.wall)
-            {
-                let (account, name) = (self.consumers.account(), &self.config.name);
-                tracing::warn!(
-                    "JetStream stream '{account} > {name}' may accept duplicates of purged messages: {error}"
-                );
-            }
-            self.record_left_below(seq);
-            self.left_ids.keep(self.store.as_mut(), self.created, context.now.wall, true);
+            self.keep_ids_below(seq, context.now.wall, true);
         }
         let purged = self.store.purge_on_request(&what).map_err(|error| ErrorCode::StreamGeneral.because(error))?;
         self.publishing.schedules.remove_below(all_below.unwrap_or(0));
