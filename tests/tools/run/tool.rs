@@ -96,7 +96,7 @@ impl Running {
     #[track_caller]
     pub(crate) fn wait_for(&self, text: &str) {
         let seen = || Ok(self.stderr.lock().expect("no thread panics with it").contains(text).then_some(()));
-        wait_until(text, PATIENCE, seen).expect("the program says so");
+        assert!(wait_until(text, PATIENCE, seen).is_ok(), "the program does not print {text:?}, but:\n{}", self.said());
     }
 
     /// Standard error so far.

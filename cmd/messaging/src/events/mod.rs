@@ -134,9 +134,6 @@ async fn listen(args: &Args, invocation: &Invocation) -> Result<Events<'static>,
     let mut events = SelectAll::new();
     for subject in &subjects {
         events.push(connection.subscribe(subject, None).await?);
-        if invocation.output.is_table() && !args.cloudevent {
-            invocation.remark(&format!("Listening for events on {subject}"));
-        }
     }
     connection.sync().await?;
     for subject in &subjects {
@@ -146,6 +143,12 @@ async fn listen(args: &Args, invocation: &Invocation) -> Result<Events<'static>,
     }
     if !args.no_srv_advisory && !is_system_user(&connection).await? {
         invocation.remark("warning: this user does not belong to the system account, so server events may be missing");
+    }
+    // Scripts wait for these lines. Until here, an event could be missed, and a lost connection ends the command.
+    if invocation.output.is_table() && !args.cloudevent {
+        for subject in &subjects {
+            invocation.remark(&format!("Listening for events on {subject}"));
+        }
     }
     // The connection has to live as long as it is listened to.
     let event = move |message: async_nats::Message| {
