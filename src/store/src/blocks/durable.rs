@@ -209,6 +209,19 @@ impl<B: Backing> BlockStore<B> {
     /// # Errors
     /// As [`BlockStore::flush`] and [`BlockStore::handle_synced`].
     pub fn sync_now(&mut self) -> Result<Position> {
+        let synced = self.sync_files()?;
+        // A sync that is under way elsewhere still has to come back for what it took.
+        if !self.ledger.is_syncing() {
+            self.settle(synced)?;
+        }
+        Ok(self.ledger.durable())
+    }
+
+    /// Writes and syncs everything so far, for use within a change. Returns the position that this covers, which the next sync settles.
+    ///
+    /// Settling would remove the files of empty blocks. The stream has not yet kept the IDs of their messages, so a power cut could
+    /// lose those, and a repeated message would be stored again.
+    pub(super) fn sync_files(&mut self) -> Result<Position> {
         self.write_out()?;
         let assigned = self.ledger.assigned();
         if let Some(request) = self.side.join_sync(self.backing.take_unsynced()) {
@@ -218,11 +231,7 @@ impl<B: Backing> BlockStore<B> {
                 return Err(error.into());
             }
         }
-        // A sync that is under way elsewhere still has to come back for what it took.
-        if !self.ledger.is_syncing() {
-            self.settle(assigned)?;
-        }
-        Ok(self.ledger.durable())
+        Ok(assigned)
     }
 
     /// Advances the durable position, then enforces the limits and removes empty blocks. Only a replica or a poisoned store fails.

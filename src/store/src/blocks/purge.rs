@@ -235,8 +235,8 @@ impl<B: Backing> BlockStore<B> {
         // Later marks are not synced, and a power cut may tear both slots. By then the files must be gone for good.
         if !B::IS_VOLATILE && !self.is_applying() {
             // Other files may have messages below `seq` without tombstones, or another sync may have this directory.
-            let has_others = !self.pending.retired.is_empty() || self.ledger.is_syncing();
-            match self.sync_now() {
+            let has_others = self.pending.retired.iter().any(|retired| !retired.is_removed) || self.ledger.is_syncing();
+            match self.sync_files() {
                 Err(error) if !error.is_disk_full() => return Err(error),
                 Ok(_) if !has_others => self.end_purge(),
                 Ok(_) | Err(_) => {}

@@ -192,10 +192,10 @@ impl<B: Backing> BlockStore<B> {
             // There is no written state.
             return Ok(());
         }
-        match self.sync_now() {
+        match self.sync_files() {
             // No space to say so, and some is about to be freed: without the state the blocks alone are asked.
             Err(Error::Disk(error)) if error.is_disk_full() => self.backing.remove_state(),
-            synced => synced.map(|_| ()),
+            synced => synced.map(drop),
         }
     }
 

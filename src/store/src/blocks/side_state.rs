@@ -322,6 +322,8 @@ impl<B: Backing> BlockStore<B> {
         let sync = match self.config.durability {
             _ if is_synced => IdSync::Now,
             Durability::Written => IdSync::Never,
+            // The written state has their removals already, so a start would not read their records.
+            Durability::Synced if self.maintenance.checkpointed == Some(self.ledger.assigned()) => IdSync::Now,
             // A start does not take the IDs of atomic batches from dead records.
             Durability::Synced if self.config.allows_batches => IdSync::Next,
             Durability::Synced => IdSync::BeforeRecordsLeave,
