@@ -149,7 +149,14 @@ impl<B: Backing> BlockStore<B> {
     /// tell that gap from deleted messages.
     pub(super) fn rotate(&mut self) -> Result<()> {
         let Some(full) = self.catalog.blocks().back().map(|block| block.number) else { return Ok(()) };
-        self.write_tail()?;
+        if let Err(error) = self.write_tail() {
+            if error.is_disk_full() {
+                // A start would take the part that has fitted for a torn message, or keep a message that is about to be rejected.
+                // The next flush repeats the write, and also the cut if that fails now.
+                let _ = self.backing.cut_to_written();
+            }
+            return Err(error);
+        }
         if self.catalog.blocks().back().is_some_and(|block| block.end.is_some()) {
             // A full block needs a map of all its messages.
             self.ensure_loaded(self.catalog.last_index())?;

@@ -99,7 +99,8 @@ impl HighWaterWriter {
         anchors.extend(first);
         // Without syncs, a power cut may leave a mark that names a block which was removed later.
         let first = blocks.iter().find(|block| !block.is_empty()).map(|block| (block.number, block.first.seq));
-        let first = first.filter(|(_, first_seq)| !is_lazy && *first_seq <= seq);
+        // Nor does it name a block that the announced purge removes. On a full disk, no later mark may be synced for a long time.
+        let first = first.filter(|(_, first_seq)| !is_lazy && (self.purging_below..=seq).contains(first_seq));
         let first_block = first.map_or(0, |(number, _)| number);
         let allows_removal = self.may_name_block && (is_synced || self.is_outdated || first_block != self.first_block);
         self.first_block = first_block;
