@@ -269,11 +269,13 @@ pub(crate) fn without_memory(config: StoreConfig) -> StoreConfig {
     StoreConfig { cache_budget: Some(meter::Meter::new(0)), window_len: 31, ..config }
 }
 
-/// Whether a power cut has lost a write to a block, and kept a later one.
+/// Whether a power cut has lost an append to a block, and kept a later one. Only an erasure changes the bytes that were synced.
 fn has_hole(before: &SimDisk, after: &SimDisk) -> bool {
     let written = BTreeMap::from_iter(before.files());
+    let synced = before.after_crash(CrashOutcome::Lost);
     after.files().iter().filter(|(path, _)| path.extension().is_some_and(|it| it == "blk")).any(|(path, kept)| {
-        let pairs = || kept.iter().zip(written.get(path).into_iter().flatten());
+        let synced_len = synced.contents(path).map_or(0, |bytes| bytes.len());
+        let pairs = || kept.iter().zip(written.get(path).into_iter().flatten()).skip(synced_len);
         pairs().all(|(kept, written)| kept == written || *kept == 0)
             && pairs().skip_while(|(kept, written)| kept == written).any(|(kept, _)| *kept != 0)
     })
@@ -378,6 +380,60 @@ fn nothing_promised_is_broken_by_a_crash_under_a_limit_on_bytes() {
         crash_everywhere(&config, None, seed, &mut count);
     }
     count.tell("streams with max_bytes", 100);
+}
+
+/// A small message that replaces a large one makes room, so the order of the limits decides what stays. Each crash comes while all
+/// messages are durable, and the tombstones of their last round are not.
+#[test]
+fn a_start_applies_the_limits_on_bytes_and_subjects_in_the_order_of_the_messages() {
+    let now = Timestamp::from_nanos(1);
+    for seed in 0..seeds(30) {
+        let (disk, mut rng) = (SimDisk::new(seed), Rng::seeded(seed));
+        let max = 1 + seed % 2;
+        let limits = Limits { bytes_max: Some(200 * max), msgs_per_subject_max: Some(max), ..Limits::default() };
+        let config = StoreConfig { limits, ..plain() };
+        let open = |disk: &SimDisk| FileStore::open(location(disk, None), config.clone(), now).expect("it opens");
+        let mut store = open(&disk);
+        let mut witness = Witness::default();
+        for round in 0..12 {
+            for _ in 0..=rng.below(8) {
+                append(&mut store, &mut witness, &mut rng, now).expect("the disk works");
+            }
+            store.sync_now().expect("the disk works");
+            if rng.below(2) == 0 {
+                store.flush().expect("the disk works");
+            }
+            let mut model = Model::new(model_config(limits));
+            witness.requests.stored().for_each(|(seq, message, _)| model.store(seq, message.clone()));
+            let expected = BTreeSet::from_iter(model.messages().keys().copied());
+            let torn = [CrashOutcome::Reordered, CrashOutcome::Mixed].map(|outcome| outcome(rng.next_u64()));
+            for outcome in [CrashOutcome::Killed, CrashOutcome::Lost].into_iter().chain(torn) {
+                let after = disk.after_crash(outcome);
+                let has_hole = has_hole(&disk, &after);
+                let found = live_seqs(&open(&after));
+                let is_right = if has_hole { found.is_superset(&expected) } else { found == expected };
+                assert!(is_right, "seed {seed}, round {round}, {outcome:?}: {found:?}, not {expected:?}");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_damaged_tombstone_of_a_replaced_message_pushes_no_other_message_out() {
+    let (disk, now) = (SimDisk::new(1), Timestamp::from_nanos(1));
+    let limits = Limits { bytes_max: Some(400), msgs_per_subject_max: Some(1), ..Limits::default() };
+    let config = StoreConfig { limits, block_len: 5000, ..plain() };
+    let mut store = FileStore::open(location(&disk, None), config.clone(), now).expect("it opens");
+    for (subject, len) in [(b"a", 9), (b"b", 269), (b"b", 9), (b"c", 169), (b"b", 9)] {
+        store.append(NewMessage { subject, headers: b"", payload: &vec![7; len] }, now).expect("there is space");
+        store.sync_now().expect("the disk works");
+    }
+    store.flush().expect("the disk works");
+    let after = disk.after_crash(CrashOutcome::Killed);
+    // The tombstone of message 2 follows three records of 380 bytes in all.
+    assert!(after.flip(&location(&disk, None).dir.join("msgs/1.blk"), 380 + 25, 1));
+    let store = FileStore::open(location(&after, None), config, now).expect("it opens");
+    assert_eq!((live_seqs(&store), store.lost().removed_surplus), (BTreeSet::from([1, 4, 5]), 1));
 }
 
 #[test]

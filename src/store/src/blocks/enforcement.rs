@@ -75,8 +75,8 @@ impl<'a, B: Backing> Enforcer<'a, B> {
     #[inline]
     pub(super) fn settle_at_once(&mut self, subject: &[u8], previous_seq: u64) -> Result<()> {
         if let Some(max) = self.0.config.limits.kept_per_subject() {
-            self.remove_replaced(previous_seq, max)?;
-            self.trim_subject(subject, max)?;
+            self.remove_replaced(previous_seq, max, RemovedBy::Limit)?;
+            self.trim_subject(subject, max, RemovedBy::Limit)?;
         }
         self.enforce_totals(&Later::default())
     }
@@ -108,13 +108,53 @@ impl<'a, B: Backing> Enforcer<'a, B> {
     /// Applies the limits to a store that was opened.
     ///
     /// The limit per subject comes first. A crash may have taken the tombstones of replaced messages, and the totals would
-    /// remove others in their place.
-    pub(crate) fn enforce_at_start(&mut self) -> Result<()> {
-        let surplus = self.trim_subjects(&Later::default())?;
+    /// remove others in their place. `are_tombstones_in_order`: none is missing before one that exists.
+    pub(crate) fn enforce_at_start(&mut self, are_tombstones_in_order: bool) -> Result<()> {
+        let replayed = if are_tombstones_in_order { self.replay_replacements()? } else { 0 };
+        let surplus = replayed + self.trim_subjects(&Later::default())?;
         if surplus > 0 {
             self.0.lost.removed_surplus = surplus;
         }
         self.enforce_totals(&Later::default())
+    }
+
+    /// Repeats the replacements whose tombstones a crash has taken, each after the totals of its time. Returns their number.
+    ///
+    /// Suppose a large message has pushed the oldest one out of `max_bytes`, and a small one has then replaced it. With the limit per
+    /// subject first, the oldest would fit again. Only the last tombstones may be missing. If a replaced message seemed live and its
+    /// successor did not, it would count for too long, and push out a message that has stayed.
+    fn replay_replacements(&mut self) -> Result<u64> {
+        let store = &mut *self.0;
+        let limits = store.config.limits;
+        let is_above = !limits.refuses_new && limits.bytes_max.is_some_and(|max| store.held_bytes() > max);
+        let Some(max) = limits.kept_per_subject().filter(|_| is_above) else { return Ok(0) };
+        // The newest messages of these subjects have each replaced one. The values count those that the search has passed.
+        let mut open = BTreeMap::from_iter(store.catalog.subjects().above(max).into_iter().map(|subject| (subject, 0)));
+        let mut replacements = Vec::new();
+        let (mut msgs, mut bytes) = (0, 0);
+        let mut next = u64::MAX;
+        while !open.is_empty()
+            && let Some(message) = store.reader().load_previous(&[], next)?
+        {
+            next = message.seq - 1;
+            msgs += 1;
+            bytes += store.config.counted_len(message.contents());
+            let Some(newer) = open.get_mut(&message.subject) else { continue };
+            let kept = max + *newer;
+            *newer += 1;
+            if store.catalog.subjects().get(&message.subject).is_none_or(|share| share.total <= kept + 1) {
+                open.remove(&message.subject);
+            }
+            replacements.push((Later { msgs, bytes, ..Later::default() }, message.subject, kept));
+        }
+        let mut replaced = 0;
+        for (later, subject, kept) in replacements.into_iter().rev() {
+            self.enforce_totals(&later)?;
+            let before = self.0.catalog.msgs();
+            self.trim_subject(&subject, kept, RemovedBy::LimitInTurn)?;
+            replaced += before - self.0.catalog.msgs();
+        }
+        Ok(replaced)
     }
 
     /// See [`StreamStore::purge_replaced`](crate::StreamStore::purge_replaced).
@@ -227,10 +267,10 @@ impl<'a, B: Backing> Enforcer<'a, B> {
             self.enforce_in_turn(round, later)?;
         } else if let Some(max) = limits.kept_per_subject() {
             for (message, _) in round.iter() {
-                self.remove_replaced(message.previous_seq, max)?;
+                self.remove_replaced(message.previous_seq, max, RemovedBy::Limit)?;
             }
             for (_, subject) in round.iter() {
-                self.trim_subject(subject, max.saturating_add(later.on(subject)))?;
+                self.trim_subject(subject, max.saturating_add(later.on(subject)), RemovedBy::Limit)?;
             }
         }
         self.enforce_totals(later)
@@ -252,12 +292,14 @@ impl<'a, B: Backing> Enforcer<'a, B> {
     }
 
     fn enforce_message(&mut self, message: &InFlight, subject: &[u8], later: &Later) -> Result<()> {
-        if let Some(max) = self.0.config.limits.kept_per_subject() {
-            self.remove_replaced(message.previous_seq, max)?;
-            self.trim_subject(subject, max.saturating_add(later.on(subject)))?;
+        let limits = self.0.config.limits;
+        let removed_by = if limits.bytes_max.is_some() { RemovedBy::LimitInTurn } else { RemovedBy::Limit };
+        if let Some(max) = limits.kept_per_subject() {
+            self.remove_replaced(message.previous_seq, max, removed_by)?;
+            self.trim_subject(subject, max.saturating_add(later.on(subject)), removed_by)?;
         }
         self.enforce_totals(later)?;
-        if message.is_rollup { self.trim_subject(subject, 1 + later.on(subject)) } else { Ok(()) }
+        if message.is_rollup { self.trim_subject(subject, 1 + later.on(subject), removed_by) } else { Ok(()) }
     }
 
     /// Observed: nats-server 2.15.1 applies lowered totals before a lowered limit per subject.
@@ -271,7 +313,7 @@ impl<'a, B: Backing> Enforcer<'a, B> {
         let Some(max) = self.0.config.limits.kept_per_subject() else { return Ok(0) };
         let before = self.0.catalog.msgs();
         for subject in self.0.catalog.subjects().above(max) {
-            self.trim_subject(&subject, max.saturating_add(later.on(&subject)))?;
+            self.trim_subject(&subject, max.saturating_add(later.on(&subject)), RemovedBy::Limit)?;
         }
         self.0.catalog.record_trimmed();
         Ok(before - self.0.catalog.msgs())
@@ -279,11 +321,11 @@ impl<'a, B: Backing> Enforcer<'a, B> {
 
     /// Removes the predecessor of a durable message on its subject, if subjects keep one message, as in most buckets.
     /// [`Self::trim_subject`] would search for it, which needs an index of each block and takes most of the time of a put.
-    fn remove_replaced(&mut self, previous_seq: u64, msgs_per_subject_max: u64) -> Result<()> {
+    fn remove_replaced(&mut self, previous_seq: u64, msgs_per_subject_max: u64, removed_by: RemovedBy) -> Result<()> {
         if msgs_per_subject_max == 1
             && let Some(index) = self.0.catalog.live_index(previous_seq)
         {
-            self.0.remove_with_tombstone(RemovedBy::Limit, index, previous_seq)?;
+            self.0.remove_with_tombstone(removed_by, index, previous_seq)?;
             self.0.ledger.assign();
         }
         Ok(())
@@ -293,7 +335,7 @@ impl<'a, B: Backing> Enforcer<'a, B> {
     ///
     /// Unlike those that the stream's totals push out, they can be anywhere in the stream. So each gets a tombstone, or
     /// a start from the blocks could bring it back.
-    fn trim_subject(&mut self, subject: &[u8], max: u64) -> Result<()> {
+    fn trim_subject(&mut self, subject: &[u8], max: u64, removed_by: RemovedBy) -> Result<()> {
         let store = &mut *self.0;
         while let Some(share) = store.catalog.subjects().get(subject).filter(|share| share.total > max) {
             let before = store.catalog.msgs();
@@ -302,7 +344,7 @@ impl<'a, B: Backing> Enforcer<'a, B> {
                 // The search has found damage, which may have taken the message that had to go.
                 continue;
             }
-            store.remove_with_tombstone(RemovedBy::Limit, index, seq)?;
+            store.remove_with_tombstone(removed_by, index, seq)?;
             store.ledger.assign();
             if share.total == max + 1 {
                 return Ok(());

@@ -11,10 +11,12 @@ use crate::error::Result;
 use crate::sync_request::{Unsynced, sync_side_by_side};
 
 /// What has removed a message.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum RemovedBy {
     /// A limit on messages or bytes, of the stream or of a subject.
     Limit,
+    /// The limit of a subject, in a stream that is at its limit on bytes. A smaller message makes room under that.
+    LimitInTurn,
     /// A deletion, a purge or a time to live, which make room under the limits.
     Other,
 }
@@ -70,7 +72,8 @@ impl<'a, B: Backing> LimitTombstones<'a, B> {
     /// Keeps a tombstone that is about to enter the last block from overtaking those of limits.
     ///
     /// One sync covers several blocks in any order. A power cut could keep a deletion in the last block, and lose the end of the block
-    /// before, with the tombstone of a message that then fits again. So a deletion syncs that block first, at most once for each block.
+    /// before, with the tombstone of a message that then fits again. So a removal that makes room syncs that block first, at most once
+    /// for each block.
     pub(super) fn keep_order(&mut self, removed_by: RemovedBy) -> Result<()> {
         let store = &mut *self.0;
         // A replica never recovers from its blocks alone, and a store without syncs makes no promise for a power cut.
@@ -81,18 +84,15 @@ impl<'a, B: Backing> LimitTombstones<'a, B> {
         let unsynced = &mut store.pending.unsynced_limit_tombstones;
         // Only the sync of a later position has certainly begun after the tombstone.
         unsynced.retain(|(_, assigned)| *assigned >= store.ledger.durable());
-        match removed_by {
-            RemovedBy::Limit => {
-                unsynced.pop_if(|(number, _)| *number == last);
-                unsynced.push((last, store.ledger.assigned()));
-                Ok(())
-            }
-            RemovedBy::Other => {
-                let earlier = unsynced.extract_if(.., |(number, _)| *number != last);
-                let numbers: Vec<u64> = earlier.map(|(number, _)| number).collect();
-                if numbers.is_empty() { Ok(()) } else { self.sync_blocks(&numbers) }
-            }
+        let mut earlier = Vec::new();
+        if removed_by != RemovedBy::Limit {
+            earlier.extend(unsynced.extract_if(.., |(number, _)| *number != last).map(|(number, _)| number));
         }
+        if removed_by != RemovedBy::Other {
+            unsynced.pop_if(|(number, _)| *number == last);
+            unsynced.push((last, store.ledger.assigned()));
+        }
+        if earlier.is_empty() { Ok(()) } else { self.sync_blocks(&earlier) }
     }
 
     /// This settles nothing, since that would apply the limits in the middle of a removal.

@@ -79,7 +79,9 @@ pub(super) fn open(location: StoreLocation, config: StoreConfig, now: Timestamp)
         ids.end_at(store.catalog().last().seq);
         store.removed_ids = Some(ids).filter(|ids| store.catalog().msgs() > 0 || !ids.is_empty());
     }
-    Enforcer::of(&mut store).enforce_at_start()?;
+    let lost = store.lost();
+    let is_intact = lost.seqs.is_empty() && lost.places.is_empty() && lost.put_back.is_empty();
+    Enforcer::of(&mut store).enforce_at_start(found.is_ours && is_intact)?;
     store.expire(now)?;
     let limits = AppliedLimits {
         first_seq: store.catalog().first().seq,
@@ -102,6 +104,8 @@ struct Found {
     durable_seq: u64,
     /// Whether the index has more messages than the limits allow now.
     are_limits_lowered: bool,
+    /// False if the index is ahead of our high-water mark. nats-server has then continued the stream, and its limits write no tombstones.
+    is_ours: bool,
 }
 
 /// Scans the files, and builds the store from them. It reports the losses that do not depend on limits.
@@ -144,7 +148,7 @@ fn recover(
     // Without syncs, the high-water mark may reach the device before the blocks.
     let durable_seq = if is_synced { indexed_seq.max(marked_seq) } else { indexed_seq };
     let are_limits_lowered = !scan.index_fits() && index.is_some_and(|index| exceeds(&index, &store.config().limits));
-    Ok((store, Found { conclusion, durable_seq, are_limits_lowered }))
+    Ok((store, Found { conclusion, durable_seq, are_limits_lowered, is_ours: indexed_seq <= marked_seq }))
 }
 
 fn exceeds(index: &Index, limits: &Limits) -> bool {
