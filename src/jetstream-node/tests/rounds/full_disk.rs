@@ -313,9 +313,13 @@ fn a_request_on_a_full_disk_takes_effect_or_changes_nothing() {
 }
 
 /// In the first, limits remove blocks after a purge without space, and power fails. The second purges nothing while tombstones wait.
+/// The others come in pairs: the end of a full block fits only in part, blocks go without a record of that, and a replacement at
+/// `max_bytes` has no tombstone.
 #[test]
 fn rare_seeds_of_a_full_disk_equal_the_model() {
-    [136, 313].into_iter().for_each(|seed| single_server(seed, false).play_on_full_disk());
+    [136, 313, 652, 1014, 1793, 2004, 2120, 2433]
+        .into_iter()
+        .for_each(|seed| single_server(seed, false).play_on_full_disk());
 }
 
 #[test]

@@ -42,10 +42,11 @@ const PATHS: [&str; 17] = [
 ];
 
 /// In the first, a power cut brings back the log of a group that the stream has left. The second erases in a torn block.
-/// In the others, the power fails after a rollup of the whole stream, and a publisher repeats an ID.
+/// In the third, the power fails after a small message has replaced a large one at `max_bytes`. In the others, a publisher repeats an
+/// ID after a power cut. That follows a rollup of the whole stream, or in the last a stop with overdue removals.
 #[test]
 fn rare_seeds_equal_the_model() {
-    [1541, 1807, 453, 743].into_iter().for_each(|seed| Run::new(seed, false).play());
+    [1541, 1807, 391, 453, 743, 454, 2362, 2779, 577].into_iter().for_each(|seed| Run::new(seed, false).play());
 }
 
 #[test]
