@@ -1,7 +1,7 @@
 //! [`SyncEstimate`]: how slow the disk of a server is.
 //!
 //! Timeouts must tell a disk that is slow from one that hangs. [`RealDisk`](crate::RealDisk) records each sync of a file in the
-//! [`SyncHistory`] of its thread's [`ThreadGroup`](crate::ThreadGroup), and all code that allows for a slow disk reads that.
+//! [`SyncHistory`] of its thread's [`ThreadGroup`](crate::ThreadGroup), and timeouts that allow for a slow disk read that.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use clock::Moment;
 /// Fixed timeouts allow for syncs up to this length.
 pub const QUICK_SYNC_MAX: Duration = Duration::from_millis(100);
 
-/// A disk that has ended no sync for this long is idle. A sync of a clean file takes no time, so it must not replace a slow one at once.
+/// A sync of a clean file takes no time, so it replaces a slow one only after this time.
 const PRESENT_PERIOD: Duration = Duration::from_secs(1);
 
 /// A disk that has stalled may stall again within this time.
@@ -26,7 +26,6 @@ pub fn sync_allowance(sync_time: Duration, syncs: u32) -> Duration {
 pub struct SyncEstimate {
     /// The longest sync in the last second in which the disk was busy.
     pub sync_time: Duration,
-    pub is_busy: bool,
     /// The longest sync of the last one or two minutes.
     longest: Duration,
 }
@@ -43,7 +42,6 @@ impl SyncEstimate {
 pub struct SyncHistory {
     present: Peak,
     recent: Peak,
-    last_end: Option<Moment>,
 }
 
 impl SyncHistory {
@@ -54,14 +52,12 @@ impl SyncHistory {
         if took > QUICK_SYNC_MAX {
             self.recent.raise(took, now, RECENT_PERIOD / 2);
         }
-        self.last_end = Some(now);
         debug_assert!(self.estimate(now).allowance(1) >= sync_allowance(took, 1), "the last sync is allowed for");
     }
 
     pub fn estimate(&self, now: Moment) -> SyncEstimate {
         SyncEstimate {
             sync_time: self.present.took,
-            is_busy: self.last_end.is_some_and(|end| now < end + PRESENT_PERIOD),
             longest: if now < self.recent.ended + RECENT_PERIOD { self.recent.took } else { Duration::ZERO },
         }
     }
@@ -112,14 +108,12 @@ mod tests {
     #[test]
     fn a_disk_that_stays_slow_never_looks_quick() {
         let mut history = SyncHistory::default();
-        assert!(!history.estimate(at(0)).is_busy);
         history.record(STALL, at(0));
         for round in 1..20 {
             let now = at(round * 50_000);
             let estimate = history.estimate(now);
-            assert!(!estimate.is_busy && estimate.sync_time >= STALL / 2 && estimate.allowance(2) >= STALL);
+            assert!(estimate.sync_time >= STALL / 2 && estimate.allowance(2) >= STALL);
             history.record(STALL / 2, now);
-            assert!(history.estimate(now).is_busy);
         }
     }
 }

@@ -127,7 +127,7 @@ impl LogWriter {
     }
 
     pub(crate) fn take_latencies(&self, now: Moment) -> WriteLatencies {
-        self.queue.lock().timer.take_latencies(now, disk::sync_estimate())
+        self.queue.lock().timer.take_latencies(now)
     }
 
     /// Queues a change. Its write begins when the batch is flushed.
@@ -219,7 +219,7 @@ impl LogWriter {
         queue.is_turn_taken = true;
         let began = node.clock.mono();
         let syncs = if self.log.has_room_for(bytes) { 1 } else { SYNCS_WITH_NEW_FILE };
-        queue.timer.begin(began, syncs, disk::sync_estimate());
+        queue.timer.begin(began, syncs);
         queue.gathering.begin(began);
         drop(queue);
 
@@ -228,7 +228,7 @@ impl LogWriter {
 
         let ended = node.clock.mono();
         let mut queue = self.queue.lock();
-        let took = queue.timer.end(ended);
+        let took = queue.timer.end(ended, is_sync);
         queue.ended += count as u64;
         debug_assert!(queue.ended <= queue.submitted, "each change is written once");
         queue.status.writes += 1;
@@ -288,12 +288,12 @@ impl LogWriter {
         queue.is_turn_wanted = false;
         queue.is_turn_taken = true;
         // Votes wait meanwhile, so the other servers must not take the disk for idle.
-        queue.timer.begin(node.clock.mono(), SYNCS_WITH_NEW_FILE, disk::sync_estimate());
+        queue.timer.begin(node.clock.mono(), SYNCS_WITH_NEW_FILE);
         drop(queue);
         batch.flush();
         let outcome = operation(&self.log);
         let mut queue = self.queue.lock();
-        queue.timer.end(node.clock.mono());
+        queue.timer.end(node.clock.mono(), false);
         self.end_turn(queue);
         outcome
     }

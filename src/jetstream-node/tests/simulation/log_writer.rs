@@ -28,7 +28,7 @@ impl World {
         let process = self.process(slot);
         if process.writing.is_empty() && !process.queued.is_empty() {
             process.writing = std::mem::take(&mut process.queued);
-            process.node.write_timer.begin(now, 1, process.node.syncs.estimate(now));
+            process.node.write_timer.begin(now, 1);
             let delay = self.disk_delay(slot);
             self.schedule_input(slot, delay, Input::Written);
         }
@@ -37,11 +37,7 @@ impl World {
     pub(crate) fn finish_write(&mut self, slot: usize) {
         let now = self.servers[slot].clock(self.now).mono;
         let batch = std::mem::take(&mut self.process(slot).writing);
-        let node = &mut self.process(slot).node;
-        let took = node.write_timer.end(now);
-        if batch.iter().any(LogChange::must_sync) {
-            node.syncs.record(took, now);
-        }
+        self.process(slot).node.write_timer.end(now, batch.iter().any(LogChange::must_sync));
         if self.process(slot).has_log_failed || self.servers[slot].files.log.write(&batch).is_err() {
             return self.fail_log(slot);
         }

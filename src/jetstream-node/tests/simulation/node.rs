@@ -28,7 +28,6 @@ pub(crate) struct Node {
     pub(crate) leaders: AnnouncedLeaders,
     pub(crate) early: EarlyRequests,
     pub(crate) write_timer: WriteTimer,
-    pub(crate) syncs: disk::SyncHistory,
     pub(crate) ends: BTreeMap<LinkId, End>,
     /// Whether groups may start.
     pub(crate) is_ready: bool,
@@ -97,7 +96,6 @@ impl Node {
             leaders: AnnouncedLeaders::default(),
             early: EarlyRequests::default(),
             write_timer: WriteTimer::default(),
-            syncs: disk::SyncHistory::default(),
             ends: BTreeMap::new(),
             is_ready: false,
             is_drained: false,
@@ -210,7 +208,7 @@ impl World {
         node.core.set_usage(Bytes::from_iter(revision.to_le_bytes()));
         node.early.drop_expired(now);
         let measurements = Measurements {
-            writes: node.write_timer.take_latencies(now, node.syncs.estimate(now)),
+            writes: node.write_timer.take_latencies(now),
             operation: Duration::from_micros(hang),
             is_drained: node.is_drained,
             cluster,

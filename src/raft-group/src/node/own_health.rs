@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use clock::{Moment, Now};
-use disk::SyncEstimate;
 
 use super::servers::ServerState;
 use crate::announced_leaders::Claims;
@@ -17,6 +16,9 @@ const STEP_DOWN_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The leaders that can still step down get this much time for it, because only a step-down loses no message.
 const WITHDRAWAL_DELAY: Duration = Duration::from_millis(800);
+
+/// An older sync says nothing about the disk as it is now.
+const RECENT_MAX: Duration = Duration::from_secs(1);
 
 /// A longer [`Measurements::operation`] counts as hanging.
 const HANG_MIN: Duration = Duration::from_secs(2);
@@ -36,54 +38,57 @@ pub struct Measurements<'a> {
 /// How long the log takes. Both durations include a write that has not ended.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct WriteLatencies {
-    /// [`SyncEstimate::sync_time`], or zero if the disk is idle.
+    /// The last sync, or zero if that was not recent.
     pub sync: Duration,
     /// The longest write since the round before.
     pub longest_write: Duration,
 }
 
-/// Measures the writes of the log, of which one is under way at a time. Unlike a [`SyncEstimate`], it sees a write before its end.
+/// Measures the writes of the log, of which one is under way at a time.
+///
+/// It reports the last sync, not the longest recent one as [`disk::SyncEstimate`] does. The servers judge an idle disk by its last
+/// report. If that showed a stall although quick syncs had followed, the stall would excuse the next hang of a leader.
 #[derive(Debug, Default)]
 pub struct WriteTimer {
-    under_way: Option<TimedWrite>,
+    /// When the write under way began, and how many syncs it makes one after another.
+    began: Option<(Moment, u32)>,
     longest_write: Duration,
-}
-
-#[derive(Clone, Copy, Debug)]
-struct TimedWrite {
-    began: Moment,
-    /// How many syncs it makes one after another.
-    syncs: u32,
-    /// How long a sync took before it.
-    sync_time: Duration,
+    last_sync: Duration,
+    /// When that sync ended.
+    synced_at: Moment,
 }
 
 impl WriteTimer {
     /// The latencies are those of one of its `syncs`. Otherwise the first of several equally slow servers that needs more syncs would
     /// hand its leaderships to the others, just before those do the same.
-    pub fn begin(&mut self, now: Moment, syncs: u32, estimate: SyncEstimate) {
-        self.under_way = Some(TimedWrite { began: now, syncs: syncs.max(1), sync_time: estimate.sync_time });
+    pub fn begin(&mut self, now: Moment, syncs: u32) {
+        self.began = Some((now, syncs.max(1)));
     }
 
     /// Ends the write, and returns how long it has taken.
-    pub fn end(&mut self, now: Moment) -> Duration {
-        self.longest_write = self.longest_write.max(self.elapsed(now));
-        self.under_way.take().map(|write| now.since(write.began)).unwrap_or_default()
+    pub fn end(&mut self, now: Moment, is_sync: bool) -> Duration {
+        let each = self.elapsed(now);
+        self.longest_write = self.longest_write.max(each);
+        if is_sync {
+            self.last_sync = each;
+            self.synced_at = now;
+        }
+        self.began.take().map(|(began, _)| now.since(began)).unwrap_or_default()
     }
 
     /// Returns the latencies for one round of server heartbeats.
-    pub fn take_latencies(&mut self, now: Moment, estimate: SyncEstimate) -> WriteLatencies {
+    pub fn take_latencies(&mut self, now: Moment) -> WriteLatencies {
         let current = self.elapsed(now);
-        let ended = if estimate.is_busy { estimate.sync_time } else { Duration::ZERO };
+        let recent = if now < self.synced_at + RECENT_MAX { self.last_sync } else { Duration::ZERO };
         let longest_write = std::mem::take(&mut self.longest_write).max(current);
-        WriteLatencies { sync: ended.max(current), longest_write }
+        WriteLatencies { sync: recent.max(current), longest_write }
     }
 
     fn elapsed(&self, now: Moment) -> Duration {
-        let Some(write) = self.under_way else { return Duration::ZERO };
-        // Until the write ends, it is not known which sync it is in. The first may be as slow as those before it.
-        let elapsed = now.since(write.began);
-        (elapsed / write.syncs).max(elapsed.min(write.sync_time))
+        let Some((began, syncs)) = self.began else { return Duration::ZERO };
+        // Until the write ends, it is not known which sync it is in. The first may be as slow as the last one before it.
+        let elapsed = now.since(began);
+        (elapsed / syncs).max(elapsed.min(self.last_sync))
     }
 }
 

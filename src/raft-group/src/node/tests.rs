@@ -350,12 +350,29 @@ fn a_write_that_has_not_ended_counts_and_an_old_sync_does_not() {
     let at = |millis: u64| Moment::from_nanos(millis * 1_000_000);
     let millis = |it: WriteLatencies| [it.sync.as_millis(), it.longest_write.as_millis()];
     let mut timer = WriteTimer::default();
-    let mut syncs = disk::SyncHistory::default();
-    timer.begin(at(0), 1, syncs.estimate(at(0)));
-    assert_eq!(millis(timer.take_latencies(at(200), syncs.estimate(at(200)))), [200, 200]);
-    syncs.record(timer.end(at(300)), at(300));
-    let later = [400, 600, 1300].map(|now| millis(timer.take_latencies(at(now), syncs.estimate(at(now)))));
-    assert_eq!(later, [[300, 300], [300, 0], [0, 0]]);
+    timer.begin(at(0), 1);
+    assert_eq!(millis(timer.take_latencies(at(200))), [200, 200]);
+    timer.end(at(300), true);
+    assert_eq!([400, 600, 1300].map(|now| millis(timer.take_latencies(at(now)))), [[300, 300], [300, 0], [0, 0]]);
+}
+
+#[test]
+fn a_common_stall_that_quick_syncs_have_followed_excuses_no_later_hang() {
+    let (mut server, mut others) = Server::with_others();
+    let mut timer = WriteTimer::default();
+    timer.begin(server.now.mono, 1);
+    for round in 0..50 {
+        let now = server.now.mono;
+        if round == 15 {
+            timer.end(now, true);
+            timer.begin(now, 1);
+            timer.end(now + Duration::from_millis(2), true);
+        }
+        let writes = timer.take_latencies(now + HEARTBEAT_INTERVAL);
+        others.iter_mut().for_each(|other| other.stats.sync_latency = writes.sync);
+        assert_eq!(server.rounds(1, &others, Measurements { writes, ..idle() }), ".", "in round {round}");
+    }
+    assert_eq!(server.rounds(1, &others, hanging()), "w");
 }
 
 #[test]
