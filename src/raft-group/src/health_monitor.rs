@@ -25,7 +25,7 @@ const COMMON_STALL_MAX: Duration = Duration::from_secs(10);
 /// For this long a sync of the other servers counts. The end of a common stall reaches one server before the others.
 const OTHERS_PERIOD: Duration = Duration::from_secs(2);
 
-/// It counts for this long if they are idle since. They may only be waiting for this server.
+/// It counts for this long if they are idle, and their last sync was not quick. They may only be waiting for this server.
 const IDLE_OTHERS_PERIOD: Duration = Duration::from_secs(60);
 
 /// A disk counts as slow for this long after a slow sync, so that leaderships do not move back and forth.
@@ -131,8 +131,8 @@ pub(crate) struct HealthMonitor {
     slow_until: Option<Moment>,
     /// The longest recent sync of the other servers, and until when it counts.
     others_sync: (Duration, Moment),
-    /// When one of them has last reported a sync.
-    others_busy_at: Moment,
+    /// When they have last reported a sync; `None` if that was quick, which shows that their stall is over.
+    others_slow_at: Option<Moment>,
     /// Whether the last sync of this server was quick. Then a past stall of idle servers must not excuse its next hang.
     is_own_sync_quick: bool,
     clock_off_since: Option<Moment>,
@@ -166,8 +166,8 @@ impl HealthMonitor {
         syncs.sort_unstable();
         let sync = syncs.get(1).or(syncs.first()).copied().unwrap_or_default();
         if !sync.is_zero() {
-            self.others_busy_at = now;
-        } else if !self.is_own_sync_quick && now < self.others_busy_at + IDLE_OTHERS_PERIOD {
+            self.others_slow_at = (sync > disk::QUICK_SYNC_MAX).then_some(now);
+        } else if !self.is_own_sync_quick && self.others_slow_at.is_some_and(|at| now < at + IDLE_OTHERS_PERIOD) {
             self.others_sync.1 = self.others_sync.1 + now.since(self.now);
         }
         // A sync that has just begun looks short. So one of about the same length renews the period, which must not end just then.
@@ -320,6 +320,19 @@ mod tests {
             health_monitor.handle_period(now, Duration::ZERO, &[]);
         }
         assert!(health_monitor.is_slow(Duration::from_secs(3)));
+    }
+
+    #[test]
+    fn a_hang_is_not_excused_by_a_stall_of_others_that_were_quick_before_they_became_idle() {
+        let mut health_monitor = HealthMonitor::default();
+        for millis in (0..=2200).step_by(200) {
+            let others = if millis == 0 { 3000 } else { u64::from(millis <= 1000) };
+            let hang = Duration::from_millis(millis);
+            health_monitor.handle_own_sync(hang);
+            health_monitor.handle_other_syncs(at(0) + hang, vec![Duration::from_millis(others); 2]);
+            health_monitor.handle_period(at(0) + hang, hang, &[]);
+        }
+        assert_eq!(health_monitor.health_problem(), Some(HealthProblem::DiskSlow));
     }
 
     #[test]
