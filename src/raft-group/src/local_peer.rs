@@ -170,8 +170,10 @@ impl LocalPeer {
                     own.handle_join(from, peer);
                 }
             }
+            // It counts from this server too. A leader would otherwise wait for ever for an earlier peer on its own server.
             Message::Absent { group, peer } => {
-                if let Some(own) = peer_in(group) {
+                let concerns = |own: &&mut RaftGroup| own.identity().group == group && own.identity().peer != peer;
+                if let Some(own) = self.group.as_mut().filter(concerns) {
                     own.handle_absent(from, peer);
                 }
             }

@@ -122,6 +122,26 @@ fn a_late_request_to_join_leaves_no_second_member_on_its_server() {
 }
 
 #[test]
+fn a_leader_removes_the_learner_that_a_late_request_to_join_has_left_on_its_own_server() {
+    let mut world = idle_world(5);
+    let leader = world.leader().unwrap();
+    let next = (leader + 1) % 3;
+    let (id, group) = (world.servers[next].id, world.assignment().group);
+    world.with(leader, |it, context| it.handle_message(context, id, Message::Join { group, peer: PeerId(77) }));
+    world.drain(leader);
+    // The voter qualifies again with its next response, which precedes the one that the learner does not exist.
+    let transfer = |world: &mut World| {
+        world.run_for(MS / 100);
+        world.with(leader, |it, context| it.group_mut().unwrap().transfer_leadership(context, |it| it == id))
+    };
+    assert!((0..10_000).any(|_| transfer(&mut world) == Some(Ok(id))));
+    world.drain(leader);
+    world.expect("the successor serves", 100 * MS, |world| world.servers[next].is_serving());
+    let members = |world: &World| world.servers[next].group().unwrap().membership().members.len();
+    world.expect("the learner is removed", 2000 * MS, |world| members(world) == 3);
+}
+
+#[test]
 fn a_reluctant_server_lets_another_one_win() {
     for offset in [1, 2] {
         let mut world = idle_world(6);
