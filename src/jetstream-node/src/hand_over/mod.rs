@@ -51,6 +51,9 @@ pub(crate) struct HandOver {
     is_requested: bool,
     /// The old leader; on that one, the successor once it leads.
     partner: Option<ServerId>,
+    /// The servers that have got a step for all members. They need the `End` also if this replica has stopped, and has no group.
+    /// Otherwise the winner of the election would take no message until its partner has been silent for 10 s.
+    notified: Vec<ServerId>,
     stage: Stage,
     watch: Watch,
     backlog: Backlog,
@@ -150,7 +153,17 @@ impl HandOver {
     fn new(token: u64, of: (GroupId, Term), is_requested: bool, partner: Option<ServerId>, now: Moment) -> Box<Self> {
         let stage = if partner.is_some() { Stage::Expecting } else { Stage::Giving };
         let (watch, backlog) = (Watch::new(now), Backlog::default());
-        Box::new(Self { token, of, next_term: None, is_requested, partner, stage, watch, backlog })
+        Box::new(Self {
+            token,
+            of,
+            next_term: None,
+            is_requested,
+            partner,
+            notified: Vec::new(),
+            stage,
+            watch,
+            backlog,
+        })
     }
 
     /// Takes a control message of another replica. Returns false if it is of another kind.
@@ -481,9 +494,14 @@ impl HandOver {
         send(self.partner.expect("only `Giving` can lack a partner"), self.message(step), host)
     }
 
-    fn send_to_members(&self, replica: &StreamReplica, step: HandOverStep<'_>, host: &mut impl Host) {
+    fn send_to_members(&mut self, replica: &StreamReplica, step: HandOverStep<'_>, host: &mut impl Host) {
         let own = host.servers().server();
-        let others = members(replica).filter(|server| *server != own && Some(*server) != self.partner);
+        for server in members(replica) {
+            if server != own && !self.notified.contains(&server) {
+                self.notified.push(server);
+            }
+        }
+        let others = self.notified.iter().copied().filter(|server| Some(*server) != self.partner);
         for to in others.chain(self.partner) {
             send(to, self.message(step), host);
         }

@@ -186,10 +186,11 @@ fn every_seed_keeps_the_invariants() {
 }
 
 /// In the first two, one of four voters has written its vote long before the others. In the third, a leader hangs after another
-/// disk has stalled. In the last, an outdated request to join replaces a learner.
+/// disk has stalled. In the next two, a full disk stops the old leader before its successor is elected. In the last, an outdated
+/// request to join replaces a learner.
 #[test]
 fn rare_seeds_keep_the_invariants() {
-    for seed in [2445, 2546, 1592, FIRST_TRIAL_SEED + 642] {
+    for seed in [2445, 2546, 1592, 362, 1483, FIRST_TRIAL_SEED + 642] {
         assert_eq!(attempt(seed, false).err(), None, "TEST_SEED={seed}");
     }
 }
