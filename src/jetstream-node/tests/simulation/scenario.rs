@@ -273,7 +273,7 @@ impl World {
         self.slots().for_each(|slot| self.schedule_input(slot, 3 * SECOND / 2, Input::Scrub));
         // Faults that destroy data may have ended a group, which only the meta leader can be bootstrapped again. So may the
         // restart of a server that was creating a stream.
-        let may_rebootstrap = self.records().iter().any(|record| record.assignment.reported.is_none())
+        let may_rebootstrap = self.records().iter().any(|record| self.may_have_lost_group(record))
             || self.profile.loses_data
             || !self.profile.syncs_entries
             || self.profile.moves
@@ -321,6 +321,13 @@ impl World {
             )
         });
         self.oracle.healthy_since = Some(self.now);
+    }
+
+    /// Whether the group of a stream has not reported its members, or a fault has destroyed the logs that a quorum needs.
+    fn may_have_lost_group(&self, record: &StreamRecord) -> bool {
+        record.assignment.reported.as_ref().is_none_or(|reported| {
+            !reported.membership.has_quorum(|member| !self.oracle.untrusted.contains(&(record.id, member.peer)))
+        })
     }
 
     /// Does what docs/edge-cases.md tells an operator about a new stream with one replica that the unreadable
