@@ -303,14 +303,10 @@ impl<B: Backing> BlockStore<B> {
         // before does, which may be at that message.
         let is_inner = |block: &&Block| self.catalog.first().seq <= block.last.seq && !self.is_applying();
         if let Some(number) = self.catalog.blocks().get(index).filter(is_inner).map(|block| block.number) {
-            let mut recorded =
-                self.backing.record_emptied(number, &mut self.catalog.blocks().iter().map(|block| block.number));
-            if recorded.as_ref().is_err_and(Error::is_disk_full) {
-                // A start would report the block as lost, as long as the state lists it.
-                self.outdate_checkpoint();
-                recorded = self.backing.remove_state();
-            }
-            if self.lost.record_block_removal(recorded.err().map(|error| error.to_string())) {
+            // If not even an overwrite fits on the disk, the room matters more than a false report.
+            let blocks = &mut self.catalog.blocks().iter().map(|block| block.number);
+            let failure = self.backing.record_emptied(number, blocks).err().filter(|error| !error.is_disk_full());
+            if self.lost.record_block_removal(failure.map(|error| error.to_string())) {
                 // Maintenance tries again.
                 return Ok(false);
             }

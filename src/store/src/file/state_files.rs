@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use disk::OpenMode;
 use store_format::block_stamps::{self, BlockStamp};
 use store_format::checksum::{Checksum, Hasher};
 use store_format::index::Index;
@@ -155,7 +156,17 @@ pub(super) fn remove_stamp(backing: &mut FileBacking, number: u64, blocks: impl 
     };
     stamps.retain(|stamp| stamp.number != number);
     let file = block_stamps::encode(checksum, &stamps, &Hasher::named(files.name));
-    Ok(files.disk.replace(&place.join(BLOCK_STAMPS), &file)?)
+    let path = place.join(BLOCK_STAMPS);
+    match files.disk.replace(&path, &file) {
+        // The stamps only shrink, so they fit into the space that they have.
+        Err(error) if error.is_disk_full() => {
+            let stamps = files.disk.open(&path, OpenMode::WriteOrCreate)?;
+            stamps.write_all_at(&file, 0)?;
+            stamps.set_len(file.len() as u64)?;
+            Ok(stamps.sync_data()?)
+        }
+        replaced => Ok(replaced?),
+    }
 }
 
 /// Returns the stamps for a state that was written earlier. A block that has changed since gets one that no file has, so that a start
