@@ -115,6 +115,12 @@ impl Limits {
     pub fn kept_per_subject(&self) -> Option<u64> {
         self.msgs_per_subject_max.filter(|_| !(self.refuses_new && self.refuses_new_per_subject))
     }
+
+    /// Whether a new message can push an older one out.
+    pub(crate) fn push_out(&self) -> bool {
+        let has_totals = !self.refuses_new && self.msgs_max.or(self.bytes_max).is_some();
+        has_totals || self.kept_per_subject().is_some()
+    }
 }
 
 /// The largest block.

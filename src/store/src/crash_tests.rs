@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
 use clock::{Rng, Timestamp};
 use disk::{CrashOutcome, Fault, FaultKind, Operation, SimDisk};
@@ -400,6 +401,10 @@ fn a_start_applies_the_limits_on_bytes_and_subjects_in_the_order_of_the_messages
                 append(&mut store, &mut witness, &mut rng, now).expect("the disk works");
             }
             store.sync_now().expect("the disk works");
+            if round == 0 {
+                // It syncs the high-water mark, by which a start knows that the stream is ours.
+                store.checkpoint().expect("the disk works");
+            }
             if rng.below(2) == 0 {
                 store.flush().expect("the disk works");
             }
@@ -408,13 +413,32 @@ fn a_start_applies_the_limits_on_bytes_and_subjects_in_the_order_of_the_messages
             let expected = BTreeSet::from_iter(model.messages().keys().copied());
             let torn = [CrashOutcome::Reordered, CrashOutcome::Mixed].map(|outcome| outcome(rng.next_u64()));
             for outcome in [CrashOutcome::Killed, CrashOutcome::Lost].into_iter().chain(torn) {
-                let after = disk.after_crash(outcome);
-                let has_hole = has_hole(&disk, &after);
-                let found = live_seqs(&open(&after));
-                let is_right = if has_hole { found.is_superset(&expected) } else { found == expected };
+                let found = live_seqs(&open(&disk.after_crash(outcome)));
+                // With a hole in a block or a torn mark, the start cannot know the order, and must keep the messages in doubt.
+                let is_right = if torn.contains(&outcome) { found.is_superset(&expected) } else { found == expected };
                 assert!(is_right, "seed {seed}, round {round}, {outcome:?}: {found:?}, not {expected:?}");
             }
         }
+    }
+}
+
+#[test]
+fn an_expired_message_does_not_push_out_an_older_one_that_lives_for_ever() {
+    let at = |seconds: i64| Timestamp::from_nanos(seconds * 1_000_000_000);
+    let aging = Limits { age_max: Some(Duration::from_secs(10)), ..Limits::default() };
+    for limits in [Limits { msgs_max: Some(2), ..aging }, Limits { msgs_per_subject_max: Some(2), ..aging }] {
+        let disk = SimDisk::new(1);
+        let config = StoreConfig { limits, allows_ttl: true, ..plain() };
+        let mut store = FileStore::open(location(&disk, None), config.clone(), at(0)).expect("it opens");
+        let never: &[u8] = b"NATS/1.0\r\nNats-TTL: never\r\n\r\n";
+        for (headers, now) in [(never, at(1)), (b"", at(2)), (b"", at(20))] {
+            store.expire(now).expect("the disk works");
+            store.append(NewMessage { subject: b"a", headers, payload: b"" }, now).expect("there is space");
+            store.sync_now().expect("the disk works");
+        }
+        assert_eq!(live_seqs(&store), BTreeSet::from([1, 3]));
+        let store = FileStore::open(location(&disk.after_crash(CrashOutcome::Lost), None), config, at(21));
+        assert_eq!(live_seqs(&store.expect("it opens")), BTreeSet::from([1, 3]), "{limits:?}");
     }
 }
 

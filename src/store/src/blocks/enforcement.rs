@@ -147,6 +147,10 @@ impl<'a, B: Backing> Enforcer<'a, B> {
             }
             replacements.push((Later { msgs, bytes, ..Later::default() }, message.subject, kept));
         }
+        if !open.is_empty() {
+            // The search has met damage.
+            return Ok(0);
+        }
         let mut replaced = 0;
         for (later, subject, kept) in replacements.into_iter().rev() {
             self.enforce_totals(&later)?;

@@ -145,9 +145,7 @@ impl<'a, B: Backing> FullDisk<'a, B> {
     /// of 1, only the record of 2 keeps 1 away after a crash. So where limits replace messages, only leading blocks may go. Elsewhere
     /// no record keeps another away, and one job that is stuck must not hold the space of all later ones.
     pub(super) fn may_remove_inner_block(&self) -> bool {
-        let limits = &self.0.config.limits;
-        let has_totals = !limits.refuses_new && limits.msgs_max.or(limits.bytes_max).is_some();
-        !self.has_unwritten() || (!has_totals && limits.kept_per_subject().is_none())
+        !self.has_unwritten() || !self.0.config.limits.push_out()
     }
 
     /// Returns the place of the oldest retired block, if its file may go before the tombstones that wait.

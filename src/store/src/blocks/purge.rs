@@ -408,7 +408,13 @@ impl<B: Backing> BlockStore<B> {
     }
 
     /// Removes a message that is too old. It needs no tombstone: time does not go back, so it expires again, if it still may.
+    ///
+    /// The exception is one that follows a message which lives for ever. A start applies the other limits first. They would count the
+    /// expired message, and remove the older one in its place.
     fn remove_by_age(&mut self, index: usize, seq: u64) -> Result<()> {
+        if seq > self.catalog.first().seq && self.config.limits.push_out() && !self.is_applying() {
+            return self.remove_with_tombstone(RemovedBy::Other, index, seq);
+        }
         if self.take_out(index, seq)?.is_some() && !B::IS_VOLATILE {
             self.pending.expired.insert(seq);
         }

@@ -81,7 +81,7 @@ pub(super) fn open(location: StoreLocation, config: StoreConfig, now: Timestamp)
     }
     let lost = store.lost();
     let is_intact = lost.seqs.is_empty() && lost.places.is_empty() && lost.put_back.is_empty();
-    Enforcer::of(&mut store).enforce_at_start(found.is_ours && is_intact)?;
+    Enforcer::of(&mut store).enforce_at_start(found.has_ordered_tombstones && is_intact)?;
     store.expire(now)?;
     let limits = AppliedLimits {
         first_seq: store.catalog().first().seq,
@@ -104,8 +104,9 @@ struct Found {
     durable_seq: u64,
     /// Whether the index has more messages than the limits allow now.
     are_limits_lowered: bool,
-    /// False if the index is ahead of our high-water mark. nats-server has then continued the stream, and its limits write no tombstones.
-    is_ours: bool,
+    /// Whether our limits have written their tombstones in order. Without syncs, a power cut keeps no order. And nats-server writes
+    /// none: it has continued the stream if our high-water mark is missing, or behind the index.
+    has_ordered_tombstones: bool,
 }
 
 /// Scans the files, and builds the store from them. It reports the losses that do not depend on limits.
@@ -148,7 +149,8 @@ fn recover(
     // Without syncs, the high-water mark may reach the device before the blocks.
     let durable_seq = if is_synced { indexed_seq.max(marked_seq) } else { indexed_seq };
     let are_limits_lowered = !scan.index_fits() && index.is_some_and(|index| exceeds(&index, &store.config().limits));
-    Ok((store, Found { conclusion, durable_seq, are_limits_lowered, is_ours: indexed_seq <= marked_seq }))
+    let has_ordered_tombstones = is_synced && conclusion.high_water.is_some() && indexed_seq <= marked_seq;
+    Ok((store, Found { conclusion, durable_seq, are_limits_lowered, has_ordered_tombstones }))
 }
 
 fn exceeds(index: &Index, limits: &Limits) -> bool {
