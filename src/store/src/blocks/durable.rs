@@ -1,7 +1,6 @@
 //! From assigned to durable: writing, syncing, and what may only happen after.
 
 use clock::Timestamp;
-use store_scan::block_scan::Edge;
 use store_scan::consumer::Durability;
 
 use super::enforcement::Enforcer;
@@ -62,53 +61,13 @@ impl<B: Backing> BlockStore<B> {
             Ok(()) if is_lazy => self.settle(self.ledger.assigned()),
             Ok(()) => Ok(()),
             // A replica cannot revoke entries that the log has committed, so a full disk poisons its store.
-            Err(Error::Disk(error)) if error.is_disk_full() && !self.is_applying() => Err(self.revoke_unwritten(error)),
+            Err(Error::Disk(error)) if error.is_disk_full() && !self.is_applying() => {
+                Err(FullDisk::of(self).revoke_unwritten(error))
+            }
             Err(error) => {
                 self.ledger.poison(error.to_string());
                 Err(error)
             }
-        }
-    }
-
-    /// Takes back what could not be written for lack of space.
-    fn revoke_unwritten(&mut self, error: disk::Error) -> Error {
-        self.pending.obstacle = Some(error.to_string());
-        let written = self.backing.written_len();
-        let index = self.catalog.last_index();
-        let (messages, tombstones) = self.catalog.unwritten(written);
-        let first = messages.first().copied();
-        for seq in &messages {
-            // The last block's content is in memory, since it was just appended to.
-            let _ = self.take_out(index, *seq);
-        }
-        if let Some(first) = first {
-            self.ledger.revoke_from(first);
-            self.usage.revoke_from(first);
-            if let Some(positions) = &mut self.side.sources {
-                positions.revoke_unwritten();
-            }
-        }
-        let is_cut = self.backing.cut_to_written().is_ok();
-        let last = self.catalog.last();
-        self.catalog.cut_tail(written, is_cut);
-        for tombstone in tombstones.into_iter().rev() {
-            self.pending.tombstones.push_front(tombstone);
-        }
-        match first {
-            Some(revoked_from) => {
-                let is_skipped = self.pending.tombstones.iter().any(|(seq, _)| *seq >= revoked_from);
-                if is_cut && !is_skipped {
-                    self.catalog.go_back_to(index, revoked_from - 1);
-                    self.side.aging = Edge::default();
-                } else {
-                    // The sequences stay used. Parts of their records may be in the file, and a start could take them
-                    // for later messages with the same sequences.
-                    self.pending.tombstones.push_back((last.seq, last.time));
-                }
-                self.pending.revoked = Some(Box::new((revoked_from, error.again())));
-                Error::Full { revoked_from, source: error }
-            }
-            None => Error::Disk(error),
         }
     }
 

@@ -1,17 +1,18 @@
-//! Removals on a disk that has no room for their tombstones.
+//! A disk that has no room: messages are taken back, and removals get by without space for their tombstones.
 //!
 //! A request asks for room first, and changes nothing without it. Limits, expiry and acknowledgements cannot wait, so their
 //! tombstones stay in memory. The blocks that they empty would wait for those, and those for the space of the blocks. So these
 //! blocks go first.
 
 use store_format::record::RECORD_LEN_MIN;
+use store_scan::block_scan::Edge;
 
 use super::catalog::tombstones_len;
 use super::{Backing, BlockStore};
 use crate::error::{Error, Result};
 use crate::state::Removal;
 
-/// Decides what a store may remove when its disk is full.
+/// Decides what a store gives up and may remove when its disk is full.
 pub(crate) struct FullDisk<'a, B>(&'a mut BlockStore<B>);
 
 impl<'a, B: Backing> FullDisk<'a, B> {
@@ -72,6 +73,49 @@ impl<'a, B: Backing> FullDisk<'a, B> {
             }
         }
         store.backing.check_room(len)
+    }
+
+    /// Takes back what could not be written for lack of space.
+    pub(super) fn revoke_unwritten(&mut self, error: disk::Error) -> Error {
+        let store = &mut *self.0;
+        store.pending.obstacle = Some(error.to_string());
+        let written = store.backing.written_len();
+        let index = store.catalog.last_index();
+        let (messages, tombstones) = store.catalog.unwritten(written);
+        let first = messages.first().copied();
+        for seq in &messages {
+            // The last block's content is in memory, since it was just appended to.
+            let _ = store.take_out(index, *seq);
+        }
+        if let Some(first) = first {
+            store.ledger.revoke_from(first);
+            store.usage.revoke_from(first);
+            if let Some(positions) = &mut store.side.sources {
+                positions.revoke_unwritten();
+            }
+        }
+        let is_cut = store.backing.cut_to_written().is_ok();
+        let last = store.catalog.last();
+        store.catalog.cut_tail(written, is_cut);
+        for tombstone in tombstones.into_iter().rev() {
+            store.pending.tombstones.push_front(tombstone);
+        }
+        match first {
+            Some(revoked_from) => {
+                let is_skipped = store.pending.tombstones.iter().any(|(seq, _)| *seq >= revoked_from);
+                if is_cut && !is_skipped {
+                    store.catalog.go_back_to(index, revoked_from - 1);
+                    store.side.aging = Edge::default();
+                } else {
+                    // The sequences stay used. Parts of their records may be in the file, and a start could take them
+                    // for later messages with the same sequences.
+                    store.pending.tombstones.push_back((last.seq, last.time));
+                }
+                store.pending.revoked = Some(Box::new((revoked_from, error.again())));
+                Error::Full { revoked_from, source: error }
+            }
+            None => Error::Disk(error),
+        }
     }
 
     /// Removes dead blocks, and writes again, for as long as that lacks space. `error` is that of the first attempt.
