@@ -66,14 +66,16 @@ fn every_way_of_closing_has_its_reason() {
 fn only_the_newest_closed_connections_are_remembered() {
     let config = format!("{ACCOUNTS}\nmax_closed_clients: 3\n");
     let sides = Sides::play(&config, |side| {
-        for _ in 0..5 {
+        for number in 1..=5 {
             let place = side.connect(USER_A)?;
             side.close(place)?;
+            // nats-server may record a connection after its client has seen the end, so the next one could overtake it.
+            support::wait_until("the closed connection", std::time::Duration::from_secs(30), || {
+                let closed = side.ask(&format!("/connz?state=closed&cid={{cid:{number}}}"))?.json()?;
+                Ok((closed["num_connections"] == 1).then_some(()))
+            })?;
         }
-        support::wait_until("the fifth end", std::time::Duration::from_secs(30), || {
-            let closed = side.ask("/connz?state=closed&cid={cid:5}")?.json()?;
-            Ok((closed["num_connections"] == 1).then_some(()))
-        })
+        Ok(())
     });
     sides.compare(&["/connz?state=closed", "/connz?state=all"]);
 }
