@@ -42,13 +42,18 @@ pub fn store(server: &Server, stream: &str, sequences: RangeInclusive<u64>) {
 
 /// Waits until each running server is healthy and has this many messages in its own replica.
 pub fn expect_messages(cluster: &Cluster, stream: &str, count: u64) {
+    expect_state(cluster, stream, count, count);
+}
+
+/// The same for a stream from which messages were removed.
+pub fn expect_state(cluster: &Cluster, stream: &str, count: u64, last_seq: u64) {
     for index in cluster.running() {
         let has_all = || {
             let jsz = cluster.monitor(index, "/jsz?streams=true")?;
             let accounts = jsz["account_details"].as_array().into_iter().flatten();
             let mut streams = accounts.flat_map(|account| account["stream_detail"].as_array().into_iter().flatten());
             let state = streams.find(|detail| detail["name"] == stream).map(|detail| &detail["state"]);
-            let is_complete = state.is_some_and(|state| state["messages"] == count && state["last_seq"] == count);
+            let is_complete = state.is_some_and(|state| state["messages"] == count && state["last_seq"] == last_seq);
             if is_complete { Ok(()) } else { Err(format!("{} has {state:?}", Cluster::name(index)).into()) }
         };
         retry("all messages", has_all).unwrap();

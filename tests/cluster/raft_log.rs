@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use support::{Cluster, Implementation, MountedImage, retry};
 use tempfile::TempDir;
 
-use crate::cluster::conditions::{create, expect_messages, store, store_one};
+use crate::cluster::conditions::{create, expect_messages, expect_state, store, store_one};
 
 /// Waits until the contents of the log's files meet a condition on all servers.
 fn wait_for_logs(cluster: &Cluster, what: &str, is_met: impl Fn(&[u8]) -> bool) {
@@ -33,6 +33,17 @@ fn cluster_with_secret() -> Cluster {
     store_one(cluster.server(0), "S", 1, 1000);
     wait_for_logs(&cluster, "the message", has_secret);
     cluster
+}
+
+/// Restarts the servers one by one, because a stop makes the snapshot that would otherwise follow within a minute. That snapshot
+/// has only what its replica has applied, and a replica is listed as current before it has applied the removal.
+fn restart_after_removal(cluster: &mut Cluster, count: u64, last_seq: u64) {
+    for index in 0..3 {
+        expect_state(cluster, "S", count, last_seq);
+        cluster.stop(index).unwrap();
+        cluster.restart(index).unwrap();
+        cluster.wait_ready().unwrap();
+    }
 }
 
 #[test]
@@ -62,14 +73,7 @@ fn an_erased_message_leaves_the_log_and_other_streams_keep_theirs() {
     wait_for_logs(&cluster, "the message", has_secret);
     // A repeated deletion is an error, so the state decides.
     drop(cluster.api("STREAM.MSG.DELETE.S", &json!({"seq": 1})));
-    assert_eq!(cluster.api("STREAM.INFO.S", &Value::Null).unwrap()["state"]["messages"], 1);
-    // A stop makes the snapshot that would otherwise follow within a minute.
-    for index in 0..3 {
-        cluster.wait_current("S").unwrap();
-        cluster.stop(index).unwrap();
-        cluster.restart(index).unwrap();
-        cluster.wait_ready().unwrap();
-    }
+    restart_after_removal(&mut cluster, 1, 2);
     wait_for_logs(&cluster, "the erasure", |bytes| !has_secret(bytes));
     expect_messages(&cluster, "OTHER", 3);
 }
@@ -93,13 +97,7 @@ fn a_deleted_stream_leaves_the_log_also_of_a_server_that_is_killed_before_it_era
 fn a_purged_message_leaves_the_log_although_its_servers_stop() {
     let mut cluster = cluster_with_secret();
     cluster.api("STREAM.PURGE.S", &json!({"filter": "S"})).unwrap();
-    // A stop makes the snapshot that would otherwise follow within a minute.
-    for index in 0..3 {
-        cluster.wait_current("S").unwrap();
-        cluster.stop(index).unwrap();
-        cluster.restart(index).unwrap();
-        cluster.wait_ready().unwrap();
-    }
+    restart_after_removal(&mut cluster, 0, 1);
     wait_for_logs(&cluster, "the erasure", |bytes| !has_secret(bytes));
 }
 
