@@ -1,10 +1,11 @@
-//! Requests that meet a change of the stream's role: deletions and new consumers during scaling, and restores under a name that
-//! another stream has had or takes.
+//! Requests that meet a change of the stream's role: deletions and new consumers during scaling, updates during a change of
+//! leader, and restores under a name that another stream has had or takes.
 
 use std::thread;
 
 use serde_json::{Value, json};
 use support::{Client, Cluster, Implementation, Result, retry};
+use test_size::size;
 
 fn config(name: &str, replicas: u64) -> Value {
     json!({"name": name, "subjects": [name], "num_replicas": replicas})
@@ -19,6 +20,34 @@ fn must(client: &mut Client, request: &str, body: &Value) -> Result<Value> {
 fn add_consumer(client: &mut Client, stream: &str, name: &str) -> Result<Value> {
     let body = json!({"stream_name": stream, "config": {"durable_name": name, "ack_policy": "explicit"}});
     client.api(&format!("CONSUMER.CREATE.{stream}.{name}"), &body)
+}
+
+/// A new leader reports the configuration that it has found, and then that of the update. The response waits for the second report.
+#[test]
+fn updates_that_meet_a_change_of_leader_are_confirmed() -> Result<()> {
+    let cluster = Cluster::launch(Implementation::NatsRs, 3).start()?;
+    let update_often = |number: usize| -> Result<()> {
+        let name = format!("S{number}");
+        cluster.create_stream(&config(&name, 3))?;
+        let mut client = cluster.client(number % 3)?;
+        for round in 1..=size(3, 200, 2000) {
+            client.publish(&format!("$JS.API.STREAM.LEADER.STEPDOWN.{name}"), "unread", &[], b"")?;
+            // Each round updates a little later in the hand-over.
+            (0..round % 4).try_for_each(|_| client.api("STREAM.NAMES", &Value::Null).map(drop))?;
+            let mut wanted = config(&name, 3);
+            wanted["max_msgs"] = round.into();
+            let response = retry("a meta leader", || {
+                let response = client.api(&format!("STREAM.UPDATE.{name}"), &wanted)?;
+                if response["error"]["err_code"] == 10008 { Err(response.to_string().into()) } else { Ok(response) }
+            })?;
+            assert_eq!(response["config"]["max_msgs"], round, "{name}: {response}");
+        }
+        Ok(())
+    };
+    thread::scope(|scope| {
+        let threads: Vec<_> = (0..size(6, 60, 60)).map(|number| scope.spawn(move || update_often(number))).collect();
+        threads.into_iter().try_for_each(|thread| thread.join().unwrap())
+    })
 }
 
 #[test]

@@ -34,7 +34,7 @@ pub(crate) trait Membership: Send + Sync {
     /// Whether a stream has a replica on a server that is far above its limit for this storage.
     fn has_overfull_replica(&self, account: &str, stream: &str, storage: jetstream_api::StorageType) -> bool;
 
-    /// Passes an event on. It may run on a network or log thread, so it never waits.
+    /// Passes an event on. It may run on a network or log thread, so it never waits. A report comes under the stream's claim.
     fn handle_stream_event(&self, owner: &Arc<StreamOwner>, event: Event);
 }
 

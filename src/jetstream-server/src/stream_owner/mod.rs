@@ -26,7 +26,7 @@ use clock::Timestamp;
 use jetstream::{InputKind, Stream, StreamContext, TraceResult};
 use jetstream_api::{ApiError, ConsumerConfig, ErrorCode, StorageType, StreamConfig};
 use jetstream_node::{
-    Answer, Availability, ConfigWrite, EndKind, Generation, Host, MaintenanceStep, NewConsumer, Past, Progress,
+    Answer, Availability, ConfigWrite, EndKind, Event, Generation, Host, MaintenanceStep, NewConsumer, Past, Progress,
     Receipt, RunnerInput, StreamRunner,
 };
 use jetstream_replica::{Applied, LocalFault, ReplicaStatus, StreamSpec};
@@ -372,7 +372,13 @@ impl StreamOwner {
         if acted.as_ref().is_some_and(|(_, round)| *round == Round::More) || running.workspace.needs_disk() {
             self.has_rest.store(true, Ordering::Relaxed);
         }
-        let events = running.workspace.take_events();
+        let mut events = running.workspace.take_events();
+        // A report replaces the last one of its kind. After the release, the next holder of the claim could overtake this one.
+        for event in events.extract_if(.., |event| matches!(event, Event::Report(..))) {
+            if let Some((cluster, me)) = self.context.membership().zip(self.me.upgrade()) {
+                cluster.handle_stream_event(&me, event);
+            }
+        }
         drop(running);
         if let Some(me) = self.me.upgrade() {
             if let Some(cluster) = self.context.membership() {

@@ -42,7 +42,7 @@ pub(super) struct Workspace {
     /// What that counts for in the memory budget, until the stream has counted it.
     round: Taken,
     outputs: Outputs,
-    /// What is passed on when the claim is released.
+    /// What is passed on at the end of the claim.
     events: Vec<Event>,
     registration: Option<Box<Registration>>,
     hand_over: Option<Box<HandOverMember>>,
