@@ -99,7 +99,8 @@ def slow_syncs(rig: Rig) -> Iterator[Figure]:
         rig.stream(client, f"S{number}")
     switch.touch()
     # When a queue is full, all wait for the sync that runs and for the next one.
-    with bystander(client, "S0.x", 10) as wait:
+    # The stream stores only 400 KB/s. With more than a quarter of its part, the bystander would wait like the flood.
+    with bystander(client, "S0.x", 10, kilobytes=5) as wait:
         sent = flood(rig, 4, rig.scaled(150), 64_000)
     switch.unlink()
     yield wait

@@ -198,8 +198,8 @@ class Rig(Workspace):
 
 
 @contextlib.contextmanager
-def bystander(client: NatsClient, subject: str, goal_seconds: float = 2) -> Iterator[Figure]:
-    """Sends up to 50 KB/s to a stream meanwhile. The figure is the longest time until the server has read a message.
+def bystander(client: NatsClient, subject: str, goal_seconds: float = 2, kilobytes: int = 50) -> Iterator[Figure]:
+    """Sends up to so many KB/s to a stream meanwhile. The figure is the longest time until a message is read.
 
     The messages pass the queue like all others. The stream then rejects them, so its count stays that of the load.
     """
@@ -207,7 +207,7 @@ def bystander(client: NatsClient, subject: str, goal_seconds: float = 2) -> Iter
     is_done = threading.Event()
 
     def repeat() -> None:
-        while not is_done.wait(0.02):
+        while not is_done.wait(1 / kilobytes):
             begin = time.monotonic()
             client.publish(subject, b"x" * 1000, "", [("Nats-Expected-Stream", "another")])
             client.flush()
