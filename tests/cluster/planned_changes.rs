@@ -6,7 +6,7 @@ use std::thread;
 
 use rustix::process::Signal;
 use serde_json::{Value, json};
-use support::{Client, Cluster, Implementation, Launch, ReservedPort, retry};
+use support::{Client, Cluster, Implementation, Launch, Proxy, ReservedPort, retry};
 
 use crate::cluster::application::{Application, move_leader, text};
 use crate::cluster::life::wait_readyz;
@@ -116,6 +116,57 @@ no_auth_user: app"#;
             move_leader(cluster, "S", to);
             progress();
         }
+    });
+}
+
+#[test]
+fn step_downs_do_not_wait_for_a_hub_that_sends_while_its_uplink_is_behind() {
+    let [port, front] = [(); 2].map(|()| ReservedPort::new().unwrap());
+    let listener = format!("server_name: hub\nleafnodes {{ listen: \"{}\", no_advertise: true }}", port.address());
+    let hub = Launch::new(Implementation::NatsRs).config(listener).start().unwrap();
+    let uplinks = Proxy::start(front.address(), port.address()).unwrap();
+    let remote =
+        format!("leafnodes {{ remotes: [{{ url: \"nats://{}\", account: APP, compression: off }}] }}", front.address());
+    let mut cluster = Cluster::launch(Implementation::NatsRs, 3).config(remote).start().unwrap();
+    cluster.create_stream(&stream()).unwrap();
+    move_leader(&cluster, "S", 0);
+    let mut at_hub = Client::connect(hub.address(), "").unwrap();
+    at_hub.subscribe("bulk").unwrap();
+    let mut readers = [0, 1, 2].map(|index| {
+        let (mut reader, subject) = (cluster.client(index).unwrap(), format!("news.{index}"));
+        let sid = reader.subscribe(&subject).unwrap();
+        retry("the interest of each server at the hub", || {
+            at_hub.send_request(&subject, &[], b"")?;
+            if at_hub.take_unread()?.is_empty() { Ok(()) } else { Err("no responders".into()) }
+        })
+        .unwrap();
+        // The hub's interest has arrived before this message.
+        reader.next(&sid).unwrap();
+        (reader, subject, sid)
+    });
+    uplinks.set_bytes_per_second(1000);
+    for (reader, ..) in &mut readers {
+        reader.publish("bulk", "", &[], &vec![0; 500_000]).unwrap();
+        reader.flush().unwrap();
+    }
+    let (is_finished, logins) = (AtomicBool::new(false), [(cluster.servers()[2].address(), "app")]);
+    thread::scope(|scope| {
+        let _finish = Finish(&is_finished);
+        scope.spawn(|| {
+            while !is_finished.load(Ordering::Relaxed) {
+                for (reader, subject, sid) in &mut readers {
+                    at_hub.publish(subject, "", &[], b"").unwrap();
+                    reader.next(sid).unwrap();
+                }
+            }
+        });
+        publish_during(&mut cluster, &logins, |cluster, progress| {
+            move_leader(cluster, "S", 1);
+            cluster.servers()[0]
+                .wait_for_log("changes its leader although the server \"hub\" does not respond")
+                .unwrap();
+            progress();
+        });
     });
 }
 

@@ -203,6 +203,7 @@ pub struct Unconfirmed {
     pub server: Option<ServerId>,
     /// Whether the first PONG has arrived.
     pub knows_change: bool,
-    /// For how long the connection has shown no sign of life, although this server was reading it.
+    pub is_hub: bool,
+    /// For how long the connection has shown no sign of life, although this server was reading it. Of a hub, only a PONG counts.
     pub silence: Duration,
 }

@@ -16,7 +16,7 @@
 //!
 //! **Slowness ends no stage.** A route may be seconds behind and a sync may take as long, and the messages that wait there would
 //! be lost. Both sides send ticks, so that each can tell a slow partner from one that hangs. [`Abort`] lists all other ends.
-//! The rest is then as after any election: the old leader turns away what it still has.
+//! The rest is then as after any election: the old leader turns away what it still has. A stage continues without a slow hub.
 //!
 //! **No PING may wait for a hold that waits for it.** A successor with a full inbox hardly reads the routes that feed it. If the
 //! clients of the old leader changed over with all others, their floods would block its routes, and two hand-overs from one server
@@ -35,7 +35,7 @@ use raft_group::{Bug, GroupId, HostEffect, Lane, RaftGroup, ServerChange, Server
 
 use crate::host::{Effect, Host, Sharing, Unconfirmed};
 use backlog::Backlog;
-use watch::{Abort, SILENCE_MAX, Watch};
+use watch::{Abort, HUB_SILENCE_MAX, SILENCE_MAX, Watch};
 
 /// The tick of an old leader that has a successor. Every release takes it as a passed message that concerns no consumer.
 const PASSED_TICK: Input<'static> =
@@ -382,14 +382,15 @@ impl HandOver {
     /// Whether this stage has all PONGs that it needs.
     ///
     /// If it goes on without one, the copies of that server may name no leader, or one that has left, and no server takes them.
-    /// So it gives up only on a server that is offline or silent.
+    /// So it gives up only on a server that is offline or silent, and on a slow hub.
     fn have_routes_confirmed(&self, replica: &StreamReplica, host: &mut impl Host) -> bool {
         let now = host.context().now.mono;
         let mut open = host.unconfirmed_sharing();
         open.retain(|route| self.needs_pong(route));
         let servers = host.servers();
         let is_lost = |route: &Unconfirmed| {
-            route.silence >= SILENCE_MAX || route.server.is_some_and(|server| !servers.is_live(server, now))
+            let silence_max = if route.is_hub { HUB_SILENCE_MAX } else { SILENCE_MAX };
+            route.silence >= silence_max || route.server.is_some_and(|server| !servers.is_live(server, now))
         };
         if !open.iter().all(is_lost) {
             return false;

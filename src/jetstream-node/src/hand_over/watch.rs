@@ -11,6 +11,9 @@ const TICK: Duration = Duration::from_millis(500);
 /// For how long the partner, or a route that owes a PONG, may send nothing.
 pub(super) const SILENCE_MAX: Duration = Duration::from_secs(10);
 
+/// For how long a hub may owe a PONG. It is outside the cluster, whose consumers get nothing meanwhile.
+pub(super) const HUB_SILENCE_MAX: Duration = Duration::from_millis(1500);
+
 /// For how long both sides may tick without a step or a passed message.
 const STANDSTILL_MAX: Duration = Duration::from_secs(60);
 

@@ -100,6 +100,7 @@ impl World {
             name: format!("s{other}"),
             server: Some(self.servers[*other].id),
             knows_change: ping.is_second,
+            is_hub: false,
             silence: self.routes[*other][slot].cut_since.map(since).unwrap_or_default(),
         };
         shared.pings.iter().map(describe).collect()

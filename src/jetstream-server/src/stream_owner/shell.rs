@@ -476,7 +476,7 @@ impl Host for Shell<'_> {
         let describe = |UnconfirmedPeer { peer, knows_change, silence }| {
             let name = peer.traits.name.clone();
             let server = metadata.server_named(&name).filter(|_| peer.kind == PeerKind::Route).map(|it| it.id);
-            Unconfirmed { name, server, knows_change, silence }
+            Unconfirmed { name, server, knows_change, is_hub: peer.kind == PeerKind::Hub, silence }
         };
         member.unconfirmed(self.batch.now.mono).into_iter().map(describe).collect()
     }

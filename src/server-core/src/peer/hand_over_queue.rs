@@ -66,7 +66,7 @@ pub struct UnconfirmedPeer {
     pub peer: Arc<Peer>,
     /// Whether it has responded to the first PING.
     pub knows_change: bool,
-    /// For how long its connection has shown no sign of life, although this server was reading it.
+    /// For how long its connection has shown no sign of life, although this server was reading it. Of a hub, only a PONG counts.
     pub silence: Duration,
 }
 
@@ -130,6 +130,7 @@ impl HandOverMember {
         let check = |open: &mut OpenPing| {
             if !open.is_second && open.ping.is_answered() {
                 open.is_second = true;
+                open.activity = None;
                 open.ping = open.peer.ping_for(Some(&self.waker));
             }
             let activity = activity_of(&open.peer);
@@ -156,7 +157,9 @@ impl HandOverMember {
     fn ping(&mut self) {
         let peers = super::fence::senders_of_copies(self.subjects.iter().map(|(account, _)| account));
         // The silence of a peer continues, so that no step waits for it again.
-        let earlier = |peer: &Arc<Peer>| self.pings.iter().find(|open| Arc::ptr_eq(&open.peer, peer))?.activity;
+        let earlier = |peer: &Arc<Peer>| {
+            self.pings.iter().find(|open| Arc::ptr_eq(&open.peer, peer) && !open.ping.is_answered())?.activity
+        };
         let open = |peer: Arc<Peer>| OpenPing {
             ping: peer.ping_for(Some(&self.waker)),
             is_second: false,
@@ -176,8 +179,13 @@ impl Drop for HandOverMember {
 
 /// Returns what changes when bytes of a peer arrive, when this server pauses reading them, and when the peer reads some of a
 /// backlog that the PING may be waiting behind. A socket that is not full also takes bytes for a peer that is gone.
+///
+/// The other traffic of a hub does not count: its line can be minutes behind, and the clients of a site must not depend on it.
 fn activity_of(peer: &Peer) -> Activity {
     let (counters, outbound) = (&peer.connection.counters, &peer.connection.outbound);
+    if peer.kind == PeerKind::Hub {
+        return [0, counters.room_wait.load(Relaxed), 0];
+    }
     let written = if outbound.is_blocked() { outbound.written_bytes() } else { 0 };
     [counters.reads.load(Relaxed), counters.room_wait.load(Relaxed), written]
 }
