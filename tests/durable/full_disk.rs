@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use rustix::fs::{FallocateFlags, fallocate};
 use serde_json::{Value, json};
-use support::{Implementation, Launch, MountedImage, Server, wait_until};
+use support::{Implementation, Launch, MountedImage, Peer, ReservedPort, Server, wait_until};
 use tempfile::TempDir;
 
 use super::client::Client;
@@ -46,8 +46,13 @@ fn reserve_bytes(place: &Path) -> u64 {
 
 /// Starts a server with a bucket, and 24 MB in the stream `LOGS`. That exceeds the reserve and the spare file on XFS too.
 fn start_on(place: &Path) -> (Server, Client) {
+    start_with(place, "")
+}
+
+fn start_with(place: &Path, settings: &str) -> (Server, Client) {
     let store_dir = place.join("store").display().to_string();
-    let config = format!("http: 127.0.0.1:@HTTP_PORT@\njetstream {{ store_dir: {store_dir:?}, max_file: 1G }}");
+    let config =
+        format!("http: 127.0.0.1:@HTTP_PORT@\njetstream {{ store_dir: {store_dir:?}, max_file: 1G }}\n{settings}");
     let server = Launch::new(Implementation::NatsRs).config(config).start().unwrap();
     let mut client = Client::connect(&server);
     client.api("STREAM.CREATE.LOGS", &json!({ "name": "LOGS" }));
@@ -80,6 +85,48 @@ fn the_reserve_is_for_what_frees_space_or_needs_none() {
     assert!(health["warnings"].to_string().contains("MiB free"), "{health}");
     client.api("STREAM.PURGE.LOGS", &Value::Null);
     await_space(&mut client, "LOGS");
+}
+
+fn mqtt_login(port: &ReservedPort, id: u8) -> Peer {
+    let mut device = Peer::open(port.address()).unwrap();
+    device.send([&b"\x10\x0d\0\x04MQTT\x04\0\0\0\0\x01"[..], &[id]].concat()).unwrap();
+    device.expect([0x20, 2, 0, 0]).unwrap();
+    device
+}
+
+#[test]
+fn mqtt_clients_log_in_and_consume_within_the_reserve() {
+    const PUBREC: u8 = 0x50;
+    const PUBREL: u8 = 0x62;
+    const PUBCOMP: u8 = 0x70;
+    let folder = TempDir::new().unwrap();
+    let Some(disk) = MountedImage::new(folder.path(), 64 << 20).unwrap() else { return };
+    let port = ReservedPort::new().unwrap();
+    let settings = format!("server_name: S\nmqtt {{ listen: \"{}\", ack_wait: \"10m\" }}", port.address());
+    let (_server, mut client) = start_with(disk.place(), &settings);
+    let mut reader = mqtt_login(&port, b'r');
+    reader.send(b"\x82\x06\0\x01\0\x01t\x02").unwrap();
+    reader.expect(b"\x90\x03\0\x01\x02").unwrap();
+    let packet = |kind: u8, id: &[u8]| [&[kind, 2], id].concat();
+    let mut writer = mqtt_login(&port, b'w');
+    writer.send(b"\x34\x06\0\x01t\0\x01x").unwrap();
+    writer.expect(packet(PUBREC, &[0, 1])).unwrap();
+    writer.send(packet(PUBREL, &[0, 1])).unwrap();
+    writer.expect(packet(PUBCOMP, &[0, 1])).unwrap();
+    reader.expect(b"\x34\x06\0\x01t").unwrap();
+    let id = reader.read_exactly(2).unwrap();
+    reader.expect(b"x").unwrap();
+
+    fill(disk.place(), reserve_bytes(disk.place()));
+    assert!((0..9).any(|_| publish(&mut client, "LOGS", &[], 250_000) == NO_SPACE));
+    reader.send(packet(PUBREC, &id)).unwrap();
+    reader.expect(packet(PUBREL, &id)).unwrap();
+    reader.send(packet(PUBCOMP, &id)).unwrap();
+    let is_consumed =
+        || Ok((client.api("STREAM.INFO.$MQTT_msgs", &Value::Null)["state"]["messages"] == 0).then_some(()));
+    wait_until("the message is removed", Duration::from_secs(30), is_consumed).unwrap();
+    mqtt_login(&port, b'n');
+    assert_eq!(publish(&mut client, "LOGS", &[], 1), NO_SPACE);
 }
 
 /// No write fails here, and the block that is being written would stay.

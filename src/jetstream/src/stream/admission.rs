@@ -12,6 +12,9 @@ use super::marker::is_deletion;
 use super::message::Message;
 use crate::environment::{Footprint, StreamContext};
 
+/// The streams without which an MQTT client can neither log in nor consume with QoS 2: those of sessions and of PUBRELs.
+const MQTT_STATE_STREAMS: [&str; 2] = ["$MQTT_sess", "$MQTT_out"];
+
 impl Stream {
     /// What the stream holds now.
     pub fn footprint(&self) -> Footprint {
@@ -61,7 +64,7 @@ impl Stream {
     }
 
     /// Checks that the disk has room for `bytes` of a message. When it is nearly full, clients must still be able to delete and change
-    /// keys, and a full ring must continue.
+    /// keys and to consume, and a full ring must continue.
     #[inline]
     pub(super) fn admit_to_disk(
         &mut self,
@@ -74,6 +77,9 @@ impl Stream {
         }
         context.environment.admit_to_disk(bytes, &mut || {
             if !message.fields.rollup.is_empty() || (message.payload.is_empty() && is_deletion(&message.headers)) {
+                return true;
+            }
+            if MQTT_STATE_STREAMS.contains(&self.config.name.as_str()) {
                 return true;
             }
             if !self.replaces_others(message) {
