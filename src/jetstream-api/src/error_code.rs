@@ -198,7 +198,7 @@ catalogue! {
         "Set `max_msg_size` to at least that of the sources.";
     StorageResourcesExceeded = 10047, 500, "JSStorageResourcesExceededErr",
         "insufficient storage resources available",
-        "The server's or the account's storage is reserved already. Lower `max_bytes`, or raise `max_file_store`.";
+        "Storage is reserved already, or the disk is nearly full. Lower `max_bytes`, raise `max_file_store`, or free space.";
     StreamAssignment = 10048, 500, "JSStreamAssignmentErrF", "{err}", "";
     StreamCreate = 10049, 500, "JSStreamCreateErrF", "{err}", "";
     StreamDelete = 10050, 500, "JSStreamDeleteErrF", "{err}", "";
