@@ -65,6 +65,7 @@ impl Cluster {
     /// The caller holds the lock of reconciliations. An account that has another name already is left alone: no stream starts in it,
     /// and the other tenant could keep its remote out by placing streams here.
     pub(super) fn reserve_account(&self, context: &JetStreamContext, account: &AccountState) {
+        debug_assert!(self.reconciler.is_reconciling(), "a review could release the account before its stream starts");
         let metadata = self.metadata.load();
         if metadata.is_leafnode(self.node.id())
             && self.name_on_hub(context, account.name.as_str(), LinkKind::Direct) != HubName::Other
@@ -93,6 +94,7 @@ impl HubNames {
     ///
     /// The caller holds the lock of reconciliations, so no stream is starting.
     pub(super) fn review(&mut self, cluster: &Cluster, context: &JetStreamContext, accounts: &JsAccounts) {
+        debug_assert!(cluster.reconciler.is_reconciling(), "a stream could start in an account that is released");
         let metadata = cluster.metadata();
         let own = cluster.node.id();
         self.withheld.clear();

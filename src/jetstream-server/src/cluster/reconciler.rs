@@ -68,6 +68,11 @@ pub(super) struct ReconcilerOwner {
 }
 
 impl ReconcilerOwner {
+    /// Whether any thread holds the lock of reconciliations.
+    pub(super) fn is_reconciling(&self) -> bool {
+        self.reconciliation.is_locked()
+    }
+
     pub(super) fn new(load_account: AccountLoader) -> Self {
         Self {
             core: Mutex::default(),
