@@ -264,6 +264,17 @@ fn p99(client: &mut Client, span: Duration) -> Result<Duration> {
 /// Only a long run selects this test.
 #[test]
 fn a_flood_of_100_connections_keeps_its_rate_and_spares_others() -> Result<()> {
+    const ROUNDS: usize = 5;
+    // The p99 of an idle virtual machine can double from one span to the next, so one round says little about the flood.
+    let mut rounds = (0..ROUNDS).map(|_| p99_alone_and_beside_a_flood()).collect::<Result<Vec<_>>>()?;
+    rounds.sort_by_key(|(alone, beside)| 1000 * beside.as_nanos() / alone.as_nanos());
+    let (alone, beside) = rounds[ROUNDS / 2];
+    test_size::assert_in_time("p99 beside the flood, in the median round", beside, alone * 2);
+    Ok(())
+}
+
+/// It asserts that the flood keeps its rate, and that its connections share that.
+fn p99_alone_and_beside_a_flood() -> Result<(Duration, Duration)> {
     const RATE: u64 = 10_000;
     const SPAN: Duration = Duration::from_secs(10);
     let users = [user("noisy", &format!("msgs_per_second: {RATE}")), user("quiet", "")].concat();
@@ -292,10 +303,10 @@ fn a_flood_of_100_connections_keeps_its_rate_and_spares_others() -> Result<()> {
     let shares: Vec<u64> = after.iter().zip(before).map(|(after, before)| after - before).collect();
     let (total, least, most) = (shares.iter().sum::<u64>(), shares.iter().min().unwrap(), shares.iter().max().unwrap());
     let allowed = RATE * u64::try_from((end - start).as_millis()).unwrap() / 1000;
-    eprintln!("{total} of {allowed} messages; from {least} to {most} for a connection; p99 alone: {alone:.1?}");
+    eprintln!("{total} of {allowed} messages; from {least} to {most} for a connection");
+    eprintln!("p99 alone: {alone:.1?}; beside the flood: {beside:.1?}");
     assert!(total.abs_diff(allowed) * 20 <= allowed && least * 2 >= *most);
-    test_size::assert_in_time("p99 beside the flood", beside, alone * 2);
-    Ok(())
+    Ok((alone, beside))
 }
 
 #[test]
