@@ -131,6 +131,12 @@ fn new_replicas_need_room_in_the_account_and_on_their_servers() -> Result<()> {
     for _ in 0..39 {
         assert_eq!(code(&unlimited.request("S", &[], &vec![0; MESSAGE_BYTES])?.json()), None);
     }
+    // An account counts a new replica at once, but the meta leader learns what the servers hold from their heartbeats.
+    let update = json!({ "update": { "num_replicas": 3, "stored_bytes": 39 * MESSAGE_BYTES } });
+    retry("the usage of the servers", || {
+        let plan = unlimited.api("STREAM.PEER.PLAN.S", &update)?;
+        if code(&plan) == Some(10005) { Ok(()) } else { Err(plan.to_string().into()) }
+    })?;
     assert_eq!(code(&scale(&mut unlimited, 3)?), Some(10005));
     Ok(())
 }
