@@ -3,7 +3,7 @@
 #   docker build -f packaging/Dockerfile -t nats-rs .
 #   docker run --rm -p 4222:4222 -v nats:/data nats-rs -js -sd /data
 #
-# tests/package/image.py assembles the last stage from this file. Whatever needs the network belongs in an earlier one.
+# tests/suites/package/image.py assembles the last stage from this file. Whatever needs the network belongs in an earlier one.
 # configs/Dockerfile is a copy of packaging/Dockerfile, for scripts that name that path.
 
 FROM rust:1.95-slim-bookworm AS build

@@ -17,7 +17,7 @@ sys.path += [str(Path(__file__).resolve().parents[1] / each) for each in (".", "
 
 from rig import store
 
-from backups.scene import Scene
+from suites.backups.scene import Scene
 from support.programs import GO, OURS, program
 
 FINDINGS = 4

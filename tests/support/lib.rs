@@ -7,6 +7,7 @@
 //! | file | owns |
 //! |---|---|
 //! | `implementation.rs` | the two servers that can be started, and where their programs are |
+//! | `each_server.rs` | one scenario on each of the two |
 //! | `launch.rs` | configuration and arguments of a server that is about to start |
 //! | `jwt.rs` | signed JWTs |
 //! | `operator_mode.rs` | the switch that replaces configured accounts with JWTs |
@@ -33,6 +34,7 @@
 mod client;
 mod cluster;
 mod damage;
+mod each_server;
 mod error;
 mod fault_switches;
 mod hostile_text;
@@ -59,6 +61,7 @@ mod websocket;
 pub use client::Client;
 pub use cluster::{Cluster, ClusterLaunch};
 pub use damage::damage_file;
+pub use each_server::{on_both, on_ours, tested_servers};
 pub use error::{Error, Result};
 pub use fault_switches::FaultSwitches;
 pub use hostile_text::{hostile_variants, read_strictly};

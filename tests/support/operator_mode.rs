@@ -4,7 +4,7 @@
 //! account is then named by its public key. Tests keep using names such as `APP`: [`with_keys`] replaces them in what is sent to
 //! a server, and [`with_names`] replaces the keys in what it reports. Without the variable, nothing is changed.
 //!
-//! A test whose configuration has no such form panics with [`NOT_APPLICABLE`], and `tests/operator_mode.py` lists it.
+//! A test whose configuration has no such form panics with [`NOT_APPLICABLE`], and `tests/suites/repeated/in_operator_mode.py` lists it.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-"""How much a test does. `TEST_SIZE` is `sample` (the default), `long` or `soak`; see tests/size/lib.rs."""
+"""How much a test does. `TEST_SIZE` is `sample` (the default), `long` or `soak`; see tests/support/size/lib.rs."""
 
 import os
 import sys

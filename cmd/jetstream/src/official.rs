@@ -1,7 +1,7 @@
 //! The shapes that the official tool gives to the JSON of streams, consumers and counters.
 //!
 //! Only functions from our results to its shapes; which one is printed is decided by [`cmd_base::output::Output`].
-//! `tests/tools/official/shapes.txt` lists the keys.
+//! `tests/suites/tools/official/shapes.txt` lists the keys.
 
 use std::collections::BTreeMap;
 

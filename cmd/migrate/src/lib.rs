@@ -19,7 +19,7 @@ mod follow;
 mod mapping;
 mod migration;
 #[cfg(test)]
-#[path = "../../../tests/fuzz/mutate.rs"]
+#[path = "../../../tests/suites/fuzz/mutate.rs"]
 mod mutate;
 mod position;
 mod readers;

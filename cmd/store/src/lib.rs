@@ -7,7 +7,7 @@
 pub mod backup;
 mod cluster;
 #[cfg(test)]
-#[path = "../../../tests/fuzz/mutate.rs"]
+#[path = "../../../tests/suites/fuzz/mutate.rs"]
 mod mutate;
 pub mod raft;
 pub mod store;

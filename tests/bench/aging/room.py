@@ -17,7 +17,7 @@ from functools import partial
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-sys.path += [str(Path(__file__).resolve().parents[2] / each) for each in (".", "mqtt")]
+sys.path += [str(Path(__file__).resolve().parents[2] / each) for each in (".", "suites/mqtt")]
 
 from device import Device
 from memory_loads import flood

@@ -9,8 +9,8 @@ from collections.abc import AsyncIterator
 import packets
 from credentials import Authority, Key
 from crowd import Crowd, Figure, Reader, Writer, client, cpu_limit, cpu_seconds, in_background, ping, until
-
 from operator_mode import LIMITS, Operator
+
 from support.server import HOST, Server
 from support.wait import PATIENCE_SECONDS
 

@@ -15,7 +15,7 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 TESTS = Path(__file__).resolve().parents[2]
-sys.path += [str(TESTS / "mqtt"), str(TESTS)]
+sys.path += [str(TESTS / "suites/mqtt"), str(TESTS)]
 
 import logins
 import tenants

@@ -1,7 +1,7 @@
 //! The shapes that the official tool gives to the JSON of servers, contexts and connections.
 //!
 //! Only functions from our results to its shapes; which one is printed is decided by [`crate::output::Output`].
-//! `tests/tools/official/shapes.txt` lists the keys.
+//! `tests/suites/tools/official/shapes.txt` lists the keys.
 
 pub mod context;
 pub mod round_trip;

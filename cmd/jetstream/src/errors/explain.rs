@@ -134,7 +134,7 @@ mod tests {
     }
 
     /// What nats-server was recorded to answer to a thousand requests.
-    const RECORDED: &str = include_str!("../../../../src/jetstream-api/tests/golden/requests.jsonl");
+    const RECORDED: &str = include_str!("../../../../src/wire/jetstream-api/tests/golden/requests.jsonl");
 
     #[test]
     fn every_refusal_that_was_recorded_is_explained() {
