@@ -76,6 +76,11 @@ fn the_runner_lints_every_target_and_keeps_a_proof() {
 }
 
 #[test]
+fn no_chain_of_certificates_is_admitted_that_nats_server_rejects() {
+    succeed(&mut script("suites/certificate_chains.py"));
+}
+
+#[test]
 fn the_official_clients_behave_alike_on_both_servers() {
     succeed(&mut script("suites/interop/run.py"));
 }

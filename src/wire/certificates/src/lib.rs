@@ -1,14 +1,15 @@
-//! What TLS needs beyond rustls: certificates that WebPKI rejects for their form alone, signatures, and a hybrid key exchange.
+//! What TLS needs beyond rustls: nats-server's rules for chains of certificates, signatures, and a hybrid key exchange.
 //!
 //! Server and tools accept the same ones: the server from clients, the tools from servers. Owns no connection and reads no file.
 //!
 //! **Invariant:** TLS never accepts the older signatures that are allowed in OCSP responses.
 
-mod chains;
+mod authorities;
+mod chain_rules;
 pub mod der;
-mod direct;
 mod key_exchange;
 mod ocsp_signature;
+mod policies;
 mod provider;
 mod refusal;
 mod server_trust;
@@ -16,8 +17,8 @@ mod server_verifier;
 mod signature;
 mod summary;
 
-pub use chains::verified_chains;
-pub use direct::{Authorities, Usage, is_about_form, key_of};
+pub use authorities::{Authorities, Chain, is_about_form, key_of};
+pub use chain_rules::Usage;
 pub use key_exchange::X25519_MLKEM768;
 pub use ocsp_signature::verify_ocsp_signature;
 pub use provider::provider;

@@ -7,6 +7,7 @@ use ring::digest::{self, SHA256, SHA384, SHA512};
 use rustls::SignatureScheme;
 use rustls::crypto::{CryptoProvider, WebPkiSupportedAlgorithms};
 use rustls::pki_types::{AlgorithmIdentifier, InvalidSignature, SignatureVerificationAlgorithm, alg_id};
+use webpki::ring::{ECDSA_P256_SHA256, ECDSA_P256_SHA384, ECDSA_P384_SHA256, ECDSA_P384_SHA384};
 
 use crate::key_exchange::X25519_MLKEM768;
 
@@ -28,11 +29,20 @@ static ALL: LazyLock<Vec<Algorithm>> = LazyLock::new(|| {
 /// The added scheme comes last, so that a peer that has the choice uses the faster code of ring.
 static SCHEMES: LazyLock<Vec<(SignatureScheme, &[Algorithm])>> = LazyLock::new(|| {
     let mut schemes = rustls::crypto::ring::default_provider().signature_verification_algorithms.mapping.to_vec();
+    // In TLS 1.2, a scheme does not fix the curve, so a key on P-521 may sign with any hash. TLS 1.3 uses only the first entry.
+    for (scheme, algorithms) in &mut schemes {
+        if *scheme == SignatureScheme::ECDSA_NISTP256_SHA256 {
+            *algorithms = &WITH_SHA256;
+        } else if *scheme == SignatureScheme::ECDSA_NISTP384_SHA384 {
+            *algorithms = &WITH_SHA384;
+        }
+    }
     schemes.push((SignatureScheme::ECDSA_NISTP521_SHA512, &WITH_SHA512));
     schemes
 });
 
-/// TLS 1.3 uses only the first. In TLS 1.2, a scheme does not fix the curve.
+static WITH_SHA256: [Algorithm; 3] = [ECDSA_P256_SHA256, ECDSA_P384_SHA256, &P521_SHA256];
+static WITH_SHA384: [Algorithm; 3] = [ECDSA_P384_SHA384, ECDSA_P256_SHA384, &P521_SHA384];
 static WITH_SHA512: [Algorithm; 3] = [&P521_SHA512, &P384_SHA512, &P256_SHA512];
 
 static P256_SHA512: Ecdsa = Ecdsa { curve: alg_id::ECDSA_P256, id: alg_id::ECDSA_SHA512, hash: &SHA512 };

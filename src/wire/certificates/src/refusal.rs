@@ -45,7 +45,12 @@ impl Refusal {
             Cause::CaUsedAsEndEntity => {
                 "it is marked as an authority (CA:TRUE), and no trusted authority has signed it directly"
             }
-            Cause::EndEntityUsedAsCa => "its issuer is not marked as an authority (CA:TRUE)",
+            Cause::EndEntityUsedAsCa => {
+                "its issuer may not sign certificates: it needs CA:TRUE, and keyCertSign if it has a key usage"
+            }
+            Cause::ExtensionValueInvalid => {
+                "its chain demands a certificate policy, and none is common to all its certificates"
+            }
             Cause::PathLenConstraintViolated | Cause::MaximumPathDepthExceeded => "its chain is longer than allowed",
             Cause::RequiredEkuNotFoundContext(_) | Cause::EmptyEkuExtension => {
                 "its extended key usage, or that of an authority, does not allow this use (serverAuth or clientAuth)"

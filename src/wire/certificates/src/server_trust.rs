@@ -6,7 +6,8 @@ use rustls::pki_types::CertificateDer;
 use rustls::server::ParsedCertificate;
 use rustls::{CertificateError, Error};
 
-use crate::direct::{Authorities, Usage};
+use crate::authorities::Authorities;
+use crate::chain_rules::Usage;
 use crate::server_verifier::Presented;
 
 /// Accepts what Go accepts: certificates that lead to a trusted one, and trusted ones themselves.

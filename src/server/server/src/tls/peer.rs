@@ -48,8 +48,7 @@ pub(crate) fn verified_chains(
         let lines: String = certificate.chunks(48).map(|line| BASE64.encode(line) + "\n").collect();
         format!("-----BEGIN CERTIFICATE-----\n{lines}-----END CERTIFICATE-----\n")
     };
-    let Authorities { roots, algorithms, .. } = authorities;
-    let chains = certificates::verified_chains(shown, roots, *algorithms, Usage::Client, unix_time(now));
+    let chains = authorities.chains(shown, Usage::Client, unix_time(now));
     chains.iter().map(|chain| chain.iter().map(pem).collect()).collect()
 }
 

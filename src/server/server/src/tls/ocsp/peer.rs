@@ -121,9 +121,10 @@ impl PeerCheck {
     /// responder.
     fn verified_chain(&self, shown: &[CertificateDer<'_>]) -> Option<Vec<CertificateDer<'static>>> {
         let now = unix_time(self.clock.wall());
-        [Usage::Client, Usage::Server].into_iter().find_map(|usage| {
-            certificates::verified_chains(shown, &self.roots, self.algorithms, usage, now).into_iter().next()
-        })
+        let authorities = certificates::Authorities::new(self.roots.clone(), self.algorithms);
+        [Usage::Client, Usage::Server]
+            .into_iter()
+            .find_map(|usage| authorities.chains(shown, usage, now).into_iter().next())
     }
 
     fn check_link(&self, certificate: &X509Certificate<'_>, issuer: &X509Certificate<'_>) -> Result<(), String> {
