@@ -22,7 +22,7 @@ use crate::record::{ClusterId, Dropped, Origin, Phase, ServerRecord, StreamRecor
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Change {
     Head(Arc<Head>),
-    /// Only in snapshots, after all other changes.
+    /// In snapshots after all other changes, and with the purge of an account.
     Counters {
         revision: u64,
         last_number: u64,

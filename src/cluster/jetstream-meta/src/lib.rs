@@ -31,6 +31,7 @@ mod metadata;
 mod output;
 mod peers;
 mod planner;
+mod purges;
 mod record;
 mod request;
 mod settings;

@@ -180,6 +180,48 @@ fn a_single_server_brings_back_the_chosen_stream_with_only_its_own_configuration
     wait_kept(&cluster, 1);
 }
 
+/// Purges an account that has a deleted stream and a running one, while the server `offline` is down. Only what the next
+/// tenant deletes may be kept afterwards.
+fn purge_account_with_kept_streams(mut cluster: Cluster, replicas: usize, offline: Option<usize>) {
+    for name in ["DELETED", "RUNNING"] {
+        cluster.api(&format!("STREAM.CREATE.{name}"), &config(name, replicas)).unwrap();
+        publish(&cluster, name, 1..=2);
+        cluster.running().into_iter().for_each(|index| wait_held(&cluster, index, name, 2));
+    }
+    delete(&cluster, "DELETED");
+    wait_kept(&cluster, 1);
+    if let Some(index) = offline {
+        cluster.kill(index).unwrap();
+    }
+    until(&cluster, "sys", "server account purge APP --yes", 0, |_| true);
+    if let Some(index) = offline {
+        cluster.restart(index).unwrap();
+        wait_readyz(&cluster, index);
+    }
+    for name in ["DELETED", "RUNNING"] {
+        let (status, text) = run(&cluster, &format!("stream undelete {name} --yes"));
+        assert_ne!(status, 0, "{text}");
+        cluster.running().into_iter().for_each(|index| wait_deleted(&cluster, index, name));
+    }
+    until(&cluster, "sys", "server orphans ls --deleted", 0, |list| *list == json!([]));
+    cluster.api("STREAM.CREATE.NEXT", &config("NEXT", replicas)).unwrap();
+    publish(&cluster, "NEXT", 1..=3);
+    delete(&cluster, "NEXT");
+    assert_eq!(wait_kept(&cluster, 1)[0]["stream"], "NEXT");
+    undelete(&cluster, "NEXT");
+    assert_holds(&cluster, "NEXT", 3);
+}
+
+#[test]
+fn the_purge_of_an_account_removes_its_kept_streams() {
+    purge_account_with_kept_streams(single("keep_deleted: 1h"), 1, None);
+}
+
+#[test]
+fn a_server_that_has_missed_the_purge_of_an_account_removes_its_kept_streams() {
+    purge_account_with_kept_streams(tagged(3).jetstream("keep_deleted: 1h").start().unwrap(), 3, Some(2));
+}
+
 #[test]
 fn deleted_streams_give_their_space_to_publishers_and_expire() {
     let cluster = single("keep_deleted: 1h, max_file_store: 1MB");

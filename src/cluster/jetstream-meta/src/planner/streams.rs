@@ -124,6 +124,9 @@ impl Planner<'_> {
             self.drop_stream(record);
             self.add_step(record, &record.assignment.voters, &[], "");
         }
+        for change in self.metadata.changes_for_purge(account, self.next_stream(), self.context.turn.now.wall) {
+            self.change(change);
+        }
         self.done(records)
     }
 

@@ -189,6 +189,34 @@ fn servers_reserve_bytes_and_groups() {
 }
 
 #[test]
+fn a_server_that_was_offline_learns_which_streams_are_from_before_a_purge() {
+    let mut network = Network::running(3, 5);
+    let create = |network: &mut Network, name| {
+        network.create(config(name, 3)).unwrap();
+        network.settle();
+        network.process(0).metadata.as_ref().unwrap().find(ACCOUNT, name).unwrap().created
+    };
+    let purge = || Request::PurgeAccount { account: ACCOUNT.into() };
+    let delete = |name: &str| Request::Delete { account: ACCOUNT.into(), stream: name.into(), attempt: None };
+    let deleted = create(&mut network, "DELETED");
+    network.request(delete("DELETED")).unwrap();
+    network.request(purge()).unwrap();
+    let running = create(&mut network, "RUNNING");
+    network.kill(2);
+    network.pass(Duration::from_secs(10));
+    network.request(purge()).unwrap();
+    network.start(2);
+    network.settle();
+    let later = create(&mut network, "LATER");
+    network.request(delete("LATER")).unwrap();
+    network.settle();
+    let metadata = network.process(2).metadata.clone().unwrap();
+    assert!(metadata.was_purged(ACCOUNT, "DELETED", deleted) && metadata.was_purged(ACCOUNT, "RUNNING", running));
+    assert!(!metadata.was_purged(ACCOUNT, "LATER", later));
+    assert!(!metadata.was_purged("OTHER", "DELETED", deleted));
+}
+
+#[test]
 fn a_minority_of_the_replicas_may_be_offline() {
     let mut network = with_tags(&[&[], &["x"], &["x"]], 6).started();
     network.create(tagged("ONE", 1, &["x"])).unwrap();

@@ -19,7 +19,7 @@ pub(super) fn info(call: &mut Call<'_>) -> Outcome<AccountInfoGiven> {
     Ok(AccountInfoGiven { info: Some(account.info(consumers)) }.into())
 }
 
-/// `ACCOUNT.PURGE`, which the system account asks for: every stream of an account goes.
+/// `ACCOUNT.PURGE`, which the system account asks for: every stream of an account goes, also those that `keep_deleted` keeps.
 pub(super) fn purge(call: &mut Call<'_>, name: &str) -> Outcome<AccountPurged> {
     if name.contains(['\\', '/']) {
         return Err(ErrorCode::StreamGeneral.because("account name can not contain path separators"));
@@ -49,6 +49,7 @@ pub(super) fn purge(call: &mut Call<'_>, name: &str) -> Outcome<AccountPurged> {
     } else {
         delete_files(&context, name)?;
     }
+    context.deleted.discard_all_of(name).map_err(|error| ErrorCode::StreamDelete.because(error))?;
     Ok(AccountPurged { initiated: true }.into())
 }
 

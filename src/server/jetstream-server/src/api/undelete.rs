@@ -23,7 +23,7 @@ use super::cluster::envelope::Stage;
 use super::cluster::survey::{Question, Undeleted, announce_undeleted};
 use super::placement::Placement;
 use crate::cluster::Cluster;
-use crate::leftovers::deleted::DeletedStream;
+use crate::leftovers::deleted::{DeletedStream, is_of_purged_account};
 use crate::quota::RestoreRoom;
 
 /// `STREAM.DELETED`.
@@ -45,7 +45,9 @@ pub(super) fn list(call: &mut Call<'_>) -> Result<(), ApiError> {
     call.api.survey(cluster, call.batch, questions, move |findings, batch| {
         let names = metadata.servers().map(|server| server.info.name.clone());
         let missing: Vec<_> = names.filter(|name| !findings.deleted.contains_key(name)).collect();
-        let mut streams = latest_replicas(findings.deleted.into_values().flatten().collect(), !missing.is_empty());
+        // A server that has just returned may not know of the purge yet.
+        let kept = findings.deleted.into_values().flatten().filter(|it| !is_of_purged_account(it, &metadata));
+        let mut streams = latest_replicas(kept.collect(), !missing.is_empty());
         // A leader of an earlier release would name another identity.
         if metadata.level() >= Level::THIRD {
             for stream in &mut streams {
@@ -128,6 +130,9 @@ fn undelete(placement: &Placement, stream: &DeletedStream, batch: &mut Batch) ->
     let Placement { api, account, config, record } = placement;
     let DeletedStream { kept, summary, .. } = stream;
     let claimed = stream.claim().ok_or_else(not_kept)?;
+    if api.cluster().is_some_and(|cluster| is_of_purged_account(summary, &cluster.metadata())) {
+        return Err(not_kept());
+    }
     let room = RestoreRoom::new(account, config);
     let restoring = account.lock_restores();
     let bytes = summary.state.map_or(summary.disk_bytes, |it| it.bytes);

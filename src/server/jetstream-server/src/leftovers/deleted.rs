@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use clock::Timestamp;
 use jetstream_api::leftovers::{Leftover, LeftoverKind};
+use jetstream_meta::ClusterMetadata;
 use parking_lot::{Mutex, MutexGuard};
 use store::{Deletion, KeptStream, StoreDirectory};
 
@@ -84,6 +85,16 @@ impl DeletedStreams {
         }
     }
 
+    /// Removes the streams of an account. It waits for those that another thread is changing.
+    pub(crate) fn discard_all_of(&self, account: &str) -> store::Result<()> {
+        for stream in self.all().iter().filter(|stream| stream.kept.account == account) {
+            if let Some(claimed) = stream.claim() {
+                self.discard(claimed)?;
+            }
+        }
+        Ok(())
+    }
+
     /// Removes a stream with what is left of its files. If that fails, the next start finds them.
     pub(crate) fn discard(&self, mut claimed: Claimed<'_>) -> store::Result<()> {
         let DeletedStream { kept, summary, .. } = claimed.stream;
@@ -122,6 +133,12 @@ impl DeletedStream {
     pub(crate) fn describe(&self, keep_for: Duration) -> Leftover {
         Leftover { expires: Some(self.kept.deletion.time + keep_for), ..self.summary.clone() }
     }
+}
+
+/// Whether a cluster has purged the account of a deleted stream, so that it may now be another tenant's.
+pub(crate) fn is_of_purged_account(stream: &Leftover, metadata: &ClusterMetadata) -> bool {
+    let created = stream.created.or(stream.deleted).unwrap_or(Timestamp::EPOCH);
+    metadata.was_purged(&stream.account, &stream.stream, created)
 }
 
 /// A cluster undoes a failed creation by a deletion, and its metadata does not tell the two apart. But such a stream is young,

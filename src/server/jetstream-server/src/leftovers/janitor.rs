@@ -13,7 +13,7 @@ use parking_lot::RwLock;
 use threads::fault;
 use threads::tasks::Threads;
 
-use super::deleted::DeletedStream;
+use super::deleted::{DeletedStream, is_of_purged_account};
 use super::orphans::Orphans;
 use super::quarantine::Quarantine;
 use crate::account::JsAccounts;
@@ -57,7 +57,7 @@ impl Janitor {
                 janitor.signal.pause(if context.deleted.bytes() == 0 { IDLE_TICK } else { TICK });
                 runs = !janitor.signal.has_stopped();
                 let round = || {
-                    while !janitor.signal.has_stopped() && evict(&context, &accounts) {}
+                    while !janitor.signal.has_stopped() && evict(&context, cluster.as_deref(), &accounts) {}
                     erase(Orphans { context: &context, cluster: cluster.as_deref() });
                     if let Some(reserve) = &context.disk_reserve {
                         reserve.measure();
@@ -71,7 +71,7 @@ impl Janitor {
 }
 
 /// Removes the next deleted stream that must go; false if there is none.
-fn evict(context: &JetStreamContext, accounts: &RwLock<JsAccounts>) -> bool {
+fn evict(context: &JetStreamContext, cluster: Option<&Cluster>, accounts: &RwLock<JsAccounts>) -> bool {
     let mut all = context.deleted.all();
     // One that is being brought back has taken its room as a stream already.
     all.retain(|stream| !stream.is_claimed());
@@ -88,8 +88,8 @@ fn evict(context: &JetStreamContext, accounts: &RwLock<JsAccounts>) -> bool {
         is_disk_short: space.free_bytes < 2 * space.reserve_bytes(),
     };
     let sizes: Vec<_> = all.iter().map(|stream| size_of(stream, &accounts.read())).collect();
-    let superseded = all.iter().position(|stream| stream.is_superseded()).map(|index| (index, "it was undeleted"));
-    let Some((index, reason)) = superseded.or_else(|| eviction.next(&sizes)) else { return false };
+    let unwanted = all.iter().enumerate().find_map(|(index, stream)| Some((index, why_unwanted(stream, cluster)?)));
+    let Some((index, reason)) = unwanted.or_else(|| eviction.next(&sizes)) else { return false };
     let account = &all[index].kept.account;
     let name = &all[index].kept.name;
     match all[index].try_claim().map(|claimed| context.deleted.discard(claimed)) {
@@ -98,6 +98,17 @@ fn evict(context: &JetStreamContext, accounts: &RwLock<JsAccounts>) -> bool {
         None => {}
     }
     true
+}
+
+/// Returns why a deleted stream must go although there is room for it.
+fn why_unwanted(stream: &DeletedStream, cluster: Option<&Cluster>) -> Option<&'static str> {
+    if stream.is_superseded() {
+        return Some("it was undeleted");
+    }
+    if is_of_purged_account(&stream.summary, &cluster?.metadata()) {
+        return Some("its account was purged");
+    }
+    None
 }
 
 fn size_of<'a>(stream: &'a DeletedStream, accounts: &JsAccounts) -> KeptSize<'a> {
