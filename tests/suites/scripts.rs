@@ -81,6 +81,11 @@ fn no_chain_of_certificates_is_admitted_that_nats_server_rejects() {
 }
 
 #[test]
+fn a_healthy_server_has_no_plain_text_from_before_its_key() {
+    succeed(&mut script("suites/first_key.py"));
+}
+
+#[test]
 fn the_official_clients_behave_alike_on_both_servers() {
     succeed(&mut script("suites/interop/run.py"));
 }

@@ -85,7 +85,23 @@ impl ReplicaFiles {
     /// Opens the replica as [`FoundSnapshot::open`] does, and writes its metadata if that is damaged or outdated.
     pub fn open(&self, snapshot: FoundSnapshot) -> Result<Applied, LocalFault> {
         self.write_meta(&snapshot.config)?;
-        snapshot.open(&self.local)
+        let is_before_key = match self.location() {
+            Some(location) => location.has_snapshot_from_before_key()?,
+            None => false,
+        };
+        let group = snapshot.group.clone();
+        let mut applied = snapshot.open(&self.local)?;
+        if is_before_key && let Err(fault) = self.seal(&mut applied, &group) {
+            tracing::error!("JetStream stream '{} > {}' keeps unencrypted files: {fault}", self.account, self.name());
+        }
+        Ok(applied)
+    }
+
+    /// Writes the consumers and the snapshot again, with the key that the store has got since. The snapshot comes last, because
+    /// a plain one makes the next start repeat this.
+    fn seal(&self, applied: &mut Applied, group: &Group) -> Result<(), LocalFault> {
+        self.write_consumers(applied, Durability::Written, FileConsumerStore::stop_unsynced)?;
+        applied.snapshot_now(group)
     }
 
     /// Creates an empty replica, after [`FoundFiles::Nothing`] or [`ReplicaFiles::delete`]. Nothing of it is durable before its first snapshot.

@@ -133,6 +133,16 @@ impl Workers {
 }
 
 impl Node {
+    /// Whether the log still has entries from before the server's key, and is removing them.
+    pub fn is_encrypting_log(&self) -> bool {
+        self.logs.disk.log().has_erasable_plain_entries(|stream| self.owners.get(stream).is_some())
+    }
+
+    /// Returns the streams whose logs need entries from before the server's key.
+    pub fn streams_with_plain_entries(&self) -> Vec<StreamId> {
+        self.logs.disk.log().streams_with_plain_entries()
+    }
+
     /// Passes an input to all owners. The `raft-events` thread runs them.
     pub(crate) fn notify_all(&self, input: impl Fn() -> HostInput) {
         self.notify_aside(&self.owners.all(), input);
@@ -275,6 +285,7 @@ impl Node {
             may_grow: space.may_keep_log(writer.log().used_bytes(), settings.catch_up_bytes_max),
         };
         purger.review_removed_logs(writer.log(), context, earliest);
+        purger.review_plain_entries(writer.log(), now, |stream| self.owners.get(stream).is_some());
         self.purge_log(&mut purger, context, is_last, batch)?;
         if purger.is_busy(now) {
             let mut maintenance = self.workers.maintenance.lock();

@@ -107,6 +107,11 @@ impl StoreSnapshot {
         Ok([head.as_slice(), &body, &hasher.checksum(&[&head, &body])].concat())
     }
 
+    /// Whether a file that begins with these bytes is a snapshot that is not sealed.
+    pub fn is_plain(start: &[u8]) -> bool {
+        start.starts_with(&[MAGIC, VERSION, 0])
+    }
+
     /// Reads a file; `key` is the stream's in an encrypted store.
     ///
     /// # Errors

@@ -5,6 +5,7 @@
 
 mod hook;
 mod old_files;
+mod plain_entries;
 mod purger;
 mod scan;
 mod seal;
@@ -28,6 +29,7 @@ use raft_engine::{Command, Config, Engine, LogBatch, MessageExt, ReadableSize, R
 
 use self::hook::{Hook, Shared, copy_tail, is_readable};
 pub use self::old_files::BetweenWrites;
+use self::plain_entries::PlainEntries;
 pub use self::purger::{PurgeContext, Purger, Urgency};
 use self::scan::Found;
 pub use self::seal::Seal;
@@ -72,6 +74,7 @@ pub struct EngineLog {
     moving: Mutex<()>,
     settings: EngineSettings,
     seal: Option<Box<dyn Seal>>,
+    plain: PlainEntries,
 }
 
 #[derive(Default)]
@@ -149,12 +152,21 @@ impl EngineLog {
         let peers = engine.raft_groups().into_iter().map(PeerId);
         let removed_peers = peers.filter(|peer| is_removed(&engine, *peer)).collect();
         let writer = Mutex::new(Writer { removed_peers, ..Writer::default() });
-        Ok(Self { engine, shared, writer, moving: Mutex::default(), settings, seal: None })
+        Ok(Self {
+            engine,
+            shared,
+            writer,
+            moving: Mutex::default(),
+            settings,
+            seal: None,
+            plain: PlainEntries::default(),
+        })
     }
 
     /// Encrypts the data of entries from now on, and decrypts that of entries that were encrypted.
     pub fn set_seal(&mut self, seal: Box<dyn Seal>) {
         self.seal = Some(seal);
+        self.plain = PlainEntries::find(self);
     }
 
     /// Syncs the record of the synced position. The caller does this once a second.

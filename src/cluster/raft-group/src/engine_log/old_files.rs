@@ -203,7 +203,7 @@ impl EngineLog {
     }
 }
 
-fn run<T>(between_writes: BetweenWrites<'_>, mut operation: impl FnMut() -> Result<T>) -> Result<T> {
+pub(super) fn run<T>(between_writes: BetweenWrites<'_>, mut operation: impl FnMut() -> Result<T>) -> Result<T> {
     let mut outcome = None;
     between_writes(&mut || outcome = Some(operation()));
     outcome.expect("the caller runs the operation")

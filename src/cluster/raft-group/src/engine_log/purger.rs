@@ -18,7 +18,7 @@ use super::old_files::{BetweenWrites, OldFiles};
 use super::scan::Place;
 use crate::error::Result;
 use crate::group::Retention;
-use crate::ids::PeerId;
+use crate::ids::{PeerId, StreamId};
 
 /// An erasure costs a snapshot of every stream that was written to, so the requests of this period share one.
 const ERASE_INTERVAL: Duration = Duration::from_secs(30);
@@ -172,6 +172,14 @@ impl Purger {
         }
     }
 
+    /// Requests an erasure if that would remove entries which were written before the server had a key.
+    pub fn review_plain_entries(&mut self, log: &EngineLog, now: Moment, is_running: impl Fn(StreamId) -> bool) {
+        let is_erasing = self.purge.as_ref().is_some_and(|purge| purge.cause == Cause::Erasure);
+        if !is_erasing && log.has_erasable_plain_entries(is_running) {
+            self.request_erasure(now, Urgency::High);
+        }
+    }
+
     /// Whether a purge is under way, so that the next step should follow soon.
     pub fn is_busy(&self, now: Moment) -> bool {
         !self.unlinked.is_empty() || (self.purge.is_some() && now >= self.paused_until)
@@ -189,6 +197,10 @@ impl Purger {
         between_writes: BetweenWrites<'_>,
     ) -> Result<Vec<(PeerId, Retention)>> {
         log.shared.check()?;
+        // A write that fails stops the log, and this one can wait.
+        if context.free_bytes >= STEP_FREE_BYTES {
+            log.record_if_all_sealed(between_writes)?;
+        }
         let now = context.now;
         let is_large = log.needs_purge();
         let lacks_room = log.exceeds(context.room_bytes) && !context.has_claims;
@@ -337,12 +349,16 @@ impl Purger {
         // Writes continue meanwhile, and one that fails stops the log.
         let bytes_max = (context.free_bytes / 4).min(if is_idle { IDLE_MOVED_BYTES_MAX } else { u64::MAX });
         let has_room = context.free_bytes >= STEP_FREE_BYTES + STATE_BYTES * log.peers().len() as u64;
+        // The last step of an erasure drops the last files from before it.
+        let is_last_of_erasure = purge.cause == Cause::Erasure && matches!(files, OldFiles::Moved);
+        let cleared = if is_last_of_erasure { log.peers_with_compacted_plain_entries() } else { Vec::new() };
         let dropped = if has_room { log.drop_files(files, bytes_max, between_writes) } else { Ok(None) };
         let dropped = dropped.map(|unlinked| unlinked.map(|files| self.unlinked = files).is_some());
         match (&dropped, files) {
             (Ok(true), OldFiles::Appended(_)) => {}
             (Ok(true), OldFiles::Moved) => {
                 purge.drops_moved = false;
+                log.plain.clear(&cleared);
                 self.moved_bytes = log.shared.bytes(1);
             }
             (Ok(false) | Err(_), _) if is_idle => {

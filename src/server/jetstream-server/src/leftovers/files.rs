@@ -41,6 +41,13 @@ impl LeftoverFiles {
         dir.strip_prefix(store.root()).unwrap_or(&dir).to_string_lossy().into_owned()
     }
 
+    /// Whether the stream has metadata, and no key.
+    pub(super) fn is_plain(&self) -> disk::Result<bool> {
+        let dir = self.root().stream_dir(&self.account, &self.name);
+        let disk = self.directory.disk();
+        Ok(disk.exists(&dir.join("meta.inf"))? && !disk.exists(&dir.join("meta.key"))?)
+    }
+
     /// Reads the index, or all blocks if that is outdated.
     pub(crate) fn messages(&self) -> Result<Messages, InspectError> {
         let entry = StreamEntry { account: self.account.clone(), name: self.name.clone(), consumers: Vec::new() };

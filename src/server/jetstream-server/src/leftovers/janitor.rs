@@ -15,6 +15,7 @@ use threads::tasks::Threads;
 
 use super::deleted::{DeletedStream, is_of_purged_account};
 use super::orphans::Orphans;
+use super::plain_text;
 use super::quarantine::Quarantine;
 use crate::account::JsAccounts;
 use crate::cluster::Cluster;
@@ -53,12 +54,17 @@ impl Janitor {
         let accounts = Arc::clone(accounts);
         let run = move || {
             let mut runs = true;
+            let mut must_name_plain_text = context.settings().keys.is_some();
             while runs {
                 janitor.signal.pause(if context.deleted.bytes() == 0 { IDLE_TICK } else { TICK });
                 runs = !janitor.signal.has_stopped();
                 let round = || {
                     while !janitor.signal.has_stopped() && evict(&context, cluster.as_deref(), &accounts) {}
                     erase(Orphans { context: &context, cluster: cluster.as_deref() });
+                    if must_name_plain_text && plain_text::is_settled(&context, cluster.as_deref()) {
+                        must_name_plain_text = false;
+                        plain_text::warn(Orphans { context: &context, cluster: cluster.as_deref() });
+                    }
                     if let Some(reserve) = &context.disk_reserve {
                         reserve.measure();
                     }

@@ -4,11 +4,12 @@
 //! gone is no error.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use jetstream_api::leftovers::{Leftover, LeftoverKind};
 use serde_json::Value;
 use store::{CLUSTER_DIRECTORIES, StoreDirectory};
+use store_format::cipher::LOG_KEY_FILES;
 use store_scan::paths::QUARANTINE;
 
 use super::orphans::Outcome;
@@ -58,6 +59,18 @@ impl<'a> Quarantine<'a> {
             ..Leftover::default()
         };
         Ok((!files.is_empty()).then_some(summary))
+    }
+
+    /// Whether it has a block without a key, or a file of the Raft log that is older than the key of that log.
+    pub(super) fn has_plain_text(&self) -> Outcome<bool> {
+        let files = self.files()?;
+        if !self.stream.is_empty() {
+            let mut blocks = files.iter().filter(|file| file.extension().is_some_and(|it| it == "blk"));
+            return Ok(blocks.any(|block| !files.contains(&block.with_extension("key"))));
+        }
+        let modified = |file: &Path| self.store.disk().metadata(file).map(|it| it.modified).ok();
+        let key_written = modified(&self.path.with_file_name(LOG_KEY_FILES[0]));
+        Ok(files.iter().any(|file| key_written.is_none() || modified(file) <= key_written))
     }
 
     /// Removes all copies. Durable on return.

@@ -46,6 +46,10 @@ impl JetStream {
             let text = "JetStream is entering this server's streams into the cluster".to_owned();
             return (JetStreamHealth::Checked(vec![HealthFinding::new(HealthFindingKind::JetStream, text)]), warnings);
         }
+        if cluster.is_some_and(|cluster| cluster.node().is_encrypting_log()) {
+            let text = "JetStream is removing unencrypted entries from its Raft log".to_owned();
+            return (JetStreamHealth::Checked(vec![HealthFinding::new(HealthFindingKind::JetStream, text)]), warnings);
+        }
         let accounts = self.accounts();
         let mut batch = self.report_batch.lock();
         batch.begin(self.context().clock.now());

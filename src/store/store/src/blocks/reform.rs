@@ -31,6 +31,22 @@ impl<B: Backing> BlockStore<B> {
         self.backing.turn_to(number, self.backing.written_len())
     }
 
+    /// Brings all full blocks into the configured form now, and returns whether it could. After a failure, maintenance tries
+    /// again and reports the error.
+    pub(crate) fn finish_reforming(&mut self) -> bool {
+        self.outdate_checkpoint();
+        loop {
+            match self.reform_next() {
+                Ok(true) => {}
+                Ok(false) => return true,
+                Err(_) => {
+                    self.maintenance.reform_from = Some(0);
+                    return false;
+                }
+            }
+        }
+    }
+
     /// Notes that compression was switched.
     pub(super) fn start_resealing(&mut self) {
         self.maintenance.reform_from = Some(0);

@@ -22,6 +22,7 @@ use super::block_notes::BlockNotes;
 use super::chunk_tables::ChunkTables;
 use super::current_block::CurrentBlock;
 use super::evidence::{Evidence, is_lasting};
+use super::first_key::StateForm;
 use super::maps::{MapFiles, UnwrittenMaps};
 use super::message_ids::IdFile;
 use super::sources_copy::before_damage;
@@ -206,15 +207,19 @@ impl FileBacking {
     ///
     /// # Errors
     /// It cannot be read now. Only it records what limits have removed, so the blocks alone could bring messages back.
-    pub(super) fn read_index(&self) -> Result<Option<Index>> {
+    pub(super) fn read_index(&self) -> Result<(Option<Index>, StateForm)> {
         let file = match self.disk().read_past_damage(&self.msgs_dir().join(INDEX), FILE_LEN_MAX) {
-            Err(error) if is_lasting(&error) => return Ok(None),
+            Err(error) if is_lasting(&error) => return Ok((None, StateForm::Unknown)),
             read => read?,
         };
         let hasher = Hasher::named(&self.stream);
-        let index = Index::decode(&file, &hasher, self.stream_key.as_deref());
-        // A store that is being encrypted may still have a plain one.
-        Ok(index.or_else(|_| Index::decode(&file, &hasher, None)).ok())
+        if let Ok(index) = Index::decode(&file, &hasher, self.stream_key.as_deref()) {
+            return Ok((Some(index), StateForm::AsConfigured));
+        }
+        match Index::decode(&file, &hasher, None) {
+            Ok(index) => Ok((Some(index), StateForm::Plain)),
+            Err(_) => Ok((None, StateForm::Unknown)),
+        }
     }
 
     /// How far the store had come, if that is known and the store is still the same.

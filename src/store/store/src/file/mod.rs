@@ -9,6 +9,7 @@ mod chunk_tables;
 mod conversion;
 mod current_block;
 mod evidence;
+mod first_key;
 mod key_rotation;
 mod lengths;
 mod maps;

@@ -30,6 +30,7 @@ use store_scan::witness::witnesses;
 
 use super::backing::FileBacking;
 use super::block_notes::BlockNotes;
+use super::first_key::{FirstKey, StateForm, unless_disk_is_full};
 use super::recovery::Recovery;
 use super::{Evidence, FileStore};
 use crate::blocks::enforcement::Enforcer;
@@ -93,6 +94,10 @@ pub(super) fn open(location: StoreLocation, config: StoreConfig, now: Timestamp)
     for loss in found.conclusion.losses.iter().filter(|loss| loss.certainty.is_lost() && loss.depends_on_limits()) {
         store.record_loss(loss, &loss.beyond_limits(&limits));
     }
+    let has_encrypted = found.state_form != StateForm::AsConfigured && store.finish_reforming();
+    if has_encrypted && found.state_form == StateForm::Plain {
+        unless_disk_is_full(store.checkpoint())?;
+    }
     store.take_usage_change();
     Ok(store)
 }
@@ -107,6 +112,7 @@ struct Found {
     /// Whether our limits have written their tombstones in order. Without syncs, a power cut keeps no order. And nats-server writes
     /// none: it has continued the stream if our high-water mark is missing, or behind the index.
     has_ordered_tombstones: bool,
+    state_form: StateForm,
 }
 
 /// Scans the files, and builds the store from them. It reports the losses that do not depend on limits.
@@ -118,7 +124,12 @@ fn recover(
 ) -> Result<(FileStore, Found)> {
     let high_water = backing.read_high_water();
     let marked_seq = high_water.as_ref().map_or(0, |mark| mark.seq);
-    let index = backing.read_index()?.map(Arc::new);
+    let (index, form) = backing.read_index()?;
+    let index = index.map(Arc::new);
+    let state_form = if backing.stream_key.is_some() { form } else { StateForm::AsConfigured };
+    if state_form != StateForm::AsConfigured {
+        unless_disk_is_full(FirstKey(&mut backing).seal_side_files())?;
+    }
     let mut status = IndexStatus::Missing;
     if let Some(index) = &index {
         status = IndexStatus::of(backing.files(), index, &numbers, |number| backing.block_key(number))?;
@@ -150,7 +161,7 @@ fn recover(
     let durable_seq = if is_synced { indexed_seq.max(marked_seq) } else { indexed_seq };
     let are_limits_lowered = !scan.index_fits() && index.is_some_and(|index| exceeds(&index, &store.config().limits));
     let has_ordered_tombstones = is_synced && conclusion.high_water.is_some() && indexed_seq <= marked_seq;
-    Ok((store, Found { conclusion, durable_seq, are_limits_lowered, has_ordered_tombstones }))
+    Ok((store, Found { conclusion, durable_seq, are_limits_lowered, has_ordered_tombstones, state_form }))
 }
 
 fn exceeds(index: &Index, limits: &Limits) -> bool {

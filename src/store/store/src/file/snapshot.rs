@@ -6,6 +6,7 @@ use store_scan::paths::INDEX;
 
 use super::backing::FileBacking;
 use super::block_notes::BlockNotes;
+use super::first_key::{FirstKey, unless_disk_is_full};
 use super::{FileStore, StagedFiles};
 use crate::blocks::{Backing, BlockStore, RecoveredState};
 use crate::config::StoreConfig;
@@ -60,10 +61,14 @@ impl FileStore {
     ) -> Result<Self> {
         let key = stream_key(&location, &config.name)?;
         let has_keys = location.keys.is_some();
+        let is_before_key = location.has_snapshot_from_before_key()?;
         let mut backing = FileBacking::new(location, &config.name, key);
         backing.is_replica = true;
         backing.finish_conversions()?;
         let (dead, damaged) = backing.go_back_to(&snapshot, salvages)?;
+        if is_before_key {
+            unless_disk_is_full(FirstKey(&mut backing).seal_side_files())?;
+        }
         let mut store = BlockStore::from_recovered(config, backing, RecoveredState::from_index(&snapshot.index));
         store.resume_applying(snapshot);
         store.retire_files(dead);
@@ -71,6 +76,9 @@ impl FileStore {
         store.backing().leave_previous_key()?;
         if has_keys {
             store.start_reforming()?;
+        }
+        if is_before_key {
+            store.finish_reforming();
         }
         Ok(store)
     }

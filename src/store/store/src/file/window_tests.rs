@@ -341,7 +341,7 @@ fn a_large_state_is_written_as_it_was_while_later_messages_are_synced() {
     site.fill(100, 10, |seq| format!("s.{}", seq - 50));
     assert_eq!(site.store.durable(), site.store.assigned());
     site.store.handle_synced(write.run()).unwrap();
-    let subjects = site.store.backing().read_index().unwrap().unwrap().subjects.to_vec();
+    let subjects = site.store.backing().read_index().unwrap().0.unwrap().subjects.to_vec();
     assert!(subjects.len() == 2000 && subjects.iter().all(|it| it.total == 1));
     site.disk = site.disk.after_crash(CrashOutcome::Kept);
     site.reopen();
