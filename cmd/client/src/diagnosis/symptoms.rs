@@ -2,13 +2,21 @@
 //!
 //! A server sends the description, the advice and the thresholds of each reason, so this rule knows none of them. For a server
 //! that has no such counts, it makes them from its closed connections.
+//!
+//! ```text
+//! reports_of   each server   its reports: a count for each reason and account (or `of_closed` and `of_slow_links`)
+//! find         all servers   a `Reason` for each reason, with the `Joined` counts of each account
+//! severity     each account  whether its counts reach a threshold, and no reload or restart explains them: `Affected`
+//! describe     each reason   one `Finding` for all affected accounts
+//! ```
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use monitor_api::{
     ConnectionInfo, ConnectionState, Connz, ConnzOptions, NextReport, RecentCount, SortKey, Symptom, SymptomCount,
-    SymptomHistory, SymptomReport, Threshold, Varz,
+    SymptomHistory, SymptomReport, Varz,
 };
 use protocol::ClosedReason;
 
@@ -37,6 +45,13 @@ const CURED_BY_RELOAD: [Symptom; 12] = [
     Symptom::SubscribeDenied,
 ];
 
+/// One reason, on all servers.
+struct Reason<'a> {
+    /// That of the first server that has the reason. Its texts and thresholds apply to all.
+    report: &'a SymptomReport,
+    accounts: BTreeMap<&'a str, Joined<'a>>,
+}
+
 /// One reason in one account, on all servers.
 #[derive(Default)]
 struct Joined<'a> {
@@ -47,11 +62,20 @@ struct Joined<'a> {
     is_since_reload: bool,
 }
 
+/// The last occurrence on any server.
 #[derive(Clone, Copy)]
 struct Latest<'a> {
     age: Duration,
     server: &'a str,
     example: &'a str,
+}
+
+/// An account in which a reason has reached a threshold.
+struct Affected<'a> {
+    severity: Severity,
+    account: &'a str,
+    joined: &'a Joined<'a>,
+    latest: Latest<'a>,
 }
 
 /// Returns the request for [`ServerReports::closed`].
@@ -63,22 +87,28 @@ pub(super) fn closed_options() -> ConnzOptions {
 pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
     let reports: Vec<_> = now.servers.iter().map(|server| reports_of(server, earlier)).collect();
     // In the order of the first server that has them.
-    let mut reasons: Vec<(&SymptomReport, BTreeMap<&str, Joined<'_>>)> = Vec::new();
+    let mut reasons: Vec<Reason<'_>> = Vec::new();
     for (server, reports) in now.servers.iter().zip(&reports) {
         let Some(varz) = &server.varz else { continue };
         for report in reports {
-            let place = reasons.iter().position(|(known, _)| known.reason == report.reason).unwrap_or(reasons.len());
-            if place == reasons.len() {
-                reasons.push((report, BTreeMap::new()));
+            let known = reasons.iter().position(|reason| reason.report.reason == report.reason);
+            let index = known.unwrap_or(reasons.len());
+            if known.is_none() {
+                reasons.push(Reason { report, accounts: BTreeMap::new() });
             }
             for count in report.accounts.iter().filter(|count| count.recent.count > 0) {
-                let joined = reasons[place].1.entry(&count.account).or_default();
+                let joined = reasons[index].accounts.entry(&count.account).or_default();
                 joined.add(&server.info.name, count, varz.process.now.since(count.last));
                 joined.is_since_reload |= count.last >= varz.configuration.config_load_time;
             }
         }
     }
-    found.extend(reasons.iter().filter_map(|(report, accounts)| judge(now, report, accounts)));
+
+    let since_restart = since_restart(now);
+    for reason in &reasons {
+        let affected = affected_accounts(reason, since_restart);
+        found.extend(describe(now, reason.report, &affected));
+    }
 }
 
 impl<'a> Joined<'a> {
@@ -100,37 +130,66 @@ fn since_restart(now: &Observation) -> Option<Duration> {
     let uptimes = reports.map(|varz| varz.process.now.since(varz.process.start));
     let shortest = uptimes.clone().min()?;
     let longest = uptimes.max()?;
-    (longest - shortest > COMMON_START).then_some(shortest)
+    if longest - shortest <= COMMON_START {
+        // No server was running to notice the start of another.
+        return None;
+    }
+    Some(shortest)
 }
 
-/// Returns one finding for all accounts that reach a threshold.
-fn judge(now: &Observation, report: &SymptomReport, accounts: &BTreeMap<&str, Joined<'_>>) -> Option<Finding> {
-    let levels = [(Severity::Warning, report.warning), (Severity::Notice, report.notice)];
+/// Returns the accounts that reach a threshold: the most severe first, and among those the one with the highest count.
+fn affected_accounts<'a>(reason: &'a Reason<'a>, since_restart: Option<Duration>) -> Vec<Affected<'a>> {
     let mut affected = Vec::new();
-    let since_restart = since_restart(now);
-    let is_curable = CURED_BY_RELOAD.iter().any(|symptom| symptom.report(Vec::new()).reason == report.reason);
-    for (account, joined) in accounts {
-        // If the reload has not helped, the next occurrence brings the finding back.
-        let Some(latest) = joined.latest.filter(|_| joined.is_since_reload || !is_curable) else { continue };
-        let is_of_restart = since_restart.is_some_and(|since| latest.age.saturating_add(RECOVERY) >= since);
-        let is_reached = |level: Threshold| {
-            level.is_reached(joined.recent, latest.age) && !(level.follows_restarts && is_of_restart)
-        };
-        let reached = levels.iter().find(|(_, level)| level.is_some_and(is_reached));
-        if let Some((severity, _)) = reached {
-            affected.push((*severity, *account, joined, latest));
+    for (account, joined) in &reason.accounts {
+        let Some(latest) = joined.latest else { continue };
+        if let Some(severity) = severity(reason.report, joined, latest.age, since_restart) {
+            affected.push(Affected { severity, account, joined, latest });
         }
     }
-    affected.sort_by_key(|(severity, _, joined, _)| (*severity, std::cmp::Reverse(joined.recent.count)));
-    let (severity, first_account, ..) = *affected.first()?;
-    let only_account = if affected.len() == 1 { now.account_name(first_account) } else { "" };
-    let servers = affected.iter().flat_map(|(_, _, joined, _)| joined.servers.iter().copied());
-    let only_server = servers.reduce(|one, other| if one == other { one } else { "" }).unwrap_or_default();
+    affected.sort_by_key(|it| (it.severity, Reverse(it.joined.recent.count)));
+    affected
+}
+
+/// Judges the counts of one account; `None` if they are no finding. `age` is the time since their last occurrence.
+fn severity(
+    report: &SymptomReport,
+    joined: &Joined<'_>,
+    age: Duration,
+    since_restart: Option<Duration>,
+) -> Option<Severity> {
+    let is_curable = CURED_BY_RELOAD.iter().any(|symptom| symptom.report(Vec::new()).reason == report.reason);
+    if is_curable && !joined.is_since_reload {
+        // The operator may have followed the advice. If the reload has not helped, the next occurrence brings the finding back.
+        return None;
+    }
+    // The last occurrence was before the restarted server had recovered.
+    let has_ended_with_restart = since_restart.is_some_and(|since| age.saturating_add(RECOVERY) >= since);
+    for (severity, threshold) in [(Severity::Warning, report.warning), (Severity::Notice, report.notice)] {
+        let Some(threshold) = threshold else { continue };
+        if threshold.follows_restarts && has_ended_with_restart {
+            // Every restart causes this for a while.
+            continue;
+        }
+        if threshold.is_reached(joined.recent, age) {
+            return Some(severity);
+        }
+    }
+    None
+}
+
+/// Returns one finding for all affected accounts; `None` if there are none. The first decides its severity and its command.
+fn describe(now: &Observation, report: &SymptomReport, affected: &[Affected<'_>]) -> Option<Finding> {
+    let worst = affected.first()?;
     let mut evidence = Vec::new();
     let mut names = Vec::new();
-    for (_, account, joined, latest) in affected {
+    for Affected { account, joined, latest, .. } in affected {
+        // It is empty for what is counted outside of any account.
         let name = now.account_name(account);
-        let place = if name.is_empty() { String::new() } else { format!(" in account {name}") };
+        let mut place = String::new();
+        if !name.is_empty() {
+            place = format!(" in account {name}");
+            names.push(name);
+        }
         let times = counted(joined.recent.count, "time");
         let servers = listed(&joined.servers);
         let within = clock::plain_duration(SymptomHistory::SPAN);
@@ -138,27 +197,37 @@ fn judge(now: &Observation, report: &SymptomReport, accounts: &BTreeMap<&str, Jo
         if !latest.example.is_empty() {
             evidence.push(format!("the last on {}: {}", latest.server, latest.example));
         }
-        if !name.is_empty() {
-            names.push(name);
-        }
     }
     let summary = match names.len() {
         0 => report.summary.clone(),
         1 => format!("{} (account {})", report.summary, names[0]),
         _ => format!("{} (accounts {})", report.summary, listed(names)),
     };
-    let finding = Finding::new(severity, Rule::Symptom, one_line(&summary))
-        .on_server(only_server)
+
+    let only_account = if affected.len() == 1 { now.account_name(worst.account) } else { "" };
+    let finding = Finding::new(worst.severity, Rule::Symptom, one_line(&summary))
+        .on_server(only_server(affected).unwrap_or_default())
         .in_account(only_account)
         .with_cause(&report.reason)
         .because(evidence.iter().map(|fact| one_line(fact)))
         .advise(one_line(&report.advice));
-    Some(match command(now, report.next, now.account_name(first_account)) {
-        Some(command) => finding.run(command),
-        None => finding,
-    })
+    match command(now, report.next, now.account_name(worst.account)) {
+        Some(command) => Some(finding.run(command)),
+        None => Some(finding),
+    }
 }
 
+/// Returns the server that has counted all occurrences; `None` if several have.
+fn only_server<'a>(affected: &[Affected<'a>]) -> Option<&'a str> {
+    let mut servers = affected.iter().flat_map(|it| it.joined.servers.iter().copied());
+    let first = servers.next()?;
+    if servers.any(|other| other != first) {
+        return None;
+    }
+    Some(first)
+}
+
+/// Returns the command that shows more about a finding.
 fn command(now: &Observation, next: NextReport, account: &str) -> Option<Command> {
     let account = if account == SymptomCount::OTHER_ACCOUNTS { "" } else { account };
     let report = |name| Command::new(["server", "report", name]);
@@ -181,14 +250,19 @@ fn command(now: &Observation, next: NextReport, account: &str) -> Option<Command
     })
 }
 
+/// Returns the counts of a server, or else what its other reports show of them.
 fn reports_of(server: &ServerReports, earlier: Option<&Observation>) -> Vec<SymptomReport> {
     let Some(varz) = &server.varz else { return Vec::new() };
     if let Some(reports) = &varz.symptoms {
         return reports.clone();
     }
-    let mut reports = server.closed.as_ref().map(|closed| of_closed(varz, closed)).unwrap_or_default();
-    let before = earlier.and_then(|earlier| earlier.server(&server.info.name)?.varz.as_ref());
-    reports.extend(before.and_then(|before| of_slow_links(varz, before)));
+    let mut reports = Vec::new();
+    if let Some(closed) = &server.closed {
+        reports = of_closed(varz, closed);
+    }
+    if let Some(before) = earlier.and_then(|earlier| earlier.server(&server.info.name)?.varz.as_ref()) {
+        reports.extend(of_slow_links(varz, before));
+    }
     reports
 }
 
@@ -198,11 +272,13 @@ fn of_slow_links(varz: &Varz, before: &Varz) -> Option<SymptomReport> {
         let counts = varz.statistics.slow_consumer_stats.as_ref()?;
         Some(counts.routes.saturating_add(counts.gateways).saturating_add(counts.leafs))
     };
+    // The totals start again with the server, so they can also shrink.
     let count = total(varz)?.checked_sub(total(before)?)?;
     let recent = RecentCount { count, seconds: 1, peak: count };
     Some(Symptom::SlowLink.report(vec![SymptomCount { recent, last: varz.process.now, ..SymptomCount::default() }]))
 }
 
+/// Counts the closed connections by reason and account.
 fn of_closed(varz: &Varz, closed: &Connz) -> Vec<SymptomReport> {
     let mut groups: BTreeMap<Symptom, BTreeMap<&str, Vec<&ConnectionInfo>>> = BTreeMap::new();
     for connection in closed.connections.iter().flatten() {
@@ -210,31 +286,58 @@ fn of_closed(varz: &Varz, closed: &Connz) -> Vec<SymptomReport> {
             groups.entry(symptom).or_default().entry(&connection.access.account).or_default().push(connection);
         }
     }
-    let report = |(symptom, accounts): (Symptom, BTreeMap<_, Vec<_>>)| {
-        symptom.report(accounts.into_iter().filter_map(|(account, all)| count_closed(varz, account, &all)).collect())
-    };
-    groups.into_iter().map(report).collect()
+    let mut reports = Vec::new();
+    for (symptom, accounts) in groups {
+        let counts = accounts.iter().filter_map(|(account, connections)| count_closed(varz, account, connections));
+        reports.push(symptom.report(counts.collect()));
+    }
+    reports
 }
 
 /// A closed connection says less than the counts of a server. What may have been a probe or a drained server is left out.
 fn symptom_of(varz: &Varz, connection: &ConnectionInfo) -> Option<Symptom> {
     let ConnectionInfo { identity, activity, client, access } = connection;
-    let reason = ClosedReason::from_text(&identity.reason).filter(|_| identity.kind != "Leafnode")?;
+    if identity.kind == "Leafnode" {
+        // The following symptoms and their advice are those of clients.
+        return None;
+    }
+    let reason = ClosedReason::from_text(&identity.reason)?;
     let names = [&client.name, &client.lang, &access.authorized_user, &access.mqtt_client];
     let has_introduced = activity.in_msgs > 0 || names.iter().any(|name| !name.is_empty());
     let has_logged_in = has_introduced && reason != ClosedReason::AuthenticationFailure;
     let lifetime = identity.stop?.since(identity.start);
     let symptom = Symptom::of_closed(reason, lifetime, has_logged_in, activity.in_msgs)?;
-    let limit = u64::try_from(varz.limits.max_connections).unwrap_or(0);
-    let clients = &varz.traffic.connections;
-    // nats-server also gives this reason for its TLS rate limit, and earlier releases of nats-rs while they are drained.
-    let may_be_drained = !varz.implementation.implementation.is_empty() && clients.connections < limit / 2;
-    let is_doubtful = (symptom == Symptom::LoginFailed && !has_introduced)
-        || (symptom == Symptom::MaxConnections && (clients.total_connections < limit || may_be_drained))
-        || symptom == Symptom::TlsFailed;
-    (!is_doubtful).then_some(symptom)
+    if symptom == Symptom::LoginFailed && !has_introduced {
+        // A probe of the port looks the same.
+        return None;
+    }
+    if symptom == Symptom::TlsFailed {
+        // So does a probe of a port with TLS, and no client can introduce itself before the handshake.
+        return None;
+    }
+    if symptom == Symptom::MaxConnections && !may_have_been_full(varz) {
+        return None;
+    }
+    Some(symptom)
 }
 
+/// Whether `max_connections` can be why a server has closed connections. Servers give that reason in other cases too.
+fn may_have_been_full(varz: &Varz) -> bool {
+    let limit = u64::try_from(varz.limits.max_connections).unwrap_or(0);
+    let clients = &varz.traffic.connections;
+    if clients.total_connections < limit {
+        // It has never had so many clients. nats-server also gives this reason for its TLS rate limit.
+        return false;
+    }
+    let is_nats_rs = !varz.implementation.implementation.is_empty();
+    if is_nats_rs && clients.connections < limit / 2 {
+        // Earlier releases of nats-rs also give it while they are drained.
+        return false;
+    }
+    true
+}
+
+/// Counts the connections of one account that were closed for one reason, as a server would have.
 fn count_closed(varz: &Varz, account: &str, connections: &[&ConnectionInfo]) -> Option<SymptomCount> {
     let second = |time: clock::Timestamp| time.since(clock::Timestamp::EPOCH).as_secs();
     let mut seconds: BTreeMap<u64, u64> = BTreeMap::new();

@@ -1,8 +1,20 @@
 //! A configuration as a list of settings: path and value, with secrets hidden.
+//!
+//! The walk through the configuration has two names for each place. Its *path* is for the reader. Its *block* finds the keys that the
+//! server knows there, and is spelled as [`KeyHelp::block`]:
+//!
+//! | Written | Path | Block |
+//! |---|---|---|
+//! | `Accounts {` | `accounts` | `accounts` |
+//! | `APP {` | `accounts.APP` | `accounts.*` |
+//! | `users: [ {` | `accounts.APP.users[0]` | `accounts.*.users[]` |
+//! | `username: a` | `accounts.APP.users[0].user` | `accounts.*.users[].user` |
+//!
+//! People pass the redacted text on, so a doubtful value counts as a secret, and so does everything below a secret key.
 
 use std::collections::BTreeMap;
 
-use conf::{Map, Position, Value, ValueKind};
+use conf::{ConfEntry, Map, Position, Value, ValueKind};
 
 use crate::keys::{KeyHelp, known_keys};
 
@@ -12,7 +24,7 @@ const HIDDEN: &str = "[hidden]";
 /// One setting.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Setting {
-    /// Its value as text; what it really is, also for secrets, since values are compared.
+    /// Its value as text. A secret is in the clear here, so that a comparison notices its change; see [`Setting::redacted`].
     pub value: String,
     pub position: Position,
     /// Whether the value must not be shown.
@@ -22,11 +34,20 @@ pub struct Setting {
 impl Setting {
     /// Returns the value without secrets, which include the login and the query of a URL.
     pub fn redacted(&self) -> String {
-        match self.value.split_once("://") {
-            _ if self.is_secret => HIDDEN.to_owned(),
-            Some((_, rest)) if rest.contains('?') => HIDDEN.to_owned(),
-            Some((scheme, rest)) if let Some((_, host)) = rest.rsplit_once('@') => format!("{scheme}://xxxxx@{host}"),
-            Some(_) | None => self.value.clone(),
+        if self.is_secret {
+            return HIDDEN.to_owned();
+        }
+        let Some((scheme, rest)) = self.value.split_once("://") else {
+            return self.value.clone();
+        };
+        if rest.contains('?') {
+            // A query can have a token under any name.
+            return HIDDEN.to_owned();
+        }
+        // The last `@` ends the login, because a password can contain others.
+        match rest.rsplit_once('@') {
+            Some((_login, host)) => format!("{scheme}://xxxxx@{host}"),
+            None => self.value.clone(),
         }
     }
 }
@@ -38,14 +59,14 @@ pub(crate) fn redacted_text(map: &Map) -> String {
 
 /// All settings by path: `cluster.port`, `authorization.users[0].user`.
 ///
-/// Keys that the server knows are told by their first name, however they are written; names of the user's choice, such as
+/// A key that the server knows gets its documented name, whichever alias or case was written. Names of the user's choice, such as
 /// those of accounts, stay as they are.
 pub fn flatten(map: &Map) -> BTreeMap<String, Setting> {
     let mut flattening = Flattening { known: BTreeMap::new(), settings: BTreeMap::new() };
     for key in known_keys() {
         flattening.known.entry(key.block.clone()).or_default().push(key);
     }
-    flattening.map("", "", map, false);
+    flattening.add_map(&Place::default(), map);
     flattening.settings
 }
 
@@ -55,37 +76,55 @@ struct Flattening {
     settings: BTreeMap<String, Setting>,
 }
 
+/// Where a value is in the configuration. The default is the top level.
+#[derive(Default)]
+struct Place {
+    path: String,
+    block: String,
+    /// Whether the key of this value, or one above it, is that of a secret.
+    is_secret: bool,
+}
+
+/// What a key is in its block.
+enum Key {
+    /// A setting, by its documented name. If the server does not know it, it is in lower case.
+    Setting(String),
+    /// A name of the user's choice, as it was written.
+    Chosen(String),
+}
+
 impl Flattening {
-    /// Adds the entries of a map. `block` is its path as [`KeyHelp::block`] spells it.
-    fn map(&mut self, path: &str, block: &str, map: &Map, is_secret_so_far: bool) {
+    fn add_map(&mut self, place: &Place, map: &Map) {
         for entry in map.entries() {
-            let (name, inner) = self.name(block, &entry.key);
-            // A variable can be used as a password. Where it is used for something else, its value is shown.
-            let hides = is_secret_so_far
-                || entry.is_used_as_variable
-                || is_secret(&name)
-                // The nkey of a remote is a seed; all others are public.
-                || (block.starts_with("leafnodes.remotes") && name.eq_ignore_ascii_case("nkey"))
-                || is_secret(&entry.key.to_lowercase());
-            self.add(&below(path, &name), &below(block, &inner), &entry.value, hides);
+            let key = self.key(&place.block, &entry.key);
+            let (name, name_in_block) = match &key {
+                Key::Setting(name) => (name.as_str(), name.as_str()),
+                Key::Chosen(name) => (name.as_str(), "*"),
+            };
+            let inner = Place {
+                path: below(&place.path, name),
+                block: below(&place.block, name_in_block),
+                is_secret: place.is_secret || holds_secret(&place.block, name, entry),
+            };
+            self.add_value(&inner, &entry.value);
         }
     }
 
-    /// The name of a key in a block, and how the block below it is called.
-    fn name(&self, block: &str, key: &str) -> (String, String) {
-        let mut is_free = true;
-        for known in self.known.get(block).into_iter().flatten() {
-            is_free = false;
-            if let (Some(first), true) =
-                (known.names.first(), known.names.iter().any(|name| name.eq_ignore_ascii_case(key)))
-            {
-                return ((*first).to_owned(), (*first).to_owned());
+    fn key(&self, block: &str, written: &str) -> Key {
+        let Some(known_keys) = self.known.get(block) else {
+            // A block without known keys, such as `accounts`, is a map of names.
+            return Key::Chosen(written.to_owned());
+        };
+        for known in known_keys {
+            if known.names.iter().any(|alias| alias.eq_ignore_ascii_case(written)) {
+                return Key::Setting(known.names[0].to_owned());
             }
         }
-        if is_free { (key.to_owned(), "*".to_owned()) } else { (key.to_lowercase(), key.to_lowercase()) }
+        Key::Setting(written.to_lowercase())
     }
 
-    fn add(&mut self, path: &str, block: &str, value: &Value, is_secret_so_far: bool) {
+    /// Adds a single value as one setting, and an array or a map as one for each value in it.
+    fn add_value(&mut self, place: &Place, value: &Value) {
         let text = match &value.kind {
             ValueKind::Text(text) | ValueKind::Time(text) => format!("{text:?}"),
             ValueKind::Integer { number, source: _ } => number.to_string(),
@@ -93,20 +132,50 @@ impl Flattening {
             ValueKind::Bool(is_on) => is_on.to_string(),
             ValueKind::Array(items) if items.is_empty() => "[]".to_owned(),
             ValueKind::Map(map) if map.is_empty() => "{}".to_owned(),
-            ValueKind::Array(items) => {
-                for (index, item) in items.iter().enumerate() {
-                    self.add(&format!("{path}[{index}]"), &format!("{block}[]"), item, is_secret_so_far);
-                }
-                return;
-            }
-            ValueKind::Map(map) => return self.map(path, block, map, is_secret_so_far),
+            ValueKind::Array(items) => return self.add_array(place, items),
+            ValueKind::Map(map) => return self.add_map(place, map),
         };
-        let is_url = ["url", "urls", "routes"].iter().any(|key| block.trim_end_matches("[]").ends_with(key));
-        let has_bare_login = is_url && text.split("://").next().is_some_and(|start| start.contains('@'));
-        let is_secret = is_secret_so_far || has_bare_login;
+        let is_secret = place.is_secret || has_login_without_scheme(&place.block, &text);
         let setting = Setting { value: text, position: value.position.clone(), is_secret };
-        self.settings.insert(path.to_owned(), setting);
+        self.settings.insert(place.path.clone(), setting);
     }
+
+    fn add_array(&mut self, place: &Place, items: &[Value]) {
+        for (index, item) in items.iter().enumerate() {
+            let inner = Place {
+                path: format!("{}[{index}]", place.path),
+                block: format!("{}[]", place.block),
+                is_secret: place.is_secret,
+            };
+            self.add_value(&inner, item);
+        }
+    }
+}
+
+/// Whether the value of an entry in `block` is a secret. `name` is that of its [`Key`].
+fn holds_secret(block: &str, name: &str, entry: &ConfEntry) -> bool {
+    if entry.is_used_as_variable {
+        // A variable can be used as a password. Where it is used for something else, its value is shown.
+        return true;
+    }
+    if block.starts_with("leafnodes.remotes") && name.eq_ignore_ascii_case("nkey") {
+        // The nkey of a remote is a seed; all others are public.
+        return true;
+    }
+    // The list has some aliases but not all, and a chosen name keeps its case. So both spellings count.
+    is_secret(name) || is_secret(&entry.key.to_lowercase())
+}
+
+/// Whether a value is a URL such as `user:password@host`. [`Setting::redacted`] finds a login only after a scheme.
+fn has_login_without_scheme(block: &str, text: &str) -> bool {
+    let block = block.trim_end_matches("[]");
+    let takes_urls = ["url", "urls", "routes"].iter().any(|key| block.ends_with(key));
+    if !takes_urls {
+        // An `@` is common elsewhere, for example in the name of a user.
+        return false;
+    }
+    let before_scheme_end = text.split_once("://").map_or(text, |(before, _)| before);
+    before_scheme_end.contains('@')
 }
 
 /// The path of a name in a block.

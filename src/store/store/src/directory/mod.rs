@@ -1,9 +1,44 @@
 //! [`StoreDirectory`]: the accounts, streams and consumers under one `store_dir`.
 //!
-//! `jetstream/ACCOUNT/streams/STREAM/` is as the Go server lays it out. What is ours alone is in `nats-rs`, see [`StorePaths`]:
-//! `nats-rs/ACCOUNT/streams/STREAM/` holds `stream.meta`, `stream.key`, `consumers/` with `NAME.meta`, `NAME.key` and `NAME.log`,
-//! `high-water`, `block-stamps`, `message-ids`, `message-ids.old`, `mark`, `convert/` and `quarantine/`; `nats-rs/creations` is the journal of new streams and consumers, `nats-rs/.journal/` that of messages, `nats-rs/.removed/` what is being removed, `nats-rs/.restoring/` what is being restored. Whatever is
-//! incomplete is reported and left where it is.
+//! ```text
+//! store_dir/
+//! ├── jetstream/                      the layout and formats of nats-server
+//! │   └── ACCOUNT/streams/
+//! │       ├── STREAM/
+//! │       │   ├── meta.inf, meta.sum, meta.key    its metadata: configuration, checksum and key
+//! │       │   ├── msgs/                           its blocks
+//! │       │   └── obs/CONSUMER/                   the metadata and state of a consumer
+//! │       └── .STREAM/                a stream that is being deleted
+//! └── nats-rs/                        our own files; `StorePaths` may put them elsewhere
+//!     ├── ACCOUNT/streams/STREAM/
+//!     │   ├── stream.meta, stream.key             second copies of the metadata
+//!     │   ├── consumers/NAME.{meta,key,log}       the same for a consumer, and its latest changes
+//!     │   ├── high-water, block-stamps            evidence by which a start notices a loss
+//!     │   ├── lengths/, maps/                     a file for each block
+//!     │   ├── message-ids, message-ids.old        for the duplicate window
+//!     │   ├── positions                           of its sources
+//!     │   ├── mark                                the Raft snapshot of a replica
+//!     │   └── convert/, quarantine/               keys of blocks in conversion; damaged files
+//!     ├── creations                   the journal of new streams and consumers
+//!     ├── .journal/                   the journal of messages
+//!     ├── .removed/                   own files that are being removed
+//!     └── .restoring/ACCOUNT/NAME/    a staged stream, in a store directory of its own
+//! ```
+//!
+//! `docs/internals/store.md` lists all files. In this module, *own* always means a file below `nats-rs`.
+//!
+//! # Rules
+//!
+//! **The directory in `jetstream` decides whether a stream exists.** A stream has files in both trees, and no operation changes both
+//! at once. So that directory is the first to go in a deletion, and the last to arrive in a restore, each time in one step. A crash
+//! leaves the whole stream or none, and [`StoreDirectory::sweep`] removes the rest at the next start.
+//!
+//! **A new stream first clears the own files of its name.** nats-server deletes a stream without them, so they can outlive it. A later stream
+//! of that name would take them for its own: its metadata could be repaired from the old copy, and the old sequences would count as
+//! lost. `clear_own` lists the files that a creation and a restore remove.
+//!
+//! **What is incomplete is reported, and left where it is.** A directory without usable metadata may still have all its messages.
+//! It keeps its name until a deletion names it. Only a directory that a crash has kept from being made ([`is_unmade`]) is removed.
 
 mod deleted;
 mod fresh_start;
@@ -56,6 +91,7 @@ pub struct StoreDirectory {
     keys: Option<Arc<DirectoryKeys>>,
     durability: Durability,
     journal: Option<Arc<CreationJournal>>,
+    /// Held while the directories of an account are created.
     creating_accounts: Arc<Mutex<()>>,
 }
 
@@ -89,13 +125,12 @@ impl StoreDirectory {
         Self { journal: Some(Arc::clone(journal)), ..Self::of(Arc::<CreationJournal>::clone(journal), paths, keys) }
     }
 
-    /// The same directory, where streams are made, changed and deleted as durably as this says; the device has everything
-    /// on return unless it is said.
+    /// Returns the same directory, in which streams are created, changed and deleted with this durability. By default, each such
+    /// call returns only after its syncs.
     pub fn with_durability(&self, durability: Durability) -> Self {
         Self { durability, ..self.clone() }
     }
 
-    /// The disk that everything lies on.
     pub fn disk(&self) -> &Arc<dyn Disk> {
         &self.disk
     }
@@ -181,10 +216,10 @@ impl StoreDirectory {
         }
     }
 
-    /// The accounts that have streams, sorted. Groups of a cluster are none.
+    /// The accounts that have streams, sorted. The directories of nats-server's Raft groups have no `streams`, and are left out.
     ///
     /// # Errors
-    /// The disk fails; the same goes for all that follow.
+    /// The disk fails. That also applies to all following methods.
     pub fn accounts(&self) -> Result<Vec<String>> {
         let mut accounts = Vec::new();
         for name in self.list(&self.paths.jetstream)? {
@@ -201,71 +236,88 @@ impl StoreDirectory {
         for name in self.list(&self.streams_dir(account))? {
             let read = self.stream_meta(account, &name).read();
             let is_missing = matches!(read, Ok(Err(MetaProblem::Missing { .. })));
-            // A link to an empty directory is a place for a stream that is still to be made.
-            if !is_missing || !self.is_unmade(&self.streams_dir(account).join(&name)).unwrap_or(false) {
-                streams.push(found(read, name));
+            if is_missing && self.is_unmade(&self.streams_dir(account).join(&name)).unwrap_or(false) {
+                // A link to an empty directory is a place that an operator has prepared for a stream.
+                continue;
             }
+            streams.push(found(read, name));
         }
         Ok(streams)
     }
 
-    /// The streams of an account of which nothing is left but what is ours alone, sorted: their directories are lost, or another
-    /// server has deleted them. One whose deletion the next start will finish is not among them.
+    /// The streams of an account of which only own files are left, sorted. Their directories are lost, or nats-server has deleted them.
     pub fn missing_streams(&self, account: &str) -> Result<Vec<String>> {
         let own = self.paths.own_dir().join(account).join(STREAMS);
         let mut missing = Vec::new();
         for name in self.list(&own)? {
-            if self.disk.exists(&own.join(&name).join(OWN_META))?
-                && !self.disk.exists(&self.streams_dir(account).join(&name))?
-                && !self.disk.exists(&self.streams_dir(account).join(hidden_name(&name)))?
-            {
-                missing.push(name);
+            if !self.disk.exists(&own.join(&name).join(OWN_META))? {
+                // Without a second copy of the metadata, nothing shows that the stream has existed.
+                continue;
             }
+            if self.disk.exists(&self.streams_dir(account).join(&name))? {
+                continue;
+            }
+            if self.disk.exists(&self.streams_dir(account).join(hidden_name(&name)))? {
+                // A crash has interrupted its deletion, which the next start finishes.
+                continue;
+            }
+            missing.push(name);
         }
         Ok(missing)
     }
 
-    /// The consumers of a stream of which nothing is left but what is ours alone, sorted: their directories are lost, or another
-    /// server has deleted them.
+    /// The consumers of a stream of which only own files are left, sorted. Their directories are lost, or nats-server has deleted them.
     pub fn missing_consumers(&self, account: &str, stream: &str) -> Result<Vec<String>> {
         let own = match self.disk.list(&self.own_stream_dir(account, stream).join(OWN_CONSUMERS)) {
             Err(error) if error.is_not_found() => return Ok(Vec::new()),
             entries => entries?,
         };
-        let there = self.list(&self.streams_dir(account).join(stream).join(CONSUMERS))?;
-        let there: BTreeSet<String> = there.iter().map(|name| own_name(name, CONSUMER_META)).collect();
-        let copies = own.iter().filter(|entry| !entry.is_dir && !there.contains(&entry.name));
-        let mut missing: Vec<String> =
-            copies.filter_map(|copy| copy.name.strip_suffix(CONSUMER_META).map(str::to_owned)).collect();
+        let existing = self.list(&self.streams_dir(account).join(stream).join(CONSUMERS))?;
+        let copies_of_existing: BTreeSet<String> = existing.iter().map(|name| own_name(name, CONSUMER_META)).collect();
+        let mut missing = Vec::new();
+        for entry in &own {
+            if entry.is_dir || copies_of_existing.contains(&entry.name) {
+                continue;
+            }
+            // Only a second copy of the metadata counts, not a key or a log.
+            if let Some(name) = entry.name.strip_suffix(CONSUMER_META) {
+                missing.push(name.to_owned());
+            }
+        }
         missing.sort_unstable();
         Ok(missing)
     }
 
     /// The consumers of a stream, sorted.
     pub fn consumers(&self, account: &str, stream: &str) -> Result<Vec<FoundAsset>> {
-        let names = self.list(&self.streams_dir(account).join(stream).join(CONSUMERS))?.into_iter();
-        let pair = |name: &str| self.consumer_location(account, stream, name).meta_pair();
-        Ok(names.map(|name| found(pair(&name).read(), name)).collect())
+        let mut consumers = Vec::new();
+        for name in self.list(&self.streams_dir(account).join(stream).join(CONSUMERS))? {
+            let read = self.consumer_location(account, stream, &name).meta_pair().read();
+            consumers.push(found(read, name));
+        }
+        Ok(consumers)
     }
 
     /// Makes a stream's directory with its metadata; `meta` is the JSON of `meta.inf`. As durable on return as
     /// [`StoreDirectory::with_durability`] and [`StoreDirectory::with_journal`] say.
     ///
     /// # Errors
-    /// [`Error::BadName`]; [`Error::AlreadyThere`], also for a directory without usable metadata: what is in it is
-    /// not built upon.
+    /// [`Error::BadName`]; [`Error::AlreadyThere`], also for a directory that has files but no usable metadata.
     pub fn create_stream(&self, account: &str, stream: &str, meta: &[u8]) -> Result<StoreLocation> {
         check_name(account)?;
         check_name(stream)?;
         let location = self.stream_location(account, stream);
-        if self.disk.exists(&location.dir)? && !self.remove_unmade(&location.dir)? {
-            return Err(Error::AlreadyThere { name: stream.to_owned() });
+        if self.disk.exists(&location.dir)? {
+            let was_unmade = self.remove_unmade(&location.dir)?;
+            if !was_unmade {
+                return Err(Error::AlreadyThere { name: stream.to_owned() });
+            }
         }
         self.clear_own(account, stream)?;
         // Also for a stream that is not synced: the next one of the account takes these directories as durable.
         self.create_account_dirs(account)?;
         if let Err(error) = self.stream_meta(account, stream).create(meta, &[MSGS], self.journal.as_deref()) {
-            // What is half there would take the name.
+            // An incomplete directory would block the name.
             let _ = self.delete_stream(account, stream);
             return Err(error);
         }
@@ -280,8 +332,8 @@ impl StoreDirectory {
         config: ConsumerStoreConfig,
         meta: &[u8],
     ) -> Result<FileConsumerStore> {
-        // A deletion that has failed leaves its files. The new consumer would take their position, and after a power failure the
-        // journal would keep their metadata, which is valid.
+        // A deletion that has failed leaves the files of an earlier consumer with this name. The new one would continue at their
+        // position. And after a power failure, the journal would find their metadata valid, and keep it. So they are removed first.
         if self.disk.exists(&location.dir)? || self.disk.exists(&location.removal().aside)? {
             FileConsumerStore::remove(&location)?;
         }
@@ -294,8 +346,7 @@ impl StoreDirectory {
         created
     }
 
-    /// Writes other metadata for a stream, as durably as [`StoreDirectory::with_durability`] says: after a crash it is the
-    /// old or the new.
+    /// Replaces the metadata of a stream, as durably as [`StoreDirectory::with_durability`] says. A crash leaves the old or the new.
     ///
     /// # Errors
     /// [`Error::Key`] for an encrypted stream whose key does not open.
@@ -305,29 +356,30 @@ impl StoreDirectory {
         pair.write(meta).map(|_| ())
     }
 
-    /// Brings metadata that another server has written into the form that it has here: with a second copy, and sealed if the
-    /// store is encrypted by now. Returns whether it was plain: a caller that has opened the stream's messages must reopen them
-    /// then, since their state is sealed with the same key.
+    /// Gives metadata that another server has written a second copy, and seals it if the store is encrypted by now.
+    ///
+    /// Returns whether it has sealed it. A caller that has opened the stream's messages must then reopen them, because their state is
+    /// sealed with the same key.
     ///
     /// # Errors
     /// The disk fails or is full: the metadata is as it was, or as it should be.
     pub fn secure_stream(&self, account: &str, stream: &str) -> Result<bool> {
         let pair = self.stream_meta(account, stream);
         let Ok(meta) = pair.read()? else { return Ok(false) };
-        let is_plain = self.keys.is_some() && meta.is_plain;
-        if is_plain {
+        let needs_seal = self.keys.is_some() && meta.is_plain;
+        if needs_seal {
             pair.convert(&meta)?;
         }
         pair.keep_copy()?;
-        Ok(is_plain)
+        Ok(needs_seal)
     }
 
-    /// Puts a stream's metadata right from the second copy if its files do not fit each other; returns whether it did.
+    /// Repairs a stream's metadata from the second copy if its files do not fit each other. Returns whether it did.
     pub fn repair_stream(&self, account: &str, stream: &str) -> Result<bool> {
         let pair = self.stream_meta(account, stream);
         let is_repaired = pair.repair()?;
         if is_repaired {
-            // Without it a loss may go unnoticed, which is no reason to leave the stream out.
+            // If this fails, a later loss may go unnoticed. That is no reason to keep the stream offline.
             let _ = Evidence::new(&self.paths.layout, &pair.dir, stream).follow_restored_meta(&*self.disk);
         }
         Ok(is_repaired)
@@ -336,8 +388,13 @@ impl StoreDirectory {
     /// Removes a stream with its consumers, and its account's directory if it was the last. As durable on return as
     /// [`StoreDirectory::with_durability`] says.
     ///
-    /// It is renamed first, so that a crash leaves the whole stream or none: `.NAME` is removed at the next start, by the
-    /// Go server too.
+    /// | After this step | A start after a crash finds |
+    /// |---|---|
+    /// | 1. The directory is renamed to `.NAME` | no stream. It takes the other steps; nats-server also removes `.NAME` |
+    /// | 2. The own files are removed | no stream, and removes `.NAME` |
+    /// | 3. `.NAME` is removed | nothing |
+    ///
+    /// `.NAME` must go last. Own files without it would be reported as a [lost stream](StoreDirectory::missing_streams).
     ///
     /// # Errors
     /// The disk fails. A stream that is not there is no error.
@@ -346,23 +403,23 @@ impl StoreDirectory {
         check_name(stream)?;
         let streams = self.streams_dir(account);
         let hidden = streams.join(hidden_name(stream));
+        // An earlier deletion may have failed, and its rest would make the rename fail.
         self.disk.remove_tree(&hidden)?;
         if self.disk.exists(&streams.join(stream))? {
             self.disk.rename(&streams.join(stream), &hidden)?;
             self.sync_dir(&streams)?;
         }
-        // The hidden directory goes last: as long as it is there, a start finishes this.
         self.remove_own(account, stream)?;
         self.disk.remove_tree(&hidden)?;
         self.remove_account_if_empty(account)
     }
 
     fn remove_account_if_empty(&self, account: &str) -> Result<()> {
-        let dir = self.account_dir(account);
-        for part in [self.streams_dir(account), dir.clone()] {
+        for part in [self.streams_dir(account), self.account_dir(account)] {
             let removed = match self.disk.list(&part) {
                 Ok(entries) if !entries.is_empty() => return Ok(()),
-                listed => listed.and_then(|_| self.disk.remove_dir(&part)),
+                Ok(_) => self.disk.remove_dir(&part),
+                Err(error) => Err(error),
             };
             match removed {
                 // Another deletion may be removing the directories at the same time.
@@ -375,15 +432,20 @@ impl StoreDirectory {
         self.sync_dir(&self.paths.jetstream)
     }
 
+    /// Syncs a directory, unless [`StoreDirectory::with_durability`] has waived that.
     fn sync_dir(&self, dir: &Path) -> Result<()> {
-        if self.durability == Durability::Synced { Ok(self.disk.sync_dir(dir)?) } else { Ok(()) }
+        if self.durability == Durability::Synced {
+            self.disk.sync_dir(dir)?;
+        }
+        Ok(())
     }
 
+    /// Removes all own files of a stream.
     fn remove_own(&self, account: &str, stream: &str) -> Result<()> {
         self.remove_own_dir(&self.own_stream_dir(account, stream), &format!("{account}.{stream}"))
     }
 
-    /// Removes what an earlier stream of this name has left, but for what is in quarantine.
+    /// Removes the own files that a new stream must not inherit from an earlier one of its name. The quarantine stays.
     fn clear_own(&self, account: &str, stream: &str) -> Result<()> {
         let own = self.own_stream_dir(account, stream);
         if !self.disk.exists(&own)? {
@@ -393,9 +455,8 @@ impl StoreDirectory {
         self.disk.remove_tree(&own.join(LENGTHS))?;
         self.disk.remove_tree(&own.join(MAPS))?;
         // The new stream has neither the sequences nor the message ids of the old one.
-        for file in [SNAPSHOT, OWN_META, STREAM_KEY, HIGH_WATER, MESSAGE_IDS, OLD_MESSAGE_IDS, RELEASING]
-            .map(|name| own.join(name))
-        {
+        for name in [SNAPSHOT, OWN_META, STREAM_KEY, HIGH_WATER, MESSAGE_IDS, OLD_MESSAGE_IDS, RELEASING] {
+            let file = own.join(name);
             if self.disk.exists(&file)? {
                 self.disk.remove_file(&file)?;
                 self.sync_dir(&own)?;
@@ -404,11 +465,14 @@ impl StoreDirectory {
         Ok(())
     }
 
+    /// Removes a directory of own files, by way of `.removed/NAME`.
+    ///
+    /// A crash during the removal of a tree leaves some of its files, and a later stream of the same name could take such a second copy
+    /// for its own. So the directory first leaves its place in one rename.
     fn remove_own_dir(&self, dir: &Path, name: &str) -> Result<()> {
         if !self.disk.exists(dir)? {
             return Ok(());
         }
-        // A second copy that is half there could be taken for that of a later stream of this name.
         let removed = self.paths.own_dir().join(REMOVED);
         let gone = removed.join(own_name(name, ""));
         let moved = create_dir(&*self.disk, &removed, self.durability).and_then(|()| {
@@ -416,15 +480,17 @@ impl StoreDirectory {
             Ok(self.disk.rename(dir, &gone)?)
         });
         match moved {
-            // A deletion is the way out of a full disk. After a crash, the next start or creation removes the rest.
+            // The rename needs space, but a deletion must work on a full disk. After a crash, the next start or creation removes the rest.
             Err(Error::Disk(error)) if error.is_out_of_space() => self.disk.remove_tree(dir)?,
             moved => moved?,
         }
-        dir.parent().map_or(Ok(()), |parent| self.sync_dir(parent))?;
+        if let Some(parent) = dir.parent() {
+            self.sync_dir(parent)?;
+        }
         Ok(self.disk.remove_tree(&gone)?)
     }
 
-    /// An empty directory in which a stream is made before [`StoreDirectory::take_staged`] shows it.
+    /// Returns an empty store directory in which a stream can be built. It stays invisible until [`StoreDirectory::take_staged`].
     ///
     /// # Errors
     /// [`Error::BadName`]; [`Error::AlreadyThere`].
@@ -455,8 +521,9 @@ impl StoreDirectory {
         Ok(self.disk.remove_tree(staged.root())?)
     }
 
-    /// Moves a stream here that was made elsewhere. Its own directory comes last and in one step, so that a crash
-    /// leaves the whole stream or none.
+    /// Moves a staged stream into this store.
+    ///
+    /// Its own files come first. Its directory in `jetstream` comes last and in one step, so a crash leaves the whole stream or none.
     ///
     /// # Errors
     /// [`Error::AlreadyThere`], or the disk fails.
@@ -467,8 +534,9 @@ impl StoreDirectory {
         }
         self.clear_own(account, stream)?;
         self.create_account_dirs(account)?;
-        // It may have been made without syncs.
+        // It may have been built without syncs. After a power failure, the stream would then exist with incomplete files.
         disk::sync_tree(&*self.disk, staged.root(), 0)?;
+
         let from = staged.own_stream_dir(account, stream);
         let own = self.own_stream_dir(account, stream);
         create_dir_durably(&*self.disk, &own)?;
@@ -478,6 +546,7 @@ impl StoreDirectory {
             }
         }
         self.disk.sync_dir(&own)?;
+
         let streams = self.streams_dir(account);
         self.disk.move_tree(&staged.stream_location(account, stream).dir, &location.dir)?;
         self.disk.sync_dir(&streams)?;
@@ -503,8 +572,16 @@ fn hidden_name(stream: &str) -> String {
 /// # Errors
 /// [`Error::BadName`].
 pub fn check_name(name: &str) -> Result<()> {
-    let is_good = !name.is_empty() && !name.starts_with('.') && !name.contains(['/', '\\', '\0']) && name.len() <= 255;
-    if is_good { Ok(()) } else { Err(Error::BadName { name: name.to_owned() }) }
+    /// The limit of common file systems, in bytes.
+    const NAME_LEN_MAX: usize = 255;
+
+    let is_one_file_name = (1..=NAME_LEN_MAX).contains(&name.len()) && !name.contains(['/', '\\', '\0']);
+    // That includes `..`, and the names of streams that are being deleted.
+    let is_hidden = name.starts_with('.');
+    if !is_one_file_name || is_hidden {
+        return Err(Error::BadName { name: name.to_owned() });
+    }
+    Ok(())
 }
 
 #[cfg(test)]
