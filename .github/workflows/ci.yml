@@ -48,4 +48,6 @@ jobs:
         if: failure()
         with:
           name: reports-${{ matrix.stage }}
-          path: target/nextest/sample/*.xml
+          path: |
+            target/nextest/sample/*.xml
+            target/failed-logs

@@ -34,7 +34,9 @@ jobs:
         if: always()
         with:
           name: reports-${{ strategy.job-index }}
-          path: target/nextest/long/*.xml
+          path: |
+            target/nextest/long/*.xml
+            target/failed-logs
 
   advisories:
     runs-on: ubuntu-24.04

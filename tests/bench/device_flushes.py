@@ -129,8 +129,8 @@ def main() -> None:
             (1, [1 << 20], 40),
         ]
         wasteful = [mix for mix in mixes if not is_written_twice_at_most(workspace, volume, *mix)]
-    assert not failed, f"not one flush for a change: {failed}"
-    assert not wasteful, f"too many bytes reach the device: {wasteful}"
+        assert not failed, f"not one flush for a change: {failed}"
+        assert not wasteful, f"too many bytes reach the device: {wasteful}"
 
 
 if __name__ == "__main__":

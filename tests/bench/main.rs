@@ -43,7 +43,7 @@ use std::time::Duration;
 
 use clap::builder::PossibleValuesParser;
 use clap::{Parser, ValueEnum};
-use support::{Implementation, matches_pattern, raise_open_files_limit};
+use support::{Implementation, ServerLogs, matches_pattern, raise_open_files_limit};
 
 use crate::js::{JsWork, ReplicatedTask, Sync};
 use crate::report::Report;
@@ -180,6 +180,7 @@ fn slow_down(scenario: &mut Scenario, delay: Duration) -> bool {
 
 /// Runs all rounds of a scenario, the servers in turn.
 fn measure_scenario(scenario: Scenario, arguments: &Arguments) -> Row {
+    let logs = ServerLogs::collect(scenario.name);
     let (mut rounds, mut failures) = (Vec::new(), Vec::new());
     for number in 1..=arguments.rounds {
         let mut pair = Pair::default();
@@ -201,7 +202,12 @@ fn measure_scenario(scenario: Scenario, arguments: &Arguments) -> Row {
         }
         rounds.push(pair);
     }
-    summarize(Rounds { scenario, rounds, failures }, arguments.sides == Sides::Both)
+    let row = summarize(Rounds { scenario, rounds, failures }, arguments.sides == Sides::Both);
+    let has_missed_goal = arguments.strict && row.is_passed() == Some(false);
+    if has_missed_goal || !row.failures.is_empty() {
+        logs.keep();
+    }
+    row
 }
 
 fn write_report(report: &Report, arguments: &Arguments) -> Result<(), Box<dyn std::error::Error>> {

@@ -131,11 +131,11 @@ impl Row {
     }
 }
 
-/// Computes a row. With both sides, only rounds in which both have figures count.
+/// Computes a row. A round counts only if each side that takes part has figures.
 pub fn summarize(rounds: Rounds, both_sides: bool) -> Row {
     let Rounds { scenario, rounds, failures } = rounds;
-    let counted: Vec<&Pair> =
-        rounds.iter().filter(|pair| !both_sides || (pair.ours.is_some() && pair.go.is_some())).collect();
+    let sides = if both_sides { 2 } else { 1 };
+    let counted: Vec<&Pair> = rounds.iter().filter(|pair| pair.ours.iter().chain(&pair.go).count() >= sides).collect();
     let ours = side(counted.iter().filter_map(|pair| pair.ours.as_ref()).collect());
     let go = side(counted.iter().filter_map(|pair| pair.go.as_ref()).collect());
     let pairs: Vec<(&Figures, &Figures)> =

@@ -16,7 +16,7 @@ import statistics
 import sys
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from unittest import mock
@@ -365,13 +365,16 @@ LIMITS: dict[Callable[[Site], Request], tuple[float, float, float, float]] = {
 }
 
 
-def measure(row: Callable[[Site], Request], replicas: int) -> Iterator[float]:
+def measure(row: Callable[[Site], Request], replicas: int, limits: Sequence[float]) -> tuple[float, float, bool]:
+    """Returns the figures for one request alone and for many at once, and whether one is above its limit."""
     with Site(replicas) as site:
         site.start(RARE_SYNCS if row is publish_with_interval else JETSTREAM)
         request = row(site)
         site.switch.touch()
-        yield statistics.median(for_all(request, range(number, number + 1)) for number in range(ALONE))
-        yield for_all(request, NUMBERS[ALONE:])
+        alone = statistics.median(for_all(request, range(number, number + 1)) for number in range(ALONE))
+        at_once = for_all(request, NUMBERS[ALONE:])
+        site.has_failed = alone > limits[0] or at_once > limits[1]
+    return alone, at_once, site.has_failed
 
 
 def main() -> None:
@@ -384,13 +387,13 @@ def main() -> None:
     over = []
     for row, replicas in itertools.product(rows, arguments.replicas):
         limits = LIMITS[row][:2] if replicas == 1 else LIMITS[row][2:]
-        alone, at_once = measure(row, replicas)
+        alone, at_once, is_over = measure(row, replicas, limits)
         line = f"{row.__name__:24} R{replicas}  alone {alone:5.1f}  at once {at_once:6.1f}  limits {limits}"
         print(line, flush=True)
         site = "One server" if replicas == 1 else "Three replicas"
         section.add([f"`{row.__name__}`"], site, alone)
         section.add([f"`{row.__name__}`"], f"{site}, {AT_ONCE} at once", at_once)
-        if alone > limits[0] or at_once > limits[1]:
+        if is_over:
             over.append(line)
     section.finish()
     if over:

@@ -1,8 +1,12 @@
 //! The test support itself, tried on Go's server: starting, talking, looking, stopping.
 
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::time::Duration;
 
-use support::{Error, Implementation, Launch, Result, TestAuthority, http_get_tls};
+use support::{Error, Implementation, Launch, Result, ServerLogs, TestAuthority, http_get_tls};
 
 fn launch(config: &str) -> Launch {
     Launch::new(Implementation::NatsServer).config(config)
@@ -33,6 +37,60 @@ fn a_refused_configuration_shows_the_log() {
         Err(other) => panic!("another error: {other}"),
         Ok(_) => panic!("the server takes anything"),
     }
+}
+
+/// Returns the files in a directory of kept logs, ordered by name, and removes it.
+fn take_kept_logs(directory: &Path) -> Vec<String> {
+    let entries = fs::read_dir(directory).expect("the directory is kept");
+    let mut paths: Vec<PathBuf> = entries.map(|entry| entry.expect("it is readable").path()).collect();
+    paths.sort();
+    let logs = paths.iter().map(|path| fs::read_to_string(path).expect("a log is text")).collect();
+    fs::remove_dir_all(directory).expect("it can be removed");
+    logs
+}
+
+#[test]
+fn only_a_failed_trial_keeps_its_logs_also_of_servers_that_have_ended() {
+    let name = format!("trial-{}", std::process::id());
+    let run_trial = |has_failed: bool| {
+        let trial = || {
+            let _logs = ServerLogs::collect(&name);
+            drop(launch("server_name: ended").start().expect("it starts"));
+            let _running = launch("server_name: running").start().expect("it starts");
+            assert!(!has_failed, "this failure is intended");
+        };
+        assert_eq!(std::panic::catch_unwind(trial).is_err(), has_failed);
+        let parent = Path::new(env!("CARGO_MANIFEST_DIR")).join("../target/failed-logs");
+        let all = fs::read_dir(parent).into_iter().flatten().flatten();
+        let own = all.filter(|entry| entry.file_name().to_string_lossy().starts_with(&format!("{name}-")));
+        own.flat_map(|entry| take_kept_logs(&entry.path())).collect::<Vec<_>>()
+    };
+    assert_eq!(run_trial(false), [""; 0]);
+    let logs = run_trial(true);
+    assert_eq!(logs.len(), 2);
+    assert!(logs[0].contains("Name:     ended") && logs[1].contains("Name:     running"), "{logs:?}");
+}
+
+#[test]
+fn a_failed_bench_prints_where_the_whole_log_is() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let server = folder.path().join("server");
+    fs::write(&server, "#!/bin/sh\nseq 10000\nexit 1\n").expect("it can be written");
+    fs::set_permissions(&server, fs::Permissions::from_mode(0o700)).expect("it is ours");
+    let mut bench = Command::new(env!("CARGO_BIN_EXE_bench"));
+    bench.args(["--only", "rr.1", "--rounds", "1", "--sides", "ours"]).env("NATS_RS_BIN", server);
+    let output = bench.output().expect("the bench starts");
+    assert!(!output.status.success());
+    let printed = String::from_utf8_lossy(&output.stderr);
+    let directory = printed.lines().find_map(|line| line.strip_prefix("The logs of the servers are in "));
+    let logs = take_kept_logs(Path::new(directory.expect(&printed)));
+    assert_eq!(logs.len(), 1);
+    assert!(logs[0].lines().eq((1..=10_000).map(|number| number.to_string())));
+}
+
+#[test]
+fn failed_scripts_keep_the_logs_of_their_servers() {
+    crate::scripts::succeed(&mut crate::scripts::script("suites/runner/failed_logs.py"));
 }
 
 #[test]

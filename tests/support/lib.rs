@@ -12,6 +12,7 @@
 //! | `jwt.rs` | signed JWTs |
 //! | `operator_mode.rs` | the switch that replaces configured accounts with JWTs |
 //! | `server.rs` | a running server: its address, folder, log, end |
+//! | `server_logs.rs` | the whole logs of a failed bench or trial |
 //! | `cluster.rs` | servers that form a JetStream cluster, and waiting for leaders |
 //! | `client.rs` | a client that sends requests |
 //! | `process.rs` | what the operating system says about a process: CPU time, memory |
@@ -52,6 +53,7 @@ mod proxy;
 mod random;
 mod receive_queue;
 mod server;
+mod server_logs;
 mod skip;
 mod stream;
 mod tls;
@@ -80,6 +82,7 @@ pub use process::{Process, own_cpu_time, raise_open_files_limit};
 pub use proxy::{Passage, Proxy};
 pub use random::Random;
 pub use server::Server;
+pub use server_logs::ServerLogs;
 pub use skip::skip;
 pub use stream::Stream;
 pub use tls::{Certificate, TestAuthority, trusting_client, unverifying_client};

@@ -8,7 +8,9 @@ import subprocess
 import tempfile
 import urllib.request
 from pathlib import Path
+from typing import BinaryIO
 
+from support import server_logs
 from support.client import NatsClient
 from support.programs import server_command
 from support.wait import PATIENCE_SECONDS, wait_until
@@ -19,10 +21,17 @@ HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 class Workspace(contextlib.ExitStack):
-    """The directory, ports, servers and connections of a test. They end with it."""
+    """The directory, ports, servers and connections of a test. They end with it.
+
+    The whole logs of the servers are kept if an exception ends it, or if the test has set `has_failed`.
+    """
 
     def __init__(self):
         super().__init__()
+        self.has_failed = False
+        self.open_logs: dict[str, BinaryIO] = {}
+        # This runs last, when the stores no longer fill the disk. The logs are deleted by then, but still open.
+        self.push(self._close_logs)
         self.directory = Path(self.enter_context(tempfile.TemporaryDirectory(prefix="nats-test-")))
         self.servers: list[Server] = []
 
@@ -43,6 +52,13 @@ class Workspace(contextlib.ExitStack):
     def last_log_lines(self) -> str:
         return "".join(f"  {server.name}: {line:.300}\n" for server in self.servers for line in server.log().splitlines()[-12:])
 
+    def _close_logs(self, _kind, error: BaseException | None, _traceback) -> None:
+        is_clean_end = error is None or (isinstance(error, SystemExit) and not error.code)
+        if self.has_failed or not is_clean_end:
+            server_logs.keep(self.open_logs)
+        for log in self.open_logs.values():
+            log.close()
+
 
 class Server:
     """A server with its own directory and ports. `side` is an argument of `server_command`, and may change between starts."""
@@ -56,6 +72,7 @@ class Server:
         self.config_file = self.directory / "server.conf"
         self.log_file = self.directory / "log"
         self.log_file.touch()
+        workspace.open_logs[name] = self.log_file.open("rb")
         self.nats_port = workspace.reserve_port()
         self.monitor_port = workspace.reserve_port()
         self.process: subprocess.Popen | None = None

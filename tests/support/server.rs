@@ -13,7 +13,7 @@ use tempfile::TempDir;
 
 use crate::launch::{Prepared, Readiness};
 use crate::operator_mode::{bytes_with_names, with_keys, with_names};
-use crate::{Error, HttpResponse, Implementation, Peer, Process, Result, http_get, wait_until};
+use crate::{Error, HttpResponse, Implementation, Peer, Process, Result, http_get, server_logs, wait_until};
 
 /// Time between two attempts to reach a server that starts.
 const READY_INTERVAL: Duration = Duration::from_millis(5);
@@ -252,6 +252,7 @@ impl Drop for Server {
         // It may have ended already; then there is nothing left to kill.
         drop(self.child.kill());
         drop(self.child.wait());
+        server_logs::add(self.implementation, &log_path(self.folder(), self.implementation));
     }
 }
 

@@ -210,11 +210,12 @@ def main() -> None:
         count = check_streams(site, site, Period.since(time.monotonic()))
         print(f"{count} entries are as acknowledged; the resident memory was at most {resident_mib:.0f} MiB")
 
-    assert resident_mib <= MEMORY_MIB
-    assert not warnings, "\n".join(["doctor has warned:", *warnings])
-    before, last = peak(peaks[-8:-4]), peak(peaks[-4:])
-    for name, allowed in dataclasses.asdict(ALLOWED_GROWTH).items():
-        assert getattr(last, name) <= 1.25 * getattr(before, name) + allowed, f"{name} grows from {before} to {last}"
+        assert resident_mib <= MEMORY_MIB
+        assert not warnings, "\n".join(["doctor has warned:", *warnings])
+        before, last = peak(peaks[-8:-4]), peak(peaks[-4:])
+        for name, allowed in dataclasses.asdict(ALLOWED_GROWTH).items():
+            limit = 1.25 * getattr(before, name) + allowed
+            assert getattr(last, name) <= limit, f"{name} grows from {before} to {last}"
 
 
 if __name__ == "__main__":

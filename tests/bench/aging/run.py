@@ -47,14 +47,15 @@ def main() -> None:
             try:
                 for figure in LOADS[name](rig):
                     is_missed = side == OURS and figure.goal is not None and figure.value > figure.goal
-                    has_failed |= is_missed and chosen.strict and figure.unit != "ms"
+                    rig.has_failed |= is_missed and chosen.strict and figure.unit != "ms"
                     note = f"  MISSED: the goal is {figure.goal:.0f}" if is_missed else ""
                     print(f"{title} {figure.name}: {figure.value:.1f} {figure.unit}{note}", flush=True)
                     section.add([*row, f"{figure.name}, {figure.unit}"], column, figure.value)
             except (AssertionError, OSError, ValueError) as error:
-                has_failed |= side == OURS
+                rig.has_failed = True
                 print(f"{title} FAILED: {error!r}\n{rig.last_log_lines()}", flush=True)
                 section.add([*row, "the run"], column, "failed")
+        has_failed |= rig.has_failed and side == OURS
     section.finish()
     sys.exit(has_failed)
 

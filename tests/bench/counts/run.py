@@ -80,21 +80,20 @@ class CountedServer(Server):
         return int(wait_until("the totals are written", lambda: re.search(pattern, self.totals.read_text(), re.M))[1])
 
 
-def count(load: Load, kind: str, operations: int) -> int:
+def count(workspace: Workspace, load: Load, kind: str, operations: int) -> int:
     """Returns the total of all servers, from their start to their stop."""
-    with Workspace() as workspace:
-        blocks = workspace.cluster_blocks(load.servers) if load.servers > 1 else [""]
-        servers = [CountedServer(workspace, f"S{number}", kind) for number in range(load.servers)]
-        for server, block in zip(servers, blocks):
-            server.mqtt_port = workspace.reserve_port()
-            server.configure(f'{JETSTREAM}\n{block}mqtt {{ listen: "127.0.0.1:{server.mqtt_port}" }}\n')
-            server.start()
-        if load.servers > 1:
-            wait_until("the cluster has a leader", lambda: any(server.leads_all_peers() for server in servers))
-        load.run(servers, operations)
-        for server in servers:
-            server.stop()
-        return sum(server.total() for server in servers)
+    blocks = workspace.cluster_blocks(load.servers) if load.servers > 1 else [""]
+    servers = [CountedServer(workspace, f"S{number}", kind) for number in range(load.servers)]
+    for server, block in zip(servers, blocks):
+        server.mqtt_port = workspace.reserve_port()
+        server.configure(f'{JETSTREAM}\n{block}mqtt {{ listen: "127.0.0.1:{server.mqtt_port}" }}\n')
+        server.start()
+    if load.servers > 1:
+        wait_until("the cluster has a leader", lambda: any(server.leads_all_peers() for server in servers))
+    load.run(servers, operations)
+    for server in servers:
+        server.stop()
+    return sum(server.total() for server in servers)
 
 
 def problem(load: Load, kind: str, figure: float, recorded: float | None) -> str | None:
@@ -116,12 +115,14 @@ def main() -> None:
     for name in sys.argv[1:] or LOADS:
         load = LOADS[name]
         for kind in FACTORS:
-            figure = (count(load, kind, load.operations) - count(load, kind, 0)) / load.operations
-            figure = round(figure) if kind == "instructions" else round(figure, 3)
-            if is_recording:
-                recorded.setdefault(name, {})[kind] = figure
-                RECORDED.write_text(json.dumps(builds, indent=2, sort_keys=True) + "\n")
-            found = problem(load, kind, figure, recorded.get(name, {}).get(kind))
+            with Workspace() as loaded, Workspace() as idle:
+                figure = (count(loaded, load, kind, load.operations) - count(idle, load, kind, 0)) / load.operations
+                figure = round(figure) if kind == "instructions" else round(figure, 3)
+                if is_recording:
+                    recorded.setdefault(name, {})[kind] = figure
+                    RECORDED.write_text(json.dumps(builds, indent=2, sort_keys=True) + "\n")
+                found = problem(load, kind, figure, recorded.get(name, {}).get(kind))
+                loaded.has_failed = idle.has_failed = found is not None
             problems += found is not None
             print(f"{name}: {figure} {kind.replace('_', ' ')}" + (f", {found}" if found else ""))
     if problems:

@@ -32,21 +32,20 @@ async def measure(name: str, side: str, scale: float, goals: dict[str, float], s
     """Returns whether the goals are kept, and adds those for the next scales."""
     title = f"{name:16} x{scale:<4g} {side:11}"
     row = [f"`{name}`", f"{scale:g}"]
-    keeps_goals = True
     with Workspace() as workspace:
         try:
             async for figure in LOADS[name](Server(workspace, side), scale):
                 goal = goals.setdefault(figure.name, GROWTH_MAX * figure.value) if figure.is_steady else figure.goal
                 is_missed = side == OURS and goal is not None and figure.value > goal
-                keeps_goals &= not is_missed
+                workspace.has_failed |= is_missed
                 note = f"  MISSED: the goal is {goal:.1f}" if is_missed else ""
                 print(f"{title} {figure.name}: {figure.value:.1f} {figure.unit}{note}", flush=True)
                 section.add([*row, f"{figure.name}, {figure.unit}"], side, figure.value)
         except (AssertionError, OSError, EOFError, asyncio.TimeoutError) as error:
             print(f"{title} FAILED: {error!r}\n{workspace.last_log_lines()}", flush=True)
             section.add([*row, "the run"], side, "failed")
-            return side != OURS
-    return keeps_goals
+            workspace.has_failed = True
+    return side != OURS or not workspace.has_failed
 
 
 def print_ratios(section: Section) -> None:

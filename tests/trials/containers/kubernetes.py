@@ -180,4 +180,5 @@ def check(engine: Sandbox) -> None:
                 replace_nats_server(Release(box))
         except Exception:
             print(box.run("set +e; tail -n 20 *.log /var/log/pods/*/nats/*; kubectl get events,pods | tail -n 30"))
+            box.keep_logs("tail -n +1 *.log /var/log/pods/*/nats/*")
             raise

@@ -40,6 +40,9 @@ def main() -> None:
                     PARTS[name](engine)
                 except UnavailableError as reason:
                     print(f"\nSKIPPED containers, part {name}: {reason}")
+                except Exception:
+                    engine.keep_logs('for name in $(podman ps -aq); do echo "==> $name <=="; podman logs $name; done')
+                    raise
     except UnavailableError as reason:
         print(f"\nSKIPPED containers: {reason}")
 

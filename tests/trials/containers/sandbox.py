@@ -6,6 +6,7 @@ ends all others, so no process outlives the script.
 
 import contextlib
 import ctypes
+import io
 import os
 import shutil
 import subprocess
@@ -13,6 +14,7 @@ import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
+from support import server_logs
 from support.wait import wait_until
 
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -153,6 +155,12 @@ class Sandbox(contextlib.ExitStack):
         """Starts a program that runs until the sandbox ends, and logs to a file with its name."""
         words = command.split()
         self.run(f"{' '.join(words)} > {words[0]}.log 2>&1 &")
+
+    def keep_logs(self, script: str) -> None:
+        """Keeps what a script prints, also if it fails."""
+        printed = self.run(f"set +e; exec 2>&1; {script}; true")
+        if printed:
+            server_logs.keep({"containers": io.BytesIO(printed.encode())})
 
     def write(self, name: str, text: str) -> None:
         (self.directory / name).write_text(text)

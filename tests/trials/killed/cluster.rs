@@ -7,7 +7,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
-use support::{Cluster, ClusterLaunch, Implementation, MountedImage, Random, Server};
+use support::{Cluster, ClusterLaunch, Implementation, MountedImage, Random, Server, ServerLogs};
 
 use crate::killed::BURSTS_MAX;
 use crate::killed::load::Load;
@@ -114,12 +114,14 @@ fn run(cluster: &mut Cluster, ends: u64, mut cut: impl FnMut(usize)) -> support:
 
 #[test]
 fn three_killed_servers_have_what_they_acknowledged() {
+    let _logs = ServerLogs::collect("killed-cluster");
     let mut cluster = launch(3, "").start().expect("the cluster starts");
     run(&mut cluster, test_size::size(3, 40, 200), |_| {}).expect("the servers respond");
 }
 
 #[test]
 fn three_servers_that_lose_their_power_have_what_they_acknowledged() {
+    let _logs = ServerLogs::collect("power-cuts-cluster");
     let folder = tempfile::tempdir().expect("a temporary folder");
     let Some((launch, mut disks)) = launch_on_images(3, folder.path(), 512 << 20) else { return };
     let mut cluster = launch.start().expect("the cluster starts");

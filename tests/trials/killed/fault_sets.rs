@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use support::{FaultSwitches, Random, Result};
+use support::{FaultSwitches, Random, Result, ServerLogs};
 
 use crate::killed::cluster::{await_equal_replicas, launch, launch_on_images};
 use crate::killed::faults::{Fault, Faults, SERVERS};
@@ -58,7 +58,10 @@ fn five_servers_keep_what_they_acknowledged_under_the_fault_sets_of_jepsen() {
     let take_runs = || {
         let numbers = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));
         let fails = |number: &u64| {
-            let run = move |number| run(number, duration).expect("the servers respond");
+            let run = move |number| {
+                let _logs = ServerLogs::collect(&format!("fault-sets-run-{number}"));
+                run(number, duration).expect("the servers respond");
+            };
             let (builder, number) = (thread::Builder::new().name(format!("run {number}")), *number);
             builder.spawn(move || run(number)).expect("a thread").join().is_err()
         };

@@ -13,7 +13,7 @@ mod silent_workers;
 
 use std::time::Duration;
 
-use support::{Implementation, Launch, MountedImage, Random, Server};
+use support::{Implementation, Launch, MountedImage, Random, Server, ServerLogs};
 use test_size::size;
 
 use load::Load;
@@ -57,6 +57,7 @@ fn run(server: &mut Server, ends: u64, seed: u64, mut cut: impl FnMut()) {
 
 #[test]
 fn a_killed_server_has_what_it_acknowledged() {
+    let _logs = ServerLogs::collect("killed");
     let mut server = start("@DIR@/js");
     run(&mut server, size(8, 50, 200), 7, || {});
 }
@@ -76,16 +77,19 @@ fn the_comparison_finds_a_lost_message() {
 
 #[test]
 fn a_killed_server_has_streams_as_a_whole_or_not_at_all() {
+    let _logs = ServerLogs::collect("killed-churn");
     churn::run(&mut start("@DIR@/js"), size(4, 50, 200), 9, || {});
 }
 
 #[test]
 fn a_killed_server_has_what_many_streams_acknowledged() {
+    let _logs = ServerLogs::collect("killed-many-streams");
     many_streams::run(&mut start("@DIR@/js"), size(2, 50, 200), 11, || {});
 }
 
 #[test]
 fn an_encrypted_server_that_loses_its_power_has_what_it_acknowledged() {
+    let _logs = ServerLogs::collect("power-cuts-encrypted");
     let folder = tempfile::tempdir().expect("a temporary folder");
     let Some(mut disk) = MountedImage::new(folder.path(), 256 << 20).expect("the folder can be written") else {
         return;
@@ -98,6 +102,7 @@ fn an_encrypted_server_that_loses_its_power_has_what_it_acknowledged() {
 
 #[test]
 fn a_server_that_loses_its_power_has_what_it_acknowledged() {
+    let _logs = ServerLogs::collect("power-cuts");
     let folder = tempfile::tempdir().expect("a temporary folder");
     let Some(mut disk) = MountedImage::new(folder.path(), 256 << 20).expect("the folder can be written") else {
         return;

@@ -13,7 +13,7 @@ use std::sync::atomic::AtomicBool;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use support::{Implementation, Launch, Random, Result};
+use support::{Implementation, Launch, Random, Result, ServerLogs};
 
 use crate::killed::cluster::launch_on_images;
 use crate::killed::fault_sets::Finish;
@@ -34,7 +34,12 @@ const SETS: [&[Fault]; 6] = [
 ];
 
 #[test]
-fn streams_that_come_and_go_under_the_same_names_keep_what_they_confirmed() -> Result<()> {
+fn streams_that_come_and_go_under_the_same_names_keep_what_they_confirmed() {
+    let _logs = ServerLogs::collect("lives");
+    run().expect("the servers respond");
+}
+
+fn run() -> Result<()> {
     let end = Instant::now() + Duration::from_secs(test_size::size(6, 180, 1800));
     let mut random = Random::new(test_size::seed().wrapping_mul(0x9e37_79b9_7f4a_7c15));
     let folder = tempfile::tempdir().expect("a temporary folder");
