@@ -105,7 +105,8 @@ impl HttpSource {
         let survey = Survey::new(vec![ServerAnswer { server: server.clone(), rtt: Duration::ZERO, report: Ok(jsz) }]);
         let mut reports = Vec::new();
         for account in survey.accounts_with_groups() {
-            let escaped: String = account.bytes().map(|byte| format!("%{byte:02X}")).collect();
+            let escaped =
+                percent_encoding::utf8_percent_encode(account, percent_encoding::NON_ALPHANUMERIC).to_string();
             reports.push((server.clone(), self.get(&format!("/raftz?acc={escaped}")).await?));
         }
         Ok(survey.groups(&reports, false))

@@ -6,14 +6,14 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
 use crate::error::{CommandError, CommandErrorKind};
-use crate::local_file::PrivateDirectory;
+use crate::local_file::private_directory;
 
 /// Lets the user change a text, which lies in `folder` meanwhile, under a new name with this ending, readable for him alone.
 ///
 /// # Errors
 /// `Failed` when no editor is set or it ends with an error.
 pub(crate) async fn edit_text(folder: &Path, ending: &str, content: &[u8]) -> Result<Vec<u8>, CommandError> {
-    let directory = PrivateDirectory::create_in(folder)?;
+    let directory = private_directory(folder)?;
     edit_file(&directory.path().join(format!("nats-rs.{ending}")), content).await
 }
 

@@ -13,7 +13,7 @@ use crate::editor::edit_text;
 use crate::error::{CommandError, CommandErrorKind};
 use crate::global::GlobalArgs;
 use crate::interrupt::{Signal, Signals};
-use crate::local_file::{self, PrivateDirectory};
+use crate::local_file;
 use crate::output::{self, Block, ColorChoice, Output};
 use crate::personality::Personality;
 use crate::progress::Progress;
@@ -150,7 +150,7 @@ impl Invocation {
     /// # Errors
     /// The page cannot be written to a temporary file.
     pub async fn show_page(&self, name: &str, page: &[u8]) -> Result<bool, CommandError> {
-        let directory = PrivateDirectory::create_in(&std::env::temp_dir())?;
+        let directory = local_file::private_directory(&std::env::temp_dir())?;
         let path = directory.path().join(name);
         local_file::write(&path, page)?;
         let shown = self.signals.muted(tokio::process::Command::new("man").arg(&path).status()).await;

@@ -7,14 +7,16 @@
 //! Some files cannot be replaced by another: those with several hard links, mount points, files of another owner, and files in
 //! a directory that the user cannot write. They are overwritten once the new content is complete and has room.
 
-use std::fs::{self, DirBuilder, File, Metadata, Permissions};
+use std::fs::{self, File, Metadata, Permissions};
 use std::io::{self, ErrorKind, Read, Seek, SeekFrom, Write};
-use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt, fchown};
+use std::os::unix::fs::{MetadataExt, OpenOptionsExt, PermissionsExt, fchown};
 use std::path::{Path, PathBuf};
 
 use clock::Rng;
+use tempfile::TempDir;
 
 const PRIVATE_MODE: u32 = 0o600;
+const TEMPORARY_PREFIX: &str = ".nats-rs-";
 
 /// Who may read a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -183,26 +185,11 @@ impl Drop for Draft {
     }
 }
 
-/// A new directory that only its owner can enter. Dropping it removes it with its content.
-#[derive(Debug)]
-pub struct PrivateDirectory(PathBuf);
-
-impl PrivateDirectory {
-    pub fn create_in(parent: &Path) -> io::Result<Self> {
-        let path = temporary_name(parent);
-        DirBuilder::new().mode(0o700).create(&path)?;
-        Ok(Self(path))
-    }
-
-    pub fn path(&self) -> &Path {
-        &self.0
-    }
-}
-
-impl Drop for PrivateDirectory {
-    fn drop(&mut self) {
-        fs::remove_dir_all(&self.0).ok();
-    }
+/// Creates a directory that only its owner can enter. Dropping it removes it with its content.
+///
+/// The command itself must own the result: a signal drops the command, but not what other threads own.
+pub fn private_directory(parent: &Path) -> io::Result<TempDir> {
+    tempfile::Builder::new().prefix(TEMPORARY_PREFIX).permissions(Permissions::from_mode(0o700)).tempdir_in(parent)
 }
 
 /// Follows symbolic links to the name of a regular file, which need not exist. Returns `None` for all other targets.
@@ -282,7 +269,7 @@ fn owner(file: &Metadata) -> (u32, u32) {
 }
 
 fn temporary_name(directory: &Path) -> PathBuf {
-    directory.join(format!(".nats-rs-{}", Rng::from_system().alphanumeric(12)))
+    directory.join(format!("{TEMPORARY_PREFIX}{}", Rng::from_system().alphanumeric(12)))
 }
 
 fn directory_of(path: &Path) -> &Path {
@@ -295,6 +282,16 @@ mod tests {
     use std::os::unix::fs::symlink;
 
     use super::*;
+
+    #[test]
+    fn a_private_directory_is_closed_to_others_and_goes_with_its_content() {
+        let parent = tempfile::tempdir().unwrap();
+        let directory = private_directory(parent.path()).unwrap();
+        assert_eq!(directory.path().metadata().unwrap().mode() & 0o777, 0o700);
+        fs::write(directory.path().join("file"), "content").unwrap();
+        drop(directory);
+        assert_eq!(fs::read_dir(parent.path()).unwrap().count(), 0);
+    }
 
     fn old_file(mode: u32) -> (tempfile::TempDir, PathBuf) {
         let directory = tempfile::tempdir().unwrap();

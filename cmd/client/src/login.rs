@@ -137,26 +137,8 @@ fn creds_parts(content: &str) -> Option<(&str, &str)> {
 /// The login in an address: user and password, or a token alone.
 fn url_login(address: &ServerAddr) -> Option<(String, Option<String>)> {
     let user = address.username().filter(|user| !user.is_empty())?;
-    Some((percent_decoded(user), address.password().map(percent_decoded)))
-}
-
-fn percent_decoded(text: &str) -> String {
-    let mut out = Vec::with_capacity(text.len());
-    let mut rest = text.as_bytes();
-    while let Some((&first, after)) = rest.split_first() {
-        let hex = (first == b'%').then(|| after.get(..2)).flatten().and_then(|digits| std::str::from_utf8(digits).ok());
-        match hex.and_then(|digits| u8::from_str_radix(digits, 16).ok()) {
-            Some(byte) => {
-                out.push(byte);
-                rest = after.get(2..).unwrap_or_default();
-            }
-            None => {
-                out.push(first);
-                rest = after;
-            }
-        }
-    }
-    String::from_utf8_lossy(&out).into_owned()
+    let decode = |text| percent_encoding::percent_decode_str(text).decode_utf8_lossy().into_owned();
+    Some((decode(user), address.password().map(decode)))
 }
 
 #[cfg(test)]
@@ -169,7 +151,7 @@ mod tests {
         assert_eq!(url_login(&address("nats://a%40b:p%3A@h")), Some(("a@b".to_owned(), Some("p:".to_owned()))));
         assert_eq!(url_login(&address("nats://tok@h")), Some(("tok".to_owned(), None)));
         assert_eq!(url_login(&address("h:1")), None);
-        assert_eq!(percent_decoded("%zz%4"), "%zz%4");
+        assert_eq!(url_login(&address("nats://%zz%+1%4@h")), Some(("%zz%+1%4".to_owned(), None)));
     }
 
     #[test]

@@ -1,81 +1,39 @@
 //! JSON as YAML, with its fields in the same order.
-//!
-//! Source: YAML 1.2.2, chapters 6-8 (block styles), 7.3.1 (double-quoted style, whose escapes include those of JSON).
+
+use std::collections::BTreeSet;
 
 use go_json::OrderedJson;
+use serde::ser::Error;
 
 /// Converts a JSON text into a YAML document in block style.
+///
+/// Text is quoted if a reader of YAML 1.1 or 1.2 would take it for another type, such as `no`, `1_000` or `12:30`.
 pub(super) fn from_json(json: &str) -> Result<String, serde_json::Error> {
-    let mut out = String::new();
-    write_value(&serde_json::from_str(json)?, &mut out, "");
-    Ok(out)
+    // After this, no direction mark is written as an escape.
+    let mut json = serde_json::to_string(&serde_json::from_str::<OrderedJson>(json)?)?;
+
+    // Output for people shows direction marks as escapes, which YAML reads only in double quotes. The library does not quote for
+    // these marks, and cannot quote a key on request. It does quote for a NUL, so each mark has one in front while it is written.
+    let marks: BTreeSet<char> = json.chars().filter(|letter| is_direction_mark(*letter)).collect();
+    for mark in &marks {
+        json = json.replace(*mark, &format!("\\u0000{mark}"));
+    }
+    let options = serde_saphyr::ser_options! {
+        compact_list_indent: false,
+        // Each value stays on one line, for `grep` and `diff`.
+        prefer_block_scalars: false,
+    };
+    let value: OrderedJson = serde_json::from_str(&json)?;
+    let mut yaml = serde_saphyr::to_string_with_options(&value, options).map_err(serde_json::Error::custom)?;
+    for mark in &marks {
+        yaml = yaml.replace(&format!("\\0{mark}"), &mark.to_string());
+    }
+    Ok(yaml)
 }
 
-/// The first line continues the current one; the others start with `pad`.
-fn write_value(value: &OrderedJson, out: &mut String, pad: &str) {
-    let inner_pad = format!("{pad}  ");
-    match value {
-        OrderedJson::Null => out.push_str("null"),
-        OrderedJson::Bool(flag) => out.push_str(&flag.to_string()),
-        OrderedJson::Number(number) => match number.as_f64() {
-            Some(float) if number.is_f64() => out.push_str(&format!("{float:?}")),
-            Some(_) | None => out.push_str(&number.to_string()),
-        },
-        OrderedJson::String(text) => out.push_str(&yaml_text(text)),
-        OrderedJson::Array(items) if items.is_empty() => out.push_str("[]"),
-        OrderedJson::Object(fields) if fields.is_empty() => out.push_str("{}"),
-        OrderedJson::Array(items) => {
-            for (index, item) in items.iter().enumerate() {
-                if index > 0 {
-                    out.push_str(pad);
-                }
-                out.push_str("- ");
-                write_value(item, out, &inner_pad);
-            }
-        }
-        OrderedJson::Object(fields) => {
-            for (index, (key, value)) in fields.iter().enumerate() {
-                if index > 0 {
-                    out.push_str(pad);
-                }
-                out.push_str(&yaml_text(key));
-                if is_block(value) {
-                    out.push_str(":\n");
-                    out.push_str(&inner_pad);
-                } else {
-                    out.push_str(": ");
-                }
-                write_value(value, out, &inner_pad);
-            }
-        }
-    }
-    if !is_block(value) {
-        out.push('\n');
-    }
-}
-
-/// Whether a value takes lines of its own.
-fn is_block(value: &OrderedJson) -> bool {
-    match value {
-        OrderedJson::Array(items) => !items.is_empty(),
-        OrderedJson::Object(fields) => !fields.is_empty(),
-        OrderedJson::Null | OrderedJson::Bool(_) | OrderedJson::Number(_) | OrderedJson::String(_) => false,
-    }
-}
-
-/// A text as YAML: plain if no parser can read it as another type, otherwise in double quotes.
-fn yaml_text(text: &str) -> String {
-    let starts_plain = text.starts_with(|c: char| c.is_ascii_alphabetic() || matches!(c, '_' | '/' | '$'));
-    let stays_plain =
-        text.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '_' | '.' | '/' | '-' | '$' | ' ' | '>' | '*'));
-    let is_word = matches!(
-        text.to_ascii_lowercase().as_str(),
-        "null" | "true" | "false" | "yes" | "no" | "on" | "off" | "y" | "n" | "nan" | "inf"
-    );
-    if starts_plain && stays_plain && !is_word && !text.ends_with(' ') {
-        return text.to_owned();
-    }
-    serde_json::to_string(text).expect("a text is always valid JSON")
+fn is_direction_mark(letter: char) -> bool {
+    let is_escaped_by_library = letter.is_control() || matches!(letter, '\u{2028}' | '\u{2029}');
+    human_input::is_unprintable(letter) && !is_escaped_by_library
 }
 
 #[cfg(test)]
@@ -92,22 +50,40 @@ mod tests {
     }
 
     #[test]
-    fn texts_that_look_like_something_else_are_quoted() {
-        for (text, expected) in [
-            ("plain", "plain"),
-            ("a.b.>", "a.b.>"),
-            ("", "\"\""),
-            ("yes", "\"yes\""),
-            ("1", "\"1\""),
-            ("-x", "\"-x\""),
-            ("a: b", "\"a: b\""),
-            ("a #b", "\"a #b\""),
-            ("line\nbreak", "\"line\\nbreak\""),
-            ("* x", "\"* x\""),
-            ("end ", "\"end \""),
-        ] {
-            assert_eq!(yaml_text(text), expected);
+    fn texts_that_look_like_another_type_are_quoted() {
+        let nulls = ["", "~", "null", "Null", "NULL"];
+        let booleans = ["true", "False", "yes", "No", "ON", "off", "y", "N"];
+        let integers = ["1", "-1", "+49", "007", "0o17", "0x1F", "0b11", "1_000", "12:30", "99999999999999999999999"];
+        let floats = ["1.0", "1.", ".5", "1e3", "1.2.3", "12:30:00.5", ".inf", "-.Inf", ".NaN"];
+        let others = ["2026-01-01", "2026-01-01T00:00:00Z", "<<", "="];
+        for text in [&nulls[..], &booleans, &integers, &floats, &others].concat() {
+            let yaml = from_json(&json!({ text: [text] }).to_string()).expect("JSON");
+            assert_eq!(yaml.replace('\'', "\""), format!("\"{text}\":\n  - \"{text}\"\n"));
         }
+    }
+
+    #[test]
+    fn short_texts_are_read_back_as_keys_and_values() {
+        let letters = "ae0 1.-_:#>*&!|?,[]{}'\"\\%@`~\n\r\t\0\u{1b}\u{85}\u{a0}\u{200f}\u{2028}\u{feff}ä";
+        let mut texts = vec!["word ".repeat(40), "a: b".to_owned(), "a #b".to_owned(), "\\0\u{200f}".to_owned()];
+        for first in letters.chars() {
+            texts.push(first.to_string());
+            texts.extend(letters.chars().map(|second| format!("{first}{second}")));
+        }
+        for text in &texts {
+            let value = json!({ text: text, "subjects": [text, { "description": text }] });
+            let yaml = from_json(&value.to_string()).expect("JSON");
+            assert_eq!(crate::document::parse(&yaml).as_ref(), Ok(&value), "{yaml}");
+            let for_people = crate::output::escaped(&yaml);
+            assert_eq!(crate::document::parse(&for_people), Ok(value), "{for_people}");
+        }
+    }
+
+    #[test]
+    fn numbers_are_read_back() {
+        let value = json!([0, i64::MIN, u64::MAX, 2.0, -0.25, 1e21, 1e-7]);
+        let yaml = from_json(&value.to_string()).expect("JSON");
+        assert_eq!(crate::document::parse(&yaml), Ok(value), "{yaml}");
     }
 
     #[test]

@@ -12,7 +12,7 @@ use zip::{CompressionMethod, DateTime, ZipWriter};
 
 use super::{MANIFEST, Tags};
 use crate::error::Error;
-use crate::local_file::{Access, LocalFile, PrivateDirectory};
+use crate::local_file::{Access, LocalFile, private_directory};
 
 const SPOOL: &str = "archive.zip";
 
@@ -25,7 +25,7 @@ pub struct ArchiveWriter {
     pages: BTreeMap<String, u32>,
     target: PathBuf,
     /// A target that cannot seek, as ZIP files need. It gets a copy of a temporary file.
-    pipe: Option<(LocalFile, PrivateDirectory)>,
+    pipe: Option<(LocalFile, tempfile::TempDir)>,
 }
 
 impl ArchiveWriter {
@@ -38,7 +38,7 @@ impl ArchiveWriter {
         let mut file = LocalFile::replace(target, Access::Secret).map_err(failed)?;
         let mut pipe = None;
         if file.is_direct() {
-            let directory = PrivateDirectory::create_in(&std::env::temp_dir()).map_err(failed)?;
+            let directory = private_directory(&std::env::temp_dir()).map_err(failed)?;
             let spool = LocalFile::create(&directory.path().join(SPOOL), Access::Secret).map_err(failed)?;
             pipe = Some((std::mem::replace(&mut file, spool), directory));
         }

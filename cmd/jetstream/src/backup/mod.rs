@@ -10,7 +10,6 @@ mod listing;
 mod order;
 mod restorable;
 mod restore;
-mod scratch;
 mod target;
 mod together;
 

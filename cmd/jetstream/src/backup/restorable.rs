@@ -9,6 +9,7 @@ use client::{JetStream, MESSAGE_BACKUP, SnapshotHead};
 use cmd_base::error::CommandError;
 use cmd_base::interrupt::interruptible;
 use cmd_base::invocation::Invocation;
+use cmd_base::local_file::private_directory;
 use cmd_base::quantity;
 use cmd_store::backup::{
     BucketRename, DATA_FILE, Expected, HEAD_FILE, check, data_file, read, read_json, to_older, write_json,
@@ -20,7 +21,6 @@ use store_inspect::backup::BackupFormat;
 
 use super::adaptation::{Adaptation, Survey};
 use super::restore::{EditArgs, HowArgs};
-use super::scratch::Scratch;
 
 #[derive(Clone)]
 pub(super) struct Restorable {
@@ -174,7 +174,7 @@ impl Restorable {
         if jetstream.require([MESSAGE_BACKUP]).await.is_ok() {
             return Ok(Box::new(adapted));
         }
-        let scratch = Scratch::temporary()?;
+        let scratch = private_directory(&std::env::temp_dir())?;
         let newer = scratch.path().to_owned();
         write_json(&newer.join(HEAD_FILE), &json!({ "config": self.json }))?;
         let convert = move || {

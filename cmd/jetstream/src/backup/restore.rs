@@ -8,6 +8,7 @@ use clock::Timestamp;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::interrupt::interruptible;
 use cmd_base::invocation::Invocation;
+use cmd_base::local_file::private_directory;
 use cmd_base::output::{Block, Columns};
 use cmd_base::personality::Personality;
 use cmd_base::{argument, quantity};
@@ -15,10 +16,10 @@ use cmd_store::backup::installation::refuse_without_contexts;
 use cmd_store::backup::{DATA_FILE, Expected};
 use serde::Serialize;
 use serde_json::{Value, json};
+use tempfile::TempDir;
 
 use super::early_devices::EarlyStreams;
 use super::restorable::Restorable;
-use super::scratch::Scratch;
 use super::together::{Member, Together};
 use super::{installation, listing};
 use crate::object::ProgressFlags;
@@ -136,7 +137,7 @@ pub async fn restore(args: &RestoreArgs, invocation: &mut Invocation) -> Result<
         return all(&args.backup, &args.how, &args.edits, invocation).await;
     }
     let spooled = if args.backup.as_os_str() == "-" { Some(spool().await?) } else { None };
-    let path = spooled.as_ref().map_or(args.backup.as_path(), Scratch::path);
+    let path = spooled.as_ref().map_or(args.backup.as_path(), TempDir::path);
     let edits = EditArgs { personality: invocation.personality(), ..args.edits.clone() };
     let backup = Restorable::check(path, Expected::Config, &edits).await?;
     args.edits.explain_until([&backup], invocation);
@@ -220,8 +221,8 @@ async fn all(
 }
 
 /// Saves standard input as a backup, which is checked before it is sent.
-async fn spool() -> Result<Scratch, CommandError> {
-    let scratch = Scratch::temporary()?;
+async fn spool() -> Result<TempDir, CommandError> {
+    let scratch = private_directory(&std::env::temp_dir())?;
     let mut file = File::create_new(scratch.path().join(DATA_FILE))?;
     interruptible(move || Ok(std::io::copy(&mut std::io::stdin().lock(), &mut file)?)).await?;
     Ok(scratch)

@@ -3,8 +3,9 @@
 //! The directory itself stays, because it may be a link, a mount point, or have other files. A new backup is written to a
 //! hidden directory inside it.
 
-use std::fs::{self, File, TryLockError};
+use std::fs::{self, File, Permissions, TryLockError};
 use std::io;
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
 use cmd_base::error::{CommandError, CommandErrorKind};
@@ -12,8 +13,7 @@ use cmd_store::backup::{
     HEAD_FILE, MANIFEST_FILE, STAGING, data_file, entries_of, has_backup, installation, read_json,
 };
 use serde_json::Value;
-
-use super::scratch::Scratch;
+use tempfile::TempDir;
 
 pub(super) struct Target {
     path: PathBuf,
@@ -63,18 +63,21 @@ impl Target {
     }
 
     /// Returns an empty directory for the new backup, and the path of its data file.
-    pub(super) fn stage(&self) -> io::Result<(Scratch, PathBuf)> {
-        let path = self.path.join(STAGING);
-        unless_missing(fs::remove_dir_all(&path))?;
-        let data = path.join(data_file(&self.path).file_name().unwrap_or_default());
-        Ok((Scratch::at(path)?, data))
+    pub(super) fn stage(&self) -> io::Result<(TempDir, PathBuf)> {
+        // The name is always the same, so that the next backup removes what a killed one has left.
+        unless_missing(fs::remove_dir_all(self.path.join(STAGING)))?;
+        let private = Permissions::from_mode(0o700);
+        let staged =
+            tempfile::Builder::new().prefix(STAGING).rand_bytes(0).permissions(private).tempdir_in(&self.path)?;
+        let data = staged.path().join(data_file(&self.path).file_name().unwrap_or_default());
+        Ok((staged, data))
     }
 
     /// Moves the synced files of a checked backup into place. They keep the modes of those that they replace.
     ///
     /// The old manifest goes first, and the new one comes last. So after a crash, the directory has the old or the new
     /// messages, and no manifest that rejects them.
-    pub(super) fn replace(&self, staged: &Scratch) -> io::Result<()> {
+    pub(super) fn replace(&self, staged: &TempDir) -> io::Result<()> {
         let files = [data_file(staged.path()), staged.path().join(HEAD_FILE), staged.path().join(MANIFEST_FILE)];
         let place = |file: &Path| self.path.join(file.file_name().unwrap_or_default());
         for file in &files {

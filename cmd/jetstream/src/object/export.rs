@@ -10,7 +10,7 @@ use client::ObjectStore;
 use cmd_base::change_report::ChangeReport;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::local_file::{Access, LocalFile, PrivateDirectory};
+use cmd_base::local_file::{Access, LocalFile, private_directory};
 use cmd_base::quantity;
 
 use super::get::get_file;
@@ -41,7 +41,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let failed = |error: std::io::Error| CommandError::unwritable(&args.directory, &error);
     std::fs::create_dir_all(&args.directory).map_err(failed)?;
     // A failure leaves the directory empty, so that the command can be repeated.
-    let draft = PrivateDirectory::create_in(&args.directory).map_err(failed)?;
+    let draft = private_directory(&args.directory).map_err(failed)?;
     let data = draft.path().join(DATA);
     std::fs::create_dir(&data).map_err(failed)?;
     let mut list = Vec::new();

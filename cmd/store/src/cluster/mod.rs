@@ -70,11 +70,10 @@ impl ClusterStore {
         if let Err(error @ LevelError::Newer { .. }) = store::read_level(&*root.disk, &root.paths(), Level::SUPPORTED) {
             return Err(newer("nats-rs/level", &error).into());
         }
-        let scratch = std::env::temp_dir().join(format!("nats-rs-{}", Rng::from_system().alphanumeric(12)));
-        let opened = Self::open_log(root, ring, &scratch);
+        let scratch = directory_for_log().map_err(|error| unreadable_log(&error))?;
+        let mut cluster = Self::open_log(root, ring, scratch.path())?;
         // The log keeps its files open.
-        let _ = RealDisk.remove_tree(&scratch);
-        let mut cluster = opened?;
+        drop(scratch);
         cluster.read_metadata();
         Ok(Some(cluster))
     }
@@ -158,11 +157,7 @@ impl ClusterStore {
     fn open_log(root: &StoreRoot, ring: &KeyRing, scratch: &Path) -> Result<Self, Box<Finding>> {
         let real = root.resolve(RAFT_DIR);
         let text = |error: &dyn Display| error.to_string().replace(&*scratch.to_string_lossy(), RAFT_DIR);
-        let failed = |error: &dyn Display| {
-            damage(RAFT_DIR, format!("the Raft log cannot be read: {}", text(error)))
-                .effect("no replica was checked against its log")
-                .next("check the permissions of the store and of the directory for temporary files")
-        };
+        let failed = |error: &dyn Display| unreadable_log(&text(error));
         let of_log = |error: raft_group::Error| {
             if matches!(error, raft_group::Error::Newer { .. }) {
                 newer(RAFT_DIR, &text(&error))
@@ -242,6 +237,20 @@ fn configured_keys(ring: &KeyRing, lock: Option<Lock>) -> Option<DirectoryKeys> 
         }
         Lock::Locked | Lock::Plain => ring.first_as_configured(),
     }
+}
+
+/// Creates the temporary directory in which a Raft log is opened, because opening repairs and locks its files.
+pub(crate) fn directory_for_log() -> std::io::Result<tempfile::TempDir> {
+    let parent = std::env::temp_dir();
+    // A minimal container has none.
+    std::fs::create_dir_all(&parent)?;
+    cmd_base::local_file::private_directory(&parent)
+}
+
+fn unreadable_log(error: &dyn Display) -> Finding {
+    damage(RAFT_DIR, format!("the Raft log cannot be read: {error}"))
+        .effect("no replica was checked against its log")
+        .next("check the permissions of the store and of the directory for temporary files")
 }
 
 /// Describes a loss by the first file that opening the log has cut or set aside.

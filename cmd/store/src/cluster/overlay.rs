@@ -54,7 +54,7 @@ struct Handle {
 }
 
 impl Overlay {
-    /// Shows the directory `real` at the unused path `scratch`, for code that lists `real/listed` without a [`Disk`]. That
+    /// Shows the directory `real` at the empty one `scratch`, for code that lists `real/listed` without a [`Disk`]. That
     /// directory gets an empty placeholder for each file, which goes when the file is renamed. The caller removes `scratch`.
     pub(super) fn with_placeholders(real: &Path, listed: &str, scratch: &Path) -> Result<Self> {
         let overlay = Self { names: Mutex::default(), placeholders: Some(scratch.join(listed)) };

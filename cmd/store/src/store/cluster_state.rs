@@ -1,7 +1,7 @@
 //! Reads the snapshots and Raft logs of a stopped nats-rs server, without changing them.
 
 use std::error::Error;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 use jetstream_api::read_stored_stream;
@@ -25,9 +25,13 @@ type Outcome<T> = Result<T, Box<dyn Error>>;
 /// is left of its cluster.
 pub(super) fn read(root: &StoreRoot, streams: &[StreamEntry], keys: &KeyRing) -> Result<ClusterState, InspectError> {
     let directory = StoreDirectory::of(Arc::clone(&root.disk), root.paths(), None);
-    let scratch = Scratch(std::env::temp_dir().join(format!("nats-rs-{}", clock::Rng::from_system().alphanumeric(12))));
     let is_clustered = directory.is_clustered()?;
-    let logs = if is_clustered { open_copy(root, keys, &scratch.0) } else { Ok(None) };
+    let scratch = is_clustered.then(crate::cluster::directory_for_log);
+    let logs = match &scratch {
+        Some(Ok(scratch)) => open_copy(root, keys, scratch.path()),
+        Some(Err(error)) => Err(error.to_string().into()),
+        None => Ok(None),
+    };
     let mut state = ClusterState::default();
     let opened = logs.as_ref().ok().and_then(Option::as_ref);
     for entry in streams {
@@ -102,13 +106,4 @@ fn open_copy(root: &StoreRoot, keys: &KeyRing, scratch: &Path) -> Outcome<Option
     }
     let metadata = MetaFiles { disk: Arc::clone(&root.disk), directory: meta, keys }.last_metadata(&log)?;
     Ok(metadata.map(|metadata| (log, metadata)))
-}
-
-/// A temporary directory, which need not exist. It is removed when this is dropped.
-struct Scratch(PathBuf);
-
-impl Drop for Scratch {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.0);
-    }
 }

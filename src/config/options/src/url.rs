@@ -125,19 +125,14 @@ fn split_host(address: &str) -> Result<(String, Option<u16>), String> {
 /// Undoes percent encoding.
 fn decode(text: &str) -> Result<String, String> {
     let bad = || "the URL has a bad percent escape".to_owned();
-    let mut bytes = Vec::with_capacity(text.len());
-    let mut rest = text.as_bytes();
-    while let Some((first, after)) = rest.split_first() {
-        rest = after;
-        if *first != b'%' {
-            bytes.push(*first);
-            continue;
+    // The library would keep a `%` that starts no escape.
+    for after_percent in text.split('%').skip(1) {
+        if after_percent.bytes().take_while(u8::is_ascii_hexdigit).count() < 2 {
+            return Err(bad());
         }
-        let digits = rest.get(..2).and_then(|digits| std::str::from_utf8(digits).ok()).ok_or_else(bad)?;
-        bytes.push(u8::from_str_radix(digits, 16).map_err(|_| bad())?);
-        rest = rest.get(2..).unwrap_or_default();
     }
-    String::from_utf8(bytes).map_err(|_| bad())
+    let decoded = percent_encoding::percent_decode_str(text).decode_utf8().map_err(|_| bad())?;
+    Ok(decoded.into_owned())
 }
 
 #[cfg(test)]
@@ -169,6 +164,9 @@ mod tests {
             "://x",
             "nats://[::1",
             "nats://a%zz",
+            "nats://a%4",
+            "nats://a%+1",
+            "nats://a%ff",
         ] {
             assert!(ServerUrl::parse(text).is_err(), "{text}");
         }

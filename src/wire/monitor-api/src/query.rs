@@ -107,21 +107,14 @@ fn decimal<N: std::str::FromStr>(given: &[u8], digits: &[u8]) -> Result<N, Numbe
     text.parse().map_err(|_| NumberFault::Range)
 }
 
+/// `None` if a `%` starts no escape: nats-server ignores such an option.
 fn unescape(text: &str) -> Option<Vec<u8>> {
-    let mut out = Vec::with_capacity(text.len());
-    let mut rest = text.bytes();
-    while let Some(byte) = rest.next() {
-        out.push(match byte {
-            b'+' => b' ',
-            b'%' => hex_digit(rest.next()?)? << 4 | hex_digit(rest.next()?)?,
-            other => other,
-        });
+    for after_percent in text.split('%').skip(1) {
+        if after_percent.bytes().take_while(u8::is_ascii_hexdigit).count() < 2 {
+            return None;
+        }
     }
-    Some(out)
-}
-
-fn hex_digit(byte: u8) -> Option<u8> {
-    char::from(byte).to_digit(16).and_then(|digit| u8::try_from(digit).ok())
+    Some(percent_encoding::percent_decode_str(&text.replace('+', " ")).collect())
 }
 
 #[cfg(test)]

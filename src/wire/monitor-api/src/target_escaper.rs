@@ -35,8 +35,7 @@ impl TargetEscaper {
             match (self.state, byte) {
                 (State::Method, b' ') => self.state = State::Target,
                 (State::Target, b'"' | b'#' | b'<' | b'>' | b'`' | 0x80..) => {
-                    let digit = |value: u8| b"0123456789ABCDEF"[usize::from(value)];
-                    out.extend([b'%', digit(byte >> 4), digit(byte & 15)]);
+                    out.extend_from_slice(percent_encoding::percent_encode_byte(byte).as_bytes());
                     continue;
                 }
                 (State::Target, b'\n') => self.state = State::Headers,
@@ -74,16 +73,6 @@ impl TargetEscaper {
 
 /// Decodes the escapes of a path, except those of `/`, which is no separator then.
 pub fn unescape_path(path: &str) -> String {
-    let mut parts = path.split('%');
-    let mut plain = Vec::from(parts.next().unwrap_or_default());
-    for part in parts {
-        let digits = part.get(..2).filter(|digits| !digits.starts_with('+'));
-        let (byte, rest) = match digits.and_then(|digits| u8::from_str_radix(digits, 16).ok()) {
-            None | Some(b'/') => (b'%', part),
-            Some(byte) => (byte, &part[2..]),
-        };
-        plain.push(byte);
-        plain.extend_from_slice(rest.as_bytes());
-    }
-    String::from_utf8_lossy(&plain).into_owned()
+    let with_slashes_escaped_twice = path.replace("%2F", "%252F").replace("%2f", "%252f");
+    percent_encoding::percent_decode_str(&with_slashes_escaped_twice).decode_utf8_lossy().into_owned()
 }

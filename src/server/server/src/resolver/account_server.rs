@@ -9,6 +9,7 @@ use account::AccountName;
 use clock::Clock;
 use http_client::{Client, Proxies, Response, TlsSettings};
 use options::{ServerUrl, TlsOptions};
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use tokio::sync::Semaphore;
 
 use crate::tls::SolicitingTls;
@@ -52,7 +53,7 @@ impl AccountServer {
             }
             _ => return Err(io::Error::other("the URL must start with http:// or https://")),
         };
-        let escape = |text: &str| text.bytes().map(|byte| format!("%{byte:02X}")).collect::<String>();
+        let escape = |text: &str| utf8_percent_encode(text, NON_ALPHANUMERIC).to_string();
         let password = escape(url.password.as_deref().unwrap_or_default());
         let login = url.user.as_deref().map(|user| format!("{}:{password}@", escape(user))).unwrap_or_default();
         Ok(Self {
