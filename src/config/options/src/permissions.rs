@@ -58,12 +58,7 @@ pub(crate) struct SubjectsDraft {
 
 pub(crate) const SUBJECTS: &[Field<SubjectsDraft>] = &[
     Field::new(&["allow"], FieldKind::Texts, "Allowed subjects.", |d, e, r| {
-        let rules = read_rules(e, r, d.list);
-        if rules.is_empty() {
-            let message = "an empty list of allowed subjects allows everything; deny \">\" to allow nothing";
-            r.warn(Some(e.key_position.clone()), message, false);
-        }
-        d.permission.allow = (!rules.is_empty()).then_some(rules);
+        d.permission.allow = read_allowed(e, r, d.list);
     }),
     Field::new(&["deny"], FieldKind::Texts, "Denied subjects; these override allowed ones.", |d, e, r| {
         d.permission.deny = read_rules(e, r, if d.list == RuleList::WithRoles { RuleList::Plain } else { d.list });
@@ -79,14 +74,24 @@ fn read_subjects(entry: &ConfEntry, reader: &mut Reader<'_>, list: RuleList) -> 
             Some(draft.permission)
         }
         ValueKind::Text(_) | ValueKind::Array(_) => {
-            let rules = read_rules(entry, reader, list);
-            Some(SubjectPermission { allow: (!rules.is_empty()).then_some(rules), deny: Vec::new() })
+            Some(SubjectPermission { allow: read_allowed(entry, reader, list), deny: Vec::new() })
         }
         ValueKind::Integer { .. } | ValueKind::Float(_) | ValueKind::Bool(_) | ValueKind::Time(_) => {
             reader.wrong_type(entry, FieldKind::TextOrMap);
             None
         }
     }
+}
+
+/// Reads the allowed subjects. As in nats-server, an empty list is the same as none.
+fn read_allowed(entry: &ConfEntry, reader: &mut Reader<'_>, list: RuleList) -> Option<Vec<SubjectRule>> {
+    let rules = read_rules(entry, reader, list);
+    if rules.is_empty() {
+        let message = "an empty list of allowed subjects allows everything; deny \">\" to allow nothing";
+        reader.warn(Some(entry.key_position.clone()), message, false);
+        return None;
+    }
+    Some(rules)
 }
 
 /// Reads one subject or an array of them.

@@ -194,6 +194,8 @@ fn likely_slips_are_warned_of() {
         ("authorization { token: “secret” }", "typographic quotes"),
         ("server_name:\u{a0}\"secret\"", "no-break space"),
         ("authorization { token: \"secret\\n\" }", "ends with a line break"),
+        ("authorization { default_permissions { publish: [] } }", "an empty list of allowed subjects allows"),
+        ("authorization { default_permissions { subscribe { allow: [] } } }", "an empty list of allowed subjects"),
     ] {
         let warned = warnings(text);
         assert!(warned.contains(wanted) && !warned.contains("secret"), "{text}: {warned}");
