@@ -176,6 +176,16 @@ fn servers_remember_what_has_happened() {
 }
 
 #[test]
+fn our_own_features_respect_permissions() {
+    succeed(&mut script("suites/permissions/features.py"));
+}
+
+#[test]
+fn outsiders_gain_nothing_from_our_own_subjects() {
+    succeed(&mut script("suites/permissions/own_subjects.py"));
+}
+
+#[test]
 fn suggested_commands_work_and_cures_end_their_findings() {
     succeed(&mut script("suites/tools/advice.py"));
 }

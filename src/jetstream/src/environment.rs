@@ -31,9 +31,9 @@ pub trait Environment {
         None
     }
 
-    /// Whether a stream of this JetStream stores what the account publishes on subjects of `filter`, even without a leader.
-    fn has_stream_on(&self, _filter: &str) -> bool {
-        false
+    /// Whether a stream of this JetStream in this account stores a subject, even without a leader.
+    fn has_stream_on(&self, _subject: &str) -> bool {
+        true
     }
 
     /// Whether anybody subscribes to precisely this subject, in the queue group `group` unless that is empty, as those do who want

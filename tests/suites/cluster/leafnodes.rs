@@ -579,12 +579,16 @@ fn add_queue(server: &Server, name: &str, placement: &Value) {
     client.expect_api(&format!("CONSUMER.CREATE.{name}.C"), &json!({"stream_name": name, "config": config}));
 }
 
-/// Lets a message fail, and waits until its copy is stored.
-fn fail_job(server: &Server, queue: &str) {
+fn terminate_job(server: &Server, queue: &str) {
     let mut client = Client::connect(server.address(), "").unwrap();
     assert_eq!(client.request(queue, &[], b"job").unwrap().json()["stream"], queue);
     let job = client.pull(queue, "C", &json!({"batch": 1})).unwrap();
     client.request(&job.reply, &[], b"+TERM").unwrap();
+}
+
+/// Lets a message fail, and waits until its copy is stored.
+fn fail_job(server: &Server, queue: &str) {
+    terminate_job(server, queue);
     wait_for_info(server, queue, |info| info["state"]["messages"] == 0);
 }
 
@@ -604,7 +608,7 @@ fn count_copies(from: &Server, site: &Server) -> usize {
 }
 
 #[test]
-fn dead_letters_leave_their_domain_only_without_a_target_and_are_not_redriven_elsewhere() {
+fn dead_letters_stay_in_their_domain_and_are_not_redriven_elsewhere() {
     let port = ReservedPort::new().unwrap();
     let launch = Cluster::launch(Implementation::NatsRs, 2).accounts(ACCOUNTS).jetstream("domain: all");
     let launch = launch.config_of(0, "server_tags: [queue]");
@@ -616,15 +620,22 @@ fn dead_letters_leave_their_domain_only_without_a_target_and_are_not_redriven_el
     hub.create_stream(&target).unwrap();
     add_queue(hub.server(0), "JOBS", &json!({"tags": ["queue"]}));
     add_queue(&site, "JOBS", &Value::Null);
-    fail_job(&site, "JOBS");
-    assert_eq!(count_copies(&site, hub.server(1)), 1);
+    assert_eq!(count_copies(&site, hub.server(1)), 0);
+    terminate_job(&site, "JOBS");
+    wait_for_log(&site, "no stream listens on $DLQ.JOBS.C.*");
+    assert_eq!(count_copies(&site, hub.server(1)), 0);
+
+    // Releases up to 0.7.0 have stored such a copy in the other domain.
+    let headers = [("Nats-Dead-Domain", "site"), ("Nats-Dead-Subject", "JOBS")];
+    let mut client = Client::connect(hub.server(1).address(), "").unwrap();
+    assert_eq!(client.request("$DLQ.JOBS.C.1-1", &headers, b"job").unwrap().json()["stream"], "DEAD");
 
     target["placement"].take();
     assert!(api(&site, "STREAM.CREATE.DEAD", &target)["error"].is_null());
-    assert_eq!(count_copies(hub.server(0), &site), 0);
+    wait_for_info(&site, "JOBS", |info| info["state"]["messages"] == 0);
+    assert_eq!(count_copies(hub.server(0), &site), 1);
     // The hub's copy passes two servers, of which the second has the leafnode.
     fail_job(hub.server(0), "JOBS");
-    fail_job(&site, "JOBS");
     assert_eq!([count_copies(hub.server(0), &site), count_copies(&site, hub.server(1))], [1, 2]);
 
     let output = command(&hub, "app", "stream redrive JOBS C --yes").output().unwrap();
@@ -640,30 +651,4 @@ fn dead_letters_leave_their_domain_only_without_a_target_and_are_not_redriven_el
     count_copies(&leafnode, &site);
     let stored = api(&site, "STREAM.INFO.DEAD", &json!({"subjects_filter": "$DLQ.EDGE.>"}));
     assert!(stored["error"].is_null() && stored["state"]["subjects"].is_null(), "{stored}");
-}
-
-#[test]
-fn dead_letters_stay_in_their_domain_if_another_account_stores_them() {
-    support::needs_configured_accounts("it has an account of its own");
-    let accounts = "accounts {
-      APP { jetstream: enabled, users: [{user: app, password: app}], imports: [{service: {account: D, subject: \"$DLQ.JOBS.>\"}}] }
-      D { jetstream: enabled, users: [{user: d, password: d}], exports: [{service: \"$DLQ.>\"}] }
-      SYS { users: [{user: sys, password: sys}] }
-    }
-    system_account: SYS
-    no_auth_user: app";
-    let port = ReservedPort::new().unwrap();
-    let hub = start(Implementation::NatsRs, "H", "store_dir: \"@DIR@/store\", domain: hub", &accept(&port));
-    let jetstream = "jetstream { store_dir: \"@DIR@/store\", domain: site }";
-    let config = format!("server_name: S\n{accounts}\n{jetstream}\n{}", remotes(&port, &["APP"]));
-    let site = Launch::new(Implementation::NatsRs).config(config).start().unwrap();
-    let target = json!({"name": "DEAD", "subjects": ["$DLQ.>"]});
-    let mut keeper = Client::connect(site.address(), "d").unwrap();
-    keeper.expect_api("STREAM.CREATE.DEAD", &target);
-    assert!(api(&hub, "STREAM.CREATE.DEAD", &target)["error"].is_null());
-    add_queue(&site, "JOBS", &Value::Null);
-    assert_eq!(count_copies(&site, &hub), 0);
-    fail_job(&site, "JOBS");
-    assert_eq!(count_copies(&site, &hub), 0);
-    assert_eq!(keeper.expect_api("STREAM.INFO.DEAD", &Value::Null)["state"]["messages"], 1);
 }

@@ -58,7 +58,7 @@ async def read(js):
     assert (await js.get_msg("ORDERS", 1)).data == b"order"
     subscription = await js.subscribe("orders.>", stream="ORDERS", ordered_consumer=True)
     assert (await subscription.next_msg(PATIENCE_SECONDS)).data == b"order"
-    await js.add_consumer("ORDERS", durable_name="audit", ack_policy="none")
+    await js.add_consumer("ORDERS", name="audit", ack_policy="none")
     await js.delete_consumer("ORDERS", "audit")
 
 

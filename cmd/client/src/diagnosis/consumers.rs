@@ -241,8 +241,7 @@ fn waiting_dead_letters(info: &ConsumerInfo, is_advancing: bool) -> Option<Reaso
              other data, or save a waiting message with 'nats-rs stream get' and delete it with 'nats-rs stream rmm'."
         }
         Some(CopyFailure::SubjectTaken) => {
-            "If the target transforms subjects, remove that. If it is in another domain or account and has the copy, delete the \
-             original with 'nats-rs stream rmm'."
+            "If the target transforms subjects, remove that. Otherwise, delete the other message with 'nats-rs stream rmm'."
         }
         Some(CopyFailure::DiedTooOften) => {
             "It fails wherever it is forwarded. Save it with 'nats-rs stream get' and delete it with 'nats-rs stream rmm'."

@@ -103,7 +103,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
 /// What to say of a pull that ended early.
 fn ended(count: u64, taken: u64, wait: Duration, end: &str) -> CommandError {
     if !end.starts_with("408") && !end.starts_with("404") {
-        return CommandError::message(CommandErrorKind::Failed, format!("received {taken} of {count} messages: {end}"));
+        let kind = if end.starts_with("403") { CommandErrorKind::Denied } else { CommandErrorKind::Failed };
+        return CommandError::message(kind, format!("received {taken} of {count} messages: {end}"));
     }
     let wait = quantity::span(wait);
     let text = if taken == 0 {

@@ -60,7 +60,7 @@ pub(super) async fn run(
         let is_denied = matches!(error, client::Error::PermissionDenied { .. });
         let error = CommandError::from(error);
         if is_denied {
-            error.hint(format!("allow the user to publish to {ACCOUNT_PING_EVENTS}; no role does that"))
+            error.hint(format!("add {ACCOUNT_PING_EVENTS} to the subjects that the user may publish to; no role and no \">\" includes it"))
         } else {
             error
         }

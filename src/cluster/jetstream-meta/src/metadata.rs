@@ -15,6 +15,7 @@ use jetstream_api::{ApiError, ErrorCode, Placement, StorageType};
 use level::Level;
 use raft_group::{GroupId, ServerId, StreamId};
 use rpds::{RedBlackTreeMapSync as Map, RedBlackTreeSetSync as Set};
+use subject::overlap::matches_filter;
 
 use crate::admission::Totals;
 use crate::change::{Change, Head};
@@ -47,6 +48,8 @@ struct Account {
     streams: Map<String, Arc<StreamRecord>>,
     /// The mirrors with `mirror_direct`, by the name of their origin. No set is empty.
     direct_mirrors: Map<String, Set<StreamId>>,
+    /// The streams by the first tokens of their subjects. No set is empty.
+    by_first_token: Map<String, Set<StreamId>>,
     /// By number of replicas.
     tiers: BTreeMap<i64, Sums>,
 }
@@ -124,6 +127,14 @@ impl ClusterMetadata {
     /// Returns the streams of an account, ordered by name.
     pub fn streams_of<'a>(&'a self, account: &str) -> impl Iterator<Item = &'a Arc<StreamRecord>> + use<'a> {
         self.accounts.get(account).into_iter().flat_map(|account| account.streams.values())
+    }
+
+    /// Whether a stream of an account stores the messages on a subject. It reads only the streams whose subjects begin alike.
+    pub fn has_stream_on(&self, account: &str, subject: &str) -> bool {
+        let Some(account) = self.accounts.get(account) else { return false };
+        let ids = [first_token(subject), "*", ">"].into_iter().filter_map(|token| account.by_first_token.get(token));
+        let records = ids.flatten().filter_map(|id| self.stream(*id));
+        records.flat_map(|record| &record.config.subjects).any(|filter| matches_filter(subject, filter))
     }
 
     /// Returns the mirrors of an account that may respond to direct gets for the stream `origin`, oldest first.
@@ -422,13 +433,10 @@ impl ClusterMetadata {
         if let Some(account) = self.accounts.get_mut(&record.account) {
             add(&mut account.tiers, record.config.num_replicas, record, sign);
             if let Some(mirror) = record.config.mirror.as_ref().filter(|_| record.config.mirror_direct) {
-                let ids = account.direct_mirrors.get(&mirror.name).cloned().unwrap_or_default();
-                let ids = if sign > 0 { ids.insert(record.id) } else { ids.remove(&record.id) };
-                if ids.is_empty() {
-                    account.direct_mirrors.remove_mut(&mirror.name);
-                } else {
-                    account.direct_mirrors.insert_mut(mirror.name.clone(), ids);
-                }
+                list(&mut account.direct_mirrors, &mirror.name, record.id, sign);
+            }
+            for subject in &record.config.subjects {
+                list(&mut account.by_first_token, first_token(subject), record.id, sign);
             }
         }
     }
@@ -440,6 +448,21 @@ impl ClusterMetadata {
             self.dropped_by_creation.remove_mut(&(created, id));
         }
     }
+}
+
+/// Adds a stream to an index under `key`, or removes it if `sign` is negative.
+fn list(index: &mut Map<String, Set<StreamId>>, key: &str, id: StreamId, sign: i128) {
+    let ids = index.get(key).cloned().unwrap_or_default();
+    let ids = if sign > 0 { ids.insert(id) } else { ids.remove(&id) };
+    if ids.is_empty() {
+        index.remove_mut(key);
+    } else {
+        index.insert_mut(key.to_owned(), ids);
+    }
+}
+
+fn first_token(subject: &str) -> &str {
+    subject.split('.').next().unwrap_or_default()
 }
 
 /// How far metadata has been written out.

@@ -14,7 +14,7 @@ use jetstream_api::switches::{DEAD_LETTER_KEY, DeadLetterCauses};
 use store::{ConsumerStore, Position, StoredMessage, SwitchChange};
 use store_format::consumer::ConsumerState;
 
-use super::dying::{Cause, Verdict, copy_prefix, copy_subject, judge, request_copy, send_copy};
+use super::dying::{Cause, Verdict, copy_subject, judge, request_copy, send_copy};
 use super::upstream::Upstream;
 use crate::environment::StreamContext;
 use crate::mistake::Mistake;
@@ -184,13 +184,10 @@ impl DeadLetters {
         context: &mut StreamContext<'_>,
     ) -> Option<u64> {
         let mut message = StoredMessage::default();
-        let is_local = context.environment.has_stream_on(&format!("{}*", copy_prefix(consumer, upstream)));
         for _ in 0..COPIES_PER_TURN {
             let Some(seq) = self.next_due() else { break };
             let sent = match upstream.store.load_seq_into(seq, &mut message) {
-                Ok(true) if state.is_dying(seq) => {
-                    send_copy(&message, consumer, state, inbox, is_local, upstream, context)
-                }
+                Ok(true) if state.is_dying(seq) => send_copy(&message, consumer, state, inbox, upstream, context),
                 Ok(_) => {
                     self.remove(seq);
                     return Some(seq);

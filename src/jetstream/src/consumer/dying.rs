@@ -8,12 +8,11 @@
 //! that is deleted before its retry is stored again.
 //!
 //! The rejection of a second copy proves nothing, since the first may not be durable, so the consumer then reads the
-//! copy. The rejection names no domain, so a target in another domain or account must rely on its duplicate window.
+//! copy.
 //!
-//! Sites with the same streams all listen on the subject of a copy, and a server between them may have no streams. So
-//! the origin decides whether a copy may leave its site: it sets `Nats-Dead-Local` if it has a target. Older builds on
-//! the way ignore that header. A server without a replica of the target searches the streams of the account once for
-//! each turn with copies.
+//! Permissions on the original's subject do not cover the subject of a copy, and sites with the same streams all listen on
+//! it. So a copy has the header `Nats-Dead-Local`, with which each server on its way passes it only to the streams of the
+//! same account and JetStream.
 
 use std::sync::Arc;
 
@@ -77,7 +76,6 @@ pub(super) fn send_copy(
     consumer: &str,
     state: &ConsumerState,
     inbox: &str,
-    is_local: bool,
     upstream: &Upstream<'_>,
     context: &mut StreamContext<'_>,
 ) -> Result<(), String> {
@@ -87,7 +85,8 @@ pub(super) fn send_copy(
     if deaths >= DEATHS_MAX {
         return Err(CopyFailure::died_too_often(seq, deaths));
     }
-    if !context.environment.is_reachable(subject.as_bytes()) {
+    // Subscribers also make a subject reachable, and a target without a leader does not.
+    if !context.environment.has_stream_on(&subject) || !context.environment.is_reachable(subject.as_bytes()) {
         return Err(format!("no stream listens on {}*", copy_prefix(consumer, upstream)));
     }
     let reason = state.switches.as_ref().and_then(|switches| switches.dying.get(&seq));
@@ -100,9 +99,7 @@ pub(super) fn send_copy(
     if !Mistake::IdOnly.is_on() {
         fields.add_number(headers::EXPECTED_LAST_SUBJECT_SEQUENCE, 0);
     }
-    if is_local {
-        fields.add_text(dead_letter::LOCAL, b"true");
-    }
+    fields.add_text(dead_letter::LOCAL, b"true");
     let domain = dead_letter::domain_name(upstream.domain.unwrap_or_default());
     fields.add_text(dead_letter::DOMAIN, domain.as_bytes());
     fields.add_text(dead_letter::STREAM, upstream.name.as_bytes());
@@ -127,7 +124,7 @@ pub(super) fn send_copy(
     Ok(())
 }
 
-pub(super) fn copy_prefix(consumer: &str, upstream: &Upstream<'_>) -> String {
+fn copy_prefix(consumer: &str, upstream: &Upstream<'_>) -> String {
     format!("{}{}.{consumer}.", dead_letter::SUBJECT_PREFIX, upstream.name)
 }
 
@@ -171,12 +168,11 @@ fn original_headers(block: &[u8]) -> Vec<u8> {
     kept
 }
 
-/// Reads the response to a copy. `None` if it is not from a stream: any subscriber may respond.
+/// Reads the response to a copy. `None` if it is not from a stream.
 fn judge_publish(payload: &[u8]) -> Option<Verdict> {
     let PubAckResponse { error, ack } = PubAckResponse::decode(payload).ok()?;
     let PubAck { stream, seq, .. } = ack.unwrap_or_default();
     let Some(error) = error else { return (seq > 0).then_some(Verdict::Stored) };
-    // The rejection names no domain, so a target in another one cannot be asked.
     if error.is(ErrorCode::StreamWrongLastSequence) && is_valid_name(&stream) {
         // Conditions also see messages that are not durable. If this rejection counted as proof, the original would be
         // acknowledged, and a crash of the target could then lose the only copy.
@@ -193,9 +189,6 @@ fn judge_get(payload: &[u8], subject: &str) -> Verdict {
     let problem = match decode_response::<MsgGot>(payload) {
         Ok(Ok(found)) if found.message.as_ref().is_some_and(is_copy) => return Verdict::Stored,
         Ok(Ok(_)) => "it is not the copy".to_owned(),
-        Ok(Err(error)) if error.is(ErrorCode::StreamNotFound) => {
-            "it cannot be read in another domain or account".to_owned()
-        }
         Ok(Err(error)) => error.description,
         Err(_) => "there is no valid response".to_owned(),
     };

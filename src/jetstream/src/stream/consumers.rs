@@ -5,13 +5,13 @@ use std::collections::BTreeSet;
 use clock::{Moment, Timestamp};
 use jetstream_api::api_subjects::{AckSubject, parse_flow_control};
 use jetstream_api::headers::{self, is_api_level_met};
-use jetstream_api::{API_LEVEL, AckPolicy, ApiError, ConsumerConfig, RetentionPolicy, StreamConfig};
+use jetstream_api::{API_LEVEL, AckPolicy, ApiError, ConsumerConfig, RetentionPolicy, StreamConfig, reader};
 use store::{Filter, Removal, RemovedMessage, SyncOutcome, SyncRequest, header_value};
 
 use super::Stream;
 use super::consumer_set::{ConsumerCounts, ConsumerId, ConsumerSet};
 use super::dead_letters::CopyInbox;
-use super::direct_get::send_no_responders;
+use super::direct_get::{send_no_responders, send_status};
 use super::found_lasts::FoundLasts;
 use super::pending_counts::PendingCounts;
 use super::releases::{RELEASE_STEP, Releases};
@@ -24,13 +24,22 @@ use crate::step_pace::STEP_PAUSE;
 /// The deletions that are remembered until they take effect. Beyond that, consumers count the oldest as losses.
 const DELETING_MAX: usize = 4096;
 
-/// Hands a consumer a request for messages that asks for no higher API level than this server's.
+/// Hands a consumer a request for messages, unless it asks for a higher API level than this server's, or is that of a reader
+/// who may not use the consumer.
 fn take_pull_request(consumer: &mut Consumer, input: &Input<'_>, context: &mut StreamContext<'_>) {
     let level = header_value(input.headers, headers::REQUIRED_API_LEVEL).map(text);
-    if is_api_level_met(level, API_LEVEL) {
-        consumer.handle_pull(input.reply, input.payload, context);
-    } else if !input.reply.is_empty() {
-        context.outputs.send(input.reply, b"", b"NATS/1.0 412 Required Api Level\r\n\r\n", b"");
+    let is_of_reader = header_value(input.headers, reader::MARK).is_some();
+    let status = if !is_api_level_met(level, API_LEVEL) {
+        "412 Required Api Level"
+    } else if is_of_reader && reader::check_consumer(consumer.config()).is_err() {
+        let refused = crate::Occurrence::PullRefused { consumer: consumer.name(), status: reader::PULL_REFUSAL };
+        context.environment.record(refused);
+        reader::PULL_REFUSAL
+    } else {
+        return consumer.handle_pull(input.reply, input.payload, context);
+    };
+    if !input.reply.is_empty() {
+        send_status(input.reply, status, context);
     }
 }
 

@@ -7,11 +7,14 @@ use jetstream_api::switches::dead_letter;
 use super::Stream;
 use super::consumer_set::ConsumerId;
 use super::message::Message;
-use super::sourcing::{Listener, reply_subject};
+use super::sourcing::Listener;
 use crate::consumer::{CopyResponse, Delivered};
 use crate::environment::StreamContext;
 use crate::header_block::{text, without};
 use crate::input::Input;
+
+/// The random letters and digits in the subject of an inbox.
+const INBOX_NAME_LENGTH: usize = 8;
 
 /// It exists from the first dead letter until the stream stops listening.
 #[derive(Debug)]
@@ -25,7 +28,7 @@ impl CopyInbox {
     /// Lets consumers send the copies that are due.
     pub(super) fn send(stream: &mut Stream, ids: Vec<ConsumerId>, context: &mut StreamContext<'_>) -> Delivered {
         let inbox = stream.consumers.copy_inbox.take().unwrap_or_else(|| {
-            let prefix = reply_subject(context.rng);
+            let prefix = format!("{}{}", dead_letter::INBOX_PREFIX, context.rng.alphanumeric(INBOX_NAME_LENGTH));
             Box::new(Self { listener: stream.sourcing.listen(format!("{prefix}.>")), prefix })
         });
         let sent = stream.lend(context, |set, upstream, context| {
@@ -73,7 +76,7 @@ impl CopyInbox {
 /// Removes the headers that have brought a copy to its target, once they are checked. The condition would otherwise act on the
 /// next stream, when the copy is republished or a client forwards it.
 ///
-/// A copy is known by its ID, because an import or a transform may have changed its subject.
+/// A copy is known by its ID, because a transform may have changed its subject.
 #[inline]
 pub(super) fn remove_transport_headers(message: &mut Message<'_>) {
     if message.fields.msg_id.starts_with(dead_letter::SUBJECT_PREFIX.as_bytes()) {

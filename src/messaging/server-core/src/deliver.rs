@@ -16,7 +16,7 @@ use crate::imports::{ImportChain, ImportingSubscription, send_request};
 use crate::interest::Matches;
 use crate::internal::{InternalDelivery, InternalReceiver, OtherReceivers, Traced};
 use crate::outbound::{Appended, Line, SHARED_BODY_MIN};
-use crate::peer::{Arrival, Copies, Ingress, PeerKind, SERVER_QUEUE};
+use crate::peer::{Arrival, Copies, Ingress, PeerKind, SERVER_QUEUE, dead_letter_receivers};
 use crate::subscription::{Receiver, Subscription, SubscriptionRef};
 use crate::trace::{Trace, disable};
 use crate::translator::{Offer, translate};
@@ -200,6 +200,8 @@ impl<'a> Message<'a> {
 /// Returns whether anyone received it. The lines are prepared once; the body is copied for each receiver up to
 /// [`SHARED_BODY_MIN`] and shared above.
 pub fn deliver(batch: &mut Batch, from: &Publisher<'_>, message: &Message<'_>, matches: &Matches) -> bool {
+    let narrowed = dead_letter_receivers(message, matches);
+    let matches = narrowed.as_deref().unwrap_or(matches);
     let receivers = matches.plain.len() + matches.queues.len();
     if matches.is_empty() {
         return false;

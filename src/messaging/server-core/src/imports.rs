@@ -18,7 +18,7 @@ use jetstream_api::api_subjects::{ACK_PREFIX, AckRoute, AckSubject};
 use jetstream_api::short_hash;
 use meter::Charge;
 use monitor_api::message_trace::TRACE_DESTINATION;
-use monitor_api::{ClientInfo, LatencyStatus, Symptom};
+use monitor_api::{ClientInfo, LatencyStatus, Symptom, shown_subject};
 use parking_lot::Mutex;
 use protocol::{Word, has_header, set_header};
 
@@ -27,7 +27,7 @@ use crate::batch::Batch;
 use crate::deliver::{Message, Publisher, deliver};
 use crate::interest::{Matches, Scope};
 use crate::latency::{self, Measured, Outcome};
-use crate::peer::Ingress;
+use crate::peer::{Ingress, without_prefix};
 use crate::publish_internal::count_at_once;
 use crate::subscription::{Receiver, SubscriptionRef};
 use crate::view::{ServerCounters, ServerView};
@@ -400,6 +400,9 @@ pub(crate) fn send_request(
     }
     let Some(import_chain) = ImportChain::request(from, &route.import) else { return false };
     let subject = route.import.remote_subject(message.subject);
+    if !route.import.reaches(without_prefix(&*subject)) {
+        return false;
+    }
     let measured = latency::begin(batch, from, message, route);
     if message.reply.is_empty()
         && let Some(measured) = &measured
@@ -414,7 +417,7 @@ pub(crate) fn send_request(
     };
     let Some(reply) = reply_in(batch, from, message, &route.exporter, terms, measured) else {
         if let Some(connection) = from.connection {
-            let detail = || format!("a request to {:?}", String::from_utf8_lossy(message.subject));
+            let detail = || format!("a request to {}", shown_subject(message.subject));
             connection.record(Symptom::TooManyReplies, batch.now.mono, detail);
         }
         return false;

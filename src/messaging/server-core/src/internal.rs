@@ -144,6 +144,11 @@ pub trait InternalReceiver: Send + Sync {
         false
     }
 
+    /// Whether it is a stream of the account, which stores the message.
+    fn is_stream(&self) -> bool {
+        false
+    }
+
     /// Whether it has asked another stream for its messages, see [`crate::Message::is_claimed`].
     fn reads_stream(&self) -> bool {
         false

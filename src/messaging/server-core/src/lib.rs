@@ -31,6 +31,7 @@ mod match_cache;
 mod outbound;
 mod peer;
 mod publish_internal;
+mod reader_request;
 mod remote_latency;
 mod run;
 mod services;

@@ -14,11 +14,10 @@ use parking_lot::{Mutex, MutexGuard, RwLock};
 use server_core::{AccountState, InternalReceiver, Receiver, Subscription, SubscriptionRef};
 use subject::overlap::filters_overlap;
 
-use super::context::{JetStreamContext, Membership};
+use super::context::JetStreamContext;
 use super::quota::Scalings;
 use super::stored_subjects::StoredSubjects;
 use super::stream_owner::{Mirrors, StreamOwner};
-use super::targets;
 use super::usage::{AccountUsage, Limits};
 
 /// The accounts with JetStream by name.
@@ -274,15 +273,13 @@ impl JsAccount {
             || self.offline_beside(name).any(|config| config.subjects.iter().any(overlaps))
     }
 
-    /// Whether messages on subjects of this filter are stored by a stream on any server of this JetStream.
-    pub(crate) fn has_stream_on(&self, filter: &str) -> bool {
+    /// Whether a stream of the account stores the messages on a subject, on any server of this JetStream.
+    pub(crate) fn has_stream_on(&self, subject: &str) -> bool {
         // The account subscribes to the API when all streams are opened. Until then, any of them might be that stream.
         let is_opening = self.subscriptions.lock().is_empty();
-        let metadata = self.context.membership().map(Membership::metadata);
         is_opening
-            || self.stores("", &[filter.to_owned()])
-            || targets::is_in_cluster(metadata.as_deref(), &self.name, filter.as_bytes())
-            || targets::is_imported(&self.context.published.view(), metadata.as_deref(), &self.state, filter)
+            || self.stores("", &[subject.to_owned()])
+            || self.context.membership().is_some_and(|cluster| cluster.metadata().has_stream_on(&self.name, subject))
     }
 
     /// How many streams there are beside one, whether they run or not.

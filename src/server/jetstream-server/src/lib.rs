@@ -52,7 +52,6 @@ mod stored_subjects;
 mod stream_owner;
 mod switch;
 mod symptoms;
-mod targets;
 mod thread_plan;
 mod timers;
 mod traffic;

@@ -574,6 +574,8 @@ catalogue! {
     SourceConsumerFlowControlStalled = 10228, 400, "JSSourceConsumerFlowControlStalledErr",
         "stream source consumer stalled on flow control",
         "The upstream's consumer gets no flow control replies. Export and import `$JS.FC.>` too.";
+    ReaderDenied = 20403, 403, "NatsRsReaderDenied", "a reading role does not allow {err}",
+        "Readers only read. For a durable consumer, the user needs the role `consume` or `manage`.";
     UnknownApiSubject = 20404, 404, "NatsRsUnknownApiSubject",
         "no such JetStream API subject: {subject}; did you mean {nearest}?",
         "The subject has a typing error, or this server does not know the request.";
@@ -586,7 +588,7 @@ mod tests {
     #[test]
     fn the_catalogue_has_no_gap() {
         let numbers: Vec<u16> = ErrorCode::ALL.iter().map(|code| code.number()).collect();
-        let expected: Vec<u16> = (10_002..=10_228).chain([20_404]).collect();
+        let expected: Vec<u16> = (10_002..=10_228).chain([20_403, 20_404]).collect();
         assert_eq!(numbers, expected);
         for code in ErrorCode::ALL {
             assert_eq!(ErrorCode::from_number(code.number()), Some(*code));

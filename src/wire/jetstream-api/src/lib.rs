@@ -35,6 +35,7 @@ pub mod pending;
 pub mod plan;
 mod pub_ack;
 pub mod pull;
+pub mod reader;
 pub mod recovery;
 mod removal;
 pub mod request;

@@ -42,6 +42,8 @@ const POSITION_MAX: u8 = 64;
 pub mod dead_letter {
     /// The subject continues with the stream, the consumer, and `SEQUENCE-NANOSECONDS` of the original.
     pub const SUBJECT_PREFIX: &str = "$DLQ.";
+    /// What the reply subjects of copies start with. A response can contain the copy, and lets its consumer remove the original.
+    pub const INBOX_PREFIX: &str = "$JSC.R.DLQ.";
     /// The [`domain_name`] of the original's JetStream. Copies of older builds lack it.
     pub const DOMAIN: &str = "Nats-Dead-Domain";
     /// The stream of the original.
@@ -60,7 +62,7 @@ pub mod dead_letter {
     pub const REASON: &str = "Nats-Dead-Reason";
     /// How often the message has become a dead letter, including this time. Copies of older builds lack it.
     pub const COUNT: &str = "Nats-Dead-Count";
-    /// Set if the original's JetStream has a target. No server passes such a copy to another JetStream. It is not stored.
+    /// Marks a copy on its way. Servers pass it only to the streams of its account and JetStream. It is not stored.
     pub const LOCAL: &str = "Nats-Dead-Local";
     /// Precedes the names of the original's headers that begin with `Nats-`, in any case.
     pub const ORIGINAL_PREFIX: &str = "Original-";

@@ -273,7 +273,7 @@ impl Authenticator {
     /// Applies [`deny_callout_subject`] to a configured user in the account of the service.
     pub(super) fn protect_service(&self, mut grant: Grant) -> Grant {
         if self.has_callout_service(&grant.account) {
-            let mut config = grant.permissions.config().clone();
+            let mut config = grant.permissions.source().clone();
             deny_callout_subject(&mut config);
             grant.permissions = Arc::new(
                 Permissions::compile(&config).expect("the rules were compiled before, and the new one is valid"),

@@ -7,6 +7,7 @@ use subject::TransformError;
 use subject::subject::{is_literal, is_valid_subject};
 
 use super::export::ExportedService;
+use super::system::SYSTEM_PREFIX;
 use super::translation::Translation;
 use crate::account::AccountName;
 use crate::error::TranslationError;
@@ -43,6 +44,15 @@ impl ImportedService {
     #[inline]
     pub fn carries(&self, local: &[u8]) -> bool {
         crate::mqtt_subjects::is_imported_by(&self.local, local)
+    }
+
+    /// Whether it may send a request to a subject of the exporting account that it matches.
+    ///
+    /// Below `$SYS.REQ.`, each account has the server's reports about its own clients and events. An export such as `>` is meant for
+    /// the account's own services, so only an import that names the subjects of the system account reaches these reports.
+    #[inline]
+    pub fn reaches(&self, remote: &[u8]) -> bool {
+        !remote.starts_with(b"$SYS.REQ.") || self.remote.starts_with(SYSTEM_PREFIX)
     }
 
     /// Compiles the local subject of an import; the exporter's may be a pattern.

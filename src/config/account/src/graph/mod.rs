@@ -21,6 +21,7 @@ use export::Exports;
 pub use import::{ImportedService, ImportedStream, ShadowSubscription};
 pub(crate) use system::is_system_service;
 pub use system::is_unlisted_service;
+pub(crate) use system::{EVENTS_EXPORT, SYSTEM_PREFIX};
 
 use crate::account::{AccountConfig, AccountName};
 use crate::error::GraphError;

@@ -11,9 +11,12 @@ use super::build::Builder;
 use crate::account::AccountName;
 use crate::import_export::ResponseKind;
 
+/// What the subjects of the system account start with.
+pub(crate) const SYSTEM_PREFIX: &str = "$SYS.";
+
 const USER_INFO: &str = "$SYS.REQ.USER.INFO";
 const EVENTS: &str = "$SYS.REQ.ACCOUNT.PING.EVENTS";
-const EVENTS_EXPORT: &str = "$SYS.REQ.ACCOUNT.*.EVENTS";
+pub(crate) const EVENTS_EXPORT: &str = "$SYS.REQ.ACCOUNT.*.EVENTS";
 
 /// Whether an import's local subject or an export is that of the service that nats-server does not have.
 ///

@@ -10,9 +10,13 @@ use crate::mqtt_subjects::{self, MESSAGES, RESERVED};
 use crate::rule_set::RuleSet;
 
 impl Permissions {
-    /// [`Permissions::may_publish`] for a client.
+    /// Whether a client may publish any message to a subject, as it is. A request that
+    /// [only a reading role allows](Permissions::is_only_for_reading) is not such a message.
     pub fn client_may_publish(&self, subject: &[u8]) -> bool {
-        self.may_publish(subject) && !self.publish.withholds(subject, None)
+        self.may_publish(subject)
+            && !self.publish.withholds(subject, None)
+            && !self.withholds_events(subject)
+            && !self.is_only_for_reading(subject)
     }
 
     /// Whether a client may name a reply subject. A stream of MQTT would store the response, which may be the client's own text.

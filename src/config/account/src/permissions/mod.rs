@@ -2,9 +2,11 @@
 //!
 //! Every path that publishes, subscribes or delivers asks the same three functions of [`Permissions`]. Deny always
 //! wins: over every allow rule, for queue subscriptions as for plain ones, and, where a subscription holds more than its
-//! user may see, at the delivery of each message. `clients.rs` and `leafnodes.rs` add the subjects that carry MQTT messages.
+//! user may see, at the delivery of each message. `clients.rs` and `leafnodes.rs` add the subjects that carry MQTT messages,
+//! and `events.rs` the request for events.
 
 mod clients;
+mod events;
 mod leafnodes;
 mod role;
 
@@ -15,6 +17,7 @@ use subject::subject::{is_literal, tokens};
 use crate::error::PermissionError;
 use crate::rule_set::RuleSet;
 pub(crate) use leafnodes::passes_allow_lists;
+use role::ReadingRoles;
 pub use role::Role;
 
 /// One subject of a rule; subscribe rules may name a queue (`"orders.> workers"`).
@@ -75,6 +78,8 @@ pub struct Permissions {
     config: PermissionsConfig,
     publish: Rules,
     subscribe: Rules,
+    /// `None` unless a role lets the user read.
+    reading: Option<Box<ReadingRoles>>,
 }
 
 /// The compiled rules of one direction; `None` is a list that is not there.
@@ -104,7 +109,9 @@ impl Permissions {
     ///
     /// Source: NATS documentation, "Authorization".
     pub fn compile(config: &PermissionsConfig) -> Result<Self, PermissionError> {
-        Self::compile_subjects(config.with_roles_expanded()?)
+        let roles = config.roles()?;
+        let permissions = Self::compile_subjects(config.with_subjects_of(&roles, Role::subjects))?;
+        Ok(Self { reading: ReadingRoles::compile(config, &roles)?, ..permissions })
     }
 
     /// Compiles rules in which a role is a subject like any other, as it is for nats-server.
@@ -114,7 +121,7 @@ impl Permissions {
             publish.allow = Some(RuleSet::compile(&[])?);
         }
         let subscribe = Rules::compile(config.subscribe.as_ref())?;
-        Ok(Self { config, publish, subscribe })
+        Ok(Self { config, publish, subscribe, reading: None })
     }
 
     /// The permissions of a user without any rule: everything is allowed.

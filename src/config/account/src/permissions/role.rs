@@ -2,11 +2,13 @@
 //!
 //! A role has the form of a subject, so JWTs, templates and callouts carry it unchanged.
 //!
-//! `Permissions::compile` replaces a role with plain subjects, because a check of each request's body would slow
-//! publishing. So roles cannot restrict bodies or reply subjects. A malformed role is an error, since the allow list
-//! might be empty without it, and allow everything. In a template, only the pattern can make an entry a role, and a
-//! user's name cannot. `PeerRules` expands nothing: a role that a nats-server sends to its leafnode grants nothing on
-//! that hub either.
+//! `Permissions::compile` replaces a role with plain subjects. A subject cannot tell a reader's own consumer from that of
+//! a worker, so it also keeps which subjects are [only for reading](Permissions::is_only_for_reading). The server
+//! restricts those requests further.
+//!
+//! A malformed role is an error, since the allow list might be empty without it, and allow everything. In a template,
+//! only the pattern can make an entry a role, and a user's name cannot. `PeerRules` expands nothing: a role that a
+//! nats-server sends to its leafnode grants nothing on that hub either.
 //!
 //! The subjects follow what the official clients send. So a reader of objects may use `STREAM.NAMES`, and sees the
 //! names of all streams unless a deny rule prevents it. `CONSUMER.DURABLE.CREATE` can do no more than
@@ -16,7 +18,8 @@
 use std::collections::BTreeSet;
 
 use super::{Permissions, PermissionsConfig, SubjectRule};
-use crate::error::{RoleError, RoleProblem};
+use crate::error::{PermissionError, RoleError, RoleProblem};
+use crate::rule_set::RuleSet;
 
 /// The first token of a role.
 const PREFIX: &str = "$ROLE";
@@ -29,9 +32,22 @@ const NAME_BYTES_MAX: usize = 255;
 pub struct Role {
     text: String,
     subjects: Vec<String>,
+    /// So many of the first subjects are for reading.
+    reading_count: usize,
+}
+
+/// What the permissions of a user with a reading role keep beside their rules.
+#[derive(Clone, Debug)]
+pub(super) struct ReadingRoles {
+    /// The permissions with their roles.
+    written: PermissionsConfig,
+    /// What the user's plain subjects and the other parts of its roles allow.
+    allowed_otherwise: RuleSet,
 }
 
 // In the tables, `{S}` is the stream, `{C}` the consumer and `{B}` the bucket. A subject without `$` follows `$JS.API.`.
+
+const INFO: &[&str] = &["INFO"];
 
 const CONSUME: &[&str] = &["STREAM.INFO.{S}", "CONSUMER.INFO.{S}.{C}", "CONSUMER.MSG.NEXT.{S}.{C}"];
 
@@ -100,8 +116,7 @@ impl Role {
         if !Self::is_meant(text) {
             return Ok(None);
         }
-        let subjects = expand(text).map_err(|problem| RoleError { role: text.to_owned(), problem })?;
-        Ok(Some(Self { text: text.to_owned(), subjects }))
+        expand(text).map(Some).map_err(|problem| RoleError { role: text.to_owned(), problem })
     }
 
     /// Checks an entry of any list other than `publish.allow`.
@@ -124,20 +139,38 @@ impl Role {
     pub fn subjects(&self) -> &[String] {
         &self.subjects
     }
+
+    fn subjects_beside_reading(&self) -> &[String] {
+        &self.subjects[self.reading_count..]
+    }
 }
 
-fn expand(text: &str) -> Result<Vec<String>, RoleProblem> {
+impl ReadingRoles {
+    /// Returns `None` if none of the `roles` of these permissions has subjects for reading.
+    pub(super) fn compile(written: &PermissionsConfig, roles: &[Role]) -> Result<Option<Box<Self>>, PermissionError> {
+        if roles.iter().all(|role| role.reading_count == 0) {
+            return Ok(None);
+        }
+        let others = written.with_subjects_of(roles, Role::subjects_beside_reading);
+        let allowed = others.publish.and_then(|permission| permission.allow).unwrap_or_default();
+        Ok(Some(Box::new(Self { written: written.clone(), allowed_otherwise: RuleSet::compile(&allowed)? })))
+    }
+}
+
+type Tables = &'static [&'static [&'static str]];
+
+fn expand(text: &str) -> Result<Role, RoleProblem> {
     let tokens: Vec<&str> = text.split('.').collect();
     let [PREFIX, kind, names @ ..] = tokens.as_slice() else { return Err(RoleProblem::Unknown) };
-    let (tables, stream_prefix): (&[&[&str]], &str) = match *kind {
-        "consume" => (&[CONSUME, ACKNOWLEDGE, FLOW_CONTROL], ""),
-        "read" => (&[CONSUME, READ, FLOW_CONTROL], ""),
-        "manage" => (&[CONSUME, READ, MANAGE, ACKNOWLEDGE, FLOW_CONTROL], ""),
-        "kv-read" => (&[CONSUME, READ, FLOW_CONTROL], "KV_"),
-        "kv-write" => (&[CONSUME, READ, FLOW_CONTROL, KV_WRITE], "KV_"),
-        "object-read" => (&[CONSUME, READ, OBJECT_READ, FLOW_CONTROL], "OBJ_"),
-        "object-write" => (&[CONSUME, READ, OBJECT_READ, FLOW_CONTROL, OBJECT_WRITE], "OBJ_"),
-        "list" => (&[LIST], ""),
+    let (reading, others, stream_prefix): (Tables, Tables, &str) = match *kind {
+        "consume" => (&[], &[INFO, CONSUME, ACKNOWLEDGE, FLOW_CONTROL], ""),
+        "read" => (&[INFO, CONSUME, READ, FLOW_CONTROL], &[], ""),
+        "manage" => (&[], &[INFO, CONSUME, READ, MANAGE, ACKNOWLEDGE, FLOW_CONTROL], ""),
+        "kv-read" => (&[INFO, CONSUME, READ, FLOW_CONTROL], &[], "KV_"),
+        "kv-write" => (&[INFO, CONSUME, READ, FLOW_CONTROL], &[KV_WRITE], "KV_"),
+        "object-read" => (&[INFO, CONSUME, READ, OBJECT_READ, FLOW_CONTROL], &[], "OBJ_"),
+        "object-write" => (&[INFO, CONSUME, READ, OBJECT_READ, FLOW_CONTROL], &[OBJECT_WRITE], "OBJ_"),
+        "list" => (&[INFO, LIST], &[], ""),
         _ => return Err(RoleProblem::Unknown),
     };
     let (name, consumer) = match (*kind, names) {
@@ -168,7 +201,9 @@ fn expand(text: &str) -> Result<Vec<String>, RoleProblem> {
         let prefix = if pattern.starts_with('$') { "" } else { "$JS.API." };
         format!("{prefix}{}", Vec::from_iter(tokens).join("."))
     };
-    Ok(["INFO"].iter().chain(tables.iter().copied().flatten()).map(fill).collect())
+    let subjects = reading.iter().chain(others).copied().flatten().map(fill).collect();
+    let reading_count = reading.iter().map(|table| table.len()).sum();
+    Ok(Role { text: text.to_owned(), subjects, reading_count })
 }
 
 /// Whether a stream or consumer can have this name.
@@ -193,21 +228,32 @@ impl PermissionsConfig {
         published.filter_map(|rule| Role::parse(&rule.subject).transpose()).collect()
     }
 
-    /// The same permissions with the subjects of the roles, each once, after the plain subjects.
-    pub(super) fn with_roles_expanded(&self) -> Result<Self, RoleError> {
-        let roles = self.roles()?;
+    /// The same permissions with the `subjects` of their roles, each once, after the plain subjects.
+    pub(super) fn with_subjects_of(&self, roles: &[Role], subjects: fn(&Role) -> &[String]) -> Self {
         let mut expanded = self.clone();
         if let Some(allow) = expanded.publish.as_mut().and_then(|permission| permission.allow.as_mut()) {
             allow.retain(|rule| !Role::is_meant(&rule.subject));
             let mut seen = BTreeSet::new();
-            let subjects = roles.iter().flat_map(Role::subjects).filter(|subject| seen.insert(*subject));
+            let subjects = roles.iter().flat_map(subjects).filter(|subject| seen.insert(*subject));
             allow.extend(subjects.map(|subject| SubjectRule { subject: subject.clone(), queue: None }));
         }
-        Ok(expanded)
+        expanded
     }
 }
 
 impl Permissions {
+    /// Whether the user may publish to a subject, but only because a role lets it read.
+    #[inline]
+    pub fn is_only_for_reading(&self, subject: &[u8]) -> bool {
+        let Some(reading) = &self.reading else { return false };
+        !reading.allowed_otherwise.matches_plain(subject) && self.may_publish(subject)
+    }
+
+    /// A configuration that compiles to these permissions. Unlike [`Permissions::config`], it keeps the reading roles.
+    pub fn source(&self) -> &PermissionsConfig {
+        self.reading.as_ref().map_or(&self.config, |reading| &reading.written)
+    }
+
     /// What the tools say about a user with roles for whom [`Permissions::shares_inboxes`] holds.
     pub const SHARED_INBOXES: &str = "can subscribe to the inboxes of other users, and so read streams that its roles do \
         not name; allow subscribing only to a private prefix such as \"_INBOX_name.>\", and set that prefix in the client";

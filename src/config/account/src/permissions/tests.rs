@@ -314,3 +314,53 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn a_restricted_user_needs_a_rule_of_the_system_account_for_events() {
+    const EVENTS: [&[u8]; 2] = [b"$SYS.REQ.ACCOUNT.PING.EVENTS", b"$SYS.REQ.ACCOUNT.A.EVENTS"];
+    for (user, may_read) in [
+        (Permissions::unrestricted(), true),
+        (publishing(&[">"], &[]), true),
+        (subscribing(&[">"], &[]), true),
+        (publishing(&[], &[crate::CALLOUT_SUBJECT]), true),
+        (publishing(&[">", "$SYS.REQ.ACCOUNT.*.EVENTS"], &["a"]), true),
+        (publishing(&["$SYS.>"], &[]), true),
+        (publishing(&["$SYS.>"], &["$SYS.REQ.>"]), false),
+        (publishing(&[], &["a"]), false),
+        (publishing(&[">", "$SYS.REQ.USER.INFO"], &["a"]), false),
+        (publishing(&["*.REQ.>"], &[]), false),
+        (subscribing(&[], &["a"]), false),
+        (subscribing(&["_INBOX.>"], &[]), false),
+        (subscribing(&["> workers"], &[]), false),
+    ] {
+        assert_eq!(EVENTS.map(|subject| user.client_may_publish(subject)), [may_read; 2], "{:?}", user.config());
+    }
+    assert!(publishing(&[], &["a"]).client_may_publish(b"$SYS.REQ.ACCOUNT.PING.CONNZ"));
+}
+
+#[test]
+fn a_subject_is_only_for_reading_if_nothing_else_allows_it() {
+    let pull = "$JS.API.CONSUMER.MSG.NEXT.KV_B.C";
+    let cases: [(&[&str], &str, bool); 11] = [
+        (&["$ROLE.read.KV_B"], pull, true),
+        (&["$ROLE.kv-read.B"], pull, true),
+        (&["$ROLE.kv-write.B"], pull, true),
+        (&["$ROLE.kv-write.B"], "$KV.B.key", false),
+        (&["$ROLE.object-write.B"], "$JS.API.STREAM.PURGE.OBJ_B", false),
+        (&["$ROLE.list"], "$JS.API.STREAM.NAMES", true),
+        (&["$ROLE.read.KV_B", "$ROLE.consume.KV_B.other"], pull, true),
+        (&["$ROLE.read.KV_B", "$ROLE.consume.KV_B.C"], pull, false),
+        (&["$ROLE.read.KV_B", "$ROLE.manage.*"], pull, false),
+        (&["$ROLE.read.KV_B", "$JS.API.CONSUMER.>"], pull, false),
+        (&["$JS.API.CONSUMER.>"], pull, false),
+    ];
+    for (allowed, subject, is_only_for_reading) in cases {
+        let user = publishing(allowed, &[]);
+        for user in [&user, &Permissions::compile(user.source()).unwrap()] {
+            assert_eq!(user.is_only_for_reading(subject.as_bytes()), is_only_for_reading, "{allowed:?}: {subject}");
+            assert_eq!(user.client_may_publish(subject.as_bytes()), !is_only_for_reading, "{allowed:?}: {subject}");
+        }
+    }
+    assert!(!publishing(&["$ROLE.read.KV_B"], &[pull]).is_only_for_reading(pull.as_bytes()));
+    assert!(!publishing(&["$ROLE.read.other"], &[]).is_only_for_reading(pull.as_bytes()));
+}

@@ -43,7 +43,6 @@ use crate::environment::StreamContext;
 use crate::header_block::{self, text};
 use crate::input::Input;
 
-pub(super) use request::reply_subject;
 pub use subscription_change::{Listener, SubscriptionChange};
 
 /// A mirror that lacks fewer messages than this answers direct gets for its origin.

@@ -99,7 +99,7 @@ impl Offer {
 }
 
 /// A random subject to get answers on.
-pub(in crate::stream) fn reply_subject(rng: &mut Rng) -> String {
+pub(super) fn reply_subject(rng: &mut Rng) -> String {
     format!("$JSC.R.{}", rng.alphanumeric(SUFFIX_LENGTH))
 }
 

@@ -19,7 +19,7 @@ pub struct Matches {
 }
 
 /// Interest of another server in a subject.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct RemoteMatch {
     pub(crate) destination: Arc<Destination>,
     pub(crate) queue: Option<Arc<str>>,

@@ -174,9 +174,6 @@ impl<'a> Delivery<'a> {
 
     /// Sends the message to a destination, under the subject that its account knows it by.
     pub(crate) fn to_destination(&self, batch: &mut Batch, to: &Destination, queues: &Queues, fanout: Fanout) -> bool {
-        if to.peer.is_barred_from(self.message) {
-            return false;
-        }
         if to.peer.kind.is_leafnode()
             && self.message.subject.starts_with(mqtt_subjects::RESERVED.as_bytes())
             && self.withhold_mqtt(batch, to, queues)

@@ -25,6 +25,7 @@ use protocol::{Word, WordBuf};
 use crate::connection::Connection;
 
 pub(crate) use deliver::{append_to_peer, to_peer, wire_message};
+pub(crate) use domain::dead_letter_receivers;
 pub use fence::{Fence, Ping};
 pub(crate) use gateway_reply::{GATEWAY_REPLIES, GATEWAY_REPLY_INTEREST, GatewayReplies, Redirect, without_prefix};
 pub use gateway_reply::{Gateways, NameHash, name_hash};

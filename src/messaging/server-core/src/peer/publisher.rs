@@ -4,8 +4,9 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use account::mqtt_subjects::{RESERVED, topic_of};
-use account::{AccountView, Mapped, PeerRules};
+use account::{AccountView, Mapped, PeerRules, Permissions};
 use monitor_api::message_trace::{TRACE_DESTINATION, TRACE_ORIGIN_ACCOUNT, TraceIngress};
+use monitor_api::{Symptom, shown_subject};
 use protocol::{PeerMessage, Word, queue_names};
 use subject::Shard;
 
@@ -19,6 +20,7 @@ use crate::deliver::{Message, Publisher, deliver};
 use crate::imports::{REPLY_PREFIX, send_answer, with_true_info};
 use crate::internal::show_received;
 use crate::match_cache::{Known, MatchCache};
+use crate::reader_request::ReaderRequest;
 use crate::run::{Receivers, Run, deliver_run};
 use crate::trace::{Trace, TraceHeaders, connection_kind, is_destination, may_ask};
 use crate::view::{Published, ServerView};
@@ -144,9 +146,15 @@ impl PeerPublisher {
             let charge = || self.account.table_charge(&context.view.memory);
             if !self.account.interest.redirect(ingress.prefixed_reply, message.reply, batch.now.mono, charge) {
                 let example = || "the response to a request from another cluster may be lost".to_owned();
-                let symptom = monitor_api::Symptom::TooManyReplies;
+                let symptom = Symptom::TooManyReplies;
                 context.published.symptoms.record(symptom, self.account.name.as_str(), batch.now.mono, example);
             }
+        }
+        let restriction = restriction(batch, context, &message);
+        match &restriction {
+            Restriction::None => {}
+            Restriction::Marked(body, length) => message = Message { body, header_length: Some(*length), ..message },
+            Restriction::Dropped => return Ok(()),
         }
         self.account.remote_latencies.record_request(message.reply, batch.now);
         let trace = match self.begin_trace(batch, context, &message) {
@@ -227,6 +235,45 @@ enum Asked {
     Traced(Trace),
 }
 
+/// What the user of a leafnode connection may do with a subject that its rules allow.
+enum Restriction {
+    None,
+    /// Only a reading role allows it: the body with the mark, and the length of its headers.
+    Marked(Vec<u8>, usize),
+    /// The leafnode cannot know the rule, so its connection stays open.
+    Dropped,
+}
+
+#[inline]
+fn restriction(batch: &Batch, context: &PeerContext<'_>, message: &Message<'_>) -> Restriction {
+    if !context.peer.kind.is_leafnode() {
+        return Restriction::None;
+    }
+    let subject = gateway_reply::without_prefix(message.subject);
+    if !subject.starts_with(b"$") {
+        return Restriction::None;
+    }
+    let connection = &context.peer.connection;
+    let permissions = connection.permissions.load();
+    let Some(user) = permissions.as_ref() else { return Restriction::None };
+    if user.withholds_events(subject) {
+        return Restriction::Dropped;
+    }
+    if !user.is_only_for_reading(subject) {
+        return Restriction::None;
+    }
+    let request =
+        ReaderRequest { subject, reply: message.reply, header_length: message.header_length, body: message.body };
+    match request.mark(user, context.view.settings.payload_max) {
+        Ok((body, header_length)) => Restriction::Marked(body, header_length),
+        Err(denied) => {
+            let detail = || format!("{}: {denied}", shown_subject(subject));
+            connection.record_on(Symptom::PublishDenied, subject, batch.now.mono, detail);
+            Restriction::Dropped
+        }
+    }
+}
+
 /// Delivers to those who want the subject; subjects that come a second time are remembered.
 fn deliver_cached(
     batch: &mut Batch,
@@ -264,7 +311,11 @@ fn deliver_cached(
 
 /// Whether the peer may publish to a subject at any time, for any receiver.
 fn may_publish(context: &PeerContext<'_>, subject: &[u8]) -> bool {
-    user_may_publish(context.peer, subject)
+    let user = context.peer.connection.permissions.load();
+    let is_unrestricted = |user: &Arc<Permissions>| {
+        user.leafnode_may_publish(subject) && !user.is_only_for_reading(subject) && !user.withholds_events(subject)
+    };
+    user.as_ref().is_none_or(is_unrestricted)
         && context.may_send.allow_message(subject, None)
         && !(topic_of(subject).is_some() && denies_topic(context, subject))
 }
@@ -313,8 +364,8 @@ fn admit(
         // A leafnode that may respond cannot tell responses from other messages.
         let connection = &context.peer.connection;
         if connection.has_reply_permits.load(std::sync::atomic::Ordering::Relaxed) {
-            let detail = || format!("{:?}, which is not a response", String::from_utf8_lossy(subject));
-            connection.record(monitor_api::Symptom::PublishDenied, batch.now.mono, detail);
+            let detail = || format!("{}, which is not a response", shown_subject(subject));
+            connection.record_on(Symptom::PublishDenied, subject, batch.now.mono, detail);
             return Ok(false);
         }
         return Err(PublishDenied(String::from_utf8_lossy(sent_to).into_owned()));

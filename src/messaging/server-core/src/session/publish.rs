@@ -17,6 +17,7 @@ use crate::interest::Matches;
 use crate::internal::OtherReceivers;
 use crate::match_cache::{Known, MatchCache};
 use crate::peer::GATEWAY_REPLIES;
+use crate::reader_request::ReaderRequest;
 use crate::run::{Receivers, Run, deliver_run};
 use crate::trace::Trace;
 use crate::view::ServerView;
@@ -215,8 +216,43 @@ impl ClientSession {
             }
             return Some(self.publish_uncached(batch, account, message, trace));
         }
-        self.refuse_publish(batch, message.subject, trace);
-        None
+        self.publish_as_reader(batch, account, message, trace)
+    }
+
+    /// Delivers a message that the client may not publish as it is, if a reading role allows it with a mark.
+    ///
+    /// These subjects are never cached as allowed, so the messages of other users pass no check for them.
+    #[inline(never)]
+    fn publish_as_reader(
+        &mut self,
+        batch: &mut Batch,
+        account: &Arc<AccountState>,
+        message: &Message<'_>,
+        trace: Option<&Trace>,
+    ) -> Option<bool> {
+        let &Message { subject, reply, header_length, body, .. } = message;
+        let Some(user) = self.identity.permissions.as_ref().filter(|user| user.is_only_for_reading(subject)) else {
+            self.refuse_publish(batch, subject, trace);
+            return None;
+        };
+        let request = ReaderRequest { subject, reply, header_length, body };
+        match request.mark(user, self.view.settings.payload_max) {
+            Ok((body, header_length)) => {
+                if self.options.verbose {
+                    self.send_ok(batch);
+                }
+                let marked = Message { body: &body, header_length: Some(header_length), ..*message };
+                Some(self.publish_uncached(batch, account, &marked, trace))
+            }
+            Err(denied) => {
+                let subject = String::from_utf8_lossy(subject);
+                self.log(super::LogLine::Error(format!("Publish Violation - Subject {subject:?}: {denied}")));
+                let error = request.violation(denied);
+                Self::record_refusal(trace, &error);
+                self.send_error(batch, &error);
+                None
+            }
+        }
     }
 
     #[inline]

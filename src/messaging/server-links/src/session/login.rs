@@ -73,7 +73,7 @@ impl Login {
         }
         match renewal {
             // A leafnode learns its permissions when it connects.
-            Renewal::Stays(new) if new.permissions.config() == old.permissions.config() => {
+            Renewal::Stays(new) if new.permissions.source() == old.permissions.source() => {
                 self.expires_at = new.expires_at(now);
                 self.grant = Some(new);
                 Ok(())

@@ -371,7 +371,7 @@ impl PeerSession {
             // A leafnode learns its account and its permissions when it connects.
             let is_same = !grant.has_claims()
                 && old.account == grant.account
-                && old.permissions.config() == grant.permissions.config();
+                && old.permissions.source() == grant.permissions.source();
             if !is_same {
                 return Err(Failure::quiet(ClosedReason::AuthenticationFailure));
             }

@@ -407,6 +407,11 @@ impl<'a> Call<'a> {
         header_value(&self.message.headers, name)
     }
 
+    /// Whether only a reading role allows the request, see [`jetstream_api::reader`].
+    pub(super) fn is_of_reader(&self) -> bool {
+        self.header(jetstream_api::reader::MARK).is_some()
+    }
+
     /// The body of the request.
     pub(super) fn body(&self) -> &'a [u8] {
         &self.message.payload

@@ -19,7 +19,7 @@ use jetstream_api::switches::ACTIVE_KEY;
 use jetstream_api::time::WrittenTime;
 use jetstream_api::{
     ApiError, ConsumerConfig, ConsumerInfo, ErrorCode, RetentionPolicy, add_answer_metadata, headers, is_valid_group,
-    set_consumer_level,
+    reader, set_consumer_level,
 };
 use jetstream_node::{ChangeKind, Receipt};
 
@@ -198,14 +198,27 @@ const RELEASE_WAIT_MAX: Duration = Duration::from_millis(700);
 pub(super) fn delete(call: &mut Call<'_>, (stream, name): Names<'_>) -> Option<Answer> {
     let found = call.admit().and_then(|account| {
         check_empty(call.body())?;
-        find_stream(call, account, (stream, name))
+        let owner = find_stream(call, account, (stream, name))?;
+        if call.is_of_reader() {
+            // An offline consumer may be durable.
+            owner.query(call.batch, |runner, _| runner.check_consumer_name(name)).transpose()?;
+            call.read_stream(&owner, |stream| check_for_reader(stream, name))??;
+        }
+        Ok(owner)
     });
     let owner = match found {
         Ok(owner) => owner,
         Err(error) => return Some(Answer::of::<ConsumerDeleted>(Err(error))),
     };
     let failed_removals = call.api.context().journal.failed_removals();
-    let created = owner.with_stream(call.batch, |stream, _| stream.discard_consumer(name)).flatten();
+    let is_of_reader = call.is_of_reader();
+    let discard = |stream: &mut Stream, _: &mut StreamContext<'_>| {
+        if is_of_reader && check_for_reader(stream, name).is_err() {
+            return None;
+        }
+        stream.discard_consumer(name)
+    };
+    let created = owner.with_stream(call.batch, discard).flatten();
     let Some(created) = created else { return finish_deletion(call, owner, name, None) };
     let (deferred, name) = (call.defer(), name.to_owned());
     call.after_removals = Some(AfterRemovals(Box::new(move |batch| {
@@ -213,6 +226,12 @@ pub(super) fn delete(call: &mut Call<'_>, (stream, name): Names<'_>) -> Option<A
             .resume(batch, |call| finish_deletion(call, owner, &name, Some(Discarded { created, failed_removals })));
     })));
     None
+}
+
+/// Checks that a reader may delete the consumer of this name, if there is one. Each step of the deletion repeats this, because
+/// a durable consumer may have taken the name in between.
+fn check_for_reader(stream: &Stream, name: &str) -> Result<(), ApiError> {
+    stream.consumer(name).map_or(Ok(()), |consumer| reader::check_consumer(consumer.config()))
 }
 
 /// A consumer whose deletion has begun. Another request may finish that, and give its name to a new one.
@@ -260,8 +279,11 @@ fn delete_now(
     name: &str,
     discarded: Option<Discarded>,
 ) -> Result<Option<Receipt>, ApiError> {
-    let is_meant =
-        |stream: &Stream| discarded.is_none_or(|it| stream.consumer(name).map(Consumer::created) == Some(it.created));
+    let is_of_reader = call.is_of_reader();
+    let is_meant = |stream: &Stream| match discarded {
+        Some(discarded) => stream.consumer(name).map(Consumer::created) == Some(discarded.created),
+        None => !is_of_reader || check_for_reader(stream, name).is_ok(),
+    };
     let names = (owner.account().name(), owner.name(), name);
     let offline = owner.command(call.batch, |runner, shell| runner.delete_offline_consumer(name, shell));
     if let Some(receipt) = offline.transpose()?.flatten() {

@@ -15,7 +15,7 @@ use jetstream_api::{
     AccountLimits, AckPolicy, ApiError, ConsumerConfig, ConsumerContext, ConsumerInfo, ErrorCode, Nanos,
     RetentionPolicy, SERVER_VERSION_KEY, ServerLimits, StreamConfig, check_consumer, check_consumer_request,
     check_consumer_update, check_work_queue, check_work_queue_update, complete_changed_consumer, complete_new_consumer,
-    copy_level, headers, is_valid_name, set_consumer_level,
+    copy_level, headers, is_valid_name, reader, set_consumer_level,
 };
 use jetstream_node::{ChangeKind, no_consumer_store};
 
@@ -42,11 +42,16 @@ pub(super) fn create(call: &mut Call<'_>, subject: ConsumerCreateSubject<'_>) ->
     owner.query(call.batch, |runner, _| runner.check_consumer_name(&request.config.name)).transpose()?;
     let stream = owner.config();
     adapt_to_sourcing(call, &mut request, &stream);
+    let is_of_reader = call.is_of_reader();
+    if is_of_reader {
+        reader::check_requested_consumer(&request.config, &stream, |subject| account.has_stream_on(subject))?;
+    }
     let tier = account.consumers_by_tier(&stream, std::iter::once(&request.config)).into_keys().next();
     let (account_limits, _) = account.policy().select(tier.unwrap_or(stream.num_replicas))?;
     let headers = check_identity(call, &owner, &request.config)?;
     let limits = (account.context().settings().limits, account_limits);
-    let adding = Adding { account, stream: &stream, limits, keeps_switches: !is_edit_of_older_tool(call, &request) };
+    let keeps_switches = !is_edit_of_older_tool(call, &request);
+    let adding = Adding { account, stream: &stream, limits, keeps_switches, is_of_reader };
     let changing = owner.lock_changes();
     let mut rng = Rng::seeded(call.batch.rng.next_u64());
     let (mut planned, old, others) = call.read_stream(&owner, |core| {
@@ -209,6 +214,7 @@ struct Adding<'a> {
     limits: (ServerLimits, AccountLimits),
     /// Whether an existing consumer keeps the switches that the request does not mention.
     keeps_switches: bool,
+    is_of_reader: bool,
 }
 
 impl Adding<'_> {
@@ -216,6 +222,9 @@ impl Adding<'_> {
         let mut config = request.config.clone();
         if let Some(existing) = core.consumer(&config.name) {
             let there = existing.config();
+            if self.is_of_reader {
+                reader::check_consumer(there)?;
+            }
             config.pause_until = there.pause_until;
             if config.sourcing && config.is_durable() {
                 config.deliver_policy = there.deliver_policy;

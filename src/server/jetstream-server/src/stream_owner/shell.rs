@@ -550,8 +550,8 @@ impl Environment for StreamEnvironment<'_> {
         self.clock_doubt
     }
 
-    fn has_stream_on(&self, filter: &str) -> bool {
-        self.owner.account.has_stream_on(filter)
+    fn has_stream_on(&self, subject: &str) -> bool {
+        self.owner.account.has_stream_on(subject)
     }
 
     fn has_listener(&self, subject: &[u8], group: &[u8]) -> bool {

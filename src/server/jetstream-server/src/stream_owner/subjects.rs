@@ -302,6 +302,10 @@ impl InternalReceiver for StreamOwner {
         !self.context.is_clustered()
     }
 
+    fn is_stream(&self) -> bool {
+        true
+    }
+
     fn holds_consumers(&self) -> bool {
         self.memory.queue().holds_consumers()
     }
