@@ -221,7 +221,11 @@ fn mqtt_works_as_on_nats_server() {
 fn a_sample_of_mqtt_links_and_clusters_works_in_operator_mode() {
     let cases = ["keeps_its_qos.stream", "stays_with_its_member.resumes"];
     succeed(script("suites/mqtt/run.py").args(["--operator", "--cluster"]).args(cases));
-    let tests = ["leafnodes_use_the_imports_of_their_hub", "a_stream_continues_after_its_leader_was_killed"];
+    let tests = [
+        "leafnodes_use_the_imports_of_their_hub",
+        "a_stream_continues_after_its_leader_was_killed",
+        "an_account_needs_a_remote_unless_its_name_is_a_key",
+    ];
     succeed(rerun("suites/repeated/in_operator_mode.py").args(tests).env("TEST_SERVERS", "ours"));
 }
 

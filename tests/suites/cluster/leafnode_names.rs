@@ -1,7 +1,7 @@
-//! The name of an account crosses the link between a leafnode and its hub only if it means the same tenant on both sides.
+//! A leafnode extends the JetStream of its hub only if the name of each account means the same tenant on both sides.
 //!
 //! The hub has two tenants for each account `X` of the leafnode: its own `X`, and `BRANCH_X`. Each has the stream `HUB`, and marks
-//! its messages with its name. One leafnode has an account for each state of a remote, so that all share the servers and the waits.
+//! its messages with its name.
 
 use std::fs;
 use std::time::Duration;
@@ -22,18 +22,12 @@ enum Remote {
     Other,
     /// It has the user of the branch, and a wrong password.
     Down,
-    /// A reload has removed it.
-    Removed,
 }
 
 impl Remote {
-    fn is_shared(self) -> bool {
-        matches!(self, Self::None | Self::Same)
-    }
-
     fn config(self, account: &str, hub: &ReservedPort) -> String {
         let login = match self {
-            Self::None | Self::Removed => return String::new(),
+            Self::None => return String::new(),
             Self::Same => format!("{account}:{account}"),
             Self::Other => format!("BRANCH_{account}:BRANCH_{account}"),
             Self::Down => format!("BRANCH_{account}:wrong"),
@@ -42,23 +36,12 @@ impl Remote {
     }
 }
 
-/// The accounts, with their remotes after the join, after a reload, and after a restart.
-const TABLE: [(&str, [Remote; 3]); 10] = [
-    ("NONE", [Remote::None; 3]),
-    ("SAME", [Remote::Same; 3]),
-    ("OTHER", [Remote::Other; 3]),
-    ("DOWN", [Remote::Down; 3]),
-    ("REMOVED", [Remote::Down, Remote::Removed, Remote::None]),
-    ("REMOVED_SAME", [Remote::Same, Remote::Removed, Remote::None]),
-    ("REMOVED_OTHER", [Remote::Other, Remote::Removed, Remote::None]),
-    ("CHANGED", [Remote::Same, Remote::Other, Remote::Other]),
-    ("LOST", [Remote::Same, Remote::Down, Remote::Down]),
-    ("LATE", [Remote::Same, Remote::Same, Remote::Other]),
-];
+fn account(name: &str) -> String {
+    format!("{name} {{ jetstream: enabled, users: [{{user: {name}, password: {name}}}] }}\n")
+}
 
 fn accounts(names: impl Iterator<Item = String>) -> String {
-    let account = |name| format!("{name} {{ jetstream: enabled, users: [{{user: {name}, password: {name}}}] }}\n");
-    let accounts: String = names.map(account).collect();
+    let accounts: String = names.map(|name| account(&name)).collect();
     format!("accounts {{\n{accounts}SYS {{ users: [{{user: sys, password: sys}}] }}\n}}\nsystem_account: SYS\n")
 }
 
@@ -150,265 +133,232 @@ fn expect_unavailable(server: &Server, tenant: &str, requests: &[(&str, Value)])
     }
 }
 
-/// One account of the leafnode in one phase.
-struct Row<'a> {
-    hub: &'a Server,
-    leafnode: &'a Server,
-    account: &'a str,
-    remote: Remote,
-    phase: usize,
+/// Starts a leafnode that joins, and has the stream `FILE` in its account `MAIN`.
+fn start_member(name: &str, more: &str) -> Server {
+    let leafnode = start_leafnode(name, &["MAIN"], more);
+    wait_for_health(&leafnode, "\"ok\"");
+    create(&leafnode, "MAIN", json!({"name": "FILE"}));
+    leafnode
 }
 
-impl Row<'_> {
-    fn branch(&self) -> String {
-        format!("BRANCH_{}", self.account)
-    }
+/// Waits until `/healthz` fails and names the cause. The leafnode's clients then reach its stream `FILE`, and none of the hub.
+fn expect_offline(leafnode: &Server, cause: &str) {
+    wait_for_health(leafnode, cause);
+    wait_for_health(leafnode, "unavailable");
+    let requests = [("STREAM.MSG.GET.HUB", json!({"seq": 1})), ("STREAM.DELETE.HUB", Value::Null)];
+    expect_unavailable(leafnode, "MAIN", &requests);
+    expect_marks(leafnode, "MAIN", "FILE", &["MAIN"]);
+}
 
-    fn check_requests_to_hub(&self) {
-        match self.remote {
-            Remote::None | Remote::Same => expect_marks(self.leafnode, self.account, "HUB", &[self.account]),
-            Remote::Other => expect_marks(self.leafnode, self.account, "HUB", &[&self.branch()]),
-            Remote::Down | Remote::Removed => {
-                let requests = [("STREAM.MSG.GET.HUB", json!({"seq": 1})), ("STREAM.DELETE.HUB", Value::Null)];
-                expect_unavailable(self.leafnode, self.account, &requests);
-            }
-        }
-    }
+/// Waits until each side reaches the stream of the other.
+fn expect_online(hub: &Server, leafnode: &Server) {
+    wait_for_health(leafnode, "\"ok\"");
+    expect_marks(leafnode, "MAIN", "HUB", &["MAIN"]);
+    expect_marks(hub, "MAIN", "FILE", &["MAIN"]);
+}
 
-    /// Users on each side request reports about their account, and all servers that the request reaches respond.
-    fn check_reports(&self) {
-        let Self { hub, leafnode, account, remote, .. } = *self;
-        let reports =
-            [(hub, leafnode, "CONNZ"), (leafnode, hub, "CONNZ"), (hub, leafnode, "STATZ"), (hub, leafnode, "EVENTS")];
-        for (near, far, kind) in reports {
-            let stranger = connect(far, account);
-            let info = stranger.info();
-            // The far server may also respond about the account that the remote logs in to.
-            let is_of_stranger = |report: Value| {
-                let mut connections = report["data"]["connections"].as_array().into_iter().flatten();
-                report["server"]["name"] == info["server_name"]
-                    && (kind != "CONNZ" || connections.any(|it| it["cid"] == info["client_id"]))
-            };
-            let crosses = || {
-                let mut client = connect(near, account);
-                client.send_request(&format!("$SYS.REQ.ACCOUNT.PING.{kind}"), &[], b"").unwrap();
-                client.flush().unwrap();
-                // This request takes the same way there and back, behind the first.
-                let behind = format!("$SYS.REQ.SERVER.{}.CONNZ", info["server_id"].as_str().unwrap());
-                assert_eq!(connect(near, "sys").request(&behind, &[], b"").unwrap().status(), None);
-                client.take_unread().unwrap().iter().any(|it| is_of_stranger(it.json()))
-            };
-            if remote.is_shared() {
-                retry("the report", || if crosses() { Ok(()) } else { Err(account.into()) }).unwrap();
-            } else {
-                assert!(!crosses(), "{kind} of {account}");
-            }
-        }
-    }
+/// Whether the server `far` responds when a user of `near` requests a report about its account.
+fn report_crosses(near: &Server, far: &Server, account: &str, kind: &str) -> bool {
+    let stranger = connect(far, account);
+    let info = stranger.info();
+    let mut client = connect(near, account);
+    client.send_request(&format!("$SYS.REQ.ACCOUNT.PING.{kind}"), &[], b"").unwrap();
+    client.flush().unwrap();
+    // This request takes the same way there and back, behind the first.
+    let behind = format!("$SYS.REQ.SERVER.{}.CONNZ", info["server_id"].as_str().unwrap());
+    let returns = || {
+        let response = connect(near, "sys").request(&behind, &[], b"")?;
+        if response.status().is_none() { Ok(()) } else { Err("no responders".into()) }
+    };
+    retry("the connection of the system account", returns).unwrap();
+    client.take_unread().unwrap().iter().any(|it| it.json()["server"]["name"] == info["server_name"])
+}
 
-    /// The hub's account of the same name places one stream on the leafnode, and moves another there.
-    fn check_placement(&self) {
-        let Self { hub, leafnode, account, remote, phase } = *self;
-        let mut tenant = connect(hub, account);
-        let placed = format!("PLACED{phase}");
-        let created =
-            tenant.api(&format!("STREAM.CREATE.{placed}"), &json!({"name": placed, "placement": {"cluster": "L"}}));
-        let expected = if remote.is_shared() { Value::Null } else { json!(10035) };
-        assert_eq!(created.unwrap()["error"]["err_code"], expected, "{account} in phase {phase}");
-
-        let moved = format!("MOVED{phase}");
-        create(hub, account, json!({"name": moved}));
-        let config = json!({"name": moved, "subjects": [format!("{moved}.*")], "placement": {"cluster": "L"}});
-        tenant.api(&format!("STREAM.UPDATE.{moved}"), &config).unwrap();
-        if remote.is_shared() {
-            let has_arrived = |info: &Value| info["cluster"]["leader"] == "L" && info["cluster"]["replicas"].is_null();
-            wait_for(hub, account, &format!("STREAM.INFO.{moved}"), &Value::Null, has_arrived);
-        } else {
-            wait_for_log(leafnode, &format!("Stream '{account} > {moved}' does not follow the cluster"));
-            let response = connect(leafnode, account).request(&format!("{moved}.{}", self.branch()), &[], b"").unwrap();
-            assert_eq!(response.status(), Some(503), "{account} in phase {phase}");
-        }
-        expect_marks(hub, account, &moved, &[account]);
-        // The tenant is not stuck with a move that the leafnode refuses.
-        tenant.expect_api(&format!("STREAM.DELETE.{moved}"), &Value::Null);
-    }
-
-    /// The leafnode has got the streams `FILE` and `MEMORY` while the name was the same.
-    fn check_earlier_streams(&self) {
-        let Self { hub, leafnode, account, remote, .. } = *self;
-        if remote.is_shared() {
-            return expect_marks(hub, account, "FILE", &[account]);
-        }
-        // The hub learns of the leafnode's state a moment later.
-        let is_refused = |response: &Value| response["error"]["err_code"] == 10008;
-        wait_for(hub, account, "STREAM.PEER.REMOVE.FILE", &json!({"peer": "nobody"}), is_refused);
-        let mut tenant = connect(hub, account);
-        let direct_get = tenant.send_request("$JS.API.DIRECT.GET.FILE", &[], br#"{"seq":1}"#).unwrap();
-        let config = |more: &str, value: Value| json!({"name": "FILE", "subjects": ["FILE.*"], more: value});
-        let requests = [
-            ("STREAM.MSG.GET.FILE", json!({"seq": 1})),
-            ("STREAM.PURGE.FILE", Value::Null),
-            // A source or a mirror begins with this request.
-            ("CONSUMER.CREATE.FILE", json!({"stream_name": "FILE", "config": {"deliver_subject": "copy"}})),
-            ("STREAM.UPDATE.FILE", config("placement", json!({"cluster": "C"}))),
-            ("STREAM.UPDATE.FILE", config("max_age", json!(100_000_000))),
-            ("STREAM.DELETE.FILE", Value::Null),
-        ];
-        expect_unavailable(hub, account, &requests);
-        assert_eq!(tenant.response(&direct_get).unwrap().status(), Some(503), "{account}");
-        let list = tenant.expect_api("STREAM.LIST", &json!({"subject": "FILE.*"}));
-        assert!(list["offline"]["FILE"].is_string() && list["streams"][0].is_null(), "{account}: {list}");
-        if remote == Remote::Other {
-            for (server, user) in [(leafnode, account), (hub, self.branch().as_str())] {
-                let response = connect(server, user).request(&format!("FILE.{}", self.branch()), &[], b"").unwrap();
-                assert_eq!(response.status(), Some(503), "{account}");
-            }
-        } else {
-            expect_marks(leafnode, account, "FILE", &[account]);
-            publish(leafnode, account, "MEMORY", account);
-        }
+fn expect_no_reports(hub: &Server, leafnode: &Server, account: &str) {
+    let reports =
+        [(hub, leafnode, "CONNZ"), (leafnode, hub, "CONNZ"), (hub, leafnode, "STATZ"), (hub, leafnode, "EVENTS")];
+    for (near, far, kind) in reports {
+        assert!(!report_crosses(near, far, account, kind), "{kind} of {account}");
     }
 }
 
 #[test]
-fn no_crossing_reaches_another_tenant_in_any_state_of_a_remote() {
-    let names = TABLE.map(|(name, _)| name);
-    let (hub, port) = start_hub(&names);
+fn a_member_is_offline_while_a_reload_has_left_an_account_without_its_login() {
+    let (hub, port) = start_hub(&["MAIN"]);
     let hub = hub.server(0);
-    let in_phase =
-        |phase: usize| remotes(&port, &TABLE.map(|(account, remotes)| remotes[phase].config(account, &port)).concat());
-    let mut leafnode = start_leafnode("L", &names, &in_phase(0));
-    for phase in 0..3 {
-        if phase == 1 {
-            reloaded(&leafnode, &in_phase(0), &in_phase(1));
-        } else if phase == 2 {
-            leafnode.kill().unwrap();
-            rewrite(&leafnode, |config| config.replace(&in_phase(1), &in_phase(2)));
-            leafnode.restart().unwrap();
-        }
-        wait_for_health(&leafnode, "\"ok\"");
-        std::thread::scope(|scope| {
-            for (account, remotes) in TABLE {
-                let row = Row { hub, leafnode: &leafnode, account, remote: remotes[phase], phase };
-                scope.spawn(move || {
-                    if remotes[0] == Remote::Other && row.remote == Remote::Removed {
-                        // The branch's connection carries requests until it has closed.
-                        let is_refused = |info: &Value| info["error"]["err_code"] == 10008;
-                        wait_for(row.leafnode, account, "STREAM.INFO.HUB", &Value::Null, is_refused);
-                    }
-                    row.check_requests_to_hub();
-                    if remotes[0] == Remote::Same && phase == 0 {
-                        create(row.leafnode, account, json!({"name": "FILE", "allow_direct": true}));
-                        create(row.leafnode, account, json!({"name": "MEMORY", "storage": "memory"}));
-                    } else if remotes[0] == Remote::Same {
-                        row.check_earlier_streams();
-                    }
-                    row.check_placement();
-                    row.check_reports();
-                });
-            }
-        });
-        if phase == 1 {
-            let log = leafnode.log();
-            let named: Vec<_> = log.lines().filter(|line| line.contains("an account without a remote")).collect();
-            assert!(matches!(named[..], [line] if line.ends_with("of the same name: NONE")), "{log}");
-        }
+    let with = |remote: Remote| remotes(&port, &remote.config("MAIN", &port));
+    let leafnode = start_member("L", &with(Remote::Same));
+    let table = [
+        (Remote::Other, "rename the account, or run the leafnode without a store"),
+        (Remote::Down, "waits until the remote of the account \\\"MAIN\\\""),
+        (Remote::None, "\\\"MAIN\\\" has JetStream and no remote"),
+    ];
+    let mut before = Remote::Same;
+    for (remote, cause) in table {
+        reloaded(&leafnode, &with(before), &with(remote));
+        expect_offline(&leafnode, cause);
+        expect_no_reports(hub, &leafnode, "MAIN");
+        before = remote;
     }
-
-    // With its former login, each account has its stream again, and no message of the branch has entered it.
-    let same = names.map(|account| Remote::Same.config(account, &port)).concat();
-    reloaded(&leafnode, &in_phase(2), &remotes(&port, &same));
-    for (account, _) in TABLE.iter().filter(|(_, remotes)| remotes[0] == Remote::Same) {
-        expect_marks(hub, account, "FILE", &[account]);
-    }
-    for tenant in names.iter().flat_map(|name| [(*name).to_owned(), format!("BRANCH_{name}")]) {
-        expect_marks(hub, &tenant, "HUB", &[&tenant]);
-    }
-
-    // Without its hub, the leafnode cannot confirm any name, and still serves the streams that it had.
-    let nowhere = ReservedPort::new().unwrap();
-    leafnode.stop().unwrap();
-    rewrite(&leafnode, |config| config.replace(&port.address().to_string(), &nowhere.address().to_string()));
-    leafnode.restart().unwrap();
-    expect_marks(&leafnode, "SAME", "FILE", &["SAME"]);
-    publish(&leafnode, "SAME", "MEMORY", "SAME");
+    wait_for_log(hub, "its account \"MAIN\" logs in to the hub's account \"BRANCH_MAIN\"");
+    reloaded(&leafnode, &with(before), &with(Remote::Same));
+    expect_online(hub, &leafnode);
+    assert!(report_crosses(hub, &leafnode, "MAIN", "CONNZ"));
 }
 
 #[test]
-fn another_tenant_does_not_reach_a_stream_through_a_neighbour_in_a_cluster_of_leafnodes() {
+fn an_account_that_a_reload_adds_reaches_the_hub_only_after_its_login() {
+    let (hub, port) = start_hub(&["MAIN", "NEW"]);
+    let hub = hub.server(0);
+    let main = Remote::Same.config("MAIN", &port);
+    let leafnode = start_member("L", &remotes(&port, &main));
+    let both = account("MAIN") + &account("NEW");
+    reloaded(&leafnode, &account("MAIN"), &both);
+    expect_unavailable(&leafnode, "NEW", &[("STREAM.DELETE.HUB", Value::Null)]);
+    wait_for_health(&leafnode, "\\\"NEW\\\" has JetStream and no remote");
+
+    reloaded(&leafnode, &both, &account("MAIN"));
+    expect_online(hub, &leafnode);
+
+    rewrite(&leafnode, |config| config.replace(&account("MAIN"), &both));
+    reloaded(&leafnode, &main, &(main.clone() + &Remote::Same.config("NEW", &port)));
+    expect_marks(&leafnode, "NEW", "HUB", &["NEW"]);
+}
+
+#[test]
+fn a_member_goes_offline_when_the_hub_gives_its_user_to_another_tenant_and_serves_after_a_restart_without_the_hub() {
+    let (mut hub, port) = start_hub(&["MAIN"]);
+    let site = "{user: site, password: site}, ";
+    let [of_main, of_branch] = ["{user: MAIN,", "{user: BRANCH_MAIN,"];
+    reloaded(hub.server(0), of_main, &format!("{site}{of_main}"));
+    let remote = Remote::Same.config("MAIN", &port).replace("MAIN:MAIN", "site:site");
+    let mut leafnode = start_member("L", &remotes(&port, &remote));
+
+    rewrite(hub.server(0), |config| config.replace(site, ""));
+    reloaded(hub.server(0), of_branch, &format!("{site}{of_branch}"));
+    expect_offline(&leafnode, "rename the account");
+
+    hub.kill(0).unwrap();
+    leafnode.kill().unwrap();
+    leafnode.restart().unwrap();
+    expect_marks(&leafnode, "MAIN", "FILE", &["MAIN"]);
+    hub.restart(0).unwrap();
+    expect_offline(&leafnode, "rename the account");
+}
+
+#[test]
+fn a_server_of_a_leafnode_cluster_does_not_connect_the_streams_of_its_neighbour_to_another_tenant() {
     let (hub, port) = start_hub(&["MAIN"]);
     let hub = hub.server(0);
     let routes = [(); 2].map(|()| ReservedPort::new().unwrap());
     let urls = routes.each_ref().map(|route| format!("nats://{}", route.address()));
     let with = |remote: Remote| remotes(&port, &remote.config("MAIN", &port));
-    let start = |name, at: usize| {
+    let config = |at: usize| {
         let cluster = format!("cluster {{ name: E, listen: \"{}\", routes: {urls:?} }}", routes[at].address());
-        start_leafnode(name, &["MAIN"], &format!("{cluster}\n{}", with(Remote::Same)))
+        format!("{cluster}\n{}", with(Remote::Same))
     };
-    let keeper = start("L1", 0);
-    wait_for_health(&keeper, "\"ok\"");
-    wait_for(&keeper, "MAIN", "STREAM.INFO.HUB", &Value::Null, |info| info["error"].is_null());
-    create(&keeper, "MAIN", json!({"name": "FILE"}));
-    let neighbour = start("L2", 1);
+    let keeper = start_member("L1", &config(0));
+    let neighbour = start_leafnode("L2", &["MAIN"], &config(1));
     wait_for_health(&neighbour, "\"ok\"");
-    reloaded(&keeper, &with(Remote::Same), &with(Remote::Down));
+
     reloaded(&neighbour, &with(Remote::Same), &with(Remote::Other));
+    expect_offline(&neighbour, "rename the account");
+    let response = connect(hub, "BRANCH_MAIN").request("FILE.BRANCH_MAIN", &[], b"").unwrap();
+    assert_eq!(response.status(), Some(503));
+    expect_online(hub, &keeper);
 
-    // The hub sends the neighbour only what its own clients want.
-    let mut listener = connect(&neighbour, "MAIN");
-    listener.subscribe("FILE.BRANCH_MAIN").unwrap();
-    let mut branch = connect(hub, "BRANCH_MAIN");
-    let arrives = || {
-        branch.publish("FILE.BRANCH_MAIN", "", &[], b"")?;
-        branch.flush()?;
-        if listener.take_unread()?.is_empty() { Err("nothing has arrived".into()) } else { Ok(()) }
-    };
-    retry("a message of the branch", arrives).unwrap_or_else(|error| panic!("{error}\n{}", neighbour.log()));
-    // This one takes the route to the stream, behind those of the branch.
-    publish(&neighbour, "MAIN", "FILE", "LOCAL");
-
-    reloaded(&keeper, &with(Remote::Down), &with(Remote::Same));
-    expect_marks(hub, "MAIN", "FILE", &["MAIN", "LOCAL"]);
+    reloaded(&neighbour, &with(Remote::Other), &with(Remote::Same));
+    expect_online(hub, &neighbour);
 }
 
 #[test]
-fn a_server_joins_with_its_streams_only_under_a_name_that_the_hub_shares() {
-    let table: [(&str, &[Remote]); 4] = [
-        ("NONE", &[Remote::None]),
-        ("OTHER", &[Remote::Other]),
-        ("SAME", &[Remote::Down, Remote::Removed, Remote::Same]),
-        ("CHANGED", &[Remote::Down, Remote::Other]),
-    ];
-    let (hub, port) = start_hub(&table.map(|(name, _)| name));
+fn a_server_that_is_refused_keeps_its_streams_and_one_that_waits_joins_with_them() {
+    let (hub, port) = start_hub(&["NONE", "OTHER", "TWIN", "DOWN"]);
     let (hub, port) = (hub.server(0), &port);
+    // Another installation with the same domain, which has a tenant of the same name too.
+    let twin_port = ReservedPort::new().unwrap();
+    let route = ReservedPort::new().unwrap();
+    let cluster = format!("cluster {{ name: T, listen: \"{0}\", routes: [\"nats://{0}\"] }}", route.address());
+    let _twin = start_leafnode("T", &["TWIN"], &format!("{cluster}\n{}", accept(&twin_port)));
+    let table = [
+        ("NONE", String::new(), Some("has JetStream and no remote")),
+        ("OTHER", Remote::Other.config("OTHER", port), Some("rename the account")),
+        ("TWIN", Remote::Same.config("TWIN", &twin_port), Some("leads to that hub")),
+        ("DOWN", Remote::Down.config("DOWN", port), None),
+    ];
     std::thread::scope(|scope| {
-        for (account, states) in table {
+        for (account, remote, refusal) in table {
             scope.spawn(move || {
-                let config = |remote: Remote| remotes(port, &remote.config(account, port));
                 let mut leafnode = start_leafnode(account, &[account], "");
                 create(&leafnode, account, json!({"name": "SALES"}));
                 leafnode.stop().unwrap();
-                rewrite(&leafnode, |old| old + &config(states[0]));
+                rewrite(&leafnode, |old| old + &remotes(port, &remote));
                 leafnode.restart().unwrap();
-                for (step, remote) in states.iter().enumerate() {
-                    if step > 0 {
-                        reloaded(&leafnode, &config(states[step - 1]), &config(*remote));
-                    }
-                    match remote {
-                        Remote::None | Remote::Same => {
-                            expect_marks(hub, account, "SALES", &[account]);
-                            continue;
-                        }
-                        Remote::Other => {
-                            wait_for_conflict(&leafnode, "give it another domain");
-                            expect_marks(&leafnode, account, "SALES", &[account]);
-                        }
-                        Remote::Down | Remote::Removed => wait_for_health(&leafnode, "waits until the remote"),
-                    }
-                    let listed = connect(hub, account).expect_api("STREAM.NAMES", &Value::Null);
-                    assert_eq!(listed["streams"], json!(["HUB"]), "{account} with {remote:?}");
+                if let Some(cause) = refusal {
+                    wait_for_conflict(&leafnode, cause);
+                    expect_marks(&leafnode, account, "SALES", &[account]);
+                } else {
+                    wait_for_health(&leafnode, "waits until the remote");
+                }
+                expect_no_reports(hub, &leafnode, account);
+                let listed = connect(hub, account).expect_api("STREAM.NAMES", &Value::Null);
+                assert_eq!(listed["streams"], json!(["HUB"]), "{account}");
+                if refusal.is_none() {
+                    reloaded(&leafnode, &remote, &Remote::Same.config(account, port));
+                    expect_marks(hub, account, "SALES", &[account]);
                 }
             });
         }
     });
+}
+
+#[test]
+fn a_leafnode_cluster_joins_when_a_reload_adds_the_remote_of_its_system_account() {
+    let (hub, port) = start_hub(&["MAIN"]);
+    let route = ReservedPort::new().unwrap();
+    let cluster = format!("cluster {{ name: E, listen: \"{0}\", routes: [\"nats://{0}\"] }}", route.address());
+    let main = Remote::Same.config("MAIN", &port);
+    let without_system = format!("leafnodes {{ remotes: [{main}] }}");
+    let leafnode = start_leafnode("L", &["MAIN"], &format!("{cluster}\n{without_system}"));
+    wait_for_log(hub.server(0), "Leafnode connection created for account: MAIN");
+    wait_for_health(&leafnode, "\"ok\"");
+    reloaded(&leafnode, &without_system, &remotes(&port, &main));
+    expect_marks(&leafnode, "MAIN", "HUB", &["MAIN"]);
+}
+
+#[test]
+fn the_hub_reaches_nothing_of_a_local_account_without_jetstream_and_deletes_none_of_its_files() {
+    let (hub, port) = start_hub(&["MAIN"]);
+    let hub = hub.server(0);
+    let main = Remote::Same.config("MAIN", &port);
+    let mut leafnode = start_member("L", &remotes(&port, &main));
+    // The site turns out to belong to the branch. Its stream is still filed under the hub's `MAIN`.
+    leafnode.stop().unwrap();
+    let local = account("MAIN").replace("jetstream: enabled, ", "") + &account("BRANCH_MAIN");
+    let branch = Remote::Same.config("BRANCH_MAIN", &port);
+    rewrite(&leafnode, |config| config.replace(&account("MAIN"), &local).replace(&main, &branch));
+    leafnode.restart().unwrap();
+    expect_marks(&leafnode, "BRANCH_MAIN", "HUB", &["BRANCH_MAIN"]);
+    expect_no_reports(hub, &leafnode, "MAIN");
+
+    let mut tenant = connect(hub, "MAIN");
+    let placed = tenant.api("STREAM.CREATE.NEAR", &json!({"name": "NEAR", "placement": {"cluster": "L"}})).unwrap();
+    assert_eq!(placed["error"]["err_code"], 10035, "{placed}");
+    tenant.api("STREAM.DELETE.FILE", &Value::Null).unwrap();
+    wait_for_log(&leafnode, "Stream 'MAIN > FILE' does not run and keeps its files");
+    assert!(leafnode.folder().join("store/jetstream/MAIN/streams/FILE/msgs/1.blk").is_file());
+}
+
+#[test]
+fn a_leafnode_without_a_store_or_with_its_own_domain_may_use_other_names() {
+    let (hub, port) = start_hub(&["MAIN"]);
+    let remotes = remotes(&port, &Remote::Other.config("MAIN", &port));
+    let table = [("L1", "enabled: false, domain: all"), ("L2", "store_dir: \"@DIR@/store\", domain: site")];
+    for (name, jetstream) in table {
+        let accounts = accounts(["MAIN".to_owned()].into_iter());
+        let config = format!("server_name: {name}\n{accounts}jetstream {{ {jetstream} }}\n{remotes}");
+        let leafnode = Launch::new(Implementation::NatsRs).config(config).start().unwrap();
+        publish(&leafnode, "MAIN", "HUB", name);
+    }
+    expect_marks(hub.server(0), "BRANCH_MAIN", "HUB", &["BRANCH_MAIN", "L1", "L2"]);
 }

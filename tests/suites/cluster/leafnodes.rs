@@ -143,8 +143,7 @@ fn a_stream_moves_between_a_hub_and_leafnodes_of_different_servers() {
 fn a_leafnode_never_votes_and_leaves_when_its_login_is_withdrawn() {
     support::needs_configured_accounts("it removes a configured user");
     let (hub, ports) = start_hub(1);
-    // Its requests are answered although their account has no connection to the hub.
-    let mut leafnode = start_leafnode("L", &ports[0], &["SYS"]);
+    let mut leafnode = start_leafnode("L", &ports[0], &["APP", "SYS"]);
     let created = api(&leafnode, "STREAM.CREATE.S", &json!({"name": "S", "subjects": ["S"]}));
     assert_eq!(created["cluster"]["leader"], "L", "{created}");
     assert_eq!(api(&leafnode, "STREAM.NAMES", &Value::Null)["streams"], json!(["S"]));
@@ -204,7 +203,7 @@ fn a_leafnode_keeps_to_the_max_payload_of_its_hub_with_responses_and_direct_gets
 fn a_stream_moves_over_a_line_on_which_one_frame_takes_seconds() {
     let ((hub, ports), near) = (start_hub(1), ReservedPort::new().unwrap());
     let line = Proxy::start(near.address(), ports[0].address()).unwrap();
-    let more = remotes(&near, &["SYS"]).replace("account:", "compression: off, account:");
+    let more = remotes(&near, &["APP", "SYS"]).replace("account:", "compression: off, account:");
     let leafnode = start(Implementation::NatsRs, "L", EXTENDS, &more);
     wait_for_health(&leafnode, "\"ok\"");
     hub.create_stream(&json!({"name": "S"})).unwrap();
@@ -281,7 +280,7 @@ fn the_servers_of_a_cluster_whose_streams_collide_begin_a_cluster_of_their_own()
     let mut leafnodes = [("L1", "S", 0), ("L2", "T", 1)].map(|(name, stream, at)| {
         hub.create_stream(&json!({"name": stream})).unwrap();
         let cluster = format!("cluster {{ name: E, listen: \"{}\", routes: {urls:?} }}", routes[at].address());
-        former_single_server(name, (stream, stream), &format!("{cluster}\n{}", remotes(&ports[0], &["SYS"])))
+        former_single_server(name, (stream, stream), &format!("{cluster}\n{}", remotes(&ports[0], &["APP", "SYS"])))
     });
     leafnodes.iter_mut().for_each(|server| server.restart().unwrap());
     for (leafnode, stream) in leafnodes.iter().zip(["T", "S"]) {
@@ -316,7 +315,7 @@ fn a_leafnode_with_streams_of_another_cluster_keeps_them_and_joins_without_them(
 #[test]
 fn a_leafnode_that_is_gone_is_removed_after_its_stream() {
     let (hub, ports) = start_hub(1);
-    let mut leafnode = start_leafnode("L", &ports[0], &["SYS"]);
+    let mut leafnode = start_leafnode("L", &ports[0], &["APP", "SYS"]);
     assert_eq!(api(&leafnode, "STREAM.CREATE.S", &json!({"name": "S"}))["cluster"]["leader"], "L");
     leafnode.kill().unwrap();
     wait_for_log(hub.server(0), "JetStream server \"L\" is offline");
@@ -383,156 +382,47 @@ fn a_leafnode_that_the_meta_leader_keeps_refusing_begins_a_jetstream_of_its_own(
 }
 
 #[test]
-fn a_leafnode_with_other_names_for_its_accounts_uses_the_streams_of_the_hub() {
+fn the_system_account_may_have_another_name_on_the_hub() {
     support::needs_configured_accounts("an account has one key on all servers");
     let (hub, ports) = start_hub(1);
     let config = format!("{ACCOUNTS}\njetstream {{ {EXTENDS} }}\n{}", remotes(&ports[0], &["APP", "SYS"]));
-    let config = format!("server_name: L\n{}", config.replace("APP", "EDGE").replace("SYS", "ADMIN"));
+    let config = format!("server_name: L\n{}", config.replace("SYS", "ADMIN"));
     let leafnode = Launch::new(Implementation::NatsRs).config(config).start().unwrap();
     hub.create_stream(&json!({"name": "OF_HUB"})).unwrap();
     wait_for_info(&leafnode, "OF_HUB", |info| info["cluster"]["name"] == "C");
-    add_queue(&leafnode, "JOBS", &Value::Null);
-    assert_eq!(api(hub.server(0), "STREAM.NAMES", &Value::Null)["streams"], json!(["JOBS", "OF_HUB"]));
-    let mut client = Client::connect(leafnode.address(), "").unwrap();
-    assert_eq!(client.request("JOBS", &[], b"job").unwrap().json()["seq"], 1);
-    let job = client.pull("JOBS", "C", &json!({"batch": 1})).unwrap();
-    client.request(&job.reply, &[], b"+ACK").unwrap();
-    wait_for_info(&leafnode, "JOBS", |info| info["state"]["messages"] == 0);
-    let refused = api(&leafnode, "STREAM.CREATE.S", &json!({"name": "S", "placement": {"cluster": "L"}}));
-    assert_eq!(refused["error"]["err_code"], 10035, "{refused}");
     let mut admin = Client::connect(leafnode.address(), "sys").unwrap();
     let stepped = admin.api("META.LEADER.STEPDOWN", &json!({"placement": {"cluster": "L"}})).unwrap();
     assert_eq!(stepped["error"]["err_code"], 10005, "{stepped}");
-
-    // Without the account's connection, its streams are unavailable, and not missing.
-    reload(hub.server(0), "password: app", "password: withdrawn");
-    wait_for_info(&leafnode, "JOBS", |info| info["error"]["err_code"] == 10008);
 }
 
 #[test]
-fn an_account_whose_remote_has_not_connected_does_not_reach_its_namesake_on_the_hub() {
-    support::needs_configured_accounts("an account has one key on all servers");
+fn an_account_needs_a_remote_unless_its_name_is_a_key() {
     let (hub, ports) = start_hub(1);
     hub.create_stream(&json!({"name": "S"})).unwrap();
-    store(hub.server(0), "S", 1..=1);
-    let remotes = remotes(&ports[0], &["APP", "SYS"]).replace("app:app", "shop:shop");
-    let leafnode = start(Implementation::NatsRs, "L", EXTENDS, &remotes);
+    let leafnode = start(Implementation::NatsRs, "L", EXTENDS, &remotes(&ports[0], &["SYS"]));
+    if !support::is_operator_mode() {
+        wait_for_conflict(&leafnode, "has JetStream and no remote");
+        assert_eq!(api(&leafnode, "STREAM.INFO.S", &Value::Null)["error"]["err_code"], 10059);
+        reloaded(&leafnode, &remotes(&ports[0], &["SYS"]), &remotes(&ports[0], &["APP", "SYS"]));
+    }
+    wait_for_info(&leafnode, "S", |info| info["cluster"]["name"] == "C");
+}
+
+#[test]
+fn requests_are_answered_while_the_connection_of_their_account_is_down() {
+    let (hub, ports) = start_hub(1);
+    let near = ReservedPort::new().unwrap();
+    let line = Proxy::start(near.address(), ports[0].address()).unwrap();
+    let [direct, proxied] = [&ports[0], &near].map(|port| format!("app@{}", port.address()));
+    let more = remotes(&ports[0], &["APP", "SYS"]).replace(&direct, &proxied);
+    let leafnode = start(Implementation::NatsRs, "L", EXTENDS, &more);
     wait_for_health(&leafnode, "\"ok\"");
-    for request in ["STREAM.PURGE.S", "STREAM.INFO.OTHER", "STREAM.NAMES"] {
-        assert_eq!(api(&leafnode, request, &Value::Null)["error"]["err_code"], 10008, "{request}");
-    }
-    reload(&leafnode, "shop:shop", "app:app");
-    wait_for_info(&leafnode, "S", |info| info["state"]["messages"] == 1);
-}
-
-/// A hub whose account `APP` has the stream `S` with a consumer. Its user `shop` belongs to another tenant, which has an `S` too.
-fn start_hub_with_two_tenants() -> (Cluster, ReservedPort) {
-    support::needs_configured_accounts("an account has one key on all servers");
-    let port = ReservedPort::new().unwrap();
-    let shop = "accounts {\n  SHOP { jetstream: enabled, users: [{user: shop, password: shop}] }";
-    let launch = Cluster::launch(Implementation::NatsRs, 1).accounts(ACCOUNTS.replace("accounts {", shop));
-    let hub = launch.jetstream("domain: all").config_of(0, accept(&port)).start().unwrap();
-    hub.create_stream(&json!({"name": "S", "description": "app"})).unwrap();
-    hub.api("CONSUMER.CREATE.S.C", &json!({"stream_name": "S", "config": {"durable_name": "C"}})).unwrap();
-    let created =
-        hub.client_as(0, "shop").unwrap().api("STREAM.CREATE.S", &json!({"name": "S", "description": "shop"}));
-    assert_eq!(created.unwrap()["error"], Value::Null);
-    (hub, port)
-}
-
-/// Sends requests that would read and delete in the hub's `APP`. The result checks their responses.
-fn trespass(leafnode: &Server) -> impl FnOnce() + use<> {
-    let mut client = Client::connect(leafnode.address(), "").unwrap();
-    client.subscribe("response").unwrap();
-    for request in ["STREAM.INFO.S", "STREAM.LIST", "CONSUMER.DELETE.S.C"] {
-        client.publish(&format!("$JS.API.{request}"), "response", &[], b"").unwrap();
-    }
-    client.flush().unwrap();
-    move || {
-        for _ in 0..3 {
-            let response = client.next_message().unwrap().json();
-            assert!(
-                !response.to_string().contains(r#""description":"app""#) && response["success"] != true,
-                "{response}"
-            );
-        }
-    }
-}
-
-fn wait_for_tenant(leafnode: &Server, tenant: &str) {
-    wait_for_info(leafnode, "S", |info| info["config"]["description"] == tenant);
-}
-
-#[test]
-fn requests_reach_no_other_tenant_in_any_order_of_start_join_and_login() {
-    let (hub, port) = start_hub_with_two_tenants();
-    std::thread::scope(|scope| {
-        for (name, order) in [("L1", [0, 1]), ("L2", [1, 0])] {
-            let port = &port;
-            scope.spawn(move || {
-                let ports = [(); 2].map(|()| ReservedPort::new().unwrap());
-                let lines = ports.each_ref().map(|own| Proxy::start(own.address(), port.address()).unwrap());
-                let [account, system] = ports.each_ref().map(ReservedPort::address);
-                let remotes = format!(
-                    "leafnodes {{ reconnect: 1, remotes: [{{ url: \"nats://shop:shop@{account}\", account: APP }}, \
-                     {{ url: \"nats://edge:edge@{system}\", account: SYS }}] }}"
-                );
-                lines.iter().for_each(Proxy::block);
-                let mut leafnode = start(Implementation::NatsRs, name, EXTENDS, &remotes);
-                // First as a new server, then as a member.
-                for is_new in [true, false] {
-                    let mut checks = Vec::new();
-                    for (step, line) in order.into_iter().enumerate() {
-                        lines[line].await_attempts(1);
-                        checks.push(trespass(&leafnode));
-                        lines[line].heal();
-                        match line {
-                            0 if step == 0 => wait_for_log(&leafnode, "connection created for account: APP"),
-                            1 => wait_for_health(&leafnode, "\"ok\""),
-                            _ => {}
-                        }
-                    }
-                    wait_for_tenant(&leafnode, "shop");
-                    checks.into_iter().for_each(|check| check());
-                    if is_new {
-                        lines.iter().for_each(Proxy::block);
-                        leafnode.kill().and_then(|()| leafnode.restart()).unwrap();
-                    }
-                }
-            });
-        }
-    });
-    hub.api("CONSUMER.INFO.S.C", &Value::Null).unwrap();
-}
-
-#[test]
-fn requests_reach_no_other_tenant_after_a_reload_of_either_side() {
-    let (hub, port) = start_hub_with_two_tenants();
-    let leafnode = start_leafnode("L", &port, &["APP", "SYS"]);
-    let mut checks = Vec::new();
-    // The login changes to one that has not succeeded yet.
-    wait_for_tenant(&leafnode, "app");
-    reloaded(&leafnode, "app:app", "shop:wrong");
-    trespass(&leafnode)();
-    // The other tenant cannot place a stream here.
-    reloaded(&leafnode, "shop:wrong", "shop:shop");
-    wait_for_tenant(&leafnode, "shop");
-    let refused = api(hub.server(0), "STREAM.CREATE.NEAR", &json!({"name": "NEAR", "placement": {"cluster": "L"}}));
-    assert_eq!(refused["error"]["err_code"], 10035, "{refused}");
-    checks.push(trespass(&leafnode));
-    // The remote is disabled, and then belongs to no account of the requests any more.
-    reloaded(&leafnode, "account: APP", "account: APP, disabled: true");
-    checks.push(trespass(&leafnode));
-    reloaded(&leafnode, "account: APP, disabled: true", "account: \"$G\", disabled: true");
-    checks.push(trespass(&leafnode));
-    checks.into_iter().for_each(|check| check());
-    // The hub withdraws the login.
-    reloaded(&leafnode, "account: \"$G\", disabled: true", "account: APP");
-    reloaded(&leafnode, "shop:shop", "app:app");
-    wait_for_tenant(&leafnode, "app");
-    reloaded(hub.server(0), "password: app", "password: withdrawn");
-    wait_for_info(&leafnode, "S", |info| info["error"]["err_code"] == 10008);
-    hub.api("CONSUMER.INFO.S.C", &Value::Null).unwrap();
+    line.block();
+    line.await_attempts(1);
+    let created = api(&leafnode, "STREAM.CREATE.S", &json!({"name": "S"}));
+    assert_eq!(created["cluster"]["leader"], "L", "{created}");
+    assert_eq!(api(&leafnode, "STREAM.NAMES", &Value::Null)["streams"], json!(["S"]));
+    wait_for_info(hub.server(0), "S", |info| info["cluster"]["leader"] == "L");
 }
 
 #[test]

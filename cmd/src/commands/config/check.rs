@@ -126,9 +126,10 @@ fn check(path: &Path) -> CheckedFile {
             });
             let warnings = warned.chain(at_start).chain(missing).chain(shared);
             let mut findings: Vec<Finding> = contradictions.into_iter().chain(warnings).collect();
-            let without_remote = options::accounts_without_remote(&loaded.options);
-            if !without_remote.is_empty() {
-                let message = options::describe_accounts_without_remote(&without_remote);
+            // With the hint, it is an error among the surprises.
+            if !loaded.options.will_extend()
+                && let Some(message) = options::missing_remotes(&loaded.options)
+            {
                 findings.push(Finding::at(Severity::Note, None, message, None));
             }
             let valid = findings.iter().all(|finding| finding.severity != Severity::Error);

@@ -94,6 +94,14 @@ impl ClusterMetadata {
         metadata
     }
 
+    /// Returns the same with a leafnode, for such tests.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_leafnode(mut self, server: ServerId) -> Self {
+        self.apply(Change::Leafnode { server, is_leafnode: true });
+        self
+    }
+
     /// Returns a number that grows with each change.
     pub fn revision(&self) -> u64 {
         self.revision

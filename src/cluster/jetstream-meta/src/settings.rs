@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use clock::Now;
-use jetstream_api::{HubName, ServerLimits};
+use jetstream_api::ServerLimits;
 use level::Level;
 use raft_group::{LinkKind, Liveness, RaftContext, ServerId, StreamId};
 
@@ -83,11 +83,6 @@ pub trait Observations {
     /// Whether this server has a remote that leads, or may lead, to a hub with the same JetStream.
     fn has_hub(&self) -> bool {
         false
-    }
-
-    /// Returns the name that the hub has for an account of this server.
-    fn name_on_hub(&self, _account: &str) -> HubName {
-        HubName::Same
     }
 }
 

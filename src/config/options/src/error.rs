@@ -111,7 +111,7 @@ impl From<conf::Error> for Problem {
 pub struct Warning {
     pub position: Option<Position>,
     pub message: String,
-    /// nats-server's `-t` fails on this warning although it starts with it.
+    /// A check, such as nats-server's `-t`, fails on this warning although the server starts with it.
     pub fails_check: bool,
 }
 

@@ -101,7 +101,5 @@ pub use tls::{
 };
 pub use unbuilt::{Subsystem, Unbuilt, unbuilt};
 pub use url::ServerUrl;
-pub use validate::{
-    PLAIN_PASSWORDS, accounts_without_remote, describe_accounts_without_remote, start_warnings, validate,
-};
+pub use validate::{PLAIN_PASSWORDS, missing_remotes, start_warnings, validate};
 pub use websocket::{CookieOptions, WebsocketOptions};

@@ -107,6 +107,19 @@ impl Options {
         })
     }
 
+    /// The accounts that must log in to a hub before this server extends its JetStream: those with JetStream.
+    ///
+    /// In operator mode there are none, because the name of an account is its key.
+    pub fn accounts_that_need_a_login(&self) -> Vec<&str> {
+        if self.operator.is_enabled() {
+            return Vec::new();
+        }
+        if self.has_only_global_account() {
+            return vec![account::AccountName::GLOBAL];
+        }
+        self.accounts.jetstream.keys().map(account::AccountName::as_str).collect()
+    }
+
     /// How long a client may take to authenticate: as configured, else 2 s, or with TLS 1 s more than the handshake.
     pub fn auth_timeout(&self) -> Duration {
         const WITHOUT_TLS: Duration = Duration::from_secs(2);

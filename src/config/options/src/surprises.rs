@@ -42,6 +42,13 @@ pub fn surprises(options: &Options, origins: &Origins) -> Vec<Warning> {
             warn(path, format!("{path:?} has no effect: {reason}"));
         }
     }
+    // The server still starts, so that the streams which it has keep serving its clients.
+    if options.will_extend()
+        && let Some(message) = crate::missing_remotes(options)
+    {
+        let position = origins.first_of(&["leafnodes.remotes", "leafnodes"]).cloned();
+        warnings.push(Warning { position, message, fails_check: true });
+    }
     warnings
 }
 

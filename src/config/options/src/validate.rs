@@ -50,30 +50,24 @@ pub fn start_warnings(options: &Options) -> Vec<String> {
     warnings
 }
 
-/// Returns the accounts with JetStream that have no remote, if this server may extend the JetStream of a hub.
+/// Returns a sentence that names the accounts which keep this server from extending the JetStream of a hub, if it may be meant to.
 ///
-/// In operator mode there are none, because the name of an account is its key.
-pub fn accounts_without_remote(options: &Options) -> Vec<&str> {
-    if !options.has_clustered_jetstream() || options.system_remotes().next().is_none() || options.operator.is_enabled()
-    {
-        return Vec::new();
+/// Only `extension_hint: will_extend` shows that it is. Without the hint, that depends on the domain of the hub.
+pub fn missing_remotes(options: &Options) -> Option<String> {
+    if !options.has_clustered_jetstream() || options.system_remotes().next().is_none() {
+        return None;
     }
-    let mut names: Vec<&str> = options.accounts.jetstream.keys().map(AccountName::as_str).collect();
-    if options.has_only_global_account() {
-        names = vec![AccountName::GLOBAL];
-    }
-    for remote in &options.leafnodes.remotes {
+    let mut names = options.accounts_that_need_a_login();
+    for remote in options.leafnodes.remotes.iter().filter(|remote| !remote.is_disabled) {
         names.retain(|name| *name != remote.account.as_ref().map_or(AccountName::GLOBAL, AccountName::as_str));
     }
-    names
-}
-
-/// Returns the sentence about [`accounts_without_remote`] for the log and for `config check`.
-pub fn describe_accounts_without_remote(names: &[&str]) -> String {
-    format!(
-        "On a leafnode that extends the JetStream of a hub, an account without a remote shares its streams with the hub's account of the same name: {}",
+    if names.is_empty() {
+        return None;
+    }
+    Some(format!(
+        "a leafnode extends the JetStream of its hub only if each account with JetStream logs in there; add a remote for these accounts, or remove their JetStream: {}",
         names.join(", ")
-    )
+    ))
 }
 
 /// What a server logs when it starts with passwords that are not hashed.

@@ -1,6 +1,6 @@
 //! The living part of an account: its interest, its counters and the routes for replies.
 
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use account::AccountName;
@@ -102,10 +102,6 @@ pub struct AccountState {
     pub throttle: AccountThrottle,
     /// The largest message that a hub with the same JetStream takes in this account, as it has last announced; 0 without such a hub.
     pub hub_payload_max: AtomicU64,
-    /// Whether a remote has logged in to an account of another name on that hub. While such a connection is open, the hub takes the
-    /// JetStream requests of the account on it.
-    pub is_renamed_by_hub: AtomicBool,
-    pub hub_logins: crate::HubLogins,
     /// Where answers to requests from other accounts go.
     pub reply_routes: ReplyRoutes,
     /// Set by JetStream in a cluster.
@@ -133,8 +129,6 @@ impl AccountState {
     pub fn continuing(name: AccountName, counters: &AccountCounters) -> Arc<Self> {
         Arc::new(Self {
             hub_payload_max: AtomicU64::new(0),
-            is_renamed_by_hub: AtomicBool::new(false),
-            hub_logins: crate::HubLogins::default(),
             word: Word::required(name.as_str()).map(Word::to_owned),
             name,
             interest: Interest::default(),

@@ -1,10 +1,9 @@
 //! The seam between the connections that carry replicated JetStream and the part of the server that reads their frames.
 
-use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::sync::{Arc, Weak};
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use protocol::Frame;
 
 use crate::batch::Batch;
@@ -39,8 +38,10 @@ pub struct LeafnodeCarrier {
 /// How this server's JetStream stands with that of a hub.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum HubState {
-    /// It has no such hub, or has not joined it yet.
+    /// It has no cluster metadata to read, or has not read it yet.
     #[default]
+    Unknown,
+    /// It has no such hub, or has not joined it yet.
     Unrelated,
     /// It is a member of the hub's meta group.
     Member,
@@ -48,14 +49,13 @@ pub enum HubState {
     Conflict(String),
 }
 
-/// The [`HubState`], the accounts that are shared with the hub, and the leafnode connections whose rules depend on them. The lock is a leaf.
+/// The [`HubState`], and the leafnode connections whose rules depend on it. The lock is a leaf.
 #[derive(Debug, Default)]
 pub struct HubStateCell(Mutex<Watched>);
 
 #[derive(Debug, Default)]
 struct Watched {
     state: HubState,
-    shared: BTreeMap<String, bool>,
     watchers: Vec<Weak<Connection>>,
 }
 
@@ -63,11 +63,6 @@ impl HubStateCell {
     /// Returns the state.
     pub fn get(&self) -> HubState {
         self.0.lock().state.clone()
-    }
-
-    /// Returns, for each account that has had remotes, whether the hub has the same name for it. Empty unless this server is a member.
-    pub fn shared_accounts(&self) -> BTreeMap<String, bool> {
-        self.0.lock().shared.clone()
     }
 
     /// Has a connection check its rules after each later change.
@@ -83,24 +78,12 @@ impl HubStateCell {
         if std::mem::replace(&mut cell.state, state) == cell.state {
             return false;
         }
-        notify(cell);
-        true
-    }
-
-    /// Sets what [`Self::shared_accounts`] returns.
-    pub fn set_shared_accounts(&self, shared: BTreeMap<String, bool>) {
-        let mut cell = self.0.lock();
-        if std::mem::replace(&mut cell.shared, shared) != cell.shared {
-            notify(cell);
+        let watchers: Vec<_> = cell.watchers.iter().filter_map(Weak::upgrade).collect();
+        drop(cell);
+        for connection in &watchers {
+            connection.send(ConnectionCommand::Reauthorize);
         }
-    }
-}
-
-fn notify(cell: MutexGuard<'_, Watched>) {
-    let watchers: Vec<_> = cell.watchers.iter().filter_map(Weak::upgrade).collect();
-    drop(cell);
-    for connection in &watchers {
-        connection.send(ConnectionCommand::Reauthorize);
+        true
     }
 }
 

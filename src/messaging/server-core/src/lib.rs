@@ -21,7 +21,6 @@ mod content_encoding;
 mod deliver;
 mod event_source;
 mod frames;
-mod hub_logins;
 mod imports;
 mod interest;
 mod interest_watch;
@@ -59,7 +58,6 @@ pub use event_source::EventSource;
 pub use frames::{
     FrameReceiver, HubState, HubStateCell, LeafnodeCarrier, Neighbours, ReplicationHost, ReplicationSender,
 };
-pub use hub_logins::{AccountRemotes, HubLogin, HubLogins};
 pub use imports::{
     CROSSINGS_MAX, ImportChain, ImportingSubscription, OwedReply, ReplyRoutes, ServiceRoute, sweep_replies,
 };

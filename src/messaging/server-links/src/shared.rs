@@ -148,6 +148,11 @@ impl Peering {
         self.read(Topology::leafnode_conflict)
     }
 
+    /// Which account keeps this leafnode from the JetStream of its hub, with the remedy.
+    pub fn missing_login(&self) -> Option<String> {
+        self.read(Topology::missing_login).map(|missing| missing.to_string())
+    }
+
     /// The connections that have completed their handshake, by number.
     pub fn records(&self) -> Vec<PeerRecord> {
         let state = self.state.lock();

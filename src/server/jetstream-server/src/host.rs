@@ -424,9 +424,6 @@ impl JetStream {
                 batch.recover();
             }
         });
-        for account in closed.values() {
-            account.state().hub_logins.release();
-        }
         if let Some(cluster) = self.cluster() {
             let batch = &mut Batch::new(RECOVERY_BATCH, Rng::from_system());
             cluster.node().find_logs_again(&owners.iter().filter_map(|owner| owner.logged_as(batch)).collect());
@@ -446,7 +443,7 @@ impl JetStream {
     /// Takes over a configuration that was read again.
     pub(crate) fn reload(&self, options: &Options) {
         let start = self.context.settings();
-        let settings = Settings::new(options, start.memory).with_room_of(&start, options).with_remotes_of(&start);
+        let settings = Settings::new(options, start.memory).with_room_of(&start, options);
         if let Err(error) = check_accounts(options, &settings) {
             tracing::error!("{error}");
         }
@@ -454,6 +451,12 @@ impl JetStream {
         self.scrubber.signal.wake();
         if let Some(cluster) = self.cluster() {
             cluster.reload(options, &self.context);
+            // The link to a hub ends before a new account takes requests, because that account may not have logged in there. The
+            // leafnode connection would notice that only after this reload.
+            let is_new = |name: &&str| !self.accounts.read().contains_key(*name);
+            if options.accounts_that_need_a_login().iter().any(is_new) {
+                cluster.node().close_hub_links();
+            }
         }
         self.configure(options);
     }

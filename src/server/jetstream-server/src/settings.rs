@@ -1,6 +1,5 @@
 //! What JetStream takes from the configuration.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -9,7 +8,6 @@ use jetstream_api::json::Strictness;
 use jetstream_api::{ServerLimits, StorageType};
 use level::Level;
 use options::{JetStreamOptions, Options, StoreCipher};
-use server_core::AccountRemotes;
 use store::{DirectoryKeys, Durability, StorePaths};
 use store_format::cipher::{Cipher, ServerKey};
 
@@ -40,8 +38,6 @@ pub(crate) struct Settings {
     /// Whether `max_file_store` is configured.
     pub(crate) has_store_limit: bool,
     pub(crate) domain: Option<String>,
-    /// The accounts that have had leafnode remotes since the start.
-    pub(crate) remotes: BTreeMap<String, AccountRemotes>,
     /// Whether accounts are loaded when they are needed, as in operator mode.
     pub(crate) has_resolver: bool,
     /// Whether the subjects of acknowledgements and flow control name the domain and the account.
@@ -132,11 +128,6 @@ impl Settings {
         let is_temporary = jetstream.has_temporary_store();
         let store_dir = jetstream.store_dir_or_default();
         let sync = &jetstream.sync;
-        let mut remotes = BTreeMap::<_, AccountRemotes>::new();
-        for remote in &options.leafnodes.remotes {
-            let account = remote.account.as_ref().map_or(account::AccountName::GLOBAL, |name| name.as_str());
-            remotes.entry(account.to_owned()).or_default().configured.push(remote.clone());
-        }
         let is_lazy = !sync.precedes_acknowledgements();
         Self {
             memory,
@@ -150,7 +141,6 @@ impl Settings {
             is_temporary,
             has_store_limit: jetstream.store_bytes_max.is_some(),
             domain: jetstream.domain.clone(),
-            remotes,
             has_resolver: options.operator.is_enabled(),
             has_long_ack_subjects: options.server.has_long_ack_subjects(),
             strictness: if jetstream.is_strict { Strictness::Strict } else { Strictness::Lenient },
@@ -177,14 +167,6 @@ impl Settings {
     pub(crate) fn with_room_of_store(mut self, paths: &StorePaths) -> Self {
         if !self.has_store_limit {
             self.room.store_bytes = self.room.store_bytes.saturating_add(stored_bytes(paths) / 4 * 3);
-        }
-        self
-    }
-
-    /// The same with the remotes that this reload or an earlier one has removed.
-    pub(crate) fn with_remotes_of(mut self, earlier: &Self) -> Self {
-        for (account, remotes) in &earlier.remotes {
-            self.remotes.entry(account.clone()).or_default().remember(remotes);
         }
         self
     }

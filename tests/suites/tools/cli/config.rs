@@ -53,22 +53,32 @@ fn launchers_find_the_words_of_nats_server() {
 }
 
 #[test]
+fn a_leafnode_that_will_extend_jetstream_needs_a_remote_for_each_account_with_jetstream() {
+    let extending = "server_name: L\njetstream { store_dir: /data, extension_hint: will_extend }\nsystem_account: S\n\
+        accounts { A { jetstream: enabled }, B { jetstream: enabled }, C { jetstream: enabled }, D {}, S {} }\n\
+        leafnodes { remotes: [{ url: \"nats://hub\", account: S }, { url: \"nats://hub\", account: B },\n\
+        { url: \"nats://hub\", account: C, disabled: true }] }\n";
+    let complete = extending.replace("A { jetstream: enabled }", "A {}").replace(", disabled: true", "");
+    // Without the hint, a cluster may have another domain than its hub.
+    let cluster = extending.replace("extension_hint: will_extend", "domain: edge") + "cluster { name: E, port: 6222 }";
+    let files = Files::new(&[("extending.conf", extending), ("complete.conf", &complete), ("cluster.conf", &cluster)]);
+
+    let refused = files.tool.run("config check {}", &[&files.path("extending.conf")]);
+    assert_eq!(refused.status, 4, "{refused:?}");
+    assert!(refused.stdout.contains("or remove their JetStream: A, C\n"), "{refused:?}");
+    files.tool.run("config check --strict {}", &[&files.path("complete.conf")]).succeeds();
+    let noted = files.tool.run("config check --strict {}", &[&files.path("cluster.conf")]);
+    let said = noted.succeeds();
+    assert!(said.starts_with("note: ") && said.contains("or remove their JetStream: A, C\n"), "{said}");
+}
+
+#[test]
 fn settings_are_checked_against_each_other_as_before_a_start() {
     let files = Files::new(&[
         ("against.conf", "max_payload: 2MB\nmax_pending: 1MB\nno_auth_user: nobody\n"),
         ("plain.conf", "authorization { user: u, password: p }\nprof_port: 6060\n"),
         ("empty.conf", ""),
-        (
-            "leaf.conf",
-            "server_name: L\njetstream { store_dir: /data, extension_hint: will_extend }\nsystem_account: S\n\
-             accounts { A { jetstream: enabled }, B { jetstream: enabled }, C { jetstream: enabled }, D {}, S {} }\n\
-             leafnodes { remotes: [{ url: \"nats://hub\", account: S }, { url: \"nats://hub\", account: B }] }",
-        ),
     ]);
-    let leaf = files.tool.run("config check --strict {}", &[&files.path("leaf.conf")]);
-    let said = leaf.succeeds();
-    assert!(said.starts_with("note: ") && said.contains("account of the same name: A, C\n"), "{said}");
-
     let against = files.tool.run("config check {} -o json", &[&files.path("against.conf")]);
     assert_eq!(against.status, 4, "{against:?}");
     let checked: Value = serde_json::from_str(&against.stdout).expect("JSON");

@@ -9,15 +9,11 @@
 //! streams continue. The servers of a cluster do so together, when all are connected and none has joined the hub. Otherwise a server
 //! waits: a second cluster beside that of its neighbours would close its routes. A leafnode that the meta leader
 //! keeps refusing for another reason, such as its name, does the same, and does not try again before its next start.
-//!
-//! The hub would file the streams under the names of their accounts. So the leafnode waits until those names are confirmed, and
-//! treats an account that has another name on the hub like a collision.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use clock::Moment;
-use jetstream_api::HubName;
 use raft_group::{LinkKind, ServerId};
 
 use super::Meta;
@@ -92,28 +88,8 @@ impl Meta {
             return;
         }
         self.own_streams.due = now + self.own_streams.collision.as_ref().map_or(NAMING_PAUSE, |_| COLLISION_PAUSE);
-        let streams = Arc::clone(&self.own_streams.streams);
-        let find = |name| streams.0.iter().find(|offer| turn.observations.name_on_hub(&offer.account) == name);
-        if let Some(Offer { account, config, .. }) = find(HubName::Other) {
-            self.handle_collision(format!(
-                "the leafnode {} keeps its streams and does not join, because the account of '{account} > {}' has another \
-                 name on its hub; give it another domain, or back up its streams, start it with an empty store directory \
-                 and restore them",
-                self.settings.server.name, config.name
-            ));
-        } else if let Some(Offer { account, .. }) = find(HubName::Unknown) {
-            let waiting = MemberState::Refused(format!(
-                "the leafnode has streams in the account '{account}', and waits until the remote of that account has logged in \
-                 to the hub"
-            ));
-            if self.reported.obstacle.as_ref() != Some(&waiting) {
-                tracing::warn!("{waiting}");
-            }
-            self.reported.obstacle = Some(waiting);
-        } else {
-            for server in hub {
-                self.send(server, MetaMessage::Brings(Arc::clone(&streams)));
-            }
+        for server in hub {
+            self.send(server, MetaMessage::Brings(Arc::clone(&self.own_streams.streams)));
         }
     }
 

@@ -4,7 +4,7 @@ use std::ops::DerefMut;
 use std::sync::Arc;
 
 use clock::{Moment, Timestamp};
-use jetstream_api::{HubName, StreamConfig};
+use jetstream_api::StreamConfig;
 use jetstream_meta::take_over::Inventories;
 use jetstream_meta::{Offer, StoredStream, StreamRecord, StreamReport};
 use jetstream_replica::StreamSpec;
@@ -81,15 +81,14 @@ pub trait LocalState {
     /// Whether the account has JetStream here.
     fn has_account(&self) -> bool;
 
-    /// Whether the configuration lacks the account, and no resolver can load it.
+    /// Whether the account has no JetStream here, and no resolver can load it.
     fn is_account_unknown(&self) -> bool {
         false
     }
 
-    /// Returns the name that the hub has for the account. Unless that is [`HubName::Other`], the account gets no connection to
-    /// another tenant while this reconciliation lasts, nor while a stream runs in it.
-    fn name_on_hub(&self) -> HubName {
-        HubName::Same
+    /// Whether this leafnode has a link to a server of its hub, for which all its accounts with JetStream have logged in there.
+    fn is_linked_to_hub(&self) -> bool {
+        true
     }
 
     /// Returns the stream that runs under the name.

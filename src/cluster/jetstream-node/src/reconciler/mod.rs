@@ -13,7 +13,7 @@
 //! |---|---|---|
 //! | `Faulty` | an action fails, or a fault ends the replica | every 5 s |
 //! | `WithoutAccount` | its account has no JetStream here | every 5 s, and when the account opens |
-//! | `Withheld` | this is a leafnode, and the hub may mean another tenant by its account | every 5 s, and when that changes |
+//! | `Kept` | a leafnode would delete or offer the files, and its account has not logged in to the hub | every 5 s |
 //! | `Undecided` | the inventories of nats-servers have not chosen a replica | every 5 s, and when one arrives |
 //! | `Offered` | the files are offered for adoption | every 5 s, and on the response |
 //! | `OfferFailed` | `Offered`, and the cluster was not available | within 5 s, with a new offer |
@@ -34,7 +34,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clock::Moment;
-use jetstream_api::{ApiError, ErrorCode, HubName};
+use jetstream_api::{ApiError, ErrorCode};
 use jetstream_meta::{ClusterMetadata, FileAction, Phase, StoredStream, StreamRecord, StreamReport};
 use raft_group::{ServerId, StreamId};
 
@@ -72,9 +72,8 @@ pub enum Idle {
     Faulty(String),
     /// The same while its account has no JetStream here.
     WithoutAccount,
-    /// This leafnode does not do what the metadata says, because of the name of the account on the hub. The files stay. A stream that
-    /// is to be moved to another cluster keeps running while the name is unknown.
-    Withheld(HubName),
+    /// This leafnode neither deletes nor offers the files, because their account has not logged in to the hub.
+    Kept,
     /// It is a stream of a nats-server, and the servers have not chosen the replica from which it continues.
     Undecided,
     /// The files were offered to the cluster, which has not responded since this time.
@@ -184,7 +183,7 @@ impl Reconciler {
         self.work.streams.extend(changed);
     }
 
-    /// Notes that an account has got or lost JetStream, or that its [`HubName`] has changed.
+    /// Notes that an account has got or lost JetStream.
     pub fn handle_account(&mut self, account: &str) {
         self.work.accounts.insert(account.to_owned());
     }
@@ -411,7 +410,7 @@ impl Reconciler {
         let has_adoption_ended = self.is_adopting && self.has_settled() && !has_consumers_to_create;
         self.is_adopting &= !has_adoption_ended;
         let stale_logs = self.seeks_stale_logs.take().map(|own| {
-            let faulty = self.idle.iter().filter(|(_, idle)| matches!(idle, Idle::Faulty(_) | Idle::Withheld(_)));
+            let faulty = self.idle.iter().filter(|(_, idle)| matches!(idle, Idle::Faulty(_) | Idle::Kept));
             StaleLogs { metadata: Arc::clone(&self.metadata), own, faulty: faulty.map(|(it, _)| it.clone()).collect() }
         });
         RoundEnd { stale_logs, has_adoption_ended }
@@ -459,7 +458,7 @@ impl Reconciler {
         match self.idle.get(&name_of(record))? {
             Idle::Faulty(reason) => Some(reason.clone()),
             Idle::WithoutAccount => Some("its account has no JetStream on this server".to_owned()),
-            Idle::Withheld(name) => name.obstacle().map(str::to_owned),
+            Idle::Kept => Some("its account has not logged in to the hub".to_owned()),
             Idle::Undecided | Idle::Offered(_) | Idle::OfferFailed | Idle::Refused(_) | Idle::Orphan(_) => None,
         }
     }

@@ -9,16 +9,12 @@
 //! A restore adds two actions after the last stage: it places its stream, and reports that.
 //!
 //! A stage looks at the server only when all earlier actions are done. An action that fails ends the reconciliation.
-//!
-//! On a leafnode, the metadata names the accounts of the hub, which may belong to other tenants than the local ones of the same
-//! names. Unless the name is [`HubName::Same`], no files are deleted, set aside or offered, and [`Reconciliation::may_run`] says which
-//! streams run.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 
 use clock::Timestamp;
-use jetstream_api::{ErrorCode, HubName, StorageType};
+use jetstream_api::{ErrorCode, StorageType};
 use jetstream_meta::{ClusterMetadata, FileAction, Offer, Phase, StoredStream, StreamRecord, StreamReport};
 use jetstream_replica::StreamSpec;
 use raft_group::{BootstrapServer, Bug, ServerId, StreamId};
@@ -44,8 +40,6 @@ pub struct Reconciliation {
     pub(super) has_run: bool,
     /// Whether it has stopped a stream, and left its files.
     has_stopped: bool,
-    /// Read once, in the first stage, so that all stages agree.
-    hub_name: HubName,
     stage: Stage,
     actions: VecDeque<Action>,
     /// What the meta leader must learn if one of the actions fails.
@@ -98,7 +92,6 @@ impl Reconciliation {
             is_adopting,
             has_run: false,
             has_stopped: false,
-            hub_name: HubName::Unknown,
             stage,
             actions,
             on_failure: None,
@@ -137,10 +130,7 @@ impl Reconciliation {
         if self.actions.is_empty() {
             self.log_outcome();
         }
-        let action = self.actions.pop_front();
-        let takes_files = matches!(action, Some(Action::Delete(..) | Action::DeleteFiles(..) | Action::SetAside));
-        assert!(!takes_files || self.hub_name == HubName::Same, "another tenant of the hub deletes no stream here");
-        action
+        self.actions.pop_front()
     }
 
     /// Notes that the last action has failed. The name is tried again later; a report may still follow now.
@@ -175,9 +165,8 @@ impl Reconciliation {
             Some(Idle::Orphan(reason)) => tracing::warn!(
                 "Stream '{account} > {stream}' is an orphan, because {reason}; its files stay, see 'nats-rs store adopt --help'"
             ),
-            Some(Idle::Withheld(name)) => tracing::warn!(
-                "Stream '{account} > {stream}' does not follow the cluster and keeps its files, because {}",
-                name.obstacle().unwrap_or_default()
+            Some(Idle::Kept) => tracing::warn!(
+                "Stream '{account} > {stream}' does not run and keeps its files, because its account has not logged in to the hub"
             ),
             Some(Idle::Undecided | Idle::Offered(_) | Idle::OfferFailed | Idle::Refused(_) | Idle::WithoutAccount)
             | None => {}
@@ -207,16 +196,11 @@ impl Reconciliation {
 
     fn decide_running(&mut self, local: &mut impl LocalState) {
         self.stage = Stage::Files;
-        self.hub_name = local.name_on_hub();
         let Some(running) = local.running() else { return };
         let own = local.id();
-        let wanted = self.wanted(own).filter(|_| self.hub_name != HubName::Other);
-        if let Some(record) = wanted.filter(|record| can_follow(running, record, local)) {
+        if let Some(record) = self.wanted(own).filter(|record| can_follow(running, record, local)) {
             self.stage = Stage::Done;
-            if !self.may_run(&record, true) {
-                // It keeps its former assignment, and so sends its messages to no further server.
-                self.idle = Some(Idle::Withheld(self.hub_name));
-            } else if record.phase != Phase::Restoring {
+            if record.phase != Phase::Restoring {
                 // A restored stream waits until the meta group has noted that it is in place.
                 self.actions.push_back(Action::Update(Arc::clone(&record), self.spec(&record)));
             }
@@ -228,9 +212,8 @@ impl Reconciliation {
         let dropped = self.metadata.find_dropped(&self.name.0, &self.name.1, running.created);
         // A history that the cluster has lost may have moved the stream here, and its present servers lack those messages.
         let has_moved = |it: &StreamRecord| it.releases_unseen(own) && !local.has_other_history();
-        let is_deleted = self.hub_name == HubName::Same
-            && (dropped.is_some_and(|it| it.releases(own))
-                || record.is_some_and(|it| has_moved(it) || is_deleted_early(it, own)));
+        let is_deleted = dropped.is_some_and(|it| it.releases(own))
+            || record.is_some_and(|it| has_moved(it) || is_deleted_early(it, own));
         let id = record.map(|record| record.id).or(dropped.map(|dropped| dropped.id));
         self.has_stopped = !is_deleted;
         self.actions.push_back(if is_deleted {
@@ -240,21 +223,22 @@ impl Reconciliation {
         });
     }
 
-    /// Whether the name of its account lets a stream run as its record says. `was_here`: it has run on this side of the link before.
+    /// Whether this is a leafnode on which the account has no JetStream. Such an account needs no login at the hub, so the hub may
+    /// mean another tenant by its name.
+    fn is_local_account(&self, local: &impl LocalState) -> bool {
+        self.metadata.is_leafnode(local.id()) && local.is_account_unknown()
+    }
+
+    /// Whether the metadata may remove files on which nothing runs.
     ///
-    /// The name is unknown whenever the hub is out of reach, and a leafnode must keep serving then. But the hub's account may belong
-    /// to another tenant, who must not bring a stream here or take one away.
-    fn may_run(&self, record: &StreamRecord, was_here: bool) -> bool {
-        match self.hub_name {
-            HubName::Same => true,
-            HubName::Unknown => {
-                let mut servers = record.assignment.servers_with_data.iter().filter_map(|it| self.metadata.server(*it));
-                was_here
-                    && record.origin.as_ref().is_none_or(|origin| origin.cluster == record.cluster)
-                    && servers.all(|server| *server.info.cluster == *record.cluster)
-            }
-            HubName::Other => false,
+    /// Releases up to 0.6.0 filed the streams of a leafnode under the hub's account of the same name, even if that belonged to another
+    /// tenant. That tenant may have deleted such a stream, and the metadata on this disk may say so already. So a leafnode removes
+    /// files only while it has the link to its hub, which shows that the account means the same tenant on both sides.
+    fn may_remove_files(&self, local: &impl LocalState) -> bool {
+        if !self.metadata.is_leafnode(local.id()) {
+            return true;
         }
+        !self.is_local_account(local) && local.is_linked_to_hub()
     }
 
     /// Returns how a stream ends that this server deletes. If it has only moved, other servers have it.
@@ -290,9 +274,8 @@ impl Reconciliation {
             decided = FileAction::SetAside;
         }
         match decided {
-            FileAction::Delete | FileAction::SetAside if self.hub_name != HubName::Same => {
-                self.idle = Some(Idle::Withheld(self.hub_name));
-            }
+            FileAction::Delete | FileAction::SetAside if !self.may_remove_files(local) => self.idle = Some(Idle::Kept),
+            FileAction::Offer if self.is_local_account(local) => self.idle = Some(Idle::Kept),
             FileAction::Follow => {
                 self.actions.extend([Label::Adopt, Label::Orphan].map(|label| Action::Label(label, None)));
                 self.stage =
@@ -388,18 +371,6 @@ impl Reconciliation {
             }
             return Ok(());
         }
-        match self.hub_name {
-            HubName::Same => {}
-            HubName::Unknown => {
-                self.idle = Some(Idle::Withheld(self.hub_name));
-                return Ok(());
-            }
-            HubName::Other => {
-                self.keep_as_orphan("its account has another name on the hub".to_owned());
-                self.actions.push_back(Action::Label(Label::Adopt, None));
-                return Ok(());
-            }
-        }
         // An operator who adopts one replica gives it a label without servers.
         let step =
             if replicas > 0 { take_over::decide(local, &self.name, Some(stored), &mut self.actions)? } else { None };
@@ -432,8 +403,8 @@ impl Reconciliation {
         } else if let Some(Idle::Refused(reason)) = &self.before {
             tracing::warn!("Memory stream '{} > {}' is not created again: {reason}", self.name.0, self.name.1);
             local.take_over().forget_memory_stream(&self.name);
-        } else if self.hub_name != HubName::Same {
-            self.idle = Some(Idle::Withheld(self.hub_name));
+        } else if self.is_local_account(local) {
+            self.idle = Some(Idle::Kept);
         } else {
             match take_over::decide(local, &self.name, None, &mut self.actions)? {
                 Some(Step::Offer(offer)) => self.offer(offer, local),
@@ -447,7 +418,6 @@ impl Reconciliation {
     fn offer(&mut self, offer: Box<Offer>, local: &impl LocalState) {
         let is_known = self.record().is_some_and(|record| record.created == offer.created);
         debug_assert!(!is_known, "only streams that the cluster does not know are offered");
-        assert!(self.hub_name == HubName::Same, "the hub would file the stream under the name of another tenant");
         tracing::info!("Offering stream '{} > {}' to the cluster for adoption", self.name.0, self.name.1);
         self.actions.push_back(Action::Offer(offer));
         self.idle = Some(Idle::Offered(local.now()));
@@ -472,24 +442,10 @@ impl Reconciliation {
         if !local.has_account() {
             self.actions.push_back(Action::LoadAccount);
             // The servers of a cluster get an account one after the other, but a leafnode may never have it.
-            if may_fail && self.metadata.is_leafnode(own) && local.is_account_unknown() {
+            if may_fail && self.is_local_account(local) {
                 self.actions.push_back(Action::Report(record.id, StreamReport::Failed(ErrorCode::NoAccount.error())));
             }
             self.idle = Some(Idle::WithoutAccount);
-            return;
-        }
-        let has_had_group = record.assignment.version > 0 || record.assignment.reported.is_some();
-        let is_new = may_fail && !self.has_run && !(record.is_standalone && has_had_group);
-        // A stream in memory leaves nothing on the disk. Its record shows that it has begun, unless it is this server's turn to begin it.
-        let has_begun = !is_new && record.phase != (Phase::Bootstrapping { is_empty: true });
-        let was_here = files != Files::Missing
-            || local.has_logs(record.id)
-            || (record.config.storage == StorageType::Memory && has_begun);
-        if !self.may_run(&record, was_here) {
-            if is_new && !was_here {
-                self.actions.push_back(Action::Report(record.id, StreamReport::Failed(ErrorCode::NoAccount.error())));
-            }
-            self.idle = Some(Idle::Withheld(self.hub_name));
             return;
         }
         if may_fail {

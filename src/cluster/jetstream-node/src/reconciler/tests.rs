@@ -4,9 +4,9 @@ use std::cell::RefCell;
 use std::ops::DerefMut;
 
 use clock::Timestamp;
-use jetstream_api::{StorageType, StreamConfig};
+use jetstream_api::StreamConfig;
 use jetstream_meta::take_over::Inventories;
-use jetstream_meta::{Dropped, Origin, StoredStream, StreamReport};
+use jetstream_meta::{Dropped, StoredStream, StreamReport};
 use raft_group::{Assignment, BootstrapServer, GroupId, Incarnation};
 
 use super::*;
@@ -17,8 +17,7 @@ const OWN: BootstrapServer = BootstrapServer { server: ServerId(1), incarnation:
 struct Server {
     now: Moment,
     lacks_account: bool,
-    /// `None` is the same name.
-    hub_name: Option<HubName>,
+    has_lost_hub: bool,
     running: Option<RunningStream>,
     files: Option<StoredStream>,
     has_logs: bool,
@@ -49,8 +48,12 @@ impl LocalState for Server {
         !self.lacks_account
     }
 
-    fn name_on_hub(&self) -> HubName {
-        self.hub_name.unwrap_or(HubName::Same)
+    fn is_account_unknown(&self) -> bool {
+        self.lacks_account
+    }
+
+    fn is_linked_to_hub(&self) -> bool {
+        !self.has_lost_hub
     }
 
     fn running(&mut self) -> Option<RunningStream> {
@@ -351,71 +354,33 @@ fn a_stream_waits_for_its_account() {
 }
 
 #[test]
-fn a_leafnode_starts_moves_deletes_and_offers_streams_only_under_a_name_that_the_hub_shares() {
-    let in_memory =
-        |record| StreamRecord { config: Arc::new(StreamConfig { storage: StorageType::Memory, ..config() }), ..record };
-    let restarted = |mut record: StreamRecord| {
-        Arc::make_mut(&mut record.assignment).bootstrap_server.incarnation = Incarnation(0);
-        record
-    };
-    let moving = |record| {
-        let origin = Origin { servers: vec![], cluster: "E".into(), replicas: 3, placement: None, is_move: true };
-        StreamRecord { origin: Some(Arc::new(origin)), ..record }
-    };
-    let single = || record(5, &[1]);
-    let group = || record(5, &[1, 2, 3]);
-    let new_group = || StreamRecord { phase: Phase::Bootstrapping { is_empty: true }, ..group() };
-    let deleted = || Arc::new(ClusterMetadata::of(Vec::new(), vec![dropped(5, None)]));
-    let empty: fn() -> Server = Server::default;
-    let files: fn() -> Server = || Server::with_files(5, false);
-    let replica: fn() -> Server = || Server::with_replica(5);
-    // The actions with the same name, an unknown one, and another one. A report makes the meta leader drop the record.
+fn a_leafnode_removes_and_offers_files_only_for_an_account_that_has_logged_in_to_the_hub() {
+    let of = |streams, dropped| Arc::new(ClusterMetadata::of(streams, dropped).with_leafnode(OWN.server));
+    // The actions with a link to the hub, without one, and in an account without JetStream.
     let table = [
-        ("placed", empty, listing(single()), ["Create", "Report", "Report"]),
-        ("placed in memory", empty, listing(in_memory(single())), ["Create", "Report", "Report"]),
-        ("placed group", empty, listing(in_memory(new_group())), ["OpenReplica", "Report", "Report"]),
-        ("placed follower", empty, listing(restarted(in_memory(new_group()))), ["OpenReplica", "", ""]),
-        ("scaled here", empty, listing(group()), ["OpenReplica", "", ""]),
-        ("moved here", empty, listing(moving(in_memory(group()))), ["OpenReplica", "", ""]),
-        ("restart", files, listing(restarted(single())), ["Open Update", "Open Update", ""]),
-        ("restart in memory", empty, listing(restarted(in_memory(single()))), ["Create", "Create", ""]),
-        ("restart of a group in memory", empty, listing(in_memory(group())), ["OpenReplica", "OpenReplica", ""]),
-        ("restart without files", empty, listing(restarted(single())), ["Create", "", ""]),
-        ("scaled down, files lost", empty, listing(scaled_down(5)), ["Create", "", ""]),
-        ("running", replica, listing(group()), ["Update", "Update", "Stop"]),
-        ("running, moved away", replica, listing(moving(group())), ["Update", "", "Stop"]),
-        ("restart, moved away", files, listing(moving(group())), ["OpenReplica", "", ""]),
-        ("running, deleted", replica, deleted(), ["Delete", "Stop", "Stop"]),
-        ("restart, deleted", files, deleted(), ["DeleteFiles", "", ""]),
-        ("replaced", files, listing(record(6, &[1])), ["SetAside Create", "", ""]),
-        ("not in the metadata", files, Arc::default(), ["Offer", "", ""]),
+        ("assigned", of(vec![record(5, &[1])], vec![]), ["Open Update", "Open Update", "LoadAccount"]),
+        ("deleted", of(vec![], vec![dropped(5, None)]), ["DeleteFiles", "", ""]),
+        ("replaced", of(vec![record(6, &[1])], vec![]), ["SetAside Create", "", ""]),
+        ("not in the metadata", of(vec![], vec![]), ["Offer", "Offer", ""]),
     ];
-    for (case, server, metadata, expected) in table {
-        for (name, expected) in [HubName::Same, HubName::Unknown, HubName::Other].into_iter().zip(expected) {
-            let mut server = Server { hub_name: Some(name), ..server() };
-            assert_eq!(server.reconcile(&metadata), expected, "{case}, {name:?}");
-            let is_refused = matches!(expected, "" | "Report" | "Stop");
-            assert_eq!(
-                matches!(server.idle(), Some(Idle::Withheld(_) | Idle::Orphan(_))),
-                is_refused,
-                "{case}, {name:?}"
-            );
+    for (case, metadata, expected) in table {
+        let servers = [
+            Server::with_files(5, false),
+            Server { has_lost_hub: true, ..Server::with_files(5, false) },
+            Server { lacks_account: true, ..Server::with_files(5, false) },
+        ];
+        for (mut server, expected) in servers.into_iter().zip(expected) {
+            assert_eq!(server.reconcile(&metadata), expected, "{case}");
+            assert_eq!(server.idle() == Some(&Idle::Kept), expected.is_empty(), "{case}");
         }
     }
 }
 
 #[test]
-fn another_name_drops_neither_the_record_nor_the_logs_of_a_stream_that_has_run() {
-    let config = Arc::new(StreamConfig { storage: StorageType::Memory, ..config() });
-    let metadata = listing(StreamRecord { config, ..record(5, &[1]) });
-    let mut server = Server::default();
-    assert_eq!(server.reconcile(&metadata), "Create");
-    server.hub_name = Some(HubName::Other);
-    assert_eq!(server.reconcile(&metadata), "");
-
-    let deleted = Arc::new(ClusterMetadata::of(Vec::new(), vec![dropped(5, None)]));
-    let mut server = Server { hub_name: Some(HubName::Other), ..Server::with_replica(5) };
-    assert_eq!(server.reconcile(&deleted), "Stop");
+fn a_leafnode_keeps_the_logs_of_a_deleted_stream_with_its_files() {
+    let deleted = Arc::new(ClusterMetadata::of(Vec::new(), vec![dropped(5, None)]).with_leafnode(OWN.server));
+    let mut server = Server { has_lost_hub: true, ..Server::with_files(5, true) };
+    assert_eq!(server.reconcile(&deleted), "");
     server.reconciler.handle_metadata([]);
     assert_eq!(server.reconciler.plan(OWN.server, server.now, deleted, |_| None, Vec::new()).names, [name()]);
     assert!(server.reconciler.finish_round(false).stale_logs.is_some_and(|stale| !stale.contains(StreamId(5))));

@@ -101,6 +101,11 @@ impl RelayTable {
         self.hubs.push(carrier);
     }
 
+    /// Returns the connections to hubs.
+    pub fn hubs(&self) -> &[CarrierId] {
+        &self.hubs
+    }
+
     /// Takes the replication connection of a server that supports [`RelayMessage::LEVEL`], in place of any earlier one.
     pub fn add_direct(&mut self, carrier: CarrierId, server: Reachable) {
         self.direct.retain(|_, (known, _)| known.server != server.server);

@@ -56,10 +56,7 @@ impl<'a> Delivery<'a> {
             } else if from.ingress.is_some_and(|ingress| !ingress.serves(queue)) {
                 None
             } else if queue == SERVER_QUEUE && !local.is_empty() {
-                match self.hub_for_request(remote) {
-                    Some(hub) => Some(Member::Remote(hub)),
-                    None => self.to_queue(batch, local).then_some(Member::Local),
-                }
+                self.to_queue(batch, local).then_some(Member::Local)
             } else {
                 self.serve_group(batch, local, remote)
             };
@@ -100,17 +97,6 @@ impl<'a> Delivery<'a> {
             delivered |= self.to_destination(batch, to, queues, fanout);
         }
         delivered
-    }
-
-    /// The hub that takes a JetStream request in place of this server, because it has another name for the account.
-    fn hub_for_request(&self, remote: &'a [RemoteMatch]) -> Option<&'a RemoteMatch> {
-        if !self.from.account.is_renamed_by_hub.load(Ordering::Relaxed) {
-            return None;
-        }
-        remote.iter().find(|member| {
-            let to = &member.destination;
-            member.is_permitted && to.peer.extends_jetstream() && self.from.reaches(to, self.message.subject)
-        })
     }
 
     /// Delivers to a local member of a queue group, or chooses a peer. The clients of this cluster come first, with equal

@@ -28,10 +28,6 @@ impl Peer {
         self.extends_jetstream.store(extends_jetstream, Ordering::Relaxed);
     }
 
-    pub(super) fn extends_jetstream(&self) -> bool {
-        self.extends_jetstream.load(Ordering::Relaxed)
-    }
-
     /// Whether it depends on the streams that exist if a subject may cross the connection.
     #[inline]
     pub(super) fn guards(&self, subject: &[u8]) -> bool {
@@ -50,7 +46,7 @@ impl Peer {
         let is_inside = match self.kind {
             PeerKind::Route => true,
             PeerKind::Gateway => !self.is_other_domain.load(Ordering::Relaxed),
-            PeerKind::Spoke | PeerKind::Hub => self.extends_jetstream(),
+            PeerKind::Spoke | PeerKind::Hub => self.extends_jetstream.load(Ordering::Relaxed),
         };
         is_inside && !self.traits.is_nats_server
     }

@@ -5,13 +5,17 @@
 //!
 //! If they are meant to and cannot, each side keeps a JetStream of its own, as if the domains differed, and all connections stay
 //! open. That conflict is reported for as long as it lasts, because two JetStreams then run under one name.
+//!
+//! Messages follow logins, and JetStream follows the names of accounts. The two must agree, or one tenant would reach the streams of
+//! another. So both ends close a login under another name ([`Sharing::check_names`]), and the leafnode replicates only when all its
+//! accounts with JetStream have logged in ([`AccountLogins`]).
 
 use account::Permissions;
 use options::{Options, RemoteLeafOptions};
-use protocol::{PeerConnect, PeerInfo};
+use protocol::{ClosedReason, PeerConnect, PeerInfo};
 use server_core::HubState;
 
-use crate::topology::HubFinding;
+use crate::topology::{AccountLogins, HubFinding, MissingLogin};
 use crate::wire::{Failure, Handled, Wire};
 
 /// A subject on which nats-servers replicate. Permissions that deny it keep a leafnode out of JetStream, with both servers.
@@ -68,15 +72,29 @@ impl Sharing {
 
     /// What this hub grants a leafnode.
     pub(super) fn with_leafnode(options: &Options, connect: &PeerConnect) -> Self {
+        // A server without JetStream forwards the frames to its cluster.
+        let forwards = !options.jetstream.is_enabled && options.cluster.listen.port.is_some();
         if !connect.shares_jetstream || !has_domain(options, &connect.domain) {
             Self::Separate
         } else if !connect.jetstream {
             Self::Requests
-        } else if options.has_clustered_jetstream() || !options.jetstream.is_enabled {
+        } else if options.has_clustered_jetstream() || forwards {
             Self::Extended
         } else {
             Self::Separate
         }
+    }
+
+    /// Checks the names that the two sides have for an account other than the system account.
+    ///
+    /// # Errors
+    /// The sides have one JetStream, and the names differ.
+    pub(super) fn check_names(self, on_leafnode: &str, on_hub: &str) -> Handled {
+        if self != Self::Extended || on_leafnode == on_hub {
+            return Ok(());
+        }
+        let renamed = MissingLogin::Renamed { account: on_leafnode.to_owned(), on_hub: on_hub.to_owned() };
+        Err(Failure::sent(ClosedReason::ProtocolViolation, renamed))
     }
 }
 
@@ -107,6 +125,13 @@ pub(super) fn is_system_remote(options: &Options, remote: &RemoteLeafOptions) ->
     options.system_remotes().any(|system| system.is_same_remote(remote))
 }
 
+/// Returns which accounts have logged in to the hub that a solicited connection leads to; `None` unless it is that of the system
+/// account, and the hub has agreed to have one JetStream.
+pub(super) fn account_logins(wire: &Wire) -> Option<AccountLogins> {
+    let dial = wire.dial.as_ref()?;
+    wire.peering.read(|topology| topology.account_logins(dial.target))
+}
+
 /// Records whether the remote of the system account leads to a hub whose JetStream this server extends, or is meant to and cannot.
 ///
 /// # Errors
@@ -120,10 +145,17 @@ pub(super) fn review(wire: &Wire, remote: &RemoteLeafOptions, hub: &PeerInfo) ->
         return Ok(());
     }
     let state = wire.published.hub_state.get();
+    // A login that is still to come is no conflict: with streams of its own, the leafnode could not join afterwards.
+    let refusal = || {
+        let missing = account_logins(wire)?.err().filter(MissingLogin::is_refusal)?;
+        Some(missing.to_string())
+    };
     let cause = match &state {
         HubState::Member => None,
-        HubState::Unrelated => obstacle(options, hub),
-        HubState::Conflict(cause) => obstacle(options, hub).or_else(|| Some(cause.clone())),
+        // It may turn out to be a member, which a refusal only keeps offline.
+        HubState::Unknown => obstacle(options, hub),
+        HubState::Unrelated => obstacle(options, hub).or_else(refusal),
+        HubState::Conflict(cause) => obstacle(options, hub).or_else(refusal).or_else(|| Some(cause.clone())),
     };
     let finding = HubFinding { is_extended, conflict: cause.filter(|_| is_extended).as_deref().map(conflict) };
     wire.peering.change(|topology| topology.set_hub_finding(dial.target, finding));

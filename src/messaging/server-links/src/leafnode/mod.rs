@@ -4,6 +4,7 @@ mod carrier;
 mod extension;
 mod rules;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -13,8 +14,8 @@ use clock::Moment;
 use options::{Compression, RemoteLeafOptions};
 use protocol::{ClosedReason, PeerConnect, PeerInfo, ServerError};
 use server_core::{
-    AccountState, Batch, HubLogin, HubState, InterestKey, LogLine, Peer, PeerKind, PeerTraits, PublishDenied,
-    SessionOutput, is_link_subject,
+    AccountState, Batch, HubState, InterestKey, LogLine, Peer, PeerKind, PeerTraits, PublishDenied, SessionOutput,
+    is_link_subject,
 };
 use subject::subject::{is_literal, is_valid_subject};
 
@@ -23,12 +24,12 @@ use crate::credentials::Credentials;
 use crate::exchange::{Exchange, LeafInterest};
 use crate::permission::{denying, from_wire, to_wire};
 use crate::settings::PROTOCOL;
-use crate::topology::{LeafnodeKey, Replaced};
+use crate::topology::{AccountLogins, LeafnodeKey, MissingLogin, RemoteLogin, Replaced};
 use crate::wire::{Failure, Handled, RIVAL_REMEDY, Wire, is_word};
 
 pub(crate) use carrier::Carrier;
 use extension::Sharing;
-use rules::{LeafRules, events_requests};
+use rules::{LeafRules, events_requests, unshared_reports};
 
 /// The delay after an error that only a changed configuration ends.
 const MISCONFIGURED_DELAY: Duration = Duration::from_secs(30);
@@ -51,14 +52,16 @@ pub(crate) struct Leafnode {
     unwanted: Vec<String>,
     /// Whether an accepted leafnode sends its JetStream requests here without a domain.
     uses_hub_jetstream: bool,
+    /// What this leafnode has requested in its CONNECT.
+    requested: Sharing,
     /// What the hub has granted.
     sharing: Sharing,
     /// Why the leafnode cannot extend the JetStream of its hub, as last reported on this connection.
     reported_conflict: Option<String>,
     /// Whether there is such a conflict. The hub learns it from the leafnode.
     has_conflict: bool,
-    /// Whether the two sides have different names for the account, and it is not the system account.
-    is_renamed: bool,
+    /// The login that the connection of the system account waits for, as last logged.
+    reported_login: Option<MissingLogin>,
     pub(crate) carrier: Option<Carrier>,
     interest: Option<LeafInterest>,
     limits: AccountLimits,
@@ -148,62 +151,48 @@ impl Leafnode {
                 return self.refresh(wire, batch);
             }
             wire.published.hub_state.watch(&wire.connection);
-            extension::review(wire, &remote, &self.info)?;
             let wanted = Sharing::with_hub(&wire.settings.options, &self.info);
             self.sharing = if self.info.shares_jetstream { wanted } else { Sharing::Separate };
+            self.review_login(wire, &remote, &info.remote_account)?;
+            extension::review(wire, &remote, &self.info)?;
             let account = self.bind(wire, &local_account(&remote))?;
-            self.is_renamed = info.remote_account != account.name.as_str() && !wire.view.is_system_account(&account);
-            self.record_login(wire, &remote, &account)?;
             if self.sharing == Sharing::Extended {
                 account.hub_payload_max.store(payload_max, Ordering::Relaxed);
             }
             let kind = if remote.is_hub { PeerKind::Spoke } else { PeerKind::Hub };
             self.establish(wire, batch, account, kind, remote.isolation.local)?;
             if extension::is_system_remote(&wire.settings.options, &remote) {
-                self.share_with_hub(wire, batch, wanted);
+                self.report_sharing(wire, batch, wanted);
             }
         }
         Ok(())
     }
 
-    /// Records what the login of a remote shows about the name of its account on the hub.
+    /// Records where the login of a remote has led. `on_hub` is the account that it has got there.
     ///
     /// # Errors
-    /// Streams that belong to another tenant than this login may still run in the account. The place from [`Self::bind`] is given back.
-    fn record_login(&self, wire: &Wire, remote: &RemoteLeafOptions, account: &AccountState) -> Handled {
-        let options = &wire.settings.options;
-        let domain = &self.info.domain;
-        let may_be_hub = domain.is_empty() || Some(domain) == options.jetstream.domain.as_ref();
-        let login = HubLogin {
-            remote: remote.clone(),
-            connection: Some(wire.connection.id.0),
-            cluster: may_be_hub.then(|| self.info.cluster.clone()),
-            is_extended: self.sharing == Sharing::Extended,
-            is_renamed: self.is_renamed,
+    /// As [`Sharing::check_names`].
+    fn review_login(&self, wire: &Wire, remote: &RemoteLeafOptions, on_hub: &str) -> Handled {
+        let account = local_account(remote);
+        let is_system = wire.settings.options.system_account().as_ref() == Some(&account);
+        let checked = if is_system { Ok(()) } else { self.sharing.check_names(account.as_str(), on_hub) };
+        let login = if checked.is_err() {
+            RemoteLogin::Renamed { on_hub: on_hub.to_owned() }
+        } else if self.sharing == Sharing::Extended {
+            RemoteLogin::Extended { cluster: self.info.cluster.clone() }
+        } else {
+            RemoteLogin::Separate
         };
-        if account.hub_logins.record(login) {
-            return Ok(());
-        }
-        account.counters.leafnodes.fetch_sub(1, Ordering::AcqRel);
-        let name = account.name.as_str();
-        let text = format!(
-            "The remote of the account {name:?} logs in to an account of another name; it connects again when the streams of the hub's account {name:?} have stopped on this leafnode"
-        );
-        Err(Failure::logged(ClosedReason::ClientClosed, text))
+        record_login(wire, Some(login));
+        checked
     }
 
-    /// Begins to replicate on the connection of the system account, or logs why this server does not get what it has `wanted`.
-    fn share_with_hub(&mut self, wire: &mut Wire, batch: &mut Batch, wanted: Sharing) {
+    /// Logs on the connection of the system account why this server does not get what it has `wanted`.
+    fn report_sharing(&self, wire: &mut Wire, batch: &mut Batch, wanted: Sharing) {
         let name = &self.info.server_name;
         let domain = &self.info.domain;
         match (wanted, self.sharing) {
-            (_, Sharing::Extended) => {
-                if !self.has_conflict {
-                    wire.log(LogLine::Info(extending(domain, name)));
-                }
-                self.carrier = Some(Carrier::new(wire, &self.info, batch.now.mono));
-            }
-            (Sharing::Separate, _) | (_, Sharing::Requests) => {}
+            (Sharing::Separate, _) | (_, Sharing::Requests | Sharing::Extended) => {}
             (Sharing::Requests, Sharing::Separate) => {
                 let text = format!("{}; default_js_domain also lets clients use the hub", extension::mixed_error(domain));
                 wire.send_error(batch, &text);
@@ -238,6 +227,7 @@ impl Leafnode {
             version, server_id, server_name: name, cluster, domain, headers, jetstream, implementation, ..
         } = wire.own_info();
         let options = &wire.settings.options;
+        self.requested = Sharing::with_hub(options, &self.info);
         let (user, pass) = wire.url_login();
         let mut connect = PeerConnect {
             // A user without a password may be a token.
@@ -258,7 +248,7 @@ impl Leafnode {
             remote_account: local_account(remote).to_string(),
             protocol: PROTOCOL,
             uses_hub_jetstream: rules::has_empty_default_domain(&wire.settings.options, &local_account(remote)),
-            shares_jetstream: Sharing::with_hub(options, &self.info) != Sharing::Separate
+            shares_jetstream: self.requested != Sharing::Separate
                 && (options.has_clustered_jetstream() || !options.jetstream.is_enabled),
             implementation: if extension::is_system_remote(options, remote) { implementation } else { String::new() },
             response_mark: true,
@@ -342,11 +332,9 @@ impl Leafnode {
         self.sharing = Sharing::with_leafnode(&options, connect);
         // Only a remote of the leafnode's system account names its implementation.
         let wants_frames = self.sharing == Sharing::Extended && !connect.implementation.is_empty();
-        let takes_frames = options.jetstream.is_enabled || options.cluster.listen.port.is_some();
-        if wants_frames && !(is_system && takes_frames && extension::may_replicate(&grant.permissions)) {
+        if wants_frames && !(is_system && extension::may_replicate(&grant.permissions)) {
             self.sharing = Sharing::Separate;
         }
-        self.is_renamed = connect.remote_account != account.name.as_str() && !is_system;
         let mut response = PeerInfo {
             shares_jetstream: self.sharing != Sharing::Separate,
             client_id: connection.id.0,
@@ -366,6 +354,8 @@ impl Leafnode {
                 response.max_payload.min(of_user.and_then(|max| max.try_into().ok()).unwrap_or(i64::MAX));
         }
         wire.send(batch, &response.line());
+        // After the response, from which the leafnode learns that an earlier login of its remote no longer counts.
+        self.check_name_of_leafnode(wire, connect, &account)?;
         let replaced_at = (replaced != Replaced::Nothing).then_some(batch.now.mono);
         wire.peering.change(|topology| topology.add_leafnode(connection.id, key, replaced_at));
         self.establish(
@@ -382,6 +372,18 @@ impl Leafnode {
             report_nats_server(wire, batch, connect);
         }
         Ok(())
+    }
+
+    /// Refuses a leafnode as [`Sharing::check_names`] decides, and then gives back the place from [`Self::bind`].
+    fn check_name_of_leafnode(&self, wire: &Wire, connect: &PeerConnect, account: &Arc<AccountState>) -> Handled {
+        if wire.view.is_system_account(account) {
+            return Ok(());
+        }
+        let checked = self.sharing.check_names(&connect.remote_account, account.name.as_str());
+        if checked.is_err() {
+            account.counters.leafnodes.fetch_sub(1, Ordering::AcqRel);
+        }
+        checked
     }
 
     /// Takes a place among the leafnodes of an account. [`Self::establish`] must follow, so that it is given back.
@@ -432,10 +434,11 @@ impl Leafnode {
     /// Applies the rules of both servers, and the limits and imports of the account.
     pub(crate) fn refresh(&mut self, wire: &mut Wire, batch: &mut Batch) -> Handled {
         let Some(account) = wire.exchange.as_ref().and_then(|exchange| exchange.account.clone()) else { return Ok(()) };
-        self.follow_hub(wire, batch, &account)?;
+        self.follow_hub(wire, batch)?;
+        let logins = extension::account_logins(wire);
         self.limits = wire.view.accounts.get(&account.name).ok_or_else(|| missing_account(&account.name))?.limits;
         self.limits = self.limits.for_user(wire.connection.details().jwt_user.as_deref());
-        let (rules, announced) = self.rules(wire, &account).map_err(Failure::violation)?;
+        let (rules, announced) = self.rules(wire, &account, logins.as_ref()).map_err(Failure::violation)?;
         let (Some(exchange), Some(interest)) = (&mut wire.exchange, &mut self.interest) else { return Ok(()) };
         exchange.peer.set_extends_jetstream(self.sharing == Sharing::Extended && !self.has_conflict);
         if **exchange.peer.may_receive.load() != rules.to_peer {
@@ -447,20 +450,50 @@ impl Leafnode {
         exchange.announcing.set_rules(batch, announced);
         exchange.announcing.set_accounts(batch, std::iter::once(account));
         interest.follow_imports(batch, &wire.view);
+        logins.map_or(Ok(()), |logins| self.follow_logins(wire, batch, logins.err()))
+    }
+
+    /// Replicates on the connection of the system account while no login is `missing`.
+    ///
+    /// # Errors
+    /// A login is missing now. The hub notices the end of the link only if the connection closes.
+    fn follow_logins(&mut self, wire: &mut Wire, batch: &Batch, missing: Option<MissingLogin>) -> Handled {
+        match missing {
+            None if self.carrier.is_some() => {}
+            None => {
+                if !self.has_conflict {
+                    wire.log(LogLine::Info(extending(&self.info.domain, &self.info.server_name)));
+                }
+                self.carrier = Some(Carrier::new(wire, &self.info, batch.now.mono));
+            }
+            Some(_) if self.carrier.is_some() => return Err(reconnect()),
+            // The log has it as a conflict already.
+            Some(_) if self.has_conflict => {}
+            Some(missing) => {
+                if missing.is_refusal() && self.reported_login.as_ref() != Some(&missing) {
+                    wire.log(LogLine::Error(missing.to_string()));
+                } else if self.reported_login.is_none() {
+                    wire.log(LogLine::Info(missing.to_string()));
+                }
+                self.reported_login = Some(missing);
+            }
+        }
         Ok(())
     }
 
     /// Takes over how this leafnode stands with the JetStream of its hub, and lets the hub know of a conflict.
-    fn follow_hub(&mut self, wire: &mut Wire, batch: &mut Batch, account: &AccountState) -> Handled {
+    fn follow_hub(&mut self, wire: &mut Wire, batch: &mut Batch) -> Handled {
         let Some(remote) = &self.remote else { return Ok(()) };
         extension::review(wire, remote, &self.info)?;
         if Sharing::with_hub(&wire.settings.options, &self.info) != Sharing::Extended {
             return Ok(());
         }
-        let is_member = wire.published.hub_state.get() == HubState::Member;
-        if self.is_renamed && self.sharing == Sharing::Extended {
-            account.is_renamed_by_hub.store(is_member, Ordering::Relaxed);
+        // A reload has made this server extend the JetStream of its hub. Only a new login compares the names of the account.
+        if self.requested != Sharing::Extended && wire.settings.options.has_clustered_jetstream() {
+            record_login(wire, None);
+            return Err(reconnect());
         }
+        let is_member = wire.published.hub_state.get() == HubState::Member;
         let conflict = wire.peering.hub_conflict().filter(|_| !is_member);
         if self.has_conflict != conflict.is_some() && !self.info.implementation.is_empty() {
             let notice = PeerInfo { connect_info: true, shares_jetstream: conflict.is_none(), ..PeerInfo::default() };
@@ -482,6 +515,7 @@ impl Leafnode {
         &self,
         wire: &Wire,
         account: &Arc<AccountState>,
+        logins: Option<&AccountLogins>,
     ) -> Result<(LeafRules, account::PeerRules), PermissionError> {
         let user = wire.connection.permissions.load_full().unwrap_or_default();
         let user = user.config();
@@ -497,14 +531,19 @@ impl Leafnode {
             domain,
             view.is_system_account(account),
             self.remote.is_none(),
-            self.is_renamed,
         );
         let separate =
             || LeafRules::of_jetstream(options, view, account, domain, self.uses_hub_jetstream, self.has_conflict);
         let rules = shared.filter(|_| !is_early && !self.has_conflict).unwrap_or_else(separate)?;
-        let extends_hub = self.sharing == Sharing::Extended && !self.has_conflict;
         let rules = if self.remote.is_some() && view.is_system_account(account) {
-            let reports = if extends_hub { unshared_reports(wire, &account.name) } else { events_requests(options) };
+            let mut reports = match logins {
+                Some(Ok(shared)) => unshared_reports(options, &account.name, shared),
+                Some(Err(_)) => unshared_reports(options, &account.name, &BTreeSet::new()),
+                None => Vec::new(),
+            };
+            if logins.is_none() || self.has_conflict {
+                reports.extend(events_requests(options));
+            }
             let reports = denying(&reports);
             rules.and(Some(&reports), Some(&reports))?
         } else {
@@ -580,7 +619,6 @@ impl Leafnode {
     pub(crate) fn handle_closed(wire: &Wire) {
         if let Some(Exchange { account: Some(account), .. }) = &wire.exchange {
             account.counters.leafnodes.fetch_sub(1, Ordering::AcqRel);
-            account.hub_logins.handle_closed(wire.connection.id.0);
         }
     }
 
@@ -589,19 +627,15 @@ impl Leafnode {
     }
 }
 
-/// Returns the subjects on which users request reports about an account by which the hub may mean another tenant.
-///
-/// Each server imports them into the system account, and all servers there respond about their account of that name.
-fn unshared_reports(wire: &Wire, system: &AccountName) -> Vec<String> {
-    let mut shared = wire.published.hub_state.shared_accounts();
-    for account in wire.settings.options.leafnodes.remotes.iter().map(local_account).filter(|name| name != system) {
-        shared.entry(account.to_string()).or_insert(false);
+fn record_login(wire: &Wire, login: Option<RemoteLogin>) {
+    if let Some(dial) = &wire.dial {
+        wire.peering.change(|topology| topology.set_remote_login(dial.target, login));
     }
-    let unshared = shared.iter().filter(|(_, is_shared)| !**is_shared).map(|(name, _)| name);
-    let subjects = unshared
-        .flat_map(|name| ["CONNZ", "STATZ", "EVENTS"].map(|report| format!("$SYS.REQ.ACCOUNT.{name}.{report}")));
-    // An account whose name does not fit into a subject has no such import.
-    subjects.filter(|subject| is_valid_subject(subject) && is_literal(subject)).collect()
+}
+
+/// Closes a solicited connection, and opens the next one at once.
+fn reconnect() -> Failure {
+    Failure::quiet(ClosedReason::ClientClosed).retry_after(Duration::ZERO)
 }
 
 /// A spoke that publishes what its user may not is disconnected; such messages of a hub are only dropped.

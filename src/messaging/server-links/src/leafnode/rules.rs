@@ -1,5 +1,7 @@
 //! Which subjects cross a leafnode connection.
 
+use std::collections::BTreeSet;
+
 use account::{AccountName, PeerRules, PermissionError, PermissionsConfig, SubjectPermission};
 use monitor_api::server_subject::ACCOUNT_PING_EVENTS;
 use options::Options;
@@ -30,8 +32,25 @@ pub(super) fn has_empty_default_domain(options: &Options, account: &AccountName)
 /// the same tenant on both sides, so they must not cross in either direction. The accounts of an operator are not listed: their
 /// names are public keys, which mean the same everywhere.
 pub(super) fn events_requests(options: &Options) -> Vec<String> {
-    let configured = options.accounts.accounts.iter().map(|account| account.name.as_str());
-    let subjects = configured.chain([AccountName::GLOBAL]).map(|name| format!("$SYS.REQ.ACCOUNT.{name}.EVENTS"));
+    requests_about(configured_accounts(options), &["EVENTS"])
+}
+
+/// Returns the subjects on which users request reports about the accounts that are not `shared` with the hub.
+///
+/// Each server imports them into the system account, and all servers there respond about their account of that name. On the hub,
+/// that may belong to another tenant.
+pub(super) fn unshared_reports(options: &Options, system: &AccountName, shared: &BTreeSet<String>) -> Vec<String> {
+    let unshared = configured_accounts(options).filter(|name| *name != system.as_str() && !shared.contains(*name));
+    requests_about(unshared, &["CONNZ", "STATZ", "EVENTS"])
+}
+
+fn configured_accounts(options: &Options) -> impl Iterator<Item = &str> {
+    options.accounts.accounts.iter().map(|account| account.name.as_str()).chain([AccountName::GLOBAL])
+}
+
+fn requests_about<'a>(accounts: impl Iterator<Item = &'a str>, reports: &[&str]) -> Vec<String> {
+    let subjects =
+        accounts.flat_map(|name| reports.iter().map(move |report| format!("$SYS.REQ.ACCOUNT.{name}.{report}")));
     // An account has no such import if its name does not fit into a subject, or would make it that for all accounts.
     subjects
         .filter(|subject| is_valid_subject(subject) && is_literal(subject) && subject != ACCOUNT_PING_EVENTS)
@@ -65,25 +84,18 @@ impl LeafRules {
         Self::default().and(Some(&denying(&denied)), Some(&denying(&denied)))?.and(own_domain.as_ref(), None)
     }
 
-    /// What JetStream denies in an account, if the two sides have one JetStream. `None` if they do not. `is_renamed`: they
-    /// have different names for the account.
+    /// What JetStream denies in an account, if the two sides have one JetStream. `None` if they do not.
     pub(super) fn of_shared_jetstream(
         sharing: Sharing,
         domain: &str,
         is_system: bool,
         is_hub: bool,
-        is_renamed: bool,
     ) -> Option<Result<Self, PermissionError>> {
         let mut both: Vec<_> = REPLICATION_SUBJECTS.iter().filter(|_| is_system).map(|it| (*it).to_owned()).collect();
         let mut to_leafnode: Vec<&str> = Vec::new();
         match sharing {
             Sharing::Separate => return None,
             Sharing::Requests => to_leafnode.extend(JETSTREAM_SUBJECTS.iter().filter(|_| is_hub)),
-            // Only the hub knows the account's streams.
-            Sharing::Extended if is_renamed => {
-                both.extend((!domain.is_empty()).then(|| format!("$JS.{domain}.API.>")));
-                to_leafnode.push(JETSTREAM_SUBJECTS[0]);
-            }
             // Each side has a server that takes the request, and relays it if it must.
             Sharing::Extended => {
                 both.push(JETSTREAM_SUBJECTS[0].to_owned());

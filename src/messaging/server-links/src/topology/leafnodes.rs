@@ -8,6 +8,7 @@ use options::{LeaderMigration, RemoteLeafOptions, ServerUrl};
 use protocol::ClosedReason;
 use server_core::{ConnectionId, Neighbours};
 
+use super::account_logins::{self, AccountLogins, MissingLogin, RemoteLogin};
 use super::target::{Dial, Goal, Purpose, Target, TargetId};
 use super::{Effect, Topology};
 
@@ -96,6 +97,40 @@ impl Topology {
         }
         let remotes = self.targets.values().filter(|target| matches!(target.goal, Goal::Leafnode(_)));
         self.effects.extend(remotes.filter_map(|target| Some((target.connection?, Effect::Refresh))));
+    }
+
+    /// Notes where the login of a remote has led. If that is news, the connections of the system account follow.
+    pub(crate) fn set_remote_login(&mut self, id: TargetId, login: Option<RemoteLogin>) {
+        let Some(target) = self.targets.get_mut(&id) else { return };
+        if target.login == login {
+            return;
+        }
+        target.login = login;
+        let of_system = self.targets.values().filter(|target| target.finding.is_some());
+        self.effects.extend(of_system.filter_map(|target| Some((target.connection?, Effect::Refresh))));
+    }
+
+    /// Returns the logins at the hub of the remote `id`; `None` unless it is of the system account, and its hub has agreed to have
+    /// one JetStream.
+    pub(crate) fn account_logins(&self, id: TargetId) -> Option<AccountLogins> {
+        let options = &self.settings.options;
+        let target = self.targets.get(&id)?;
+        let (Goal::Leafnode(system), Some(RemoteLogin::Extended { cluster })) = (&target.goal, &target.login) else {
+            return None;
+        };
+        if !options.system_remotes().any(|remote| remote.is_same_remote(system)) {
+            return None;
+        }
+        let remotes = self.targets.values().filter_map(|target| {
+            let Goal::Leafnode(remote) = &target.goal else { return None };
+            Some((&**remote, target.login.as_ref()))
+        });
+        Some(account_logins::at_hub(options, remotes, system, cluster))
+    }
+
+    /// Returns the login that keeps this leafnode from the JetStream of a hub that it has reached.
+    pub(crate) fn missing_login(&self) -> Option<MissingLogin> {
+        self.targets.keys().find_map(|id| self.account_logins(*id)?.err())
     }
 
     /// Why this server cannot extend the JetStream of its hub.

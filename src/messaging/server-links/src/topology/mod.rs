@@ -6,6 +6,7 @@
 //! The topology has a lock instead of an owner, because a handshake needs its slot before the next operation of the
 //! same read. The routes to one server open one after the other.
 
+mod account_logins;
 mod domains;
 mod forwarding;
 mod gateways;
@@ -24,6 +25,7 @@ use server_core::ConnectionId;
 
 use crate::settings::{PeerSettings, PortKind, REPLICATION_VERSION, configured_cluster_name};
 
+pub(crate) use account_logins::{AccountLogins, MissingLogin, RemoteLogin};
 use leafnodes::AcceptedLeafnode;
 pub(crate) use leafnodes::{HubFinding, LeafnodeKey, Replaced};
 use replication::{REPLICATION_RETRY_DELAY, ReplicationLinks};

@@ -9,6 +9,7 @@ use clock::Moment;
 use options::{PeerAuthOptions, RemoteLeafOptions, ServerUrl, TlsOptions};
 use server_core::ConnectionId;
 
+use super::account_logins::RemoteLogin;
 use super::leafnodes::HubFinding;
 use super::replication::ReplicationLinkGoal;
 use crate::forwarding::Forwarding;
@@ -139,6 +140,8 @@ pub(super) struct Target {
     pub(super) inbound: BTreeSet<ConnectionId>,
     /// What the last attempt of a leafnode remote has found.
     pub(super) finding: Option<HubFinding>,
+    /// Where the last login of a leafnode remote has led. It outlasts the connection.
+    pub(super) login: Option<RemoteLogin>,
     /// Its first failure since it was last connected.
     pub(super) lost_at: Option<Moment>,
 }
@@ -158,6 +161,7 @@ impl Target {
             logged: BTreeSet::new(),
             inbound: BTreeSet::new(),
             finding: None,
+            login: None,
             lost_at: None,
         }
     }

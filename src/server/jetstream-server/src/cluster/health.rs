@@ -36,13 +36,13 @@ impl Cluster {
         self.reconciler.core().fault_of(metadata.stream(stream)?)
     }
 
-    /// Whether a stream does not run because its account has expired, was deleted, has no JetStream, or may mean another
-    /// tenant on the hub. That is the state of a tenant and equal on all servers, so it must not make probes take them away.
+    /// Whether a stream does not run because its account has expired, was deleted, or has no JetStream.
+    /// That is the state of a tenant and equal on all servers, so it must not make probes take them away.
     pub(crate) fn lacks_account(&self, record: &StreamRecord) -> bool {
         let is_loading = self.context.upgrade().is_some_and(|context| self.reconciler.is_loading(context.clock.mono()));
         let reconciler = self.reconciler.core();
         let idle = reconciler.idle().get(&name_of(record));
-        matches!(idle, Some(Idle::Withheld(_))) || (!is_loading && idle == Some(&Idle::WithoutAccount))
+        idle == Some(&Idle::Kept) || (!is_loading && idle == Some(&Idle::WithoutAccount))
     }
 
     /// Returns why a client of this server cannot reach a leader in its cluster, or behind a gateway.

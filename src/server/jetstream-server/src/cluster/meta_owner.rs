@@ -7,7 +7,7 @@ use std::thread::JoinHandle;
 use arc_swap::ArcSwapOption;
 use clock::{Clock, Moment, Rng};
 use disk::RealDisk;
-use jetstream_api::{ErrorCode, HubName};
+use jetstream_api::ErrorCode;
 use jetstream_meta::{
     ClusterMetadata, HubStanding, Meta, MetaContext, MetaFiles, MetaOutput, MetaSettings, MetaStatus, Observations,
     Request, RequestId, Routes, ServerInfo, ServerUsage, StreamReport,
@@ -169,10 +169,6 @@ impl Observations for Cluster {
     fn has_hub(&self) -> bool {
         self.node.has_hub()
     }
-
-    fn name_on_hub(&self, account: &str) -> HubName {
-        self.context.upgrade().map_or(HubName::Unknown, |context| self.name_on_hub(&context, account, LinkKind::Direct))
-    }
 }
 
 /// Returns what the meta replica takes from the configuration.
@@ -256,7 +252,7 @@ impl Driver {
         }
         owner.leader.store(None);
         owner.core.lock().take();
-        self.context.published.hub_state.set(HubState::Unrelated);
+        self.context.published.hub_state.set(HubState::Unknown);
         for done in std::mem::take(&mut self.waiting).into_values() {
             done(Err(ErrorCode::ClusterNotAvail.error()), &mut self.batch);
         }

@@ -4,7 +4,6 @@
 //! `reconciler` makes the streams and files of this server match that metadata.
 
 mod health;
-mod hub_names;
 mod listener;
 mod meta_owner;
 mod reconciler;

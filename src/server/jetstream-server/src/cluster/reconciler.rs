@@ -20,7 +20,6 @@ use server_core::Batch;
 use store::StoreDirectory;
 use threads::fault::{self, Fault};
 
-use super::hub_names::HubNames;
 use super::reconciliation::Pass;
 use super::shared_usage::SharedUsage;
 use super::take_over::has_inventory;
@@ -68,11 +67,6 @@ pub(super) struct ReconcilerOwner {
 }
 
 impl ReconcilerOwner {
-    /// Whether any thread holds the lock of reconciliations.
-    pub(super) fn is_reconciling(&self) -> bool {
-        self.reconciliation.is_locked()
-    }
-
     pub(super) fn new(load_account: AccountLoader) -> Self {
         Self {
             core: Mutex::default(),
@@ -207,7 +201,6 @@ pub(super) fn start(
         commit_at: None,
         tick_at: now,
         quorums: QuorumWatch::default(),
-        hub_names: HubNames::default(),
     };
     threads::tasks::start_plain_thread("reconciler".to_owned(), || {}, move || driver.run())
 }
@@ -221,7 +214,6 @@ struct Driver {
     commit_at: Option<Moment>,
     tick_at: Moment,
     quorums: QuorumWatch,
-    hub_names: HubNames,
 }
 
 impl Driver {
@@ -254,11 +246,7 @@ impl Driver {
         let reconciler = &cluster.reconciler;
         if now >= self.tick_at {
             self.tick_at = now + TICK;
-            // A restore or a reload may hold the lock for long, and the usage must not wait for it.
-            if let Some(_reconciling) = reconciler.reconciliation.try_lock() {
-                self.hub_names.review(&cluster, &self.context, &self.accounts.read());
-            }
-            cluster.exchange_usage(&self.context, &self.accounts.read(), &self.hub_names.withheld);
+            cluster.exchange_usage(&self.context, &self.accounts.read());
         }
         if !reconciler.core().has_metadata() {
             return;
@@ -301,7 +289,7 @@ impl Driver {
         let reconciler = &self.cluster.reconciler;
         let is_first = !reconciler.core().has_started();
         let must_wait = || {
-            cluster.exchange_usage(context, &self.accounts.read(), &self.hub_names.withheld);
+            cluster.exchange_usage(context, &self.accounts.read());
             let others = cluster.announced_revisions();
             reconciler.core().waits_for_metadata(&cluster.metadata(), &others, context.clock.mono())
         };

@@ -4,7 +4,7 @@ use std::ops::DerefMut;
 use std::sync::Arc;
 
 use clock::Moment;
-use jetstream_api::{ApiError, HubName, StreamConfig};
+use jetstream_api::{ApiError, StreamConfig};
 use jetstream_meta::take_over::Inventories;
 use jetstream_meta::{ClusterMetadata, Done, Request, StoredStream, StreamRecord};
 use jetstream_node::{Action, Availability, EndKind, LocalState, Reconciliation, RunningStream, StreamName, TakeOver};
@@ -186,17 +186,11 @@ impl LocalState for Local<'_> {
     }
 
     fn is_account_unknown(&self) -> bool {
-        let context = self.pass.context;
-        !context.settings().has_resolver && !context.published.view().accounts.contains_key(&*self.name.0)
+        self.account.is_none() && !self.pass.context.settings().has_resolver
     }
 
-    fn name_on_hub(&self) -> HubName {
-        let Pass { cluster, context, .. } = self.pass;
-        // In this order: a login either finds the account reserved, or is recorded before the name is read.
-        if let Some(account) = &self.account {
-            cluster.reserve_account(context, account.state());
-        }
-        cluster.name_on_hub(context, &self.name.0, LinkKind::Direct)
+    fn is_linked_to_hub(&self) -> bool {
+        self.pass.cluster.node.servers().iter().any(|server| server.is_linked && server.link_kind == LinkKind::Hub)
     }
 
     fn running(&mut self) -> Option<RunningStream> {

@@ -36,8 +36,8 @@ struct Held {
     /// The kinds of storage for which leaders must accept no more messages. Older builds ignore it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     overfull: Vec<StorageType>,
-    /// The accounts whose streams on this leafnode the hub must not change, because it may mean another tenant. Older builds ignore it.
-    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    /// Only a leafnode of 0.7.0 sends it: the accounts whose streams there the hub must not change, because it may mean another tenant.
+    #[serde(skip_serializing)]
     withheld: BTreeSet<String>,
     /// The whole list leaves out the accounts that hold nothing, and a list of changes those that are as in the whole list.
     accounts: BTreeMap<String, TierBytes>,
@@ -173,12 +173,7 @@ fn overfull(context: &JetStreamContext) -> Vec<StorageType> {
 
 impl Cluster {
     /// Publishes what this server holds, and gives each account what the others hold of it.
-    pub(super) fn exchange_usage(
-        &self,
-        context: &JetStreamContext,
-        accounts: &JsAccounts,
-        withheld: &BTreeSet<String>,
-    ) {
+    pub(super) fn exchange_usage(&self, context: &JetStreamContext, accounts: &JsAccounts) {
         let excess = context.usage.excess(context.settings().room);
         let was_over_limit = self.node.set_over_limit(excess.is_some());
         if let Some(excess) = excess.filter(|_| !was_over_limit) {
@@ -190,8 +185,7 @@ impl Cluster {
             memory: context.usage.bytes(StorageType::Memory),
             file: context.usage.bytes(StorageType::File),
             overfull: overfull(context),
-            withheld: withheld.clone(),
-            accounts: BTreeMap::new(),
+            ..Held::default()
         };
         let others = self.node.servers();
         let (sent, received) = &mut *self.reconciler.usage.lists.lock();
@@ -257,6 +251,17 @@ impl Cluster {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_hub_honours_the_accounts_that_a_leafnode_of_0_7_0_withholds() {
+        let sent = Bytes::from_static(br#"{"revision":7,"memory":0,"file":0,"withheld":["MAIN"],"accounts":{}}"#);
+        let mut received = Received::default();
+        received.update([(ServerId(1), [sent, Bytes::new()])].into());
+        let usage = SharedUsage::default();
+        usage.servers.store(Arc::new(received.totals()));
+        assert!(usage.withholds(ServerId(1), "MAIN"));
+        assert!(!usage.withholds(ServerId(1), "OTHER"));
+    }
 
     /// Changes, adds or removes one of 500 accounts in each of 300 rounds. Returns the bytes that were sent.
     fn exchange(reads_changes: bool) -> usize {

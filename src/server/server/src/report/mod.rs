@@ -206,6 +206,8 @@ impl Reports {
         // `doctor` knows a leafnode that is apart from its hub by this kind, which no other warning has.
         if let Some(conflict) = self.shared.peering.hub_conflict() {
             warnings.push(HealthFinding::new(HealthFindingKind::Connection, conflict));
+        } else if let Some(missing) = self.shared.peering.missing_login() {
+            warnings.push(HealthFinding::new(HealthFindingKind::JetStream, missing));
         }
         if let Some(conflict) = self.shared.peering.leafnode_conflict() {
             warnings.push(HealthFinding::new(HealthFindingKind::JetStream, conflict));

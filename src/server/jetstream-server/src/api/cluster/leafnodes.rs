@@ -5,19 +5,15 @@
 //! two servers, as a control message.
 //!
 //! The response is published as usual if the interest in it has arrived, so that it follows the interest of a new stream. But the
-//! request can overtake that interest, and an account may have no leafnode connection. The response then returns on the link,
+//! request can overtake that interest, and the leafnode connection of an account may be down. The response then returns on the link,
 //! and so does one that exceeds the hub's `max_payload`.
-//!
-//! An account that has another name on the hub is the exception. The cluster knows its streams under the hub's name, so its
-//! requests cross its own leafnode connection, like those of a leafnode without JetStream. Nothing crosses the link in
-//! its name: see [`Cluster::name_on_hub`].
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use jetstream_api::ErrorCode;
 use jetstream_api::api_subjects::ApiRequest;
-use jetstream_api::{ErrorCode, HubName};
 use jetstream_node::{HOLD_TIMEOUT, pause_after};
 use raft_group::ServerId;
 use serde::{Deserialize, Serialize};
@@ -29,7 +25,6 @@ use super::survey::send_carried;
 use crate::api::answer::Answer;
 use crate::api::call::Api;
 use crate::api::queue::Held;
-use crate::api::unknown::no_responders_headers;
 use crate::cluster::Cluster;
 
 /// Larger responses do not fit into a frame.
@@ -123,23 +118,33 @@ impl Api {
         }
     }
 
-    /// Takes a request or a response of another server, which has `waited` here for its account, for the name of that on the hub, or
-    /// for the client's interest.
+    /// Whether the name of an account means the same tenant on the other side of a leafnode connection.
+    ///
+    /// A leafnode has its link only when all its accounts with JetStream have logged in to the hub under their names. Its other
+    /// accounts need no login. The names of an operator's accounts are keys, which mean the same everywhere.
+    pub(super) fn is_shared_account(&self, name: &str) -> bool {
+        self.settings().has_resolver || self.account(name).is_some()
+    }
+
+    /// Takes a request or a response of another server, which has `waited` here for its account or for the client's interest.
     pub(super) fn take_carried(&self, from: ServerId, carried: Carried, waited: Duration, batch: &mut Batch) {
         let (context, Some(cluster)) = (self.context(), self.cluster()) else { return };
         let view = context.published.view();
-        let named = || view.accounts.get(carried.account.as_str()).map(|entry| Arc::clone(&entry.state));
-        let state = if carried.is_system { view.system_account.clone() } else { named() };
+        let state = if carried.is_system {
+            view.system_account.clone()
+        } else if self.is_shared_account(&carried.account) {
+            view.accounts.get(carried.account.as_str()).map(|entry| Arc::clone(&entry.state))
+        } else {
+            None
+        };
         if carried.is_response && state.is_none() {
             return;
         }
-        let link = cluster.node().link_kind(from);
-        let on_hub = state.as_ref().map(|state| cluster.name_on_hub(&context, state.name.as_str(), link));
         // A stream responds to these by itself, so its messages cannot take the detour.
         let needs_interest = !carried.reply.is_empty() && ApiRequest::parse(&carried.subject).is_some_and(is_traffic);
-        let is_ready = on_hub == Some(HubName::Same)
-            && state.as_ref().is_some_and(|state| !needs_interest || state.has_receiver(carried.reply.as_bytes()));
-        if !is_ready && on_hub != Some(HubName::Other) && waited < HOLD_TIMEOUT {
+        let is_ready =
+            state.as_ref().is_some_and(|state| !needs_interest || state.has_receiver(carried.reply.as_bytes()));
+        if !is_ready && waited < HOLD_TIMEOUT {
             if state.is_none() && waited.is_zero() {
                 cluster.load_account(&carried.account);
             }
@@ -154,15 +159,10 @@ impl Api {
         }
         let Carried { is_response, account: name, subject, reply, headers, payload, others, .. } = carried;
         // The refusal returns on the link. In the account, another tenant could receive it, or the audit advisory with the request.
-        let Some(account) = state.filter(|_| on_hub == Some(HubName::Same)) else {
-            let mut response = Carried { is_response: true, account: name, subject: reply, ..Carried::default() };
-            match on_hub.and_then(HubName::obstacle) {
-                // The client would get the same from an account without JetStream on this server.
-                None => response.payload = Answer::system_refusal(ErrorCode::NotEnabledForAccount.error()).payload,
-                // The client would take a body for a message of the stream.
-                Some(_) if needs_interest => response.headers = no_responders_headers(&subject),
-                Some(_) => response.payload = Answer::system_refusal(ErrorCode::ClusterNotAvail.error()).payload,
-            }
+        let Some(account) = state else {
+            // The client would get the same from an account without JetStream on this server.
+            let payload = Answer::system_refusal(ErrorCode::NotEnabledForAccount.error()).payload;
+            let response = Carried { is_response: true, account: name, subject: reply, payload, ..Carried::default() };
             if !response.subject.is_empty() {
                 send_carried(cluster, from, response, batch);
             }

@@ -8,7 +8,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clock::Moment;
-use jetstream_api::HubName;
 use jetstream_api::api_subjects::{ApiRequest, ConsumerVerb, SystemVerb};
 use jetstream_node::{Responder, Routing, pause_for_interest};
 use raft_group::LinkKind;
@@ -68,23 +67,6 @@ pub(crate) fn route(
     }
     let link = server.as_ref().map_or(LinkKind::Direct, |server| server.link_kind);
     let crosses_leafnode = link != LinkKind::Direct;
-    // A stream that serves here has passed the check when it started, and most requests of a busy server are for such a stream.
-    if !is_traffic || responder != Responder::Server(own) {
-        // An error such as "not enabled" would be wrong if the hub turns out to take the requests of the account.
-        let may_be_for_hub = || responder == Responder::Anyone && account.is_none_or(|it| it.stream_count() == 0);
-        match cluster.name_on_hub(context, message.account.name.as_str(), link) {
-            // The hub would have taken the request on the connection of its account, if that were open.
-            HubName::Other => {
-                give_up(context, account, message, envelope.unwrap_or_else(|| Envelope::of(context, message)));
-                return false;
-            }
-            HubName::Unknown if crosses_leafnode || may_be_for_hub() => {
-                hold(context, account, message, envelope.unwrap_or_else(|| Envelope::of(context, message)));
-                return false;
-            }
-            HubName::Unknown | HubName::Same => {}
-        }
-    }
     if responder == Responder::Anyone || responder == Responder::Server(own) {
         // The error for a missing stream can return on the link to a leafnode, and needs no interest there.
         let has_detour = responder == Responder::Anyone && envelope.as_ref().is_some_and(|it| it.entrance.is_some());

@@ -8,7 +8,7 @@ use std::time::Duration;
 use account::AccountName;
 use jetstream_api::leftovers::Leftover;
 use jetstream_api::response::INFOS_MAX;
-use jetstream_api::{HubName, StreamInfo, json};
+use jetstream_api::{StreamInfo, json};
 use jetstream_meta::take_over::InventoryMessage;
 use parking_lot::Mutex;
 use raft_group::{LinkKind, ServerId, StreamId};
@@ -181,19 +181,12 @@ impl Api {
         finish(findings, batch);
     }
 
-    /// Returns this server's answer for the server `to`. It has nothing of an account by which that may mean another tenant.
+    /// Returns this server's answer for the server `to`.
     fn examine(&self, cluster: &Cluster, to: ServerId, question: &Question, batch: &mut Batch) -> Findings {
         let metadata = cluster.metadata();
         let now = batch.now;
         let mut findings = Findings::default();
-        let context = self.context();
-        let link = cluster.node().link_kind(to);
-        let obstacle = |account: &str| cluster.name_on_hub(&context, account, link).obstacle();
         for record in question.streams.iter().filter_map(|stream| metadata.stream(StreamId(*stream))) {
-            if let Some(obstacle) = obstacle(&record.account) {
-                findings.offline.insert(record.name().to_owned(), obstacle.to_owned());
-                continue;
-            }
             let Some(owner) = cluster.owner(record.id) else {
                 findings.offline.extend(cluster.local_fault(record.id).map(|why| (record.name().to_owned(), why)));
                 continue;
@@ -203,7 +196,7 @@ impl Api {
                 findings.infos.push(StreamInfo { cluster: Some(members), domain: String::new(), ..info });
             }
         }
-        if obstacle(&question.account).is_some() {
+        if cluster.node().link_kind(to) != LinkKind::Direct && !self.is_shared_account(&question.account) {
             return findings;
         }
         if let Some(account) = self.account(&question.account).filter(|_| question.wants_counts) {
@@ -256,12 +249,10 @@ impl Api {
         if let Some(carried) = carried {
             self.take_carried(from, carried, Duration::ZERO, batch);
         }
-        // Both name their stream by a time in nanoseconds, so they need no confirmed name. An erasure must not be lost to a reconnect.
-        let may_be_ours = |account: &str| cluster.name_on_hub(&context, account, LinkKind::Direct) != HubName::Other;
-        if let Some(Undeleted { account, stream, created }) = undeleted.filter(|it| may_be_ours(&it.account)) {
+        if let Some(Undeleted { account, stream, created }) = undeleted {
             context.deleted.supersede(&account, &stream, clock::Timestamp::from_nanos(created));
         }
-        if let Some(erasure) = erased.filter(|it| may_be_ours(&it.account)) {
+        if let Some(erasure) = erased {
             context.erasures.push(erasure);
         }
         if let Some(question) = question {
