@@ -111,6 +111,24 @@ fn the_connection_type_and_the_default_user_are_those_of_websocket() {
     });
 }
 
+#[test]
+fn a_port_with_a_login_refuses_a_leafnode_without_one() {
+    support::needs_configured_accounts("its WebSocket port has a user");
+    // The login of the port, and how a URL has it.
+    let cases =
+        [("authorization { user: web, password: pw }", "web:pw@"), ("authorization { token: secret }", "secret@")];
+    run(OURS, &cases, |network, (port, login)| {
+        let a = network.start("A", &[&hub(""), &websocket(port)]);
+        for (name, login) in [("B", ""), ("C", "web:wrong@")] {
+            let refused = network.start(name, &[ACCOUNTS, &spoke_to(&format!("ws://{login}<A.ws>"), "")]);
+            refused.await_log("Authorization Violation");
+        }
+        let accepted = network.start("D", &[ACCOUNTS, &spoke_to(&format!("ws://{login}<A.ws>"), "")]);
+        sync(&a.client(""), &accepted.client("one"));
+        a.await_leafnodes(1);
+    });
+}
+
 /// An HTTP proxy that only connects to `A.ws`, whatever it is asked for. Returns the requests.
 fn start_http_proxy(network: &Network) -> Arc<Mutex<Vec<String>>> {
     let (listener, hub) = (TcpListener::bind(network.address("P.http")).unwrap(), network.address("A.ws"));

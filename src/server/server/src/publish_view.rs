@@ -6,7 +6,8 @@ use std::sync::Arc;
 
 use account::{
     AccountConfig, AccountGraph, AccountMap, AccountName, AuthConfig, AuthContext, AuthError, Authenticator,
-    ConnectionType, GraphError, Mapping, MappingDestination, OperatorMode, TrustedAccounts, TrustedProxies,
+    ConnectionType, Decision, Evidence, GraphError, Mapping, MappingDestination, OperatorMode, ProxyEvidence,
+    TrustedAccounts, TrustedProxies,
 };
 use jetstream_api::api_subjects::{API_PREFIX, domain_mappings};
 use options::{LogLevelOptions, Options, WriteTimeoutPolicy};
@@ -169,12 +170,24 @@ pub(crate) fn authenticator(options: &Options, loaded: &Arc<TrustedAccounts>) ->
             authenticator = authenticator.with_port(port.connection_types(), compile(&config)?);
         }
     }
-    // Leafnodes only take the `no_auth_user` from the WebSocket port.
-    if let Some(user) = options.websocket.no_auth_user.clone().filter(|_| options.websocket.listen.port.is_some()) {
-        let config = AuthConfig { no_auth_user: Some(user), ..options.auth.config.clone() };
+    if let Some(config) = websocket_leafnode_users(options, &authenticator) {
         authenticator = authenticator.with_port(&[ConnectionType::LeafnodeWs], compile(&config)?);
     }
     Ok(authenticator)
+}
+
+/// Who may log in as a leafnode on the WebSocket port, if not those that `server` accepts.
+///
+/// Leafnodes have the logins of the server, with the port's `no_auth_user`. But where that would admit one without a login, the
+/// port's user or token applies. Otherwise anyone could avoid it by asking for the path of leafnodes, as with nats-server.
+fn websocket_leafnode_users(options: &Options, server: &Authenticator) -> Option<AuthConfig> {
+    options.websocket.listen.port?;
+    let of_port = ClientPort::Websocket.own_users(options)?;
+    if of_port.no_auth_user.is_some() {
+        return Some(AuthConfig { no_auth_user: of_port.no_auth_user, ..options.auth.config.clone() });
+    }
+    let anonymous = Evidence { proxy: ProxyEvidence::Trusted, ..Evidence::nothing(ConnectionType::LeafnodeWs) };
+    matches!(server.authenticate(&anonymous), Decision::Allowed(_)).then_some(of_port)
 }
 
 /// The accounts as configured, with what JetStream adds to each: its API under the name of the domain. A mapping does that, so
