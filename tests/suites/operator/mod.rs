@@ -4,6 +4,7 @@ mod accounts;
 mod callout;
 mod client;
 mod commands;
+mod deletions;
 mod imports;
 mod logins;
 mod rates;

@@ -231,7 +231,10 @@ fn a_hard_deletion_leaves_no_file_and_the_account_can_return() {
         let request = sign(&operator.key, "generic", &operator.key.public_key(), json!({"accounts": [a.public_key()]}));
         assert_eq!(admin.json("$SYS.REQ.CLAIMS.DELETE", &request)?["data"]["code"], 200);
         assert_eq!(client.line()?, "-ERR 'Account Authentication Expired'");
-        assert_eq!(std::fs::read_dir(server.folder().join("jwt")).unwrap().count(), 1);
+        let mut files: Vec<_> =
+            server.folder().join("jwt").read_dir().unwrap().map(|it| it.unwrap().file_name()).collect();
+        files.sort();
+        assert_eq!(files, [&format!("{}.jwt", operator.system.public_key()), "deletions.jsonl"]);
         assert_eq!(admin.json("$SYS.REQ.CLAIMS.UPDATE", &operator.account(&a, json!({})))?["data"]["code"], 200);
         assert_eq!(Client::of(&server, &a)?.run("SUB a 1\r\nPUB a 0\r\n\r\n")?, "MSG a 1 0");
         Ok(())

@@ -17,7 +17,7 @@ const CACHE_DEFAULT_MAX: u64 = 1000;
 
 /// JWTs contain the activation tokens, limits and revocations of all tenants, so only the server's user may read them.
 const DIRECTORY_MODE: u32 = 0o700;
-const FILE_MODE: u32 = 0o600;
+pub(super) const FILE_MODE: u32 = 0o600;
 
 pub(super) struct Directory {
     pub(super) options: FolderResolverOptions,

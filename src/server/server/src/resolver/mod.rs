@@ -8,6 +8,7 @@
 //! Source: NATS documentation, "Account lookup using Resolver".
 
 mod account_server;
+mod deletions;
 mod directory;
 mod fetches;
 mod renewals;

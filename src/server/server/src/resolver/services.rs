@@ -4,9 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use account::AccountName;
-use clock::{Moment, Rng, Timestamp};
-use jwt::claims::Deletion;
-use jwt::{Claims, KeyKind, is_valid_public_key};
+use clock::{Moment, Rng};
 use memory_budget::Pools;
 use monitor_api::Symptom;
 use serde_json::{Value, json};
@@ -20,6 +18,10 @@ use crate::own_subscription::{OwnMessage, OwnSubscription, new_inbox};
 use crate::shared::Shared;
 
 const PACK_SUBJECT: &str = "$SYS.REQ.CLAIMS.PACK";
+
+/// As `PACK`, for [deletions](super::deletions). nats-server and release 0.7.0 do not subscribe to it. They could not tell a kept
+/// request from a new one, and would delete accounts that were pushed since.
+const DELETIONS_SUBJECT: &str = "$SYS.REQ.CLAIMS.DELETIONS";
 
 /// A waiting message counts for at least so many bytes. One without room is dropped, and its sender times out.
 const REQUEST_BYTES_MIN: usize = 1024;
@@ -48,10 +50,13 @@ enum Service {
     List,
     Delete,
     Pack,
+    Deletions,
     /// A response to this server's lookup.
     Found,
     /// A response to this server's `PACK`.
     Packed,
+    /// A response to this server's `DELETIONS`.
+    Decided,
 }
 
 impl Service {
@@ -59,8 +64,9 @@ impl Service {
     fn holder(self, message: &InternalMessage) -> AccountName {
         match self {
             Self::Packed => AccountName::new(PACK_SUBJECT),
+            Self::Decided => AccountName::new(DELETIONS_SUBJECT),
             Self::Lookup | Self::Found => Shares::unknown_account(),
-            Self::Update | Self::List | Self::Delete | Self::Pack => {
+            Self::Update | Self::List | Self::Delete | Self::Pack | Self::Deletions => {
                 asking_account(message).map_or_else(|| message.account.name.clone(), |name| AccountName::new(&name))
             }
         }
@@ -80,11 +86,18 @@ pub(super) struct Request {
     _bytes: Share,
 }
 
-/// A response to `PACK` that is being sent.
+/// A response to `PACK` or `DELETIONS` that is being sent.
 struct Pack {
     reply: String,
-    keys: Vec<AccountName>,
+    parts: Vec<Part>,
     until: Moment,
+}
+
+/// One message of a [`Pack`].
+enum Part {
+    /// Its JWT is read when it is sent.
+    Account(AccountName),
+    Text(String),
 }
 
 pub(super) struct Services {
@@ -93,10 +106,13 @@ pub(super) struct Services {
     batch: Batch,
     queue: (mpsc::Sender<Request>, Arc<Shares>),
     inbox: String,
+    deletions_inbox: String,
     subscriptions: Vec<OwnSubscription>,
     pack_subscription: Option<OwnSubscription>,
     packs: Vec<Pack>,
     sync_at: Moment,
+    /// Whether this server had heard of no other one at the last check.
+    was_alone: bool,
     /// Reply subjects and responses that wait until the changes are published.
     responses: Vec<(String, Value)>,
 }
@@ -115,10 +131,12 @@ impl Services {
             batch: Batch::new(RESOLVER_BATCH, Rng::from_system()),
             queue: (sender, Shares::new(bytes_max)),
             inbox: new_inbox(),
+            deletions_inbox: new_inbox(),
             subscriptions: Vec::new(),
             pack_subscription: None,
             packs: Vec::new(),
             sync_at: shared.clock.mono() + interval.unwrap_or(SYNC_INTERVAL).min(FIRST_SYNC_DELAY),
+            was_alone: true,
             responses: Vec::new(),
         };
         let has_directory = matches!(store.source, Source::Directory(_));
@@ -132,6 +150,8 @@ impl Services {
             (&found, Service::Found, has_directory),
             ("$SYS.REQ.ACCOUNT.*.CLAIMS.LOOKUP", Service::Lookup, store.is_full()),
             (&services.inbox, Service::Packed, store.is_full()),
+            (DELETIONS_SUBJECT, Service::Deletions, store.is_full() && store.allows_delete()),
+            (&services.deletions_inbox, Service::Decided, store.allows_delete()),
         ];
         let offered = subjects.into_iter().filter(|(_, _, is_offered)| *is_offered);
         services.subscriptions =
@@ -148,7 +168,7 @@ impl Services {
         let clock = self.shared.clock.clone();
         let queue = matches!(service, Service::Pack).then_some("responder");
         Some(OwnSubscription::new(self.system.as_ref()?, subject, queue, move |message| {
-            if !message.may_command && !matches!(service, Service::Found | Service::Packed) {
+            if !message.may_command && !matches!(service, Service::Found | Service::Packed | Service::Decided) {
                 return;
             }
             if let Some(request) = service.admit(message.to_message(), &room)
@@ -174,8 +194,7 @@ impl Services {
             Service::Found => return Some((subject.rsplit('.').next()?.to_owned(), text.to_owned())),
             Service::Update => self.responses.push((reply.clone(), update(store, key, text, is_awaited))),
             Service::Delete => {
-                let deleted =
-                    delete(store, text, self.shared.clock.wall()).map(|count| format!("deleted {count} accounts"));
+                let deleted = store.delete(text).map(|count| format!("deleted {count} accounts"));
                 self.responses.push((reply.clone(), status(None, deleted, "delete accounts request failed")));
             }
             Service::List => {
@@ -184,19 +203,25 @@ impl Services {
             }
             Service::Lookup => self.send(reply, "", store.read(key?).unwrap_or_default().as_bytes()),
             Service::Pack if store.directory()?.hash() == payload[..] => self.send(reply, "", b""),
-            Service::Pack if self.packs.len() < PACKS_MAX && !reply.is_empty() => {
-                let keys = store.directory()?.keys().cloned().collect();
-                self.packs.push(Pack { reply: reply.clone(), keys, until: self.shared.clock.mono() + PACK_TIMEOUT });
-            }
-            Service::Pack if reply.is_empty() => {}
             Service::Pack => {
-                let example = || format!("{PACK_SUBJECT}, while {PACKS_MAX} others are served");
-                self.shared.published.symptoms.record(
-                    Symptom::SystemRequestDropped,
-                    "",
-                    self.shared.clock.mono(),
-                    example,
-                );
+                let keys = store.directory()?.keys();
+                self.begin_pack(&request.message, || keys.cloned().map(Part::Account).collect());
+            }
+            Service::Deletions if store.deletions.hash() == payload[..] => self.send(reply, "", b""),
+            Service::Deletions => {
+                self.begin_pack(&request.message, || {
+                    store.deletions.to_messages().into_iter().map(Part::Text).collect()
+                });
+            }
+            Service::Decided if text.is_empty() => {}
+            Service::Decided => {
+                let entry = serde_json::from_str(text).map_err(|_| ResolverError::Refused("malformed request"));
+                match entry.and_then(|entry| store.merge_decision(entry)) {
+                    Ok(()) => {}
+                    Err(ResolverError::Io(error)) => tracing::error!("Cannot store a deletion of accounts: {error}"),
+                    // It returns at each synchronization, for example if the operator has removed the key that signed it.
+                    Err(error) => tracing::debug!("Ignoring a deletion of accounts from another server: {error}"),
+                }
             }
             Service::Packed => {
                 for (key, token) in text.lines().filter_map(|line| line.split_once('|')) {
@@ -212,6 +237,19 @@ impl Services {
             }
         }
         None
+    }
+
+    fn begin_pack(&mut self, request: &InternalMessage, parts: impl FnOnce() -> Vec<Part>) {
+        let now = self.shared.clock.mono();
+        if request.reply.is_empty() {
+            return;
+        }
+        if self.packs.len() >= PACKS_MAX {
+            let example = || format!("{}, while {PACKS_MAX} others are served", request.subject);
+            self.shared.published.symptoms.record(Symptom::SystemRequestDropped, "", now, example);
+            return;
+        }
+        self.packs.push(Pack { reply: request.reply.clone(), parts: parts(), until: now + PACK_TIMEOUT });
     }
 
     /// Responds to the changes that have been handled, if they are in effect.
@@ -237,7 +275,7 @@ impl Services {
         !self.packs.is_empty()
     }
 
-    /// Continues the responses to `PACK`, and sends this server's own request when it is due.
+    /// Continues the responses to `PACK` and `DELETIONS`, and sends this server's own requests when they are due.
     pub(super) fn synchronize(&mut self, store: &mut AccountStore) {
         let now = self.shared.clock.mono();
         for mut pack in std::mem::take(&mut self.packs) {
@@ -246,25 +284,38 @@ impl Services {
                     .system
                     .as_ref()
                     .is_some_and(|system| system.pressure(pack.reply.as_bytes()) < PACK_PRESSURE_PERCENT);
-                let Some(key) = pack.keys.pop_if(|_| has_room) else { break };
-                if let Some(token) = store.read(key.as_str()) {
-                    self.send(&pack.reply, "", format!("{key}|{token}").as_bytes());
+                match pack.parts.pop_if(|_| has_room) {
+                    None => break,
+                    Some(Part::Text(text)) => self.send(&pack.reply, "", text.as_bytes()),
+                    Some(Part::Account(key)) => {
+                        if let Some(token) = store.read(key.as_str()) {
+                            self.send(&pack.reply, "", format!("{key}|{token}").as_bytes());
+                        }
+                    }
                 }
             }
-            if pack.keys.is_empty() {
+            if pack.parts.is_empty() {
                 self.send(&pack.reply, "", b"");
             } else if now < pack.until {
                 self.packs.push(pack);
             }
         }
-        if self.sync_at <= now
-            && store.is_full()
-            && store.options.has_peers()
-            && let Some(directory) = store.directory()
-        {
-            let interval = directory.options.sync_interval.unwrap_or(SYNC_INTERVAL);
+        if !store.options.has_peers() {
+            return;
+        }
+        // A server that returns serves the deleted accounts until it has asked, so it does not wait for the interval.
+        let is_alone = self.shared.events.active_servers() == 1;
+        let has_joined = std::mem::replace(&mut self.was_alone, is_alone) && !is_alone;
+        let is_due = self.sync_at <= now;
+        if (is_due || has_joined) && store.allows_delete() {
+            self.send(DELETIONS_SUBJECT, &self.deletions_inbox.clone(), &store.deletions.hash());
+        }
+        if is_due && let Some(directory) = store.directory() {
+            self.sync_at = now + directory.options.sync_interval.unwrap_or(SYNC_INTERVAL);
+            if directory.options.is_cache {
+                return;
+            }
             let hash = directory.hash();
-            self.sync_at = now + interval;
             // A queue group prefers local members, so this server would receive its own request.
             self.pack_subscription = None;
             self.send(PACK_SUBJECT, &self.inbox.clone(), &hash);
@@ -296,27 +347,6 @@ fn update(store: &mut AccountStore, named: Option<&str>, token: &str, is_awaited
         Ok(if is_kept { format!("jwt updated{cache}") } else { format!("jwt update{cache} skipped") })
     });
     status(Some(&key), updated, "jwt update resulted in error")
-}
-
-fn delete(store: &mut AccountStore, token: &str, now: Timestamp) -> Result<usize, ResolverError> {
-    let claims = Claims::<Deletion>::decode(token)?;
-    let keys = &claims.nats.accounts;
-    let is_enabled =
-        store.directory().is_some_and(|directory| directory.options.allows_delete || directory.options.is_cache);
-    let has_system =
-        store.options.accounts.system_account.as_ref().is_some_and(|system| keys.contains(&system.to_string()));
-    let conditions = [
-        (is_enabled, "allow_delete is not set"),
-        (claims.is_valid_at(account::unix_seconds(now)), "the request has expired"),
-        (claims.issuer == claims.subject, "not self signed"),
-        (store.operators.contains(&claims.issuer), "not trusted"),
-        (keys.iter().all(|key| is_valid_public_key(key, KeyKind::Account)), "malformed request"),
-        (!has_system, "not allowed to delete system account"),
-    ];
-    if let Some((_, problem)) = conditions.into_iter().find(|(holds, _)| !holds) {
-        return Err(ResolverError::Refused(problem));
-    }
-    keys.iter().try_for_each(|key| store.delete(key)).map(|()| keys.len())
 }
 
 /// The response to a change; also logs a failure.

@@ -1,15 +1,18 @@
 //! [`AccountStore`]: the account JWTs that this server has, and those of them that are in use.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
 use account::{AccountName, TrustedAccount, TrustedAccounts, TrustedOperators};
-use clock::Clock;
-use jwt::{KeyKind, is_valid_public_key};
+use clock::{Clock, Timestamp};
+use jwt::claims::Deletion;
+use jwt::{Claims, KeyKind, is_valid_public_key};
 use options::{Options, ResolverOptions};
 
 use super::account_server::AccountServer;
+use super::deletions::{Change, Deletions, Entry};
 use super::directory::Directory;
 use super::{PEER_ACCOUNTS_MAX, ResolverError};
 
@@ -32,8 +35,8 @@ pub(crate) struct AccountStore {
     missing_for_peers: BTreeSet<AccountName>,
     /// Accounts that the caller has yet to fetch from elsewhere.
     pub(super) to_fetch: BTreeSet<AccountName>,
-    /// When the JWTs of deleted accounts were issued; other servers may still send them.
-    deleted: BTreeMap<AccountName, i64>,
+    pub(super) deletions: Deletions,
+    clock: Clock,
     /// The accounts that have changed in `loaded` since the caller took them.
     pub(super) changed: Vec<AccountName>,
     /// The accounts that a cache has read or received since the caller took them, with what is left of their `ttl`.
@@ -56,6 +59,13 @@ impl AccountStore {
                 Source::Url(server.map_err(|source| ResolverError::Open { place: url.authority(), source })?)
             }
         };
+        let deletions = match &operator.resolver {
+            Some(ResolverOptions::Folder(folder)) if !folder.is_cache => Deletions::open(Path::new(&folder.dir))
+                .map_err(|source| ResolverError::Open { place: folder.dir.clone(), source })?,
+            Some(ResolverOptions::Folder(_) | ResolverOptions::Memory | ResolverOptions::Url(_)) | None => {
+                Deletions::default()
+            }
+        };
         let mut store = Self {
             options: Arc::clone(options),
             operators: TrustedOperators::new(&operator.tokens)?.with_keys(&operator.trusted_keys),
@@ -64,10 +74,12 @@ impl AccountStore {
             missing: BTreeSet::new(),
             missing_for_peers: BTreeSet::new(),
             to_fetch: BTreeSet::new(),
-            deleted: BTreeMap::new(),
+            deletions,
+            clock: clock.clone(),
             changed: Vec::new(),
             renewed: Vec::new(),
         };
+        store.restore_from_files();
         store.preload(&BTreeMap::new());
         store.require(required_accounts(options));
         while let Source::Url(server) = &store.source
@@ -104,6 +116,11 @@ impl AccountStore {
     /// Whether this is a `full` resolver.
     pub(super) fn is_full(&self) -> bool {
         matches!(&self.source, Source::Directory(directory) if !directory.options.is_cache)
+    }
+
+    /// Whether it executes requests to delete accounts.
+    pub(super) fn allows_delete(&self) -> bool {
+        matches!(&self.source, Source::Directory(directory) if directory.options.allows_delete || directory.options.is_cache)
     }
 
     /// Whether an account is in use or needed.
@@ -146,14 +163,18 @@ impl AccountStore {
 
     /// Stores a pushed JWT, even an older one; `false` if this resolver does not keep the account.
     pub(super) fn update(&mut self, account: TrustedAccount, is_awaited: bool) -> Result<bool, ResolverError> {
-        let key = account.key().as_str();
-        if !(self.is_full() || is_awaited || self.is_used(key) || self.read(key).is_some()) {
-            return Ok(false);
+        let name = account.key().clone();
+        let key = name.as_str();
+        let is_kept = self.is_full() || is_awaited || self.is_used(key) || self.read(key).is_some();
+        if is_kept {
+            self.save(account, is_awaited)?;
+            self.directory().map_or(Ok(()), |directory| directory.sync_file(&name).and_then(|()| directory.sync()))?;
         }
-        let key = account.key().clone();
-        self.save(account, is_awaited)?;
-        self.directory().map_or(Ok(()), |directory| directory.sync_file(&key).and_then(|()| directory.sync()))?;
-        Ok(true)
+        // Another resolver may have an earlier deletion that this one has missed.
+        if self.deletions.has_deleted(key) || (self.is_full() && self.allows_delete()) {
+            self.deletions.push(key, self.clock.wall())?;
+        }
+        Ok(is_kept)
     }
 
     /// Stores a JWT from another server, unless this one has one that is at least as new. `is_awaited` also loads it.
@@ -165,7 +186,7 @@ impl AccountStore {
             return Ok(());
         }
         let account = self.verify(key, token)?;
-        if self.deleted.get(key).is_some_and(|issued_at| account.claims.issued_at <= *issued_at) {
+        if self.deletions.deleted_until(key).is_some_and(|until| account.claims.issued_at <= until) {
             return Ok(());
         }
         match own
@@ -208,13 +229,99 @@ impl AccountStore {
         }
     }
 
-    pub(super) fn delete(&mut self, key: &str) -> Result<(), ResolverError> {
+    /// Executes and keeps a request of the operator. Returns the number of its accounts.
+    pub(super) fn delete(&mut self, request: &str) -> Result<usize, ResolverError> {
+        let now = self.clock.wall();
+        let claims = self.verify_deletion(request, now)?;
+        let keys = claims.nats.accounts;
+        let count = keys.len();
+        // Tools date a JWT ahead if it must be newer than another one of the same second.
+        let known = keys.iter().filter_map(|key| self.issued_at(key).max(self.deletions.deleted_until(key)));
+        let issued_at = known.fold(claims.issued_at, i64::max);
+        self.remove(&keys)?;
+        self.deletions.decide(keys, Change::Deleted { issued_at, request: request.to_owned() }, now)?;
+        Ok(count)
+    }
+
+    /// Takes a decision that another resolver has passed on.
+    pub(super) fn merge_decision(&mut self, entry: Entry) -> Result<(), ResolverError> {
+        let Entry { accounts, decision } = &entry;
+        if !accounts.iter().all(|key| is_valid_public_key(key, KeyKind::Account)) {
+            return Err(ResolverError::Refused("malformed request"));
+        }
+        let mut keys: Vec<_> = accounts.iter().filter(|key| self.deletions.is_news(key, decision)).cloned().collect();
+        if let Change::Deleted { issued_at, request } = &decision.change
+            && !keys.is_empty()
+        {
+            // The time is not signed. If it could be later than the request's expiry, an old request could undo any push.
+            let signed = self.verify_deletion(request, Timestamp::from_nanos(decision.time))?.nats.accounts;
+            let signed = BTreeSet::from_iter(signed);
+            if !keys.iter().all(|key| signed.contains(key)) {
+                return Err(ResolverError::OtherAccount);
+            }
+            keys.retain(|key| self.issued_at(key).is_some_and(|own| own <= *issued_at));
+            self.remove(&keys)?;
+            for key in keys {
+                tracing::info!("Deleted account {key}, as the operator has requested from another resolver");
+            }
+        }
+        Ok(self.deletions.merge(entry)?)
+    }
+
+    fn verify_deletion(&self, request: &str, time: Timestamp) -> Result<Claims<Deletion>, ResolverError> {
+        let claims = Claims::<Deletion>::decode(request)?;
+        let keys = &claims.nats.accounts;
+        let has_system =
+            self.options.accounts.system_account.as_ref().is_some_and(|system| keys.contains(&system.to_string()));
+        let conditions = [
+            (self.allows_delete(), "allow_delete is not set"),
+            (claims.is_valid_at(account::unix_seconds(time)), "the request has expired"),
+            (claims.issuer == claims.subject, "not self signed"),
+            (self.operators.contains(&claims.issuer), "not trusted"),
+            (keys.iter().all(|key| is_valid_public_key(key, KeyKind::Account)), "malformed request"),
+            (!has_system, "not allowed to delete system account"),
+        ];
+        if let Some((_, problem)) = conditions.into_iter().find(|(holds, _)| !holds) {
+            return Err(ResolverError::Refused(problem));
+        }
+        Ok(claims)
+    }
+
+    /// The `iat` of the JWT that is stored or in use.
+    fn issued_at(&self, key: &str) -> Option<i64> {
         let stored = self.read(key).and_then(|token| self.verify(key, &token).ok());
-        let issued_at = stored.as_ref().or(self.loaded.get(key).map(AsRef::as_ref)).map(|own| own.claims.issued_at);
-        self.directory().map_or(Ok(()), |directory| directory.remove(key).and_then(|()| directory.sync()))?;
-        self.deleted.extend(issued_at.map(|issued_at| (AccountName::new(key), issued_at)));
-        self.unload(key);
-        Ok(())
+        stored.as_ref().or(self.loaded.get(key).map(AsRef::as_ref)).map(|own| own.claims.issued_at)
+    }
+
+    /// Removes JWTs durably. That must precede the record of their deletion; see [`Self::restore_from_files`].
+    fn remove(&mut self, keys: &[String]) -> std::io::Result<()> {
+        for key in keys {
+            self.directory().map_or(Ok(()), |directory| directory.remove(key))?;
+            self.unload(key);
+        }
+        match self.directory() {
+            Some(directory) if !keys.is_empty() => directory.sync(),
+            Some(_) | None => Ok(()),
+        }
+    }
+
+    /// Treats a deleted JWT that is in the directory again as pushed. The operator has put it there, or a nats-server that has used
+    /// the directory, or this server has crashed during the push.
+    fn restore_from_files(&mut self) {
+        let Source::Directory(directory) = &self.source else { return };
+        let is_back = |key: &&AccountName| {
+            let until = self.deletions.deleted_until(key.as_str());
+            until.is_some_and(|until| self.issued_at(key.as_str()).is_some_and(|own| own <= until))
+        };
+        let keys: Vec<_> = directory.keys().filter(is_back).map(ToString::to_string).collect();
+        for key in &keys {
+            tracing::warn!(
+                "The deleted account {key} is restored, because its JWT is in the resolver's directory again"
+            );
+        }
+        if let Err(error) = self.deletions.decide(keys, Change::Restored, self.clock.wall()) {
+            tracing::error!("Cannot store that deleted accounts are restored: {error}");
+        }
     }
 
     /// Applies changes of `resolver_preload`, and reads or fetches the accounts in use again.
@@ -226,6 +333,7 @@ impl AccountStore {
                 Err(error) => tracing::error!("Cannot list {}: {error}", directory.options.dir),
             }
         }
+        self.restore_from_files();
         for key in old.operator.preload.keys() {
             if let Source::Memory(tokens) = &mut self.source
                 && !self.options.operator.preload.contains_key(key)
@@ -254,6 +362,9 @@ impl AccountStore {
                 self.verify(key, token).and_then(|account| self.save(account, false))
             };
             log_failure(key, stored);
+            if self.deletions.deleted_until(key).is_some() && self.read(key).is_none() {
+                tracing::warn!("Account {key} of resolver_preload was deleted; push its JWT to restore it");
+            }
         }
     }
 
@@ -278,7 +389,6 @@ impl AccountStore {
             Source::Url(_) => {}
             Source::Directory(directory) => directory.write(account.key(), &account.token)?,
         }
-        self.deleted.remove(account.key());
         if is_awaited || self.is_used(account.key().as_str()) {
             self.use_account(account);
         }
