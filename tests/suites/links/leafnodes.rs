@@ -185,14 +185,15 @@ pub const FILTERS: [&str; 10] = ["t.a", "t.b", "t.a.a", "t.b.a", "t.a.*", "t.*.b
 
 #[test]
 fn no_wildcard_or_queue_group_evades_a_deny_rule() {
-    let check = |from: &Client, to: &Client, denied: [&str; 2], is_exact: bool| {
+    let check = |from: &Client, to: &Client, denied: [&str; 2], optional: &[&str]| {
         for (filter, queue) in FILTERS.iter().flat_map(|filter| [(filter, ""), (filter, "q")]) {
             let sid = to.subscribe(&format!("{filter} {queue}"));
             let mut expected = SUBJECTS.to_vec();
             expected.retain(|it| matches(filter, it) && !denied.iter().any(|rule| matches(rule, it)));
             let got = delivered(from, to, &SUBJECTS);
-            // nats-server also applies some rules to the other direction, so it may deliver less.
-            expected.retain(|it| is_exact || got.iter().any(|subject| subject == it));
+            // A leafnode also applies the rules for imports to its own messages; `rules.rs` has when.
+            expected
+                .retain(|it| !optional.iter().any(|rule| matches(rule, it)) || got.iter().any(|subject| subject == it));
             assert_eq!(got, expected, "{filter} {queue} with {denied:?} denied");
             to.unsubscribe(&sid);
         }
@@ -206,8 +207,10 @@ fn no_wildcard_or_queue_group_evades_a_deny_rule() {
             let lists = format!("deny_exports: {exports:?}, deny_imports: {imports:?}");
             let l = network.start("L", &[&spoke(&[remote("leaf", "H", &lists)])]);
             let (on_h, on_l) = (h.client("one"), l.client(""));
-            check(&on_l, &on_h, [publish, exports], h.is_ours() && l.is_ours());
-            check(&on_h, &on_l, [subscribe, imports], h.is_ours() && l.is_ours());
+            let is_ours = h.is_ours() && l.is_ours();
+            let denied_imports = [subscribe, imports];
+            check(&on_l, &on_h, [publish, exports], if is_ours { &denied_imports } else { &[">"] });
+            check(&on_h, &on_l, denied_imports, if is_ours { &[] } else { &[">"] });
         });
     }
 }

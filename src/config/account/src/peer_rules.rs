@@ -45,13 +45,20 @@ impl PeerRules {
     }
 
     /// Whether a message may cross, for a queue group or for plain subscriptions.
+    ///
+    /// A message for a queue group also reaches the plain subscriptions on the other side. So a rule that names a group can only
+    /// restrict: by itself, it allows nothing.
     pub fn allow_message(&self, subject: &[u8], queue: Option<&[u8]>) -> bool {
         if let Some(is_allowed) = self.allow_mqtt(subject, queue) {
             return is_allowed;
         }
-        self.parts
-            .iter()
-            .all(|part| if queue.is_some() { part.may_deliver(subject, queue) } else { part.may_publish(subject) })
+        self.parts.iter().all(|part| part.may_publish(subject) && (queue.is_none() || part.may_deliver(subject, queue)))
+    }
+
+    /// Whether a deny rule, for any queue group or none, has a subject in common with a filter.
+    pub fn deny_part_of(&self, filter: &str) -> bool {
+        let mut denied = self.parts.iter().flat_map(|part| &part.config().subscribe).flat_map(|rules| &rules.deny);
+        denied.any(|rule| filters_overlap(&rule.subject, filter))
     }
 
     /// Whether the topic in the subject of a stored MQTT message may not cross.
@@ -74,7 +81,7 @@ impl PeerRules {
         }
         self.parts.iter().all(|part| {
             let mut allowed = part.config().subscribe.iter().flat_map(|rules| rules.allow.iter().flatten());
-            part.may_deliver(subject, queue)
+            part.may_deliver(subject, None) && part.may_deliver(subject, queue)
                 || !is_literal(subject)
                     && !part.is_denied(subject, queue)
                     && allowed.any(|rule| filters_overlap(&rule.subject, subject))

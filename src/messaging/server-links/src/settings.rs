@@ -344,6 +344,7 @@ fn port_info(kind: PortKind, options: &Options, view: &ServerView, addresses: &O
             lnoc: true,
             lnocu: true,
             ln: true,
+            tried_mark: true,
             route_pool_size: match cluster.pool {
                 RoutePool::Off => 0,
                 RoutePool::Size(size) => i64::try_from(size).unwrap_or(i64::MAX),

@@ -324,6 +324,7 @@ impl Wire {
             is_nats_server: info.implementation.is_empty() && !info.response_mark,
             has_response_mark: info.response_mark,
             waits_for_room: info.waits_for_room,
+            has_tried_mark: info.tried_mark,
             line_bytes_max: self.line_bytes_max(),
             ..PeerTraits::default()
         }

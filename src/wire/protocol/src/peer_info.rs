@@ -117,6 +117,8 @@ pub struct PeerInfo {
     pub response_mark: bool,
     /// Its publishers wait while a route or a hub does not read.
     pub waits_for_room: bool,
+    /// On a route: it knows the mark of messages that are passed on for a queue group, and gives those to no other subscriber.
+    pub tried_mark: bool,
 }
 
 /// Allowed and denied subjects; a blank and a queue group may follow each.

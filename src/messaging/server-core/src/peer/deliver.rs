@@ -14,7 +14,7 @@ use smallvec::SmallVec;
 
 use super::hand_over_queue::{self, HAND_OVER_PREFIX};
 use super::mqtt_topics::for_leafnode;
-use super::{Destination, Ingress, OriginSupport, Peer, PeerKind, SERVER_QUEUE, gateway_reply, stored_subject};
+use super::{Destination, OriginSupport, Peer, PeerKind, SERVER_QUEUE, gateway_reply, stored_subject};
 use crate::batch::Batch;
 use crate::deliver::{Delivery, Message, Publisher};
 use crate::interest::RemoteMatch;
@@ -45,8 +45,8 @@ impl<'a> Delivery<'a> {
             }
         }
         let mut delivered = false;
-        let is_relayed = from.ingress.is_some_and(Ingress::is_relayed);
-        for subscription in matches.plain.iter().filter(|_| !is_relayed) {
+        let is_for_groups = from.ingress.is_some_and(|ingress| ingress.is_relayed() || ingress.is_passed_on());
+        for subscription in matches.plain.iter().filter(|_| !is_for_groups) {
             delivered |= self.to_subscription(batch, subscription);
         }
         let mut chosen = Chosen::new();
@@ -75,7 +75,7 @@ impl<'a> Delivery<'a> {
             }
         }
         let plain = matches.remote_plain().iter().filter(|found| {
-            !is_relayed
+            !is_for_groups
                 && !chosen.iter().any(|(other, _)| other.line_key() == found.destination.line_key())
                 && from.reaches(&found.destination, self.message.subject)
         });
@@ -94,7 +94,8 @@ impl<'a> Delivery<'a> {
             }
         }
         for (to, queues) in &chosen {
-            delivered |= self.to_destination(batch, to, queues, fanout);
+            let marked = from.marked_as_tried(&to.peer, queues);
+            delivered |= self.to_destination(batch, to, marked.as_ref().unwrap_or(queues), fanout);
         }
         delivered
     }
@@ -126,36 +127,48 @@ impl<'a> Delivery<'a> {
             .or_else(|| {
                 gateways.min_by_key(|member| member.destination.peer.connection.counters.rtt.load(Ordering::Relaxed))
             })
-            .or_else(|| self.second_route(batch, local, remote))
+            .or_else(|| self.pass_on(batch, local, remote))
             .map(Member::Remote)
     }
 
-    /// Another server for a message from a route whose queue group has just lost its last member here.
+    /// Another server for a message from a route, which no member on this server or its spokes has taken.
     ///
-    /// A server with plain interest is left out, since its subscribers would get the message twice. If members exist here
-    /// and only reject the message, it is dropped; two such servers would pass it back and forth.
-    fn second_route(
+    /// The other servers have received their copies for plain subscriptions. A route that knows the
+    /// [mark](super::tried_mark) does not deliver it there again, but other peers do. These are the last choice, as in nats-server,
+    /// and only if permissions are the cause: otherwise every member that leaves could cause duplicates.
+    #[cold]
+    fn pass_on(
         &self,
         batch: &mut Batch,
         local: &[SubscriptionRef],
         remote: &'a [RemoteMatch],
     ) -> Option<&'a RemoteMatch> {
-        self.from.ingress.filter(|ingress| ingress.peer.kind == PeerKind::Route)?;
-        if local.iter().any(|member| !member.is_closed())
-            || remote.iter().any(|member| member.destination.peer.kind == PeerKind::Spoke)
-        {
-            return None;
+        let ingress = self.from.ingress.filter(|ingress| ingress.peer.kind == PeerKind::Route)?;
+        let is_rejected = ingress.is_passed_on()
+            || local.iter().any(|member| !member.is_closed())
+            || remote.iter().any(|member| member.destination.peer.kind == PeerKind::Spoke);
+        let candidates = remote.iter().filter(|member| {
+            let to = &*member.destination;
+            let is_next = match to.peer.kind {
+                PeerKind::Route => !ingress.has_tried(&to.peer),
+                PeerKind::Hub => is_rejected,
+                // A spoke would have been chosen before. A route's line does not show whether the message has crossed a gateway.
+                PeerKind::Spoke | PeerKind::Gateway => false,
+            };
+            is_next && member.is_permitted && !to.is_in(ingress.origin) && self.from.is_open(to, self.message.subject)
+        });
+        let without_duplicates = candidates.clone().filter(|member| {
+            let peer = &member.destination.peer;
+            let mut plain = self.matches.remote_plain().iter();
+            (peer.traits.has_tried_mark && member.is_client_of_route())
+                || !plain.any(|other| Arc::ptr_eq(&other.destination.peer, peer))
+        });
+        let chosen = draw(batch, 0, without_duplicates.clone().filter(|member| member.is_client_of_route()))
+            .or_else(|| draw(batch, 0, without_duplicates));
+        if chosen.is_none() && is_rejected {
+            return draw(batch, 0, candidates);
         }
-        let has_plain = |to: &Destination| {
-            self.matches.remote_plain().iter().any(|plain| Arc::ptr_eq(&plain.destination.peer, &to.peer))
-        };
-        draw(
-            batch,
-            0,
-            remote
-                .iter()
-                .filter(|member| member.is_permitted && member.is_client_of_route() && !has_plain(&member.destination)),
-        )
+        chosen
     }
 
     /// Sends the message to a destination, under the subject that its account knows it by.
@@ -210,10 +223,15 @@ impl Publisher<'_> {
     /// Whether a destination may get this publisher's message; its permissions are checked when it is matched.
     #[inline]
     pub(crate) fn reaches(&self, to: &Destination, subject: &[u8]) -> bool {
+        self.is_open(to, subject) && self.ingress.is_none_or(|ingress| ingress.reaches(to, subject))
+    }
+
+    /// The same, whichever server the message has come from.
+    #[inline]
+    fn is_open(&self, to: &Destination, subject: &[u8]) -> bool {
         !to.peer.is_closed()
             && (to.import.is_none() || self.import_chain.is_none())
             && !to.peer.keeps_apart(self.view, self.account, subject)
-            && self.ingress.is_none_or(|ingress| ingress.reaches(to, subject))
     }
 }
 

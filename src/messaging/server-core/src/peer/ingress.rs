@@ -18,6 +18,8 @@ pub struct Ingress<'a> {
     pub queues: Option<&'a [u8]>,
     /// The groups that the sender has named, before any mapping or import.
     pub named_queues: &'a [u8],
+    /// The hashes of the servers whose members of these groups have not taken it, separated by dots.
+    pub tried: &'a [u8],
     /// It is a reply that was sent to this server alone, which passes it on like a message of a client.
     pub is_redirected: bool,
     /// The reply subject with its `_GR_` prefix, which only other servers see; empty if it has none.
@@ -32,6 +34,7 @@ impl<'a> Ingress<'a> {
             origin: &peer.origin,
             queues: Some(&[]),
             named_queues: &[],
+            tried: &[],
             is_redirected: false,
             prefixed_reply: Word::EMPTY,
         }

@@ -11,9 +11,10 @@ mod publisher;
 mod response_mark;
 mod server_queue;
 mod stored_subject;
+mod tried_mark;
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use account::{ImportedStream, PeerRules};
@@ -114,6 +115,8 @@ pub struct PeerTraits {
     pub has_response_mark: bool,
     /// Its publishers wait while this server does not read. Those of release 0.5.0 and earlier do not.
     pub waits_for_room: bool,
+    /// It knows the mark of messages that another server has passed on for a queue group.
+    pub has_tried_mark: bool,
     /// It must not learn the interest of other leafnodes.
     pub is_isolated: bool,
     /// What it understands of leafnodes.
@@ -137,6 +140,9 @@ pub struct Peer {
     pub traits: PeerTraits,
     /// The messages that it may receive. After a change, call [`crate::Interest::invalidate_matches`].
     pub may_receive: ArcSwap<PeerRules>,
+    /// On a leafnode connection that this server has opened: the first subscription, on either side, that has made the rules for
+    /// incoming messages apply to outgoing ones as well. `DeniedImports` of `server-links` has the rule.
+    pub overlapping_interest: OnceLock<Box<str>>,
     /// [`PeerTraits::cluster`] for lines. The handshake rejects a name that is not a word.
     origin: WordBuf,
     pings: fence::Pings,
@@ -166,6 +172,7 @@ impl Peer {
             kind,
             traits,
             may_receive,
+            overlapping_interest: OnceLock::new(),
             origin,
             pings,
             is_other_domain,

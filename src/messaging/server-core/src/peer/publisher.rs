@@ -13,7 +13,7 @@ use subject::Shard;
 use super::gateway_reply::{self, GATEWAY_REPLIES};
 use super::hand_over_queue::HAND_OVER_PREFIX;
 use super::mqtt_topics::has_denied_topic;
-use super::{Ingress, Peer, PeerKind, response_mark, stored_subject};
+use super::{Ingress, Peer, PeerKind, response_mark, stored_subject, tried_mark};
 use crate::account_state::AccountState;
 use crate::batch::{Batch, MessageCount};
 use crate::deliver::{Message, Publisher, deliver};
@@ -124,7 +124,8 @@ impl PeerPublisher {
     ) -> Result<(), PublishDenied> {
         let peer = context.peer;
         let (queues, is_marked) = response_mark::split(sent.queues);
-        if peer.kind != PeerKind::Route && !admit(batch, context, &self.account, sent.subject, queues)? {
+        let (queues, tried) = if peer.kind == PeerKind::Route { tried_mark::split(queues) } else { (queues, &[][..]) };
+        if peer.kind != PeerKind::Route && !admit(batch, context, &self.account, sent.subject)? {
             return Ok(());
         }
         let mut unmarked = None;
@@ -136,7 +137,7 @@ impl PeerPublisher {
         if peer.kind.is_leafnode() && has_denied_topic(&message, |stored| denies_topic(context, stored)) {
             return Ok(());
         }
-        let mut ingress = Ingress { queues: Some(queues), named_queues: queues, ..Ingress::plain(peer) };
+        let mut ingress = Ingress { queues: Some(queues), named_queues: queues, tried, ..Ingress::plain(peer) };
         if !sent.origin.is_empty() {
             ingress.origin = sent.origin;
         }
@@ -299,7 +300,9 @@ fn deliver_cached(
     interest.matches(subject, &mut matches);
     deliver(batch, from, message, &matches);
     if subject.starts_with(REPLY_PREFIX) {
-        send_answer(batch, from, message);
+        if !from.ingress.is_some_and(Ingress::is_passed_on) {
+            send_answer(batch, from, message);
+        }
     } else if context.view.settings.has_match_cache && cache.comes_again(subject) {
         let receivers = Receivers::new(Arc::new(std::mem::take(&mut matches)));
         let allowed = may_publish(context, subject) && !context.peer.guards(subject);
@@ -339,7 +342,6 @@ fn admit(
     context: &PeerContext<'_>,
     account: &AccountState,
     sent_to: &Word,
-    queues: &[u8],
 ) -> Result<bool, PublishDenied> {
     let subject = gateway_reply::without_prefix(sent_to);
     // The next server would remove a second prefix, after the rules have seen the subject with it.
@@ -370,8 +372,7 @@ fn admit(
         }
         return Err(PublishDenied(String::from_utf8_lossy(sent_to).into_owned()));
     }
-    let mut queues = std::iter::once(None).chain(queue_names(queues).map(Some));
-    Ok(queues.any(|queue| context.may_send.allow_message(subject, queue)))
+    Ok(context.may_send.allow_message(subject, None))
 }
 
 #[inline]

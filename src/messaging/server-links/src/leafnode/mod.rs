@@ -1,6 +1,7 @@
 //! The handshake of a leafnode connection, and the checks of the interest on it.
 
 mod carrier;
+mod denied_imports;
 mod extension;
 mod rules;
 
@@ -9,7 +10,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use account::{AccountLimits, AccountName, Grant, PermissionError, PermissionsConfig, ReplyPermits, SubjectPermission};
+use account::{AccountLimits, AccountName, Grant, PermissionError, PermissionsConfig, ReplyPermits};
 use clock::Moment;
 use options::{Compression, RemoteLeafOptions};
 use protocol::{ClosedReason, PeerConnect, PeerInfo, ServerError};
@@ -28,8 +29,9 @@ use crate::topology::{AccountLogins, LeafnodeKey, MissingLogin, RemoteLogin, Rep
 use crate::wire::{Failure, Handled, RIVAL_REMEDY, Wire, is_word};
 
 pub(crate) use carrier::Carrier;
+use denied_imports::DeniedImports;
 use extension::Sharing;
-use rules::{LeafRules, events_requests, unshared_reports};
+use rules::{LeafRules, events_requests, sendable, unshared_reports};
 
 /// The delay after an error that only a changed configuration ends.
 const MISCONFIGURED_DELAY: Duration = Duration::from_secs(30);
@@ -64,6 +66,7 @@ pub(crate) struct Leafnode {
     reported_login: Option<MissingLogin>,
     pub(crate) carrier: Option<Carrier>,
     interest: Option<LeafInterest>,
+    denied_imports: DeniedImports,
     limits: AccountLimits,
     established_at: Moment,
 }
@@ -438,7 +441,11 @@ impl Leafnode {
         let logins = extension::account_logins(wire);
         self.limits = wire.view.accounts.get(&account.name).ok_or_else(|| missing_account(&account.name))?.limits;
         self.limits = self.limits.for_user(wire.connection.details().jwt_user.as_deref());
-        let (rules, announced) = self.rules(wire, &account, logins.as_ref()).map_err(Failure::violation)?;
+        let (mut rules, announced) = self.rules(wire, &account, logins.as_ref()).map_err(Failure::violation)?;
+        if let Some(remote) = &self.remote {
+            let restricted = self.denied_imports.restrict(wire, remote, &self.info, rules.to_peer);
+            rules.to_peer = restricted.map_err(Failure::violation)?;
+        }
         let (Some(exchange), Some(interest)) = (&mut wire.exchange, &mut self.interest) else { return Ok(()) };
         exchange.peer.set_extends_jetstream(self.sharing == Sharing::Extended && !self.has_conflict);
         if **exchange.peer.may_receive.load() != rules.to_peer {
@@ -571,6 +578,12 @@ impl Leafnode {
         key: InterestKey<'_>,
         weight: u32,
     ) -> Handled {
+        // The rules change first, so that no publisher finds this interest under the old ones.
+        if weight > 0
+            && wire.exchange.as_ref().is_some_and(|exchange| self.denied_imports.handle_interest(exchange, key))
+        {
+            self.refresh(wire, batch)?;
+        }
         let (Some(Exchange { peer, account: Some(account), .. }), Some(interest)) =
             (&wire.exchange, &mut self.interest)
         else {
@@ -688,13 +701,6 @@ fn greeting(wire: &Wire) -> PeerInfo {
         info.frames = 0;
     }
     info
-}
-
-/// What a leafnode may send its hub. A user who may respond needs reply subjects, which no allow list names. Only the hub knows the
-/// requests that it has sent, so it drops what else arrives.
-fn sendable(user: &PermissionsConfig) -> Option<SubjectPermission> {
-    let publish = user.publish.clone()?;
-    Some(SubjectPermission { allow: publish.allow.filter(|_| user.responses.is_none()), deny: publish.deny })
 }
 
 fn check_connect(wire: &Wire, connect: &PeerConnect) -> Handled {

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use account::{AccountName, PeerRules, PermissionError, PermissionsConfig, SubjectPermission};
+use account::{AccountName, PeerRules, PermissionError, PermissionsConfig, SubjectPermission, SubjectRule};
 use monitor_api::server_subject::ACCOUNT_PING_EVENTS;
 use options::Options;
-use server_core::{AccountState, ServerView};
+use server_core::{AccountState, SERVER_QUEUE, ServerView};
 use subject::subject::{is_literal, is_valid_subject};
 
 use super::extension::Sharing;
@@ -55,6 +55,26 @@ fn requests_about<'a>(accounts: impl Iterator<Item = &'a str>, reports: &[&str])
     subjects
         .filter(|subject| is_valid_subject(subject) && is_literal(subject) && subject != ACCOUNT_PING_EVENTS)
         .collect()
+}
+
+/// What a leafnode may send its hub.
+///
+/// A user who may respond needs reply subjects, which no allow list names. Only the hub knows the requests that it has sent, so it
+/// allows every subject, and drops what else arrives. But the leafnode must not choose the hub to serve a queue group with such a
+/// message, which another member could take. So queue groups keep the allow list, in the form of rules that name a group.
+pub(super) fn sendable(user: &PermissionsConfig) -> Option<SubjectPermission> {
+    if user.responses.is_none() {
+        return user.publish.clone();
+    }
+    let publish = user.publish.clone().unwrap_or_default();
+    let rule = |subject: &str, queue: Option<&str>| SubjectRule {
+        subject: subject.to_owned(),
+        queue: queue.map(str::to_owned),
+    };
+    // Once a rule for some group matches a subject, only such rules allow a group.
+    let mut allow = vec![rule(">", None), rule(">", Some(SERVER_QUEUE))];
+    allow.extend(publish.allow.iter().flatten().map(|allowed| rule(&allowed.subject, Some(">"))));
+    Some(SubjectPermission { allow: Some(allow), deny: publish.deny })
 }
 
 impl LeafRules {

@@ -2,6 +2,7 @@
 
 mod network;
 mod partitions;
+mod queue_groups;
 mod reloads;
 mod responses;
 
