@@ -94,7 +94,8 @@ impl<'a> Delivery<'a> {
             }
         }
         for (to, queues) in &chosen {
-            let marked = from.marked_as_tried(&to.peer, queues);
+            let marked =
+                from.ingress.and_then(|ingress| ingress.marked_as_tried(&from.view.info.server_id, &to.peer, queues));
             delivered |= self.to_destination(batch, to, marked.as_ref().unwrap_or(queues), fanout);
         }
         delivered

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use protocol::{Word, queue_names};
+use protocol::{Queues, QueuesBuf, Word, queue_names};
 
-use super::{Destination, Peer, PeerKind};
+use super::{Destination, Peer, PeerKind, name_hash, tried_mark};
 use crate::imports::REPLY_PREFIX;
 
 /// How a message has come from another server.
@@ -67,6 +67,43 @@ impl<'a> Ingress<'a> {
     /// Whether this server must choose a member of a queue group.
     pub(crate) fn serves(&self, queue: &str) -> bool {
         self.queues.is_none_or(|queues| queue_names(queues).any(|name| name == queue.as_bytes()))
+    }
+
+    /// Whether another server has passed the message on, so that plain subscriptions have received it already.
+    #[inline]
+    pub(super) fn is_passed_on(&self) -> bool {
+        !self.tried.is_empty()
+    }
+
+    /// Whether a route must not get the message again.
+    ///
+    /// A nats-server that has sent it counts. If its members reject the message, it passes it on without the mark, and without
+    /// a limit.
+    pub(super) fn has_tried(&self, route: &Peer) -> bool {
+        let is_sender = route.traits.hash == self.peer.traits.hash;
+        (is_sender && route.traits.is_nats_server)
+            || self.tried.split(|byte| *byte == b'.').any(|hash| hash == route.traits.hash)
+    }
+
+    /// Returns the queue groups with the [mark](tried_mark), if the line to this peer passes the message on.
+    #[inline]
+    pub(super) fn marked_as_tried(&self, own_id: &str, to: &Peer, queues: &Queues) -> Option<QueuesBuf> {
+        // Apart from a redirected reply, nothing else goes from one route to another.
+        if self.peer.kind != PeerKind::Route || to.kind != PeerKind::Route || self.is_redirected {
+            return None;
+        }
+        if !to.traits.has_tried_mark {
+            return None;
+        }
+        let own = name_hash(own_id);
+        let mut servers = vec![&own[..]];
+        if self.peer.traits.is_nats_server {
+            servers.push(&self.peer.traits.hash);
+        }
+        if self.is_passed_on() {
+            servers.push(self.tried);
+        }
+        Some(tried_mark::join(queues, &servers.join(&b'.')))
     }
 
     /// Whether service imports apply. Routes and gateways have the same accounts, and have applied them already.

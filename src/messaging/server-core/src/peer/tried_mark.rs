@@ -13,53 +13,12 @@
 //! RMSG APP jobs.payroll | workers 4Fk2Zq.b81XcW.tried 4Fk2Zq.b81XcW.tried 3
 //! ```
 
-use protocol::{Queues, QueuesBuf, Word, queue_names};
-
-use super::{Ingress, Peer, PeerKind, name_hash};
-use crate::deliver::Publisher;
+use protocol::{QueuesBuf, Word, queue_names};
 
 const SUFFIX: &[u8] = b".tried";
 
-impl Ingress<'_> {
-    /// Whether another server has passed the message on, so that plain subscriptions have received it already.
-    #[inline]
-    pub(super) fn is_passed_on(&self) -> bool {
-        !self.tried.is_empty()
-    }
-
-    /// Whether a route must not get the message again.
-    ///
-    /// A nats-server that has sent it counts. If its members reject the message, it passes it on without the mark, and without
-    /// a limit.
-    pub(super) fn has_tried(&self, route: &Peer) -> bool {
-        let is_sender = route.traits.hash == self.peer.traits.hash;
-        (is_sender && route.traits.is_nats_server)
-            || self.tried.split(|byte| *byte == b'.').any(|hash| hash == route.traits.hash)
-    }
-}
-
-impl Publisher<'_> {
-    /// Returns the queue groups with the mark, if the line to this peer passes a message on.
-    #[inline]
-    pub(super) fn marked_as_tried(&self, peer: &Peer, queues: &Queues) -> Option<QueuesBuf> {
-        // Nothing else goes from one route to another.
-        let ingress = self.ingress.filter(|ingress| ingress.peer.kind == PeerKind::Route && !ingress.is_redirected)?;
-        if peer.kind != PeerKind::Route || !peer.traits.has_tried_mark {
-            return None;
-        }
-        let own = name_hash(&self.view.info.server_id);
-        let mut servers = vec![&own[..]];
-        if ingress.peer.traits.is_nats_server {
-            servers.push(&ingress.peer.traits.hash);
-        }
-        if ingress.is_passed_on() {
-            servers.push(ingress.tried);
-        }
-        Some(join(queues, &servers.join(&b'.')))
-    }
-}
-
-fn join(queues: &[u8], tried: &[u8]) -> QueuesBuf {
+/// Returns the queue groups with the mark. `tried` has the hashes of the servers, separated by dots.
+pub(super) fn join(queues: &[u8], tried: &[u8]) -> QueuesBuf {
     let mark = [tried, SUFFIX].concat();
     let mut marked = QueuesBuf::default();
     for name in queue_names(queues).chain([&mark[..], &mark[..]]).filter_map(Word::required) {
