@@ -56,9 +56,7 @@ impl HttpSource {
             _ => return Err(bad("only http and https are supported")),
         };
         let (authority, base_path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
-        // RFC 3986 has no sign before a port, but earlier releases accept it.
-        let authority = authority.replacen(":+", ":", 1);
-        let (host, port) = split_authority(&authority, default_port).ok_or_else(|| bad("invalid host or port"))?;
+        let (host, port) = split_authority(authority, default_port).ok_or_else(|| bad("invalid host or port"))?;
         let config = || files.client_config().map_err(|source| Error::TlsFiles { source });
         let config = if scheme == "https" { Some(Arc::new(config()?)) } else { None };
         let tls = move || config.clone().ok_or_else(|| io::Error::other("it redirects to HTTPS; use an https:// URL"));
@@ -211,7 +209,6 @@ mod tests {
         for (address, base_url) in [
             ("http://127.0.0.1:8222", "http://127.0.0.1:8222"),
             ("http://example.org/", "http://example.org:80"),
-            ("http://example.org:+81", "http://example.org:81"),
             ("http://[::1]:8222/monitor/", "http://[::1]:8222/monitor"),
         ] {
             assert_eq!(source(address).expect("the address is valid").base_url, base_url);

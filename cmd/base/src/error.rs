@@ -507,10 +507,7 @@ fn classify(error: &client::Error) -> (CommandErrorKind, Option<&'static str>) {
             ),
         ),
         Error::Unsupported { .. } | Error::SettingsDropped { .. } => (CommandErrorKind::Failed, None),
-        Error::SwitchIgnored { needs_upgrade: true, .. } => {
-            (CommandErrorKind::Refused, Some("upgrade all servers, then run 'meta upgrade' as a system user"))
-        }
-        Error::SwitchIgnored { needs_upgrade: false, .. } => {
+        Error::SwitchIgnored { .. } => {
             (CommandErrorKind::Refused, Some("order by key and dead letters need a current nats-rs as the server"))
         }
         Error::OtherAccount { .. } | Error::Unreported { .. } => (CommandErrorKind::Failed, None),

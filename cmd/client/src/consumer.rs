@@ -16,7 +16,7 @@ use jetstream_api::response::{
     ConsumerCreated, ConsumerDeleted, ConsumerInfoGiven, ConsumerList, ConsumerNames, ConsumerPaused, ConsumerReset,
     ConsumerUnpinned, Page,
 };
-use jetstream_api::switches::{NONE, remove_none};
+use jetstream_api::switches::remove_none;
 use jetstream_api::{ConsumerConfig, ConsumerInfo, Nanos, strip_answer_metadata};
 
 use crate::connection::Connection;
@@ -101,14 +101,19 @@ impl JetStream {
         }
         self.require_for_consumer(config).await?;
         let mut config = ConsumerConfig { name: name.clone(), ..config.clone() };
-        // nats-server would store the confirmation of switches. With the version, nats-rs would take this for an older tool.
+        // nats-server would store the confirmation of switches.
         strip_answer_metadata(&mut config.metadata);
-        let mut request = CreateConsumerRequest { stream_name: stream.to_owned(), config, action, pedantic: false };
-        let answer = self.ask_to_create(&path, &mut request).await?;
+        // nats-rs removes a switch that has the value `none`. nats-server would store that value, and removes what a request omits.
+        let mut expected = config.clone();
+        if remove_none(&mut expected.metadata) && self.account_info().await?.nats_rs.is_none() {
+            config = expected.clone();
+        }
+        let request = CreateConsumerRequest { stream_name: stream.to_owned(), config, action, pedantic: false };
+        let answer: ConsumerCreated = self.ask(&path, &request).await?;
         let info = answer.info.unwrap_or_default();
         if let Some(given) = &info.config {
             let what = format!("the consumer {stream} > {}", info.name);
-            check_kept(what.clone(), &request.config, given)?;
+            check_kept(what.clone(), &expected, given)?;
             // Behind a gateway or a leafnode, another server than the one that was checked may have responded.
             let ignored = crate::switches::inactive(&info);
             if !ignored.is_empty() {
@@ -116,20 +121,6 @@ impl JetStream {
             }
         }
         Ok(info)
-    }
-
-    /// Sends a request for a consumer, and removes the switches with the value [`NONE`] from it.
-    ///
-    /// nats-server would store that value, and older builds of nats-rs reject it. Both remove a switch that a request omits.
-    async fn ask_to_create(&self, path: &str, request: &mut CreateConsumerRequest) -> Result<ConsumerCreated, Error> {
-        let with_none = request.clone();
-        if remove_none(&mut request.config.metadata) && self.account_info().await?.nats_rs.is_some() {
-            match self.ask(path, &with_none).await {
-                Err(Error::Api { error }) if error.description.to_lowercase().contains(&format!("is {NONE:?}")) => {}
-                response => return response,
-            }
-        }
-        self.ask(path, &*request).await
     }
 
     /// Deletes a consumer.

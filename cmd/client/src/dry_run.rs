@@ -75,15 +75,10 @@ impl JetStream {
             stored_bytes: self.stream(&new.name).await?.state.bytes,
         };
         let request = PlanRequest { update: Some(update), ..PlanRequest::default() };
-        // Older builds reject the subject or the field, or look for a server without a name.
-        let unknown = [ErrorCode::UnknownApiSubject, ErrorCode::InvalidJson, ErrorCode::ClusterPeerNotMember];
         let reason = match self.plan_removal(Some(&new.name), &request).await {
             Ok(Some(_)) => return Ok(None),
             Err(Error::Api { error }) if error.is(ErrorCode::ClusterRequired) => return Ok(None),
             Ok(None) => "nats-server has no request for that".to_owned(),
-            Err(Error::Api { error }) if unknown.iter().any(|code| error.is(*code)) => {
-                "the meta leader has an older build".to_owned()
-            }
             Err(error @ Error::Api { .. }) => return Err(error),
             Err(error) => error.to_string(),
         };

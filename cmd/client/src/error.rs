@@ -150,15 +150,10 @@ pub enum Error {
         level: u64,
     },
     /// The server would store the metadata for order by key or dead letters, and not act on it.
-    #[error(
-        "the server would ignore the consumer's {keys}, because {}",
-        if *needs_upgrade { "its cluster is below format level 2" } else { "it is nats-server or an older nats-rs" }
-    )]
+    #[error("the server would ignore the consumer's {keys}, because it is nats-server or an older nats-rs")]
     SwitchIgnored {
         /// The metadata keys.
         keys: String,
-        /// Whether the server has the switches, and its cluster does not allow them yet.
-        needs_upgrade: bool,
     },
     /// The server accepted a configuration and left out parts of it.
     #[error("the server accepted {what}, but ignored settings that it does not support: {settings}")]

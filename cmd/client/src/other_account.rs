@@ -164,10 +164,6 @@ impl JetStream {
                 Ok(path) => {
                     let response = self.request(&path, body.clone()).await?;
                     match decode_response::<StreamNames>(&response) {
-                        // Older builds respond to all that they do not know that the system account has no JetStream.
-                        Ok(Err(error)) if error.is(ErrorCode::NotEnabledForAccount) => {
-                            Error::OtherAccount { account: account.to_owned(), reason: "a server runs an older build" }
-                        }
                         // In operator mode, the meta leader need not have loaded an account without streams.
                         Ok(Err(error)) if error.is(ErrorCode::NoAccount) => Error::Api { error },
                         _ => return Ok(response),

@@ -41,7 +41,7 @@ pub fn check_supported(account: &AccountInfo, metadata: &Metadata) -> Result<(),
     if keys.is_empty() {
         return Ok(());
     }
-    Err(Error::SwitchIgnored { keys: keys.join(" and "), needs_upgrade: account.nats_rs.is_some() })
+    Err(Error::SwitchIgnored { keys: keys.join(" and ") })
 }
 
 /// Returns the keys that switch a feature on, or look like mistyped switches.
@@ -179,17 +179,17 @@ mod tests {
         let check = |nats_rs, key: &str| {
             let account = AccountInfo { nats_rs, ..AccountInfo::default() };
             match check_supported(&account, &[(key.to_owned(), "x".to_owned())].into()) {
-                Err(Error::SwitchIgnored { keys, needs_upgrade }) if keys == key => Some(needs_upgrade),
-                outcome => outcome.map(|()| None).expect("there is no other error"),
+                Err(Error::SwitchIgnored { keys }) if keys == key => false,
+                outcome => outcome.map(|()| true).expect("there is no other error"),
             }
         };
         for key in [ORDER_BY_KEY, DEAD_LETTER_KEY] {
             let outcomes = [None, listing(&[]), listing(&[ORDER_BY, DEAD_LETTER])].map(|it| check(it, key));
-            assert_eq!(outcomes, [Some(false), Some(true), None]);
+            assert_eq!(outcomes, [false, false, true]);
         }
-        assert_eq!(check(listing(&[ORDER_BY]), DEAD_LETTER_KEY), Some(true));
-        assert_eq!([None, listing(&[])].map(|it| check(it, "NATS_RS.orderby")), [Some(false), None]);
-        assert_eq!([ACTIVE_KEY, "team", "_nats.ver"].map(|key| check(None, key)), [None; 3]);
+        assert!(!check(listing(&[ORDER_BY]), DEAD_LETTER_KEY));
+        assert_eq!([None, listing(&[])].map(|it| check(it, "NATS_RS.orderby")), [false, true]);
+        assert_eq!([ACTIVE_KEY, "team", "_nats.ver"].map(|key| check(None, key)), [true; 3]);
     }
 
     #[test]

@@ -47,7 +47,7 @@ pub(crate) async fn add_readers(plan: &mut Plan, source: &Side, target: &Side) -
     affected.extend(for_all(domains, readers_in).await?.concat());
     affected.sort();
     let text = if target.facts.is_nats_rs {
-        "These streams of leafnodes store their sources again, unless they and the target run nats-rs 0.6.0 or later."
+        "These streams of leafnodes store their sources again, unless they and the target run nats-rs."
     } else {
         "These streams of leafnodes store their sources again."
     };

@@ -104,7 +104,7 @@ impl Examination {
                 now.add_events(&events);
                 let mut diagnosis = diagnose(&now, Some(&earlier));
                 diagnosis.add_changes(&now, &events);
-                // Servers of older releases are silent, although they are connected.
+                // A nats-server is silent, although it is connected.
                 let names = events.servers.into_iter().map(|server| server.name);
                 diagnosis.expect_addresses(&addresses, &names.chain(events.silent).collect::<Vec<_>>());
                 return Ok(diagnosis);

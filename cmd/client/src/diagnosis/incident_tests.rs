@@ -75,7 +75,7 @@ fn each_symptom_gives_one_finding() {
             "running out of inodes",
         ),
         (
-            vec![("b", "/varz", json!({"jetstream": {"memory_budget": {"limit": 125, "usable": 100, "indexes": 95}}}))],
+            vec![("b", "/varz", json!({"jetstream": {"memory_budget": {"usable": 100, "indexes": 95, "used": 98}}}))],
             Rule::StorageLimit,
             "(95 B of 100 B) of the usable memory",
         ),

@@ -13,8 +13,8 @@ pub(super) fn find(now: &Observation, _earlier: Option<&Observation>, found: &mu
         };
         let name = &server.info.name;
         let held = budget.messages.saturating_add(budget.indexes);
-        // Counts are estimates. Releases before 0.6.0 report no measured memory.
-        let is_measured_low = budget.used > 0 && nearly_full(budget.used, budget.usable.cast_signed()).is_none();
+        // Counts are estimates.
+        let is_measured_low = nearly_full(budget.used, budget.usable.cast_signed()).is_none();
         let full = nearly_full(held, budget.usable.cast_signed()).filter(|_| !is_measured_low);
         let dropped = budget.slowed.iter().fold(0, |sum: u64, it| sum.saturating_add(it.dropped));
         let (severity, summary, advice) = match full {

@@ -294,7 +294,7 @@ fn of_closed(varz: &Varz, closed: &Connz) -> Vec<SymptomReport> {
     reports
 }
 
-/// A closed connection says less than the counts of a server. What may have been a probe or a drained server is left out.
+/// A closed connection says less than the counts of a server. What may have been a probe is left out.
 fn symptom_of(varz: &Varz, connection: &ConnectionInfo) -> Option<Symptom> {
     let ConnectionInfo { identity, activity, client, access } = connection;
     if identity.kind == "Leafnode" {
@@ -321,20 +321,10 @@ fn symptom_of(varz: &Varz, connection: &ConnectionInfo) -> Option<Symptom> {
     Some(symptom)
 }
 
-/// Whether `max_connections` can be why a server has closed connections. Servers give that reason in other cases too.
+/// Whether a server has ever had `max_connections` clients. nats-server also gives that reason for its TLS rate limit.
 fn may_have_been_full(varz: &Varz) -> bool {
     let limit = u64::try_from(varz.limits.max_connections).unwrap_or(0);
-    let clients = &varz.traffic.connections;
-    if clients.total_connections < limit {
-        // It has never had so many clients. nats-server also gives this reason for its TLS rate limit.
-        return false;
-    }
-    let is_nats_rs = !varz.implementation.implementation.is_empty();
-    if is_nats_rs && clients.connections < limit / 2 {
-        // Earlier releases of nats-rs also give it while they are drained.
-        return false;
-    }
-    true
+    varz.traffic.connections.total_connections >= limit
 }
 
 /// Counts the connections of one account that were closed for one reason, as a server would have.

@@ -134,11 +134,9 @@ impl Adaptation {
                 sourcing.sources.insert(name.clone(), position);
             }
         }
-        // Releases before 0.5.0 reject a backup whose state lists another number of messages.
-        let is_miscounted = contents.listed.is_some_and(|listed| listed.msgs != contents.found.msgs);
         Self {
             last_seq: survey.cut_seq.unwrap_or(contents.last_seq()),
-            is_needed: survey.left_out > 0 || rename.is_some() || is_miscounted,
+            is_needed: survey.left_out > 0 || rename.is_some(),
             saved_state: contents.state.clone(),
             saved: contents.found,
             consumers: contents.consumers.values().filter(|it| rename.is_none() || BucketRename::keeps(it)).count(),

@@ -115,7 +115,7 @@ impl Restorable {
         let readers = quantity::one_line(&Some(&self.readers).filter(|readers| !readers.is_empty())?.join(", "));
         Some(if jetstream.is_nats_rs() && self.adaptation.has_identity() {
             format!(
-                "these streams source it, and continue if all servers run nats-rs 0.6.0 or later; otherwise they may store its messages again: {readers}"
+                "these streams source it, and continue if all servers run nats-rs; otherwise they may store its messages again: {readers}"
             )
         } else {
             format!("these streams source it, and will store its messages again: {readers}")

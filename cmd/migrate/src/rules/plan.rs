@@ -73,7 +73,7 @@ const GENERAL_LOSSES: [&str; 6] = [
     "Publishes without a reply subject are lost for a moment at the fence, and while no command forwards them.",
     "Consumers count deliveries from the start. With unacknowledged messages, they repeat all after their ack floor.",
     "Creation times change. Streams of other accounts or domains that source from these read them again, unless both the target and \
-     their own servers run nats-rs 0.6.0 or later.",
+     their own servers run nats-rs.",
     "Exports and imports do not cross between the sides. While only one of two accounts has moved, a stream misses what \
      the clients of the other publish; stop them until both have moved.",
     "Followed streams lose the headers Nats-Expected-* and Nats-Batch-* of stored messages.",

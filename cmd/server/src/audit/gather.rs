@@ -292,15 +292,10 @@ impl Gathering<'_> {
         let Some((_, report)) = self.ask::<Expvarz>(server, ServerRequest::Expvarz, &options).await else {
             return Ok(());
         };
-        for (kind, is_wanted, text) in [
-            (artifact::METRICS, options.metrics, report.metrics),
-            (artifact::CONFIGURATION, options.config, report.config),
-        ] {
+        for (kind, text) in [(artifact::METRICS, report.metrics), (artifact::CONFIGURATION, report.config)] {
             if let Some(text) = text {
                 let added = self.archive.add_bytes(ArchiveTags::of_server(server, kind), "txt", text.as_bytes());
                 self.count(added)?;
-            } else if is_wanted {
-                self.note(&format!("{} has an older build, which does not report its {kind}", server.name));
             }
         }
         Ok(())

@@ -21,8 +21,7 @@ pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let meta = cluster.led_meta()?;
     let refuse = |message: String| CommandError::message(CommandErrorKind::Refused, message);
     let Some(levels) = &meta.levels else {
-        let error = refuse("the servers support only format level 1".to_owned());
-        return Err(error.hint("replace them with a newer build, one at a time"));
+        return Err(refuse("the servers report no format level".to_owned()));
     };
     let from = levels.cluster;
     let mut plan = Plan::default();

@@ -52,8 +52,7 @@ pub(super) fn replayed_view(root: StoreRoot, invocation: &Invocation) -> (StoreR
         return (root, findings);
     }
     invocation.remark(&format!(
-        "warning: the latest messages are only in the journal, and are included here; nats-server and earlier releases need \
-         this first: {}",
+        "warning: the latest messages are only in the journal, and are included here; nats-server needs this first: {}",
         prepare_command(&root.store_dir)
     ));
     (StoreRoot { disk: view, ..root }, findings)

@@ -93,11 +93,8 @@ fn keep_owner(original: &Path, copy: &Path) -> io::Result<()> {
 impl View for Moved {
     fn view(&self) -> Vec<Block> {
         let dir = &self.state_dir;
-        let text = if self.moved {
-            format!("Moved the state to {dir}. Releases before 0.6.0 do not look for it there.")
-        } else {
-            format!("The state is in {dir} already.")
-        };
+        let text =
+            if self.moved { format!("Moved the state to {dir}.") } else { format!("The state is in {dir} already.") };
         vec![Block::sentence(text)]
     }
 }
