@@ -24,7 +24,7 @@ jobs:
     steps:
       - uses: actions/checkout@v7
         with:
-          # The tests of upgrades build the released commits.
+          # The tests of upgrades build the last release.
           fetch-depth: 0
           persist-credentials: false
       - run: rustup toolchain install 1.95 && rustup default 1.95

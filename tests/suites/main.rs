@@ -6,7 +6,7 @@ mod advisories;
 mod cluster;
 mod delivery;
 mod durable;
-mod earlier_releases;
+mod earlier_release;
 mod hostile;
 mod jetstream;
 #[path = "../trials/killed/mod.rs"]

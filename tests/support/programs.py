@@ -9,7 +9,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 OURS, GO = "nats-rs", "nats-server"
-LAST_RELEASE = "d51dd0f1"
+LAST_RELEASE = "17368331"
 DEFAULTS = {"NATS_SERVER": ROOT / "tests/.venv/bin/nats-server", "NODE": "node", "NPM": "npm"}
 
 

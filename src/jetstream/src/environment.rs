@@ -90,11 +90,6 @@ pub trait Environment {
         false
     }
 
-    /// Whether consumers may put order by key and dead letters in force: every server that may get their state can read it.
-    fn allows_switches(&self) -> bool {
-        false
-    }
-
     /// What publishers may do; the server's defaults unless said otherwise.
     fn publish_limits(&self) -> PublishLimits {
         PublishLimits::default()

@@ -55,7 +55,7 @@ fn stop_all(cluster: &mut Cluster) {
 fn meta_upgrade_raises_the_level_when_all_servers_support_it() {
     use crate::cluster::commands::{command, until};
 
-    let claim = |index, launch: support::Launch| launch.environment("NATS_RS_TEST_LEVEL", ["2", "2", "1"][index]);
+    let claim = |index, launch: support::Launch| launch.environment("NATS_RS_TEST_LEVEL", ["5", "5", "4"][index]);
     let mut cluster = Cluster::launch(Implementation::NatsRs, 3).adjust(claim).start().unwrap();
     cluster.create_stream(&json!({"name": "S", "num_replicas": 3})).unwrap();
     let printed = |cluster: &Cluster, line: &str, status: i32, texts: &[&str]| {
@@ -71,34 +71,34 @@ fn meta_upgrade_raises_the_level_when_all_servers_support_it() {
         });
         shown.unwrap();
     };
-    let blocked = "format level 2 needs a newer build on N3";
+    let blocked = "format level 5 needs a newer build on N3";
     printed(&cluster, "meta info", 0, &[blocked, "Build", env!("CARGO_PKG_VERSION")]);
-    printed(&cluster, "server ls", 0, &["has format level 1", blocked, "Build"]);
-    printed(&cluster, "doctor", 4, &["different builds", "up to 1 on N3"]);
+    printed(&cluster, "server ls", 0, &["has format level 4", blocked, "Build"]);
+    printed(&cluster, "doctor", 4, &["different builds", "up to 4 on N3"]);
     cluster.stop(2).unwrap();
     printed(&cluster, "meta upgrade -f", REFUSED, &[blocked]);
-    cluster.server_mut(2).set_environment("NATS_RS_TEST_LEVEL", "2");
+    cluster.server_mut(2).set_environment("NATS_RS_TEST_LEVEL", "5");
     cluster.restart(2).unwrap();
-    let is_possible = |info: &Value| info["upgrade_to"] == 2 && info["peers"][2]["format_level"] == 2;
+    let is_possible = |info: &Value| info["upgrade_to"] == 5 && info["peers"][2]["format_level"] == 5;
     until(&cluster, "sys", "meta info", 0, is_possible);
     printed(&cluster, "server ls", 0, &["nats-rs meta upgrade"]);
-    let plan = until(&cluster, "sys", "meta upgrade --dry-run", 0, |plan| plan["format_level"] == 2);
-    assert_eq!(plan["plan"], json!(["the format level rises from 1 to 2 on N1, N2, N3"]));
+    let plan = until(&cluster, "sys", "meta upgrade --dry-run", 0, |plan| plan["format_level"] == 5);
+    assert_eq!(plan["plan"], json!(["the format level rises from 4 to 5 on N1, N2, N3"]));
     // Only the system account may, and others get no response.
     let mut tenant = cluster.client(0).unwrap();
-    tenant.send_request("$JS.API.META.UPGRADE", &[], br#"{"level":2}"#).unwrap();
+    tenant.send_request("$JS.API.META.UPGRADE", &[], br#"{"level":5}"#).unwrap();
     tenant.api("STREAM.CREATE.T", &json!({"name": "T"})).unwrap();
-    until(&cluster, "sys", "meta info", 0, |info| info["format_level"] == 1);
-    assert!(!own_file(&cluster, 0, "level").exists());
+    until(&cluster, "sys", "meta info", 0, |info| info["format_level"] == 4);
+    assert_eq!(fs::read(own_file(&cluster, 0, "level")).unwrap(), b"4\n");
 
-    until(&cluster, "sys", "meta upgrade -f", 0, |done| done["format_level"] == 2);
-    until(&cluster, "sys", "meta upgrade", 0, |done| done["previous_format_level"] == 2);
+    until(&cluster, "sys", "meta upgrade -f", 0, |done| done["format_level"] == 5);
+    until(&cluster, "sys", "meta upgrade", 0, |done| done["previous_format_level"] == 5);
     assert_eq!(Application::connect(&cluster, 0).store("S", "1"), 1);
-    let has_level = |index| fs::read(own_file(&cluster, index, "level")).is_ok_and(|level| level == b"2\n");
+    let has_level = |index| fs::read(own_file(&cluster, index, "level")).is_ok_and(|level| level == b"5\n");
     retry("the level on all disks", || (0..3).all(has_level).then_some(()).ok_or("not yet".into())).unwrap();
     cluster.stop(2).unwrap();
-    cluster.server_mut(2).set_environment("NATS_RS_TEST_LEVEL", "1");
-    assert!(cluster.restart(2).is_err_and(|error| error.to_string().contains("the store has format level 2")));
+    cluster.server_mut(2).set_environment("NATS_RS_TEST_LEVEL", "4");
+    assert!(cluster.restart(2).is_err_and(|error| error.to_string().contains("the store has format level 5")));
 }
 
 /// The exit status of a command that refuses to act.

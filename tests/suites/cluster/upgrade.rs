@@ -1,4 +1,4 @@
-//! The rolling upgrade: the servers of an earlier release are replaced one by one under load, and then go back.
+//! The rolling upgrade: the servers of the last release are replaced one by one under load, and then go back.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -16,9 +16,9 @@ use crate::cluster::life::{wait_held, wait_readyz};
 use crate::cluster::load::Finish;
 use crate::durable::truth::{Api, assert_no_damage};
 use crate::durable::unfinished::dead_letters;
-use crate::earlier_releases::earlier_releases;
+use crate::earlier_release::earlier_release;
 
-/// The streams under load. The consumer of the last has order by key and dead letters, so only a cluster of level 2 has it.
+/// The streams under load. The consumer of the last has order by key and dead letters, which a cluster of level 1 lacks.
 const LOADED: [&str; 3] = ["FILE", "MEMORY", "JOBS"];
 
 /// The messages of a stream take turns among this many subjects.
@@ -158,8 +158,7 @@ impl Load {
     }
 }
 
-/// Lets the server that was just replaced lead the meta group, and send a stream and the metadata to the others.
-fn manage(cluster: &Cluster, index: usize, step: usize) {
+fn lead_meta_group(cluster: &Cluster, index: usize) {
     let moved = retry("the meta leadership", || {
         if cluster.meta_leader()? == index {
             return Ok(());
@@ -168,6 +167,11 @@ fn manage(cluster: &Cluster, index: usize, step: usize) {
         Err(cluster.client_as(index, "sys")?.api("META.LEADER.STEPDOWN", &request)?.to_string().into())
     });
     moved.unwrap();
+}
+
+/// Lets the server that was just replaced lead the meta group, and send a stream and the metadata to the others.
+fn manage(cluster: &Cluster, index: usize, step: usize) {
+    lead_meta_group(cluster, index);
     let name = format!("STEP{step}");
     let mut config = json!({"name": name, "subjects": [name], "placement": {"tags": [Cluster::name(index)]}});
     cluster.create_stream(&config).unwrap();
@@ -179,6 +183,19 @@ fn manage(cluster: &Cluster, index: usize, step: usize) {
     (0..3).for_each(|index| wait_held(cluster, index, &name, 1));
 }
 
+pub(super) fn format_level(cluster: &Cluster, index: usize) -> Value {
+    cluster.monitor(index, "/jsz").unwrap()["meta_cluster"]["format_levels"]["cluster"].take()
+}
+
+/// Restarts a server with a program that claims its own level.
+fn replace(cluster: &mut Cluster, index: usize, program: &Path) {
+    cluster.stop(index).unwrap();
+    cluster.server_mut(index).set_program(program);
+    cluster.server_mut(index).set_environment("NATS_RS_TEST_LEVEL", "");
+    cluster.restart(index).unwrap();
+}
+
+/// Starts a cluster whose servers claim to support only this level.
 fn start(old: &Path, level: u8, streams: &[&str]) -> Cluster {
     let program = old.to_owned();
     let launch = Cluster::launch(Implementation::NatsRs, 3)
@@ -213,11 +230,17 @@ fn replace_under_load(old: &Path, level: u8, replaced: usize) -> Duration {
     let new = Implementation::NatsRs.program().unwrap();
     let streams = if level >= 2 { &LOADED[..] } else { &LOADED[..2] };
     let mut cluster = start(old, level, streams);
+    if level < 4 {
+        // The operator has upgraded every server to `old`, and never raised the level.
+        for index in 0..3 {
+            replace(&mut cluster, index, old);
+            (0..3).for_each(|index| wait_readyz(&cluster, index));
+        }
+    }
+    assert_eq!(format_level(&cluster, 0), level);
     let addresses = cluster.servers().iter().map(support::Server::address).collect();
     let load = Load { addresses, streams, ..Load::default() };
-    // Without a number, a build claims its own level.
-    let builds = [(new.as_path(), String::new()), (old, level.to_string())];
-    let steps = builds.iter().flat_map(|build| (0..replaced).map(move |index| (build, index)));
+    let steps = [new.as_path(), old].into_iter().flat_map(|program| (0..replaced).map(move |index| (program, index)));
     let mut longest = Duration::ZERO;
     thread::scope(|scope| {
         let (load, _finish) = (&load, Finish(&load.is_finished));
@@ -226,17 +249,15 @@ fn replace_under_load(old: &Path, level: u8, replaced: usize) -> Duration {
         if level >= 2 {
             scope.spawn(|| load.run(|client| load.worker.step(client).map(drop)));
         }
-        for (step, ((program, claimed), index)) in steps.enumerate() {
+        for (step, (program, index)) in steps.enumerate() {
             // The server that stops has leaderships to hand over.
             load.lead_all(&cluster, index);
             (0..3).for_each(|index| wait_readyz(&cluster, index));
             load.wait_for_progress();
             *load.pause.lock().unwrap() = Duration::ZERO;
-            cluster.stop(index).unwrap();
-            cluster.server_mut(index).set_program(program);
-            cluster.server_mut(index).set_environment("NATS_RS_TEST_LEVEL", claimed);
-            cluster.restart(index).unwrap();
+            replace(&mut cluster, index, program);
             (0..3).for_each(|index| wait_readyz(&cluster, index));
+            assert_eq!(format_level(&cluster, index), 4);
             // The new build places the guard against nats-server, and the old one has to start with it.
             assert!(cluster.server(index).folder().join("store/jetstream").join(support::with_keys("SYS")).is_file());
             load.wait_for_progress();
@@ -273,15 +294,54 @@ fn replace_under_load(old: &Path, level: u8, replaced: usize) -> Duration {
     longest
 }
 
-/// In a sample, this build claims level 1, and only one server is replaced.
+/// In a sample, this build takes the place of the release, and only one server is replaced.
 #[test]
-fn servers_of_earlier_releases_are_replaced_one_by_one_under_load_forwards_and_back() {
-    if !test_size::is_long() {
-        replace_under_load(&support::nats_rs(), 1, 1);
+fn servers_of_the_earlier_release_are_replaced_one_by_one_under_load_forwards_and_back() {
+    let Some(old) = earlier_release() else {
+        replace_under_load(&support::nats_rs(), 4, 1);
+        return;
+    };
+    // A long pause must not keep the next level from being tried.
+    for (level, pause) in [1, 4].map(|level| (level, replace_under_load(&old, level, 3))) {
+        test_size::assert_in_time(&format!("the longest pause from level {level}"), pause, Duration::from_secs(1));
     }
-    let upgrade = earlier_releases().map(|it| (it.commit, replace_under_load(&it.program(), it.level, 3)));
-    // A long pause must not keep the next release from being tried.
-    for (commit, pause) in Vec::from_iter(upgrade) {
-        test_size::assert_in_time(&format!("the longest pause from {commit}"), pause, Duration::from_secs(1));
-    }
+}
+
+#[test]
+fn a_server_waits_and_can_go_back_while_a_meta_leader_of_the_earlier_release_cannot_raise_the_level() {
+    let Some(old) = earlier_release() else { return support::skip("only a long run has the earlier release") };
+    let new = support::nats_rs();
+    let mut cluster = start(&old, 1, &["FILE"]);
+    cluster.create_stream(&json!({"name": "SOLO", "placement": {"tags": ["N1"]}})).unwrap();
+    replace(&mut cluster, 1, &old);
+    (0..3).for_each(|index| wait_readyz(&cluster, index));
+    lead_meta_group(&cluster, 1);
+    let wait_for_blocked = |cluster: &Cluster| {
+        let is_blocked = || {
+            let health = cluster.server(0).monitor("/healthz")?;
+            let text = String::from_utf8_lossy(&health.body).into_owned();
+            if health.status == 503 && text.contains("needs a newer build on N3") { Ok(()) } else { Err(text.into()) }
+        };
+        retry("the name of the old server", is_blocked).unwrap();
+    };
+
+    // N3 supports only level 1.
+    replace(&mut cluster, 0, &new);
+    wait_for_blocked(&cluster);
+    assert_eq!(Application::connect(&cluster, 1).store("SOLO", "1"), 1);
+    assert_eq!(Application::connect(&cluster, 1).store("FILE.1", "1"), 1);
+    assert!(cluster.server(0).log().contains("it does not support format level 4"));
+    replace(&mut cluster, 0, &old);
+    (0..3).for_each(|index| wait_readyz(&cluster, index));
+    assert_eq!(format_level(&cluster, 0), 1);
+    wait_held(&cluster, 0, "FILE", 1);
+
+    lead_meta_group(&cluster, 1);
+    replace(&mut cluster, 0, &new);
+    wait_for_blocked(&cluster);
+    replace(&mut cluster, 2, &old);
+    (0..3).for_each(|index| wait_readyz(&cluster, index));
+    assert_eq!(format_level(&cluster, 0), 4);
+    assert_eq!(Application::connect(&cluster, 0).store("FILE.2", "2"), 2);
+    (0..3).for_each(|index| wait_held(&cluster, index, "FILE", 2));
 }

@@ -11,7 +11,6 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[3]
 FOR_USERS = [ROOT / "README.md", *sorted(ROOT.glob("docs/*.md"))]
 INDEX = ROOT / "docs/README.md"
-UPGRADES = ROOT / "docs/upgrades.md"
 FORBIDDEN = {
     r"\b(pkill|killall)\b": "ends all servers of the machine; use a pid file",
     r"\b(?=[a-f]*\d)(?=\d*[a-f])[0-9a-f]{7,8}\b": "looks like a commit; describe the present release",
@@ -59,11 +58,10 @@ def faults():
         yield f"{page}: docs/README.md does not list it"
     releases = names_of_releases()
     for page in FOR_USERS:
-        if page != UPGRADES:
-            # A measurement names the release that it was made with.
-            text = re.sub(r"<!-- bench: .*?<!-- bench: end -->", "", page.read_text(), flags=re.DOTALL)
-            for found in re.findall(releases, text):
-                yield f"{page}: {' '.join(found.split())} is about our earlier releases, which belong in docs/upgrades.md"
+        # A measurement names the release that it was made with.
+        text = re.sub(r"<!-- bench: .*?<!-- bench: end -->", "", page.read_text(), flags=re.DOTALL)
+        for found in re.findall(releases, text):
+            yield f"{page}: {' '.join(found.split())} is about our earlier releases, which belong in CHANGELOG.md"
         for pattern, reason in FORBIDDEN.items():
             for found in re.finditer(pattern, page.read_text()):
                 yield f"{page}: {found[0]} {reason}"

@@ -3,7 +3,6 @@
 mod application;
 mod copies;
 mod dead_letters;
-mod levels;
 mod order;
 mod servers;
 mod state;

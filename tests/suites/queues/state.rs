@@ -8,7 +8,7 @@ use async_nats::Message;
 use serde_json::{Value, json};
 use support::{Client, Implementation, Launch, Server, retry};
 
-use crate::earlier_releases::{Release, earlier_releases};
+use crate::earlier_release::earlier_release;
 use crate::queues::application::{Application, DEAD_LETTER, ORDER_BY, SECOND, delivery, header};
 use crate::queues::servers::Servers;
 
@@ -110,7 +110,7 @@ fn scaling_up_and_down_keeps_heads_and_dying_messages() {
 }
 
 /// Copies a stream through a backup, and gives it this number of replicas.
-pub(crate) fn copy_stream(from: &Server, to: &Server, stream: &str, replicas: usize) {
+fn copy_stream(from: &Server, to: &Server, stream: &str, replicas: usize) {
     let (mut request, chunks) = Client::connect(from.address(), "").unwrap().back_up(stream).unwrap();
     request["config"]["num_replicas"] = json!(replicas);
     let mut client = Client::connect(to.address(), "").unwrap();
@@ -158,16 +158,16 @@ fn start_on_copy(launch: Launch, store: &Path) -> (Server, tempfile::TempDir) {
 
 /// A sample has only nats-server.
 #[test]
-fn nats_server_and_earlier_releases_deliver_every_unfinished_message_of_a_copied_store() {
-    let launch = |release: Release| Launch::new(Implementation::NatsRs).program(release.program());
+fn nats_server_and_the_earlier_release_deliver_every_unfinished_message_of_a_copied_store() {
     for is_killed in [false, true] {
         let mut origin = Servers::one();
         let app = Application::connect(origin.addresses());
         STREAMS.iter().for_each(|stream| _ = prepare(&app, stream));
         let Servers::One(server) = &mut origin else { unreachable!() };
         if is_killed { server.kill() } else { server.stop().map(drop) }.unwrap();
-        for with_features in earlier_releases().filter(|it| it.level >= 2).map(launch) {
-            let (older, _copy) = start_on_copy(with_features, &server.folder().join("store"));
+        if let Some(program) = earlier_release() {
+            let launch = Launch::new(Implementation::NatsRs).program(program);
+            let (older, _copy) = start_on_copy(launch, &server.folder().join("store"));
             let app = Application::connect(vec![older.address()]);
             for stream in STREAMS {
                 wait_prepared(&app, stream);
@@ -176,25 +176,22 @@ fn nats_server_and_earlier_releases_deliver_every_unfinished_message_of_a_copied
             }
             finish_in_order(&app);
         }
-        let without_features = earlier_releases().filter(|it| it.level == 1).map(launch);
-        for launch in without_features.chain([Launch::new(Implementation::NatsServer)]) {
-            let (mut older, copy) = start_on_copy(launch, &server.folder().join("store"));
-            let app = Application::connect(vec![older.address()]);
-            STREAMS.iter().for_each(|stream| shorten_ack_wait(&app, stream));
-            for stream in STREAMS {
-                assert!(app.consumer(stream)["nats_rs"].is_null());
-                let delivered = BTreeSet::from_iter(drain(&app, stream, 0));
-                assert!(delivered.is_superset(&UNFINISHED.into()), "{stream}, killed: {is_killed}: {delivered:?}");
-                app.fill(stream, ["b", "b"]);
-                app.next(stream);
-            }
-            // The heads that this build has left in its own files are outdated now.
-            older.stop().unwrap();
-            let (newer, _copy) = start_on_copy(Launch::new(Implementation::NatsRs), &copy.path().join("store"));
-            let app = Application::connect(vec![newer.address()]);
-            assert_eq!(drain(&app, "ORDERED", 0), [13, 14]);
-            assert_eq!(BTreeSet::from_iter(drain(&app, "PLAIN", 0)), [13, 14].into());
-            STREAMS.iter().for_each(|stream| app.wait_finished(stream));
+        let (mut older, copy) = start_on_copy(Launch::new(Implementation::NatsServer), &server.folder().join("store"));
+        let app = Application::connect(vec![older.address()]);
+        STREAMS.iter().for_each(|stream| shorten_ack_wait(&app, stream));
+        for stream in STREAMS {
+            assert!(app.consumer(stream)["nats_rs"].is_null());
+            let delivered = BTreeSet::from_iter(drain(&app, stream, 0));
+            assert!(delivered.is_superset(&UNFINISHED.into()), "{stream}, killed: {is_killed}: {delivered:?}");
+            app.fill(stream, ["b", "b"]);
+            app.next(stream);
         }
+        // The heads that this build has left in its own files are outdated now.
+        older.stop().unwrap();
+        let (newer, _copy) = start_on_copy(Launch::new(Implementation::NatsRs), &copy.path().join("store"));
+        let app = Application::connect(vec![newer.address()]);
+        assert_eq!(drain(&app, "ORDERED", 0), [13, 14]);
+        assert_eq!(BTreeSet::from_iter(drain(&app, "PLAIN", 0)), [13, 14].into());
+        STREAMS.iter().for_each(|stream| app.wait_finished(stream));
     }
 }

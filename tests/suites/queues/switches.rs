@@ -78,27 +78,25 @@ fn keep_what_a_request_omits(servers: &Servers) {
         |value: &str| app.put_consumer("K", &json!({"metadata": {DEAD_LETTER: value}}))["nats_rs"]["active"].take();
     // In a cluster, two of the servers relay the request.
     for address in servers.addresses() {
-        let send = |name: &str, action: &str, config: &Value| {
-            let mut client = Client::connect_with(address, &format!(r#","name":"{name}""#)).unwrap();
+        let send = |action: &str, config: &Value| {
+            let mut client = Client::connect_with(address, "").unwrap();
             let request = json!({"stream_name": "K", "action": action, "config": config});
             client.expect_api("CONSUMER.CREATE.K.C", &request)["nats_rs"]["active"].take()
         };
         assert_eq!(switch("term"), both);
         for action in ["", "create", "update"] {
-            assert_eq!(send("worker", action, &declared), both, "{action}");
-            assert_eq!(send("worker", action, &saved), both, "{action}");
+            assert_eq!(send(action, &declared), both, "{action}");
+            assert_eq!(send(action, &saved), both, "{action}");
         }
-        // `consumer edit --dead-letter none` of the first release with dead letters.
-        assert_eq!(send("nats-rs 0.1.0", "update", &saved), ordered);
     }
     assert_eq!([switch("term"), switch("none")], [both, ordered]);
     assert!(app.consumer("K")["config"]["metadata"][DEAD_LETTER].is_null());
     let is_logged = || {
         let logs: String = servers.all().iter().map(support::Server::log).collect();
         let count = logs.matches("> K > C' has its dead letters switched off").count();
-        if count == servers.all().len() + 1 { Ok(()) } else { Err(logs.into()) }
+        if count == 1 { Ok(()) } else { Err(logs.into()) }
     };
-    retry("a warning for each switching off", is_logged).unwrap();
+    retry("the warning", is_logged).unwrap();
 }
 
 fn check(servers: &Servers) {

@@ -10,6 +10,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[3]
+LAST_RELEASE = "17368331"
 PACKAGES = ["nats-rs", "nats-rs-clock", "nats-rs-embed", "nats-rs-monitor-api", "tests", "tidy"]
 MAIN = "fn main() {}\n"
 TARGETS = {"src/lib.rs": "//! Empty.\n", "src/main.rs": MAIN, "tests/it.rs": MAIN, "benches/it.rs": MAIN}
@@ -40,8 +41,7 @@ class Repository:
             self.write(name, (ROOT / name).read_text()).chmod(0o755)
         self.write("tests/proof.tsv", (ROOT / "tests/proof.tsv").read_text().splitlines(keepends=True)[0])
         self.write(".gitignore", "/target\n/tests/.venv\n")
-        for release in re.search(r"for commit in (.*);", (ROOT / "tests/run").read_text())[1].split():
-            self.write(f"target/released/{release}/nats-rs", "").chmod(0o755)
+        self.write(f"target/released/{LAST_RELEASE}/nats-rs", "").chmod(0o755)
 
     def write(self, name: str, text: str) -> Path:
         path = Path(os.path.normpath(self.root / name))
@@ -153,10 +153,11 @@ def a_proof_ends_when_a_test_has_changed_the_tree() -> None:
 
 def releases_are_built_only_for_a_stage_that_runs() -> None:
     with committed() as (it, _):
-        (it.root / "target/released/7e798bbd/nats-rs").unlink()
-        assert "the git history lacks 7e798bbd" in it.run("tests/run prove 100", 1)
+        (it.root / f"target/released/{LAST_RELEASE}/nats-rs").unlink()
+        assert f"the git history lacks {LAST_RELEASE}" in it.run("tests/run prove 100", 1)
         assert "bursts" in it.proof() and "upgrade" not in it.proof()
-        it.run("tests/run long hour")
+        it.run("tests/run long hour", 1)
+        it.run("tests/run long bursts")
 
 
 def a_release_needs_every_stage_to_have_passed() -> None:

@@ -20,6 +20,9 @@ impl Level {
     /// Adds the sizes that nats-server counts in memory, the recovery from wrong clocks, and flow control for a change of leader.
     pub const FOURTH: Self = Self(4);
 
+    /// The lowest level at which this build runs replicated streams, and that other servers must support.
+    pub const REQUIRED: Self = Self::FOURTH;
+
     /// The highest level that this build reads and writes.
     pub const SUPPORTED: Self = Self::FOURTH;
 
@@ -28,6 +31,9 @@ impl Level {
         (Self::FIRST..=self).contains(&found)
     }
 }
+
+const _: () =
+    assert!(Level::REQUIRED.0 <= Level::SUPPORTED.0, "a build must be able to run the level that it requires");
 
 impl Default for Level {
     fn default() -> Self {

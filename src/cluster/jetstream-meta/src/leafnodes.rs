@@ -7,8 +7,7 @@
 use std::collections::BTreeMap;
 
 use raft_group::{
-    Body, CarrierId, Incarnation, Item, Message, RaftMessage, Reachable, RelayMessage, RelayTable, ServerId,
-    ServerStats, StreamId,
+    Body, CarrierId, Incarnation, Item, Message, RaftMessage, Reachable, RelayTable, ServerId, ServerStats, StreamId,
 };
 
 use crate::metadata::ClusterMetadata;
@@ -19,13 +18,6 @@ impl ClusterMetadata {
     /// # Errors
     /// Why not, with the remedy.
     pub(crate) fn check_leafnode(&self, server: ServerId) -> Result<(), String> {
-        if self.level() < RelayMessage::LEVEL {
-            let level = self.level();
-            let needed = RelayMessage::LEVEL;
-            return Err(format!(
-                "the hub has format level {level}, and leafnodes need level {needed}; run 'nats-rs meta upgrade' on the hub"
-            ));
-        }
         match self.server(server).filter(|_| !self.is_leafnode(server)) {
             Some(member) => Err(format!(
                 "the leafnode has the store directory of the hub's server {}; start it with an empty store directory",
@@ -35,10 +27,10 @@ impl ClusterMetadata {
         }
     }
 
-    /// Takes a [`RelayMessage::Attach`] into the table of the server `own`, which follows this metadata.
+    /// Takes a [`Attach`](raft_group::RelayMessage::Attach) into the table of the server `own`, which follows this metadata.
     ///
     /// # Errors
-    /// Why it does not relay for the leafnode, with the remedy. The caller sends that in a [`RelayMessage::Refused`].
+    /// Why it does not relay for the leafnode, with the remedy. The caller sends that in a [`Refused`](raft_group::RelayMessage::Refused).
     pub fn attach_leafnode(
         &self,
         own: ServerId,
@@ -118,7 +110,8 @@ impl DroppedClaims {
         self.0.remove(&carrier);
     }
 
-    /// Returns the leafnodes that get a [`RelayMessage::RepeatLeaderships`], because the metadata has changed since.
+    /// Returns the leafnodes that get a [`RepeatLeaderships`](raft_group::RelayMessage::RepeatLeaderships), because the metadata
+    /// has changed since.
     pub fn take_due(&mut self, metadata: &ClusterMetadata) -> Vec<CarrierId> {
         self.0.extract_if(.., |_, decided| *decided != metadata.revision()).map(|(carrier, _)| carrier).collect()
     }

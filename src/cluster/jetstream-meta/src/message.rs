@@ -76,29 +76,6 @@ pub(crate) enum MetaMessage {
 }
 
 impl MetaMessage {
-    /// Returns the lowest level that has this control message. The entry in a piece has a level of its own.
-    pub(crate) fn level(&self) -> Level {
-        match self {
-            Self::Reports { reports, .. } if reports.iter().any(|(_, it)| matches!(it, StreamReport::Consumers(_))) => {
-                Level::SECOND
-            }
-            Self::Brings(_) | Self::Collides(_) => Level::SECOND,
-            Self::Hello { .. }
-            | Self::MayBootstrap { .. }
-            | Self::Agreed { .. }
-            | Self::Rescue(_)
-            | Self::Refused(_)
-            | Self::Removed(_)
-            | Self::Applied(_)
-            | Self::Reports { .. }
-            | Self::Reported { .. }
-            | Self::Offer { .. }
-            | Self::Adopted { .. }
-            | Self::Piece { .. }
-            | Self::Received { .. } => Level::FIRST,
-        }
-    }
-
     /// Whether a server sends it that neither leads nor founds the meta group. No other message of a leafnode counts.
     pub(crate) fn is_of_learner(&self) -> bool {
         matches!(

@@ -91,7 +91,15 @@ impl ClusterMetadata {
         for record in streams {
             metadata.apply(Change::PutStream(Arc::new(record)));
         }
-        metadata
+        metadata.at_level(Level::SUPPORTED)
+    }
+
+    /// Returns it with another level, for the same tests.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn at_level(mut self, level: Level) -> Self {
+        Arc::make_mut(&mut self.head).level = level;
+        self
     }
 
     /// Returns the same with a leafnode, for such tests.
@@ -401,7 +409,7 @@ impl ClusterMetadata {
         if let Some(account) = self.accounts.get_mut(&record.account) {
             account.streams.insert_mut(record.name().to_owned(), record.clone());
         }
-        if !record.keeps_consumers(self.level()) {
+        if !record.keeps_consumers() {
             self.consumers.remove_mut(&record.id);
         }
         self.streams.insert_mut(record.id, record);

@@ -4,6 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use jetstream_api::ApiError;
+use level::Level;
 use raft_group::{GroupStatus, HostEffect, Message, ServerId, StreamId};
 
 use crate::metadata::ClusterMetadata;
@@ -30,6 +31,8 @@ pub enum MetaOutput {
     /// The meta leader has changed. This server is named only while it accepts requests.
     Leader(Option<ServerId>),
     Response(RequestId, Result<Done, ApiError>),
+    /// Send `META.UPGRADE` with this level to the meta leader. It needs no response: it is repeated until the metadata has the level.
+    RequestUpgrade(Level),
     /// Run this on any thread, and pass the result to [`Meta::handle_snapshot_written`](crate::Meta::handle_snapshot_written).
     WriteSnapshot(SnapshotJob),
     /// This server was removed from the cluster. Switch JetStream off and keep the files.
@@ -95,6 +98,8 @@ pub enum MemberState {
     CatchingUp,
     /// It knows no leader.
     Leaderless,
+    /// It has a leader and metadata, but the cluster is below [`Level::REQUIRED`] for this reason.
+    BelowLevel(String),
     /// It has a leader and metadata.
     Current,
     /// The meta leader does not admit it, for this reason.
@@ -116,6 +121,10 @@ impl fmt::Display for MemberState {
                 out.write_str("JetStream has not established contact with a meta leader")
             }
             Self::CatchingUp => out.write_str("JetStream is not current with the meta leader"),
+            Self::BelowLevel(reason) => {
+                let level = Level::REQUIRED;
+                write!(out, "JetStream runs no replicated stream until its cluster has format level {level}: {reason}")
+            }
             Self::Current => out.write_str("JetStream is current with the meta leader"),
             Self::Refused(reason) => write!(out, "JetStream cannot join the cluster: {reason}"),
             Self::Removed => out.write_str("this server was removed from the JetStream cluster"),

@@ -104,8 +104,8 @@ impl StreamRecord {
 
     /// Whether the metadata has a copy of the definitions of its durable consumers, because a restart or the loss of one disk
     /// can take them from the stream.
-    pub fn keeps_consumers(&self, level: Level) -> bool {
-        level >= Level::SECOND && (self.replicas() == 1 || self.config.storage == StorageType::Memory)
+    pub fn keeps_consumers(&self) -> bool {
+        self.replicas() == 1 || self.config.storage == StorageType::Memory
     }
 
     /// Returns the server of a standalone stream.

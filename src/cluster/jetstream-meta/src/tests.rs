@@ -181,7 +181,7 @@ fn the_bytes_of_every_note_stay() {
         (MetaMessage::Received { transfer: 3, number: 4 }, vec![14, 3, 4]),
     ];
     for (control, bytes) in controls {
-        assert_eq!((encode(&control), control.level()), (bytes.clone(), Level::FIRST), "{control:?}");
+        assert_eq!(encode(&control), bytes, "{control:?}");
         assert!(MetaMessage::decode(&bytes).is_ok_and(|decoded| encode(&decoded) == bytes), "{control:?}");
     }
 }
@@ -236,7 +236,7 @@ fn the_bytes_of_every_control_message_of_level_two_stay() {
         (MetaMessage::Collides("r".into()), vec![16, 1, b'r']),
     ];
     for (control, bytes) in controls {
-        assert_eq!((encode(&control), control.level()), (bytes.clone(), Level::SECOND), "{control:?}");
+        assert_eq!(encode(&control), bytes, "{control:?}");
         assert_eq!(MetaMessage::decode(&bytes), Ok(control));
     }
 }

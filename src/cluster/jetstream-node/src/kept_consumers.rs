@@ -63,7 +63,6 @@ pub(crate) fn report(stream: &mut Stream, offline: &BTreeMap<String, String>, is
 fn find(created: Timestamp, host: &impl Host) -> Option<(Arc<ClusterMetadata>, StreamId)> {
     let metadata = host.metadata()?;
     let (account, name) = host.names();
-    let id =
-        metadata.find(account, name).filter(|it| it.created == created && it.keeps_consumers(metadata.level()))?.id;
+    let id = metadata.find(account, name).filter(|it| it.created == created && it.keeps_consumers())?.id;
     Some((metadata, id))
 }

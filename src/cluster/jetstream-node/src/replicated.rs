@@ -189,7 +189,6 @@ impl Replicated {
         let now = host.context().now.mono;
         let status = self.replica.status(&servers, now).raft;
         !self.leads_on_request
-            && !self.replica.would_end_fast_batch()
             && HandOver::is_possible(&self.replica, host)
             && status.is_some_and(|group| group.next_in_turn(|it| it == server).is_some())
             && self.replica.step_down(&servers, now, |it| it == server).is_ok()

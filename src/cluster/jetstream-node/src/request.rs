@@ -58,14 +58,14 @@ pub struct RequestState {
     held: Duration,
     /// How often it was relayed since it last waited.
     hops: u8,
-    /// The stream that had the name when the request first went to the meta group, or 0, and that time in nanoseconds. Only servers
-    /// of older versions read the stream, and only for a deletion.
+    /// The stream that had the name when the request first went to the meta group, or 0, and that time in nanoseconds. No server
+    /// reads the stream, but release 0.7.0 expects the pair.
     #[serde(rename = "deleting", default, skip_serializing_if = "Option::is_none")]
     first_attempt: Option<(u64, i64)>,
     /// The bytes of the stream that an update is about, according to its leader; 0 if they are unknown.
     #[serde(default, skip_serializing_if = "is_zero")]
     stored_bytes: u64,
-    /// The stream whose name the meta group has reserved for this restore. Servers of older versions drop it.
+    /// The stream whose name the meta group has reserved for this restore.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     reserved: Option<u64>,
 }
@@ -125,7 +125,7 @@ impl RequestState {
         self.stored_bytes
     }
 
-    /// Returns the stream that the meta group has reserved for this restore; `None` if an older server has relayed the request.
+    /// Returns the stream that the meta group has reserved for this restore.
     pub fn reserved_stream(&self) -> Option<StreamId> {
         self.reserved.map(StreamId)
     }
@@ -259,14 +259,10 @@ impl UpdateCheck {
     /// Checks what needs the runner.
     ///
     /// # Errors
-    /// As [`check_consumers`]; 10008 if the stream does not serve here; 10036 if other servers could not read its consumers.
+    /// As [`check_consumers`]; 10008 if the stream does not serve here.
     pub fn begin(runner: &mut StreamRunner, new: &StreamConfig, host: &mut impl Host) -> Result<Self, ApiError> {
-        let allows_switches = host.context().environment.allows_switches();
         let check = |stream: &Stream| {
             let moves = changes_servers(stream.config(), new);
-            if moves && !allows_switches && stream.consumers().any(Consumer::has_switches) {
-                return Err(ErrorCode::ClusterUnSupportFeature.error());
-            }
             check_consumers(stream, new).map(|()| (stream.store().held_bytes(), moves))
         };
         let (stored_bytes, moves) = runner.read(host, check).ok_or_else(not_leading)??;

@@ -1,8 +1,7 @@
 //! Which replica of a deleted stream returns, and whether it returns as the same stream.
 //!
 //! In a cluster, the stream gets a new time of creation, because servers recognise the files of the deleted stream by
-//! the old one. From format level 3 on, `StreamConfig::first_created` keeps the old time for clients, mirrors and
-//! sources.
+//! the old one. `StreamConfig::first_created` keeps the old time for clients, mirrors and sources.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;

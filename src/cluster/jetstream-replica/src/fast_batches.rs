@@ -6,10 +6,6 @@
 use std::collections::BTreeMap;
 
 use jetstream::FastBatchProgress;
-use level::Level;
-
-/// The level from which a log has fast batches.
-pub(crate) const FAST_BATCH_LEVEL: Level = Level::THIRD;
 
 /// The batches that one leader has recorded, by ID.
 #[derive(Debug, Default)]

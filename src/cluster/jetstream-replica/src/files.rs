@@ -156,19 +156,9 @@ impl ReplicaFiles {
             Err(other) => other.downcast::<MemoryStore>().expect("a stream with one replica is in files or in memory"),
         };
         let mut applied = Applied::new(handed.config, store)?;
+        // A stream in memory keeps its sizes, or a full one would be above its limit. Its first snapshot has them for the others.
+        applied.store_mut().set_memory_sizes(true);
         handed.consumers.sort_by(|a, b| (a.1, &a.0.name).cmp(&(b.1, &b.0.name)));
-        // A single server may have grown into a cluster in which not every server can read switches.
-        for (config, _, state) in handed.consumers.iter_mut().filter(|_| !context.environment.allows_switches()) {
-            if let Some(state) = state.as_mut().filter(|state| state.switches.is_some()) {
-                *state = state.without_switches().into_owned();
-                tracing::error!(
-                    "JetStream consumer '{} > {} > {}' continues without order by key and dead letters: the cluster has format level 1",
-                    self.account,
-                    self.name(),
-                    config.name
-                );
-            }
-        }
         let consumers = handed.consumers.into_iter();
         applied.take_over(
             consumers.map(|(config, created, state)| AppliedConsumer::of(&config, created, state)).chain(unsupported),

@@ -12,7 +12,6 @@
 //! Numbers are little endian. The frame has the checksum.
 
 use jetstream::{Input, InputKind};
-use level::Level;
 use raft_group::{GroupId, Term};
 
 const TAG: u8 = 0x90;
@@ -42,7 +41,7 @@ pub enum HandOverStep<'a> {
     Leading,
     /// A message that the old leader has not proposed.
     Passed(Input<'a>),
-    /// The successor has taken so many bytes of `Passed` in all. From level 4 on, the first one precedes `Leading`.
+    /// The successor has taken so many bytes of `Passed` in all. The first one precedes `Leading`.
     Taken(u64),
     /// The old leader takes only the copies for which it was chosen.
     Restricted,
@@ -53,12 +52,6 @@ pub enum HandOverStep<'a> {
 }
 
 impl<'a> HandOverMessage<'a> {
-    /// The level from which a cluster has these messages.
-    pub const LEVEL: Level = Level::SECOND;
-
-    /// The same for [`HandOverStep::Taken`].
-    pub const FLOW_CONTROL_LEVEL: Level = Level::FOURTH;
-
     /// Returns the bytes; `None` for a kind of input that is not passed on.
     pub fn encode(&self) -> Option<Vec<u8>> {
         let mut out = vec![TAG];

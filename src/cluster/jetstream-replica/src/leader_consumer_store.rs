@@ -76,9 +76,8 @@ impl ConsumerStore for LeaderConsumerStore {
 
     /// Nothing waits for this change, so the consumer's position stays.
     fn record_skipped(&mut self, stream_seq: u64) {
-        if stream_seq > self.newer.skipped_to.max(self.state().delivered.stream_seq)
-            && self.recorder.round().record_note(&Change::Consumer(self.slot, ConsumerChange::Skipped(stream_seq)))
-        {
+        if stream_seq > self.newer.skipped_to.max(self.state().delivered.stream_seq) {
+            self.recorder.round().record_note(&Change::Consumer(self.slot, ConsumerChange::Skipped(stream_seq)));
             self.newer.skipped_to = stream_seq;
         }
     }

@@ -192,10 +192,9 @@ impl LeaderStore {
         self.recorder.round().note_bytes()
     }
 
-    /// Sets the format level of the cluster.
-    pub fn set_level(&mut self, allowed: level::Level) {
-        self.recorder.round().allowed = allowed;
-        if allowed >= level::Level::FOURTH && !std::mem::replace(&mut self.has_right_sizes, true) {
+    /// Has all replicas in memory count the sizes of nats-server, unless they do. A log begins with the sizes on disk.
+    pub(crate) fn record_memory_sizes(&mut self) {
+        if !std::mem::replace(&mut self.has_right_sizes, true) {
             self.record(&Change::MemorySizes);
         }
     }
@@ -364,13 +363,12 @@ impl StreamStore for LeaderStore {
 
     fn set_time_back(&mut self, time: Timestamp) -> Result<bool> {
         assert!(self.held_bytes() == 0, "the change takes no message");
-        let mut round = self.recorder.round();
-        let is_possible = round.allowed >= level::Level::FOURTH && self.applied.is_exact();
-        if is_possible {
-            round.record_with_time(&Change::TimeBack(time), time);
-            self.last.1 = time;
+        if !self.applied.is_exact() {
+            return Ok(false);
         }
-        Ok(is_possible)
+        self.recorder.round().record_with_time(&Change::TimeBack(time), time);
+        self.last.1 = time;
+        Ok(true)
     }
 
     fn reprieve(&self) -> Option<Reprieve> {
@@ -386,12 +384,8 @@ impl StreamStore for LeaderStore {
         if !is_releasing {
             self.applied.store_mut().set_releasing(false);
         }
-        let change = Change::Releasing(is_releasing);
-        let is_possible = self.recorder.round().allowed >= change.level();
-        if is_possible {
-            self.record(&change);
-        }
-        is_possible
+        self.record(&Change::Releasing(is_releasing));
+        true
     }
 
     fn memory(&self) -> store::StoreMemory {
@@ -450,10 +444,8 @@ impl StreamStore for LeaderStore {
         self.record_purge(what, true)
     }
 
-    /// A server of an earlier release would read the blocks of all earlier steps again for each.
     fn purge_step_end(&mut self, filter: &Filter, from: u64, msgs_max: u64) -> Result<Option<u64>> {
-        let has_steps = self.recorder.round().allowed >= level::Level::THIRD;
-        if has_steps { self.applied.store_mut().purge_step_end(filter, from, msgs_max) } else { Ok(None) }
+        self.applied.store_mut().purge_step_end(filter, from, msgs_max)
     }
 
     fn take_purge_count(&mut self, position: Position) -> Option<u64> {

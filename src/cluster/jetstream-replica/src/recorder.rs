@@ -33,8 +33,6 @@ pub(crate) struct Round {
     run: Option<(u64, Delivery, u64)>,
     /// Changes since the leader began.
     count: u64,
-    /// The level of the cluster. Notes above it are left out.
-    pub(crate) allowed: Level,
     /// The bytes of the notes, see [`Round::record_note`].
     note_bytes: usize,
 }
@@ -49,7 +47,6 @@ impl Recorder {
             is_time_used: false,
             run: None,
             count: 0,
-            allowed: Level::FIRST,
             note_bytes: 0,
         };
         Self { round: Mutex::new(round), applied: AtomicU64::new(0) }
@@ -96,16 +93,12 @@ impl Round {
         self.position()
     }
 
-    /// Records a change that only reports need, if the cluster can read it. Returns whether it has.
-    pub(crate) fn record_note(&mut self, change: &Change<'_>) -> bool {
-        if change.level() > self.allowed {
-            return false;
-        }
+    /// Records a change that only reports need.
+    pub(crate) fn record_note(&mut self, change: &Change<'_>) {
         self.end_run();
         let before = self.len_bytes();
         self.record(change);
         self.note_bytes += self.len_bytes() - before;
-        true
     }
 
     /// How many of [`Self::len_bytes`] are notes.
@@ -123,7 +116,7 @@ impl Round {
     /// Records a message, whose time becomes that of the log; `None` if the log is later.
     #[inline]
     pub(crate) fn record_message(&mut self, message: NewMessage<'_>, time: Timestamp) -> Option<Position> {
-        if time == later(self.time) && self.allowed >= Level::FOURTH {
+        if time == later(self.time) {
             return Some(self.record_with_time(&Change::AppendLater(message), time));
         }
         (time >= self.time).then(|| self.record_at(&Change::Append { message, place: None }, time).0)

@@ -72,7 +72,7 @@ pub struct ServerStats {
     pub has_failed: bool,
     /// The usage of accounts, in the caller's format; `None` if it is the same as in the server heartbeat before.
     pub usage: Option<Bytes>,
-    /// How the usage differs from the last `usage`; `None` in the same case. Releases up to 0.5.0 skip it, and never send it.
+    /// How the usage differs from the last `usage`; `None` in the same case.
     pub usage_changes: Option<Bytes>,
 }
 

@@ -1,11 +1,10 @@
 //! The messages between servers. `wire.rs` has the bytes.
 
 use bytes::Bytes;
-use level::Level;
 
 use crate::greeting::Hello;
 use crate::ids::{GroupId, Incarnation, LogIndex, LogPoint, PeerId, StreamId, Term};
-use crate::log::{Entry, Payload, RaftSnapshot};
+use crate::log::{Entry, RaftSnapshot};
 use crate::membership::Membership;
 
 /// One part of a frame. A connection delivers items in order.
@@ -23,21 +22,6 @@ pub enum Item {
     Hello(Box<Hello>),
     /// Bytes for the owner of a stream's local peer, or without a stream for the server.
     Control(Option<StreamId>, Bytes),
-}
-
-impl Item {
-    /// Returns the lowest level that has this item. The bytes of control messages and entries have levels of their own.
-    pub fn level(&self) -> Level {
-        match self {
-            Self::Message(_, Message::Raft(message)) => message.body.level(),
-            Self::Message(_, Message::Join { .. } | Message::Absent { .. } | Message::Query { .. })
-            | Self::ServerHeartbeat(_)
-            | Self::Leaders(_)
-            | Self::Report(..)
-            | Self::Hello(_)
-            | Self::Control(..) => Level::FIRST,
-        }
-    }
 }
 
 /// The heartbeat of a server, on behalf of all its groups.
@@ -200,24 +184,6 @@ pub enum Body {
     Install(RaftSnapshot),
     /// The follower takes over the leadership.
     TimeoutNow,
-}
-
-impl Body {
-    fn level(&self) -> Level {
-        match self {
-            Self::Append { entries, .. } => entries.iter().fold(Level::FIRST, |level, entry| match entry.payload {
-                Payload::Data(_) | Payload::Membership(_) => level,
-            }),
-            Self::Appended { .. }
-            | Self::Rejected { .. }
-            | Self::Heartbeat { .. }
-            | Self::HeartbeatResponse { .. }
-            | Self::VoteRequest { .. }
-            | Self::Vote { .. }
-            | Self::Install(_)
-            | Self::TimeoutNow => Level::FIRST,
-        }
-    }
 }
 
 /// A server's response to a query of the quorum recovery.

@@ -1,11 +1,9 @@
 //! The sending side of the connections to other servers.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU8, Ordering};
 use std::time::Duration;
 
 use clock::Moment;
-use level::Level;
 use parking_lot::{Mutex, MutexGuard};
 use protocol::{ClosedReason, Frame};
 use raft_group::{FRAME_KIND, FrameContent, Handshake, Item, LinkState};
@@ -31,8 +29,6 @@ pub(crate) struct Link {
     /// Unless the link is direct, what precedes the content of each frame.
     head: Vec<u8>,
     frame: Mutex<OpenFrame>,
-    /// The level of the cluster.
-    level: Arc<AtomicU8>,
 }
 
 #[derive(Debug, Default)]
@@ -53,8 +49,8 @@ impl raft_group::Link for Link {
 }
 
 impl Link {
-    pub(crate) fn new(handshake: Handshake, connection: Arc<Connection>, head: Vec<u8>, level: Arc<AtomicU8>) -> Self {
-        Self { state: LinkState::new(handshake), connection, head, frame: Mutex::default(), level }
+    pub(crate) fn new(handshake: Handshake, connection: Arc<Connection>, head: Vec<u8>) -> Self {
+        Self { state: LinkState::new(handshake), connection, head, frame: Mutex::default() }
     }
 
     pub(crate) fn is_congested(&self) -> bool {
@@ -65,7 +61,7 @@ impl Link {
     /// Adds an item to the frame that leaves when the batch is flushed.
     pub(crate) fn send(self: &Arc<Self>, item: &Item, batch: &mut Batch) {
         let mut frame = self.frame.lock();
-        self.push(&mut frame, item);
+        frame.content.push(item);
         if frame.content.is_full() {
             self.write(frame, &mut batch.pool);
         } else if frame.batch.replace(batch.number()) != Some(batch.number()) {
@@ -83,7 +79,7 @@ impl Link {
             self.send(item, batch);
             return None;
         }
-        self.push(&mut frame, item);
+        frame.content.push(item);
         if frame.content.is_full() {
             self.finish(&mut frame, &mut batch.pool);
         }
@@ -104,17 +100,8 @@ impl Link {
     /// Sends an item at once, for callers without a batch.
     pub(crate) fn send_now(&self, item: &Item) {
         let mut frame = self.frame.lock();
-        self.push(&mut frame, item);
-        self.write(frame, &mut BufferPool::default());
-    }
-
-    /// Adds an item, unless it is above the cluster's level: an older server would close the connection.
-    fn push(&self, frame: &mut OpenFrame, item: &Item) {
-        let level = item.level();
-        if level > Level::FIRST && level > Level(self.level.load(Ordering::Acquire)) {
-            return tracing::error!("JetStream cluster does not send a message of format level {level}");
-        }
         frame.content.push(item);
+        self.write(frame, &mut BufferPool::default());
     }
 
     fn write(&self, mut frame: MutexGuard<'_, OpenFrame>, pool: &mut BufferPool) {

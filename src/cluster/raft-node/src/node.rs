@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU8, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
@@ -107,8 +107,6 @@ pub struct Node {
     /// `None` until the task that connects to other servers has begun.
     pub(crate) neighbours: Mutex<Option<Neighbours>>,
     pub(crate) relay: Relay,
-    /// The level of the cluster, which the links share.
-    pub(crate) level: Arc<AtomicU8>,
     pub(crate) leaders: RwLock<raft_group::AnnouncedLeaders>,
     pub(crate) heartbeat_timer: HeartbeatTimer,
     pub(crate) workers: Workers,
@@ -219,7 +217,6 @@ impl Node {
             core: Mutex::new(core),
             neighbours: Mutex::new(None),
             relay: Relay::new(RelayTable::new(own, incarnation, options.cluster.listen.port.is_some())),
-            level: Arc::new(level::Level::FIRST.0.into()),
             leaders: RwLock::default(),
             heartbeat_timer: HeartbeatTimer::default(),
             workers: Workers::new(),
@@ -278,11 +275,6 @@ impl Node {
     /// the meta group.
     pub fn set_cluster_id(&self, id: Option<u64>) {
         self.with_core(|core, context| core.change_hello(context, |hello| hello.cluster_id = id));
-    }
-
-    /// Takes the level of the cluster. Items of a higher level are not sent.
-    pub fn set_level(&self, level: level::Level) {
-        self.level.store(level.0, Ordering::Release);
     }
 
     /// Writes what is queued, records a clean stop, and closes the links. The owners have stopped.

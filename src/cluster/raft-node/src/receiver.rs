@@ -32,7 +32,7 @@ impl ReplicationHost for Node {
             nats_id: peer.server_id,
             cluster: peer.cluster,
         };
-        let link = Arc::new(Link::new(handshake, peer.connection, Vec::new(), Arc::clone(&self.level)));
+        let link = Arc::new(Link::new(handshake, peer.connection, Vec::new()));
         let hello = self.core.lock().hello();
         link.send(&hello, batch);
         Box::new(Receiver::new(self, link, batch.now.mono))
@@ -103,7 +103,7 @@ impl Receiver {
                 Received::Dropped => {}
                 Received::Hello { hello, is_first } => {
                     let server = hello.server;
-                    let is_new_carrier = is_first && link.state.is_carrier(&hello);
+                    let is_new_carrier = is_first && link.state.is_carrier();
                     node.with_core(|core, context| core.handle_hello(context, link, hello, is_first))?;
                     if is_new_carrier {
                         *carrier = Some(node.add_direct_carrier(server, link));

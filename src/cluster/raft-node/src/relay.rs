@@ -236,8 +236,7 @@ impl Node {
 
     fn open_end(self: &Arc<Self>, connection: &Arc<Connection>, other: Reachable) -> End {
         let head = RelayMessage::Frame { from: self.id, to: other.server, content: Bytes::new() }.head();
-        let link =
-            Arc::new(Link::new(Handshake::relayed(other), Arc::clone(connection), head, Arc::clone(&self.level)));
+        let link = Arc::new(Link::new(Handshake::relayed(other), Arc::clone(connection), head));
         // Under the lock, so that no later greeting precedes it.
         let core = self.core.lock();
         link.send_now(&core.hello());

@@ -158,14 +158,14 @@ impl Consumer {
         // A consumer applies its deliver policy only once. Applied again after a restart, `new` or `last` would skip
         // the messages that were stored meanwhile.
         let cursor = if store.has_state() {
-            switches = stored_state::adapt_state(&mut *store, &config, context)?;
+            switches = stored_state::adapt_state(&mut *store, &config)?;
             may_have_strays = stored_state::reconcile(&mut *store, &settings, upstream.store)?;
             let next_seq = store.state().delivered.stream_seq + 1;
             Cursor::resume(&config, &settings.filters, created, next_seq, upstream.store)?
         } else {
             let cursor = Cursor::start(&config, &settings.filters, lasts, upstream.store)?;
             stored_state::keep_start(&mut *store, &config, cursor.next_seq() - 1)?;
-            switches = stored_state::adapt_state(&mut *store, &config, context)?;
+            switches = stored_state::adapt_state(&mut *store, &config)?;
             cursor
         };
         let mut consumer = Self {

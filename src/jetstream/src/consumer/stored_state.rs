@@ -9,7 +9,6 @@ use store_format::consumer_switches::SwitchState;
 
 use super::consumer_clock::CHANGE_MIN;
 use super::settings::Settings;
-use crate::environment::StreamContext;
 
 /// Writes down where a new consumer starts, for it to start there again; durable with the store's next sync.
 pub(super) fn keep_start(store: &mut dyn ConsumerStore, config: &ConsumerConfig, below: u64) -> store::Result<()> {
@@ -129,17 +128,9 @@ fn cut_back(state: &ConsumerState, last_seq: u64) -> ConsumerState {
 }
 
 /// Gives a stored state the form that the configuration needs, and returns the switches that are in force.
-///
-/// A state that has switches keeps them: a server that starts may not know the level of its cluster yet. It only reaches other
-/// servers if that level allows it.
-pub(super) fn adapt_state(
-    store: &mut dyn ConsumerStore,
-    config: &ConsumerConfig,
-    context: &StreamContext<'_>,
-) -> store::Result<Switches> {
+pub(super) fn adapt_state(store: &mut dyn ConsumerStore, config: &ConsumerConfig) -> store::Result<Switches> {
     let state = store.state();
-    let is_allowed = |it: &Switches| it.is_empty() || state.switches.is_some() || context.environment.allows_switches();
-    let switches = Switches::of(config).ok().filter(is_allowed).unwrap_or_default();
+    let switches = Switches::of(config).unwrap_or_default();
     let positions = switches.order_by.as_ref().map(|by| match by {
         OrderBy::Subject => Vec::new(),
         OrderBy::Tokens(positions) => positions.clone(),

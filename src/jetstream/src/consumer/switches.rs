@@ -194,7 +194,7 @@ impl Consumer {
     }
 
     /// Whether order by key or dead letters are in force.
-    pub fn has_switches(&self) -> bool {
+    pub(super) fn has_switches(&self) -> bool {
         self.store.state().switches.is_some()
     }
 

@@ -39,7 +39,7 @@ impl Consumer {
         self.is_updated = true;
         self.history.record_update(&old, &self.config, context.now.wall);
         log_switching_off(&old, &self.config, self.store.state(), upstream);
-        let switches = adapt_state(&mut *self.store, &self.config, context)?;
+        let switches = adapt_state(&mut *self.store, &self.config)?;
         if switches.order_by.is_some() && self.keys.is_none() {
             self.redelivery.clear();
             self.place_cursor(self.store.state().delivered.stream_seq + 1, upstream)?;

@@ -266,8 +266,8 @@ impl Stream {
     /// Removes some of the messages that only this consumer needs, so that [`Stream::delete_consumer`] is quick. Returns whether
     /// more are left. The stream's timer then finishes the deletion, unless the caller is quicker.
     ///
-    /// This is for a store that cannot [note](store::StreamStore::set_releasing) the deletion. The consumer must then go last, or a
-    /// crash or a new leader would leave its other messages in the stream for good.
+    /// This is for a store whose disk cannot [note](store::StreamStore::set_releasing) the deletion. The consumer must then go last,
+    /// or a crash would leave its other messages in the stream for good.
     pub fn prepare_consumer_deletion(&mut self, name: &str, context: &mut StreamContext<'_>) -> bool {
         let Some(id) = self.consumers.set.id(name).filter(|_| self.is_release_pass_long()) else { return false };
         if !self.consumer(name).is_some_and(Consumer::is_leaving) && self.note_release_pass() {
@@ -278,11 +278,6 @@ impl Stream {
         let Some(consumer) = consumers.set.give_out(id) else { return false };
         let from = consumer.activity().kept_from();
         consumer.activity().set_leaving(from, next_at);
-        // A leader that ran ahead would fill the log with steps, and messages would wait for all of them.
-        let last_step = self.consumers.releases().last_step;
-        if self.rounds.are_held() && !self.is_durable(last_step) {
-            return true;
-        }
         let (next_seq, has_more) = self.release_unneeded(from, RELEASE_STEP);
         self.consumers.releases().last_step = self.store.assigned();
         self.rounds.has_stepped |= has_more;

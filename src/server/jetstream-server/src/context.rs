@@ -140,11 +140,6 @@ impl JetStreamContext {
         self.disk_reserve.as_ref().map_or(Ok(()), |reserve| reserve.admit(bytes, frees))
     }
 
-    /// Whether consumers may have order by key and dead letters.
-    pub(crate) fn allows_switches(&self) -> bool {
-        self.membership().is_none_or(|cluster| cluster.metadata().level() >= level::Level::SECOND)
-    }
-
     /// Takes over the settings of a configuration that was read again.
     pub(crate) fn set_settings(&self, settings: Settings) {
         self.settings.store(Arc::new(settings));

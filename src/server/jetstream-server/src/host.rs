@@ -143,11 +143,6 @@ impl JetStream {
             .err()
     }
 
-    /// Whether MQTT sessions may have logs: every server that may take one over can read them.
-    pub fn allows_session_logs(&self) -> bool {
-        self.cluster().is_none_or(|cluster| cluster.metadata().level() >= level::Level::THIRD)
-    }
-
     /// Returns how many JetStream servers this server's cluster has, also offline ones; 0 on a single server.
     pub fn cluster_size(&self) -> usize {
         let (Some(cluster), view) = (self.cluster(), self.context.published.view()) else { return 0 };

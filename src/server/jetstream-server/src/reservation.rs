@@ -24,7 +24,6 @@ impl JsAccount {
     pub(super) fn info(&self, consumers: u64) -> AccountInfo {
         let counters = self.api_counters();
         let all = self.tier_usage(None);
-        let features = [ORDER_BY, DEAD_LETTER].into_iter().filter(|_| self.context().allows_switches());
         let mut info = AccountInfo {
             memory: all.memory,
             storage: all.storage,
@@ -40,7 +39,7 @@ impl JsAccount {
                 errors: counters.errors.load(Ordering::Relaxed),
                 inflight: 0,
             },
-            nats_rs: Some(AccountFeatures { features: features.map(str::to_owned).collect() }),
+            nats_rs: Some(AccountFeatures { features: vec![ORDER_BY.to_owned(), DEAD_LETTER.to_owned()] }),
             ..AccountInfo::default()
         };
         let mut tiers = self.tiers.lock().clone();

@@ -75,7 +75,7 @@ pub(crate) struct Settings {
 
 /// Returns the highest format level of this server.
 ///
-/// In a debug build, `NATS_RS_TEST_LEVEL` lets it stand for a later build, so that tests can upgrade a cluster.
+/// In a debug build, `NATS_RS_TEST_LEVEL` lets it stand for another build, so that tests can upgrade a cluster.
 pub(crate) fn supported_level() -> Level {
     let claimed = cfg!(debug_assertions).then(|| std::env::var("NATS_RS_TEST_LEVEL").ok()?.parse().ok()).flatten();
     claimed.map_or(Level::SUPPORTED, Level)

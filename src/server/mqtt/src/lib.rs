@@ -36,5 +36,5 @@ mod stored;
 pub mod topic;
 
 pub use offline::Unstored;
-pub use service::{ClusterFacts, Mqtt};
+pub use service::Mqtt;
 pub use session::MqttSession;

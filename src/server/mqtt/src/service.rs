@@ -33,15 +33,6 @@ pub struct Mqtt {
     pub(crate) server: Arc<Server>,
 }
 
-/// What sessions need to know of the server's JetStream cluster. The default is that of a server without one.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct ClusterFacts {
-    /// The number of its JetStream servers.
-    pub size: usize,
-    /// Whether its format level admits servers that do not read the logs of sessions.
-    pub forbids_session_logs: bool,
-}
-
 /// What sessions know of the server.
 pub(crate) struct Server {
     pub(crate) published: Arc<Published>,
@@ -54,7 +45,8 @@ pub(crate) struct Server {
     accounts: Mutex<BTreeMap<AccountName, Arc<AccountSessions>>>,
     options: ArcSwap<Options>,
     problems: Mutex<Vec<String>>,
-    pub(crate) cluster: Box<dyn Fn() -> ClusterFacts + Send + Sync>,
+    /// Returns the number of JetStream servers in the cluster; 0 without one.
+    cluster_size: Box<dyn Fn() -> usize + Send + Sync>,
 }
 
 impl std::fmt::Debug for Server {
@@ -64,11 +56,11 @@ impl std::fmt::Debug for Server {
 }
 
 impl Mqtt {
-    /// The MQTT part of the server that `published` describes. `cluster` must not wait.
+    /// The MQTT part of the server that `published` describes. `cluster_size` must not wait.
     pub fn new(
         published: Arc<Published>,
         options: Arc<Options>,
-        cluster: impl Fn() -> ClusterFacts + Send + Sync + 'static,
+        cluster_size: impl Fn() -> usize + Send + Sync + 'static,
     ) -> Self {
         let hash = short_hash(&published.view().info.server_name);
         let releases = ReleaseCounts::new(published.memory.caches());
@@ -82,7 +74,7 @@ impl Mqtt {
             accounts: Mutex::default(),
             options: ArcSwap::new(options),
             problems: Mutex::default(),
-            cluster: Box::new(cluster),
+            cluster_size: Box::new(cluster_size),
         };
         Self { server: Arc::new(server) }
     }
@@ -184,7 +176,7 @@ impl Server {
         let options = self.options();
         match options.mqtt.stream_replicas {
             0 if options.jetstream.is_enabled && self.is_clustered() => {
-                options.cluster.routes.len().max((self.cluster)().size).clamp(1, 3) as i64
+                options.cluster.routes.len().max((self.cluster_size)()).clamp(1, 3) as i64
             }
             replicas => replicas.max(1),
         }

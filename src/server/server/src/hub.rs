@@ -1,7 +1,7 @@
 //! The owner of options, accounts and listeners: starting, commands, stopping.
 
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
@@ -150,8 +150,8 @@ impl Hub {
         let jetstream =
             Arc::new(JetStreamSwitch::new(move |account| request_account(account_requests.as_ref(), account)));
         let switch = Arc::downgrade(&jetstream);
-        let cluster = move || cluster_facts(&switch);
-        let mqtt = Arc::new(mqtt::Mqtt::new(Arc::clone(&published), Arc::clone(&options), cluster));
+        let cluster_size = move || switch.upgrade().and_then(|switch| switch.get()).map_or(0, |it| it.cluster_size());
+        let mqtt = Arc::new(mqtt::Mqtt::new(Arc::clone(&published), Arc::clone(&options), cluster_size));
         let shared = Arc::new(Shared {
             published,
             registry,
@@ -613,12 +613,6 @@ fn request_account(resolver: Option<&mpsc::Sender<AccountRequest>>, account: &st
     if let Some(resolver) = resolver {
         drop(resolver.try_send((account::AccountName::new(account), oneshot::channel().0)));
     }
-}
-
-/// What MQTT sessions need to know of the JetStream cluster.
-fn cluster_facts(switch: &Weak<JetStreamSwitch>) -> mqtt::ClusterFacts {
-    let Some(jetstream) = switch.upgrade().and_then(|switch| switch.get()) else { return Default::default() };
-    mqtt::ClusterFacts { size: jetstream.cluster_size(), forbids_session_logs: !jetstream.allows_session_logs() }
 }
 
 /// Closes the MQTT connections, and waits until their sessions have stored their wills. JetStream must still be running.

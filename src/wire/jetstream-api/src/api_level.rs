@@ -16,7 +16,7 @@ pub const API_LEVEL: u64 = 5;
 /// The level that an asset needs; stored with it.
 pub const REQUIRED_LEVEL_KEY: &str = "_nats.req.level";
 /// The version of the server that answers; in answers only.
-pub const SERVER_VERSION_KEY: &str = "_nats.ver";
+const SERVER_VERSION_KEY: &str = "_nats.ver";
 /// The level of the server that answers; in answers only.
 pub const SERVER_LEVEL_KEY: &str = "_nats.level";
 

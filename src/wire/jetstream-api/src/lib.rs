@@ -52,9 +52,9 @@ mod words;
 pub use account::{AccountInfo, AccountLimits, ApiStats, ServerLimits, TierUsage};
 pub use api_error::ApiError;
 pub use api_level::{
-    API_LEVEL, Feature, REQUIRED_LEVEL_KEY, SERVER_LEVEL_KEY, SERVER_VERSION_KEY, add_answer_metadata,
-    consumer_features, consumer_level, copy_level, first_release, fit_mqtt_stream, message_features,
-    set_consumer_level, set_stream_level, stream_features, stream_level, strip_answer_metadata, unsupported_level,
+    API_LEVEL, Feature, REQUIRED_LEVEL_KEY, SERVER_LEVEL_KEY, add_answer_metadata, consumer_features, consumer_level,
+    copy_level, first_release, fit_mqtt_stream, message_features, set_consumer_level, set_stream_level,
+    stream_features, stream_level, strip_answer_metadata, unsupported_level,
 };
 pub use consumer_check::{
     ACK_WAIT_DEFAULT, ConsumerContext, INACTIVE_THRESHOLD_DEFAULT, MAX_ACK_PENDING_DEFAULT, MAX_WAITING_DEFAULT,

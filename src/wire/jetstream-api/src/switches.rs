@@ -1,8 +1,6 @@
 //! [`Switches`]: the features that only nats-rs has, as the metadata of a consumer selects them, and what it reports of them.
 //!
-//! An update keeps the switches that it omits, see `resolve`. The exception is `consumer edit` of release 0.3.0, which
-//! the server recognises by the name of its connection. Under another name, or through a leafnode, that command removes
-//! no switch.
+//! An update keeps the switches that it omits, see `resolve`.
 //!
 //! A request with an unknown `nats-rs` key is rejected, because a mistyped switch would be ignored. A stored consumer
 //! with such a key runs, because nats-server and earlier releases store any key. So a stored typo has no effect until

@@ -51,21 +51,6 @@ fn remove_server(cluster: &mut Cluster, index: usize) {
 }
 
 #[test]
-fn a_stream_with_order_by_key_stays_on_its_server_while_another_has_level_one() {
-    let mut cluster = single_with_stream();
-    let ordered = json!({"durable_name": "K", "ack_policy": "explicit", "metadata": {"nats-rs.order_by": "subject"}});
-    cluster.api("CONSUMER.CREATE.S.K", &json!({"stream_name": "S", "config": ordered})).unwrap();
-    cluster.stop(0).unwrap();
-    cluster.server_mut(2).set_environment("NATS_RS_TEST_LEVEL", "1");
-    (0..3).for_each(|index| restart_clustered(&mut cluster, index, true));
-    cluster.wait_ready().unwrap();
-    wait_readyz(&cluster, 0);
-    let response = cluster.client(0).unwrap().api("STREAM.UPDATE.S", &config("S", 3)).unwrap();
-    assert_eq!(response["error"]["err_code"], 10036, "{response}");
-    assert_eq!(cluster.api("CONSUMER.INFO.S.K", &Value::Null).unwrap()["nats_rs"]["active"], json!(["order_by"]));
-}
-
-#[test]
 fn one_server_with_streams_grows_to_three_and_five_and_shrinks_again() {
     let mut cluster = single_with_stream();
     consume(&cluster, "S", 4);

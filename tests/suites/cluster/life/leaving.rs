@@ -1,6 +1,5 @@
 //! The store of a clustered server without its cluster: under nats-server, and converted for a single server.
 
-use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
@@ -10,7 +9,7 @@ use support::{Cluster, Implementation, released_server, retry};
 use super::{
     ack_floor, adopt, assert_holds, config, consume, publish, restart_clustered, store, store_command, undo, wait_held,
 };
-use crate::earlier_releases::{Release, earlier_releases};
+use crate::earlier_release::earlier_release;
 
 /// Checks that a nats-server exits by itself with the configuration of a stopped server.
 pub(super) fn assert_exits(program: &Path, cluster: &Cluster, index: usize) {
@@ -27,19 +26,12 @@ pub(super) fn assert_exits(program: &Path, cluster: &Cluster, index: usize) {
     );
 }
 
-/// In a sample, this build takes the place of the earlier releases.
+/// In a sample, this build takes the place of the earlier release.
 #[test]
-fn nats_server_does_not_start_on_the_store_of_a_cluster_and_earlier_releases_do() {
+fn nats_server_does_not_start_on_the_store_of_a_cluster_and_the_earlier_release_does() {
     support::needs_configured_accounts("nats-server 2.10 has no default_sentinel");
-    let earlier = if test_size::is_long() {
-        earlier_releases().map(Release::program).collect()
-    } else {
-        vec![support::nats_rs()]
-    };
-    // bfa9840d does not open a store of a higher level.
-    let launch =
-        Cluster::launch(Implementation::NatsRs, 3).adjust(|_, launch| launch.environment("NATS_RS_TEST_LEVEL", "2"));
-    let mut cluster = launch.start().unwrap();
+    let earlier = earlier_release().unwrap_or_else(support::nats_rs);
+    let mut cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
     cluster.create_stream(&config("S", 3)).unwrap();
     publish(&cluster, "S", 1..=5);
     (0..3).for_each(|index| wait_held(&cluster, index, "S", 5));
@@ -51,19 +43,13 @@ fn nats_server_does_not_start_on_the_store_of_a_cluster_and_earlier_releases_do(
         let (status, refusal) = store_command(&["prepare-for-go"], &dir, &["--yes", "--server-stopped"]);
         assert!(status == 8 && refusal.contains("would delete all its streams"), "{refusal}");
         assert_exits(&program.unwrap(), &cluster, index);
-        for account in fs::read_dir(dir.join("jetstream")).unwrap().map(|entry| entry.unwrap().path()) {
-            // 7e798bbd takes this for the store of a nats-server, and its offline commands fail on such a file.
-            assert!(!account.join("_js_/_meta_").exists() && !account.join("_js_").is_file());
-        }
-        for earlier in &earlier {
-            assert!(Command::new(earlier).args(["store", "ls"]).arg(&dir).output().unwrap().status.success());
-            let mut command = Command::new(earlier);
-            command.args(Implementation::NatsRs.arguments(cluster.server(index).config_path())).stderr(Stdio::null());
-            let mut server = command.spawn().unwrap();
-            let served = retry("a connection", || Ok(cluster.client(index)?));
-            server.kill().and_then(|()| server.wait()).unwrap();
-            served.unwrap();
-        }
+        assert!(Command::new(&earlier).args(["store", "ls"]).arg(&dir).output().unwrap().status.success());
+        let mut command = Command::new(&earlier);
+        command.args(Implementation::NatsRs.arguments(cluster.server(index).config_path())).stderr(Stdio::null());
+        let mut server = command.spawn().unwrap();
+        let served = retry("a connection", || Ok(cluster.client(index)?));
+        server.kill().and_then(|()| server.wait()).unwrap();
+        served.unwrap();
     }
     (0..3).for_each(|index| cluster.restart(index).unwrap());
     publish(&cluster, "S", 6..=6);

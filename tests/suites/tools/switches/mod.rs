@@ -5,7 +5,7 @@ mod redrive;
 use std::process::Stdio;
 
 use serde_json::{Value, json};
-use support::{Client, Cluster, Implementation, Launch, retry};
+use support::{Client, Cluster, Implementation, retry};
 
 use crate::tools::run::jetstream::JetStream;
 use crate::tools::run::{self, Run};
@@ -310,9 +310,8 @@ fn a_consumer_without_dead_letters_is_redriven_from_advisories_beside_a_stream_f
 }
 
 #[test]
-fn a_cluster_needs_level_2_and_the_store_of_a_replica_shows_its_keys() {
-    let claim = |index, launch: Launch| launch.environment("NATS_RS_TEST_LEVEL", ["2", "2", "1"][index]);
-    let mut cluster = Cluster::launch(Implementation::NatsRs, 3).adjust(claim).start().expect("it starts");
+fn the_store_of_a_replica_shows_its_keys() {
+    let mut cluster = Cluster::launch(Implementation::NatsRs, 3).start().expect("it starts");
     cluster.create_stream(&json!({"name": "S", "subjects": ["s.*"], "num_replicas": 3})).expect("it is created");
     let until = |cluster: &Cluster, user: &str, line: &str, status: i32| {
         let attempt = || {
@@ -322,12 +321,6 @@ fn a_cluster_needs_level_2_and_the_store_of_a_replica_shows_its_keys() {
         retry(line, attempt).expect("a leader responds")
     };
     let add = "consumer add S C --order-by 2 --dead-letter term --wait 1h";
-    assert_has(&until(&cluster, "app", add, 8).stderr, &["below format level 2", "meta upgrade"]);
-
-    cluster.stop(2).expect("it stops");
-    cluster.server_mut(2).set_environment("NATS_RS_TEST_LEVEL", "2");
-    cluster.restart(2).expect("it starts");
-    until(&cluster, "sys", "meta upgrade --yes", 0);
     assert_has(&until(&cluster, "app", add, 0).stderr, &["--replicas 3"]);
     until(&cluster, "app", "pub -J s.a x -H Nats-Msg-Id:1", 0);
     until(&cluster, "app", "consumer next S C --term", 0);

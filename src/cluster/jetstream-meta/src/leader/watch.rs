@@ -59,7 +59,7 @@ impl Watch {
         self.due = self.due.min(now + AFTER_NEWS);
     }
 
-    /// Admits the servers that want to join, and chooses the voters.
+    /// Raises a level that is too low, admits the servers that want to join, and chooses the voters.
     pub(super) fn review_servers(&mut self, draft: &mut Draft, context: Context<'_>, effects: &mut VecDeque<Effect>) {
         let cluster = draft.metadata.head.cluster;
         let now = context.turn.now.mono;
@@ -78,6 +78,7 @@ impl Watch {
             }
         }
         draft.decide(context, |planner| {
+            planner.raise_to_required_level();
             for (server, hello) in context.peers.iter().filter(|(server, _)| !is_offline(server)) {
                 if hello.cluster.as_ref().is_none_or(|its| its.id != cluster) || planner.metadata.has_removed(server) {
                     continue;

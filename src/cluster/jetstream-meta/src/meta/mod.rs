@@ -16,11 +16,10 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use clock::{Moment, Rng};
-use level::Level;
+use level::{Level, Upgrade};
 use raft_group::{
     DataLossCause, HostEffect, HostInput, Lane, LinkKind, LocalPeer, LogPoint, LogTrust, Member, Message, Output,
-    RaftSnapshot, Refusal, RelayMessage, Report, Retention, Role, ServerChange, ServerId, Settings, StoredLog,
-    StreamId, TrustRecord,
+    RaftSnapshot, Refusal, Report, Retention, Role, ServerChange, ServerId, Settings, StoredLog, StreamId, TrustRecord,
 };
 
 use self::discovery::{Discovery, Holdings};
@@ -166,7 +165,7 @@ impl Meta {
             None if !self.replica.is_member() => MemberState::Joining,
             None if self.reported.leader.is_none() => MemberState::Leaderless,
             None if !self.reported.is_current => MemberState::CatchingUp,
-            None => MemberState::Current,
+            None => self.level_obstacle().map_or(MemberState::Current, MemberState::BelowLevel),
         };
         MetaStatus {
             member_state,
@@ -524,11 +523,41 @@ impl Meta {
         }
         if is_tick {
             self.dismiss_removed();
+            self.review_level(raft_leader);
         }
         self.outputs.extend(
             self.replica.start_snapshot(self.settings.tuning.snapshot_bytes, is_tick).map(MetaOutput::WriteSnapshot),
         );
         self.review_discovery(turn, raft_leader.is_some(), is_tick);
+    }
+
+    /// Has the meta leader raise a cluster that is below the required level. A leader of this build does that unasked.
+    fn review_level(&mut self, leader: Option<ServerId>) {
+        let own = self.replica.own.server;
+        let metadata = &self.replica.metadata;
+        if !self.reported.is_current || leader.is_none_or(|leader| leader == own) {
+            return;
+        }
+        // The raise cannot be undone, so it is left to the servers of the hub.
+        if metadata.server(own).is_none() || metadata.is_leafnode(own) {
+            return;
+        }
+        if matches!(metadata.required_upgrade(), Upgrade::Possible(_)) {
+            self.outputs.push_back(MetaOutput::RequestUpgrade(Level::REQUIRED));
+        }
+    }
+
+    /// Returns what the raise to the required level waits for; `None` if the cluster has that level.
+    fn level_obstacle(&self) -> Option<String> {
+        let metadata = &self.replica.metadata;
+        match metadata.required_upgrade() {
+            Upgrade::Unneeded(_) => None,
+            blocked @ Upgrade::Blocked(..) => Some(format!("{blocked}; upgrade or remove these servers")),
+            Upgrade::Possible(_) if metadata.is_leafnode(self.replica.own.server) => {
+                Some("run 'nats-rs meta upgrade' on the hub".to_owned())
+            }
+            Upgrade::Possible(_) => Some("the meta leader has not raised it yet".to_owned()),
+        }
     }
 
     fn show_metadata(&mut self, leader: Option<ServerId>) {
@@ -693,12 +722,6 @@ impl Meta {
     fn send(&mut self, to: ServerId, control: MetaMessage) {
         if to == self.replica.own.server {
             return self.own_controls.push_back(control);
-        }
-        // A leafnode that joins has no metadata yet, but a hub relays only from this level on.
-        let of_link =
-            if self.discovery.peers.kind(to) == Some(LinkKind::Hub) { RelayMessage::LEVEL } else { Level::FIRST };
-        if control.level() > self.replica.metadata.level().max(of_link) {
-            return tracing::error!("JetStream cluster does not send a message of format level {}", control.level());
         }
         let lane = if matches!(control, MetaMessage::Piece { .. }) { Lane::Bulk } else { Lane::Log };
         self.outputs.push_back(MetaOutput::Host(HostEffect::Control(to, lane, encode(&control).into())));

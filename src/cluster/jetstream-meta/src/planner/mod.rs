@@ -82,7 +82,7 @@ impl<'a> Planner<'a> {
     /// could undo one of its successor.
     pub(crate) fn keep_consumers(&mut self, record: &StreamRecord, from: ServerId, all: Vec<(String, Option<Bytes>)>) {
         let is_latest = record.involves(from) && self.leader_of(record).is_none_or(|leader| leader == from);
-        if !is_latest || !record.keeps_consumers(self.metadata.level()) {
+        if !is_latest || !record.keeps_consumers() {
             return;
         }
         for (name, definition) in all {

@@ -32,6 +32,12 @@ impl ClusterMetadata {
         };
         self.servers().find(is_named).ok_or_else(|| ErrorCode::ClusterServerNotMember.error())
     }
+
+    /// Returns whether `META.UPGRADE` can raise the cluster to [`Level::REQUIRED`].
+    pub(crate) fn required_upgrade(&self) -> Upgrade {
+        let members: Vec<_> = self.servers().map(|server| (server.info.name.as_str(), server.level)).collect();
+        Upgrade::to(Level::REQUIRED, self.level(), &members)
+    }
 }
 
 impl Planner<'_> {
@@ -127,6 +133,22 @@ impl Planner<'_> {
         }
     }
 
+    /// Raises a cluster that is below [`Level::REQUIRED`].
+    ///
+    /// Unlike `META.UPGRADE`, it does not wait for offline members that last ran an older build. After a full stop, the metadata
+    /// has that build for every server that has not returned yet, and no replicated stream would run until the last one has.
+    pub(crate) fn raise_to_required_level(&mut self) {
+        let level = self.metadata.level();
+        if level < Level::REQUIRED {
+            tracing::info!("JetStream cluster raises its format level from {level} to {}", Level::REQUIRED);
+            self.set_level(Level::REQUIRED);
+        }
+    }
+
+    fn set_level(&mut self, level: Level) {
+        self.change(Change::Head(Arc::new(Head { level, ..(*self.metadata.head).clone() })));
+    }
+
     /// `META.UPGRADE`. A server that is offline counts with the level that it had when it was last connected.
     pub(crate) fn upgrade(&mut self, level: Level) -> Result<Done, ApiError> {
         // A server that has just returned with an older build is not in the metadata with its level yet.
@@ -138,7 +160,7 @@ impl Planner<'_> {
                 self.plan
                     .risks
                     .push(format!("the format level rises to {level}; builds without it can no longer be used"));
-                self.change(Change::Head(Arc::new(Head { level, ..(*self.metadata.head).clone() })));
+                self.set_level(level);
             }
             Upgrade::Unneeded(current) if current == level => {}
             refused @ (Upgrade::Unneeded(_) | Upgrade::Blocked(..)) => {

@@ -19,11 +19,11 @@ const INVENTORY_BYTES_MAX: u64 = 4 << 30;
 /// A request without a response is repeated after this time.
 const REPEAT_PAUSE: Duration = Duration::from_secs(1);
 
-/// Choices no longer wait for a connected server that is silent for this long. Earlier versions never respond.
+/// Choices no longer wait for a connected server that is silent for this long.
 const SILENCE_MAX: Duration = Duration::from_secs(30);
 
-/// The messages with which servers exchange inventories. Any message may be lost. Earlier versions ignore these,
-/// because they are not JSON.
+/// The messages with which servers exchange inventories. Any message may be lost.
+/// Unlike the other control messages of a server, they are not JSON.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum InventoryMessage {
     /// Requests the part of the receiver's inventory that begins at this offset.

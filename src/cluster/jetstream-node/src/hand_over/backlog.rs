@@ -2,11 +2,11 @@
 //!
 //! They wait on the old leader until they are sent, and on the successor until it accepts them. The successor reports with `Taken`
 //! what it has accepted, and the old leader stays a window ahead of that. So any backlog passes at the speed of the successor's
-//! disk, without filling the link. Below format level 4 there is no `Taken`, and so no flow control.
+//! disk, without filling the link.
 
 use std::collections::VecDeque;
 
-/// While so much waits to be passed on, further messages stay in the inbox. Without flow control, it is all that a leader passes on.
+/// While so much waits to be passed on, further messages stay in the inbox.
 const WAITING_BYTES_MAX: u64 = 64 << 20;
 
 /// How far a leader is ahead of what its successor has taken.
@@ -20,10 +20,8 @@ pub(super) struct Backlog {
     done_bytes: u64,
     /// Their value after the last message that was no tick of this replica.
     owed_bytes: u64,
-    /// The last `Taken`; `None` without flow control.
-    taken_bytes: Option<u64>,
-    /// Whether the old leader has reached its limit without flow control.
-    is_cut: bool,
+    /// The last `Taken`.
+    taken_bytes: u64,
 }
 
 impl Backlog {
@@ -47,19 +45,12 @@ impl Backlog {
         self.messages.iter().map(|message| &**message)
     }
 
-    /// Whether the successor has all messages. Without flow control, it is only known that they were sent.
+    /// Whether the successor has all messages.
     pub(super) fn has_arrived(&self) -> bool {
-        self.is_empty() && self.taken_bytes.is_none_or(|taken| taken >= self.owed_bytes)
-    }
-
-    /// Returns whether the old leader may pass on a message of this length. After one that it may not, it passes on no other.
-    pub(super) fn admit(&mut self, len: usize) -> bool {
-        self.is_cut |= self.taken_bytes.is_none() && self.done_bytes + len as u64 > WAITING_BYTES_MAX;
-        !self.is_cut
+        self.is_empty() && self.taken_bytes >= self.owed_bytes
     }
 
     pub(super) fn push(&mut self, message: Box<[u8]>) {
-        debug_assert!(!self.is_cut, "no message follows one that was turned away");
         self.waiting_bytes += message.len() as u64;
         self.messages.push_back(message);
     }
@@ -74,7 +65,7 @@ impl Backlog {
     }
 
     pub(super) fn pop_within_window(&mut self) -> Option<Box<[u8]>> {
-        if self.taken_bytes.is_some_and(|taken| self.done_bytes.saturating_sub(taken) >= WINDOW_BYTES) {
+        if self.done_bytes.saturating_sub(self.taken_bytes) >= WINDOW_BYTES {
             return None;
         }
         self.pop()
@@ -86,7 +77,7 @@ impl Backlog {
     }
 
     pub(super) fn handle_taken(&mut self, bytes: u64) {
-        self.taken_bytes = Some(bytes);
+        self.taken_bytes = bytes;
     }
 }
 
@@ -97,7 +88,6 @@ mod tests {
     #[test]
     fn messages_have_arrived_when_the_successor_has_taken_them_although_ticks_are_under_way() {
         let (mut old, mut successor) = (Backlog::default(), Backlog::default());
-        old.handle_taken(0);
         (0..6).for_each(|_| old.push(vec![0; 1 << 20].into()));
         for expected in [4, 2] {
             let sent: Vec<_> = std::iter::from_fn(|| old.pop_within_window()).collect();

@@ -37,7 +37,7 @@ use crate::host::{Effect, Host, Sharing, Unconfirmed};
 use backlog::Backlog;
 use watch::{Abort, HUB_SILENCE_MAX, SILENCE_MAX, Watch};
 
-/// The tick of an old leader that has a successor. Every release takes it as a passed message that concerns no consumer.
+/// The tick of an old leader that has a successor. The successor takes it as a passed message that concerns no consumer.
 const PASSED_TICK: Input<'static> =
     Input { kind: InputKind::FlowReply, subject: b"", reply: b"", headers: b"", payload: b"" };
 
@@ -74,7 +74,7 @@ enum Stage {
 impl HandOver {
     /// Whether the group of a replica can change its leader this way. The queue group does not reach other clusters.
     pub(crate) fn is_possible(replica: &StreamReplica, host: &impl Host) -> bool {
-        let Some(metadata) = host.metadata().filter(|it| it.level() >= HandOverMessage::LEVEL) else { return false };
+        let Some(metadata) = host.metadata() else { return false };
         let mut clusters = members(replica).filter_map(|server| Some(&metadata.server(server)?.info.cluster));
         clusters.next().is_some_and(|first| clusters.all(|other| other == first))
     }
@@ -194,7 +194,7 @@ impl HandOver {
         true
     }
 
-    /// Steps that do not fit the stage are repetitions, which earlier releases send, or have crossed an `End`.
+    /// Steps that do not fit the stage are repetitions, or have crossed an `End`.
     fn handle_step(
         &mut self,
         from: ServerId,
@@ -259,10 +259,6 @@ impl HandOver {
             return false;
         }
         let Some(bytes) = self.message(HandOverStep::Passed(*input)).encode() else { return false };
-        if !self.backlog.admit(bytes.len()) {
-            record_dropped(input, host);
-            return false;
-        }
         self.backlog.push(bytes.into());
         self.send_backlog(host);
         true
@@ -455,7 +451,7 @@ impl HandOver {
         self.watch.begin_stage(host.context().now.mono);
     }
 
-    /// Shows the other side that this one works, with a message that changes nothing else, also in earlier releases.
+    /// Shows the other side that this one works, with a message that changes nothing else.
     fn send_tick(&mut self, replica: &StreamReplica, host: &mut impl Host) {
         debug_assert!(self.is_active() && self.stage != Stage::Ended, "only the two leaders tick");
         if self.partner.is_none() {
@@ -465,10 +461,8 @@ impl HandOver {
             // It must not wait for the window.
             let bytes = self.send_to_partner(HandOverStep::Passed(PASSED_TICK), host);
             self.backlog.record_tick(bytes);
-        } else if has_flow_control(host) {
-            self.report_taken(host);
         } else {
-            self.send_to_partner(HandOverStep::Leading, host);
+            self.report_taken(host);
         }
     }
 
@@ -485,9 +479,7 @@ impl HandOver {
 
     fn report_taken(&self, host: &mut impl Host) {
         debug_assert!(!self.is_giving(), "only the successor takes passed messages");
-        if has_flow_control(host) {
-            self.send_to_partner(HandOverStep::Taken(self.backlog.done_bytes()), host);
-        }
+        self.send_to_partner(HandOverStep::Taken(self.backlog.done_bytes()), host);
     }
 
     /// Returns the length of the message.
@@ -538,10 +530,6 @@ fn record_dropped(input: &Input<'_>, host: &mut impl Host) {
     if is_plain(input) {
         host.perform(Effect::Dropped(1));
     }
-}
-
-fn has_flow_control(host: &impl Host) -> bool {
-    host.metadata().is_some_and(|it| it.level() >= HandOverMessage::FLOW_CONTROL_LEVEL)
 }
 
 fn leads(replica: &StreamReplica) -> bool {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use clock::Moment;
 
-/// Releases up to 0.6.0 end a hand-over after 2 s without a message, so three ticks may be late.
+/// How often each side shows that it works. Twenty ticks fit into [`SILENCE_MAX`].
 const TICK: Duration = Duration::from_millis(500);
 
 /// For how long the partner, or a route that owes a PONG, may send nothing.

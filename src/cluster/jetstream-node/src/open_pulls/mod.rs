@@ -9,9 +9,8 @@
 //! - it expects heartbeats, and has ended with 503 or `409 Server Shutdown`, after which clients continue to wait;
 //! - it shared its reply subject with another open request, and has ended with a status or by `max_bytes`;
 //! - its messages have a pin ID, and fill `max_bytes` exactly;
-//! - it was relayed again during a change of leader, or through a server of release 0.4.0;
-//! - it came through a gateway, a leafnode or a server without JetStream, and its leader runs 0.4.0 or died just after
-//!   serving it.
+//! - it was relayed again during a change of leader;
+//! - it came through a gateway, a leafnode or a server without JetStream, and its leader died just after serving it.
 //!
 //! A request on those ways gets no status if its last message was lost with the leader, but the notice of its end was
 //! not.

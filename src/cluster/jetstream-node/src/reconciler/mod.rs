@@ -14,6 +14,7 @@
 //! | `Faulty` | an action fails, or a fault ends the replica | every 5 s |
 //! | `WithoutAccount` | its account has no JetStream here | every 5 s, and when the account opens |
 //! | `Kept` | a leafnode would delete or offer the files, and its account has not logged in to the hub | every 5 s |
+//! | `BelowLevel` | it needs a replica, and the cluster is below the required format level | every 5 s, and when the level rises |
 //! | `Undecided` | the inventories of nats-servers have not chosen a replica | every 5 s, and when one arrives |
 //! | `Offered` | the files are offered for adoption | every 5 s, and on the response |
 //! | `OfferFailed` | `Offered`, and the cluster was not available | within 5 s, with a new offer |
@@ -36,6 +37,7 @@ use std::time::Duration;
 use clock::Moment;
 use jetstream_api::{ApiError, ErrorCode};
 use jetstream_meta::{ClusterMetadata, FileAction, Phase, StoredStream, StreamRecord, StreamReport};
+use level::Level;
 use raft_group::{ServerId, StreamId};
 
 use crate::Event;
@@ -74,6 +76,8 @@ pub enum Idle {
     WithoutAccount,
     /// This leafnode neither deletes nor offers the files, because their account has not logged in to the hub.
     Kept,
+    /// The stream needs a replica here, and the cluster is below [`Level::REQUIRED`]. One that is standalone so far keeps running.
+    BelowLevel,
     /// It is a stream of a nats-server, and the servers have not chosen the replica from which it continues.
     Undecided,
     /// The files were offered to the cluster, which has not responded since this time.
@@ -225,7 +229,7 @@ impl Reconciler {
         (account, stream): (&str, &str),
         reserved: Option<StreamId>,
     ) -> Option<Arc<StreamRecord>> {
-        let record = metadata.find(account, stream).filter(|record| reserved.is_none_or(|id| id == record.id))?;
+        let record = metadata.find(account, stream).filter(|record| reserved == Some(record.id))?;
         self.reservations.take(record, own).then(|| Arc::clone(record))
     }
 
@@ -457,6 +461,7 @@ impl Reconciler {
         }
         match self.idle.get(&name_of(record))? {
             Idle::Faulty(reason) => Some(reason.clone()),
+            Idle::BelowLevel => Some(format!("its cluster is below format level {}", Level::REQUIRED)),
             Idle::WithoutAccount => Some("its account has no JetStream on this server".to_owned()),
             Idle::Kept => Some("its account has not logged in to the hub".to_owned()),
             Idle::Undecided | Idle::Offered(_) | Idle::OfferFailed | Idle::Refused(_) | Idle::Orphan(_) => None,

@@ -17,6 +17,7 @@ use clock::Timestamp;
 use jetstream_api::{ErrorCode, StorageType};
 use jetstream_meta::{ClusterMetadata, FileAction, Offer, Phase, StoredStream, StreamRecord, StreamReport};
 use jetstream_replica::StreamSpec;
+use level::Level;
 use raft_group::{BootstrapServer, Bug, ServerId, StreamId};
 use store::Label;
 
@@ -168,6 +169,9 @@ impl Reconciliation {
             Some(Idle::Kept) => tracing::warn!(
                 "Stream '{account} > {stream}' does not run and keeps its files, because its account has not logged in to the hub"
             ),
+            Some(Idle::BelowLevel) => {
+                tracing::info!("Stream '{account} > {stream}' waits for format level {}", Level::REQUIRED);
+            }
             Some(Idle::Undecided | Idle::Offered(_) | Idle::OfferFailed | Idle::Refused(_) | Idle::WithoutAccount)
             | None => {}
         }
@@ -180,6 +184,11 @@ impl Reconciliation {
     /// Returns the record for which this server needs the name.
     fn wanted(&self, own: ServerId) -> Option<Arc<StreamRecord>> {
         self.record().filter(|record| may_have_data(record, own) && !is_deleted_early(record, own)).cloned()
+    }
+
+    /// Whether no replica may start yet. It would write formats of the required level, and count on them in the other replicas.
+    fn awaits_level(&self) -> bool {
+        self.metadata.level() < Level::REQUIRED
     }
 
     fn spec(&self, record: &StreamRecord) -> StreamSpec {
@@ -200,7 +209,9 @@ impl Reconciliation {
         let own = local.id();
         if let Some(record) = self.wanted(own).filter(|record| can_follow(running, record, local)) {
             self.stage = Stage::Done;
-            if record.phase != Phase::Restoring {
+            if !record.is_standalone && self.awaits_level() {
+                self.idle = Some(Idle::BelowLevel);
+            } else if record.phase != Phase::Restoring {
                 // A restored stream waits until the meta group has noted that it is in place.
                 self.actions.push_back(Action::Update(Arc::clone(&record), self.spec(&record)));
             }
@@ -454,7 +465,11 @@ impl Reconciliation {
         let spec = self.spec(&record);
         // A stream that has just become standalone may still have the files of its last group, or only its log.
         if !record.is_standalone || local.has_logs(record.id) || files == Files::WithSnapshot {
-            self.actions.push_back(Action::OpenReplica(record, spec));
+            if self.awaits_level() {
+                self.idle = Some(Idle::BelowLevel);
+            } else {
+                self.actions.push_back(Action::OpenReplica(record, spec));
+            }
         } else if files == Files::WithoutSnapshot {
             self.actions.extend([Action::Open(Arc::clone(&record)), Action::Update(record, spec)]);
         } else {

@@ -218,6 +218,27 @@ fn an_assigned_stream_starts_from_what_the_server_has() {
 }
 
 #[test]
+fn below_the_required_level_only_standalone_streams_run() {
+    let below = |record| Arc::new(ClusterMetadata::of(vec![record], Vec::new()).at_level(Level::THIRD));
+    assert_eq!(Server::default().reconcile(&below(record(5, &[1]))), "Create");
+    assert_eq!(Server::with_files(5, false).reconcile(&below(record(5, &[1]))), "Open Update");
+
+    let running = RunningStream { created: created(5), logged_as: None, is_retired: false, has_ended: false };
+    let standalone = Server { running: Some(running), ..Server::with_files(5, false) };
+    for (mut server, record, after_raise) in [
+        (Server::default(), record(5, &[1, 2, 3]), "OpenReplica"),
+        (Server::with_files(5, true), record(5, &[1, 2, 3]), "OpenReplica"),
+        (Server::with_files(5, true), scaled_down(5), "OpenReplica"),
+        (standalone, record(5, &[1, 2, 3]), "Update"),
+    ] {
+        assert_eq!(server.reconcile(&below(record.clone())), "");
+        assert_eq!(server.idle(), Some(&Idle::BelowLevel));
+        assert_eq!(server.reconcile(&listing(record)), after_raise);
+        assert_eq!(server.idle(), None);
+    }
+}
+
+#[test]
 fn an_empty_stream_is_new_only_at_its_first_start_in_the_chosen_process() {
     let is_new = |server: &mut Server, record| {
         let mut reconciliation = server.reconciler.begin(name(), listing(record));
@@ -482,9 +503,9 @@ fn a_reservation_is_given_back_unless_a_restore_takes_it() {
         (streams, reconciler.next_retry().since(now).as_secs())
     };
     assert_eq!([0, 2, 3, 10].map(&mut given_back), [(vec![], 3), (vec![], 1), (vec![2], 5), (vec![], 5)]);
-    assert!(
-        ["S1", "S2"].iter().all(|name| reconciler.take_reservation(&metadata, OWN.server, ("A", name), None).is_none())
-    );
+    for (name, id) in [("S1", 1), ("S2", 2)] {
+        assert!(reconciler.take_reservation(&metadata, OWN.server, ("A", name), Some(StreamId(id))).is_none());
+    }
 }
 
 #[test]

@@ -70,10 +70,7 @@ impl StreamRunner {
         host.perform(Effect::UncountMemory(self.storage));
         let files = host.replica_settings(spec.assignment.stream).files(&spec);
         let adopted = files.adopt(*stream, &mut host.context());
-        let opened = adopted.and_then(|(mut applied, _)| {
-            applied.begin_at_level(spec.level);
-            Replicated::open(spec, Some(applied), host)
-        });
+        let opened = adopted.and_then(|(applied, _)| Replicated::open(spec, Some(applied), host));
         let mut replicated = opened.inspect_err(|_| host.perform(Effect::Availability(Availability::Ended)))?;
         self.generation.end(host);
         replicated.start(host);

@@ -339,7 +339,7 @@ impl World {
             Received::Dropped if reader.server().is_none() => self.count("frames of links that have ended"),
             Received::Dropped => {}
             Received::Hello { hello, is_first } => {
-                let is_new_carrier = is_first && link.state.is_carrier(&hello);
+                let is_new_carrier = is_first && link.state.is_carrier();
                 self.with_node(slot, |core, context| core.handle_hello(context, link, hello, is_first))?;
                 if link.state.is_foreign() {
                     self.count("greetings from another cluster");

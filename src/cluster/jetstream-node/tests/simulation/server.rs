@@ -683,6 +683,7 @@ impl World {
                     let id = id.map(|id| id.0);
                     self.with_node(slot, |core, context| core.change_hello(context, |hello| hello.cluster_id = id));
                 }
+                MetaOutput::RequestUpgrade(_) => panic!("the cluster has begun below the required level"),
                 MetaOutput::Rescued { .. } => {}
                 MetaOutput::Removed { .. } => self.schedule_input(slot, MS, Input::Removed),
             }

@@ -64,7 +64,6 @@ pub struct Applied {
     purge_counts: Vec<u64>,
     snapshots: SnapshotPace,
     digests: Digests,
-    /// Empty below level 3.
     pub(crate) lineage: Lineage,
     /// The last entry that may have removed a message which was missing then; 0 if there is none.
     purged_index: u64,
@@ -223,12 +222,6 @@ impl Applied {
             failure: None,
             loaded: None,
         })
-    }
-
-    /// Lets an adopted stream in memory keep its sizes, if the cluster allows that. With those of earlier levels, a full one would
-    /// be above its limit. Its first snapshot tells the other replicas.
-    pub fn begin_at_level(&mut self, level: level::Level) {
-        self.store.set_memory_sizes(level >= level::Level::FOURTH);
     }
 
     /// Applies the next committed entry. Entries that the log has for itself are passed without bytes. Returns whether the entry

@@ -45,8 +45,6 @@ use store_format::FormatError;
 use store_format::consumer::ConsumerState;
 use store_format::cursor::{Cursor, put_counted, put_uvarint, put_varint};
 
-use crate::fast_batches::FAST_BATCH_LEVEL;
-
 /// The longest entry, unless it has only one change.
 pub const ENTRY_LEN_MAX: usize = 1 << 20;
 /// The length of an entry without changes.
@@ -261,8 +259,9 @@ impl<'a> Change<'a> {
             Self::AppendLater(_) | Self::TimeBack(_) | Self::MemorySizes | Self::Reprieve(_) | Self::Releasing(_) => {
                 Level::FOURTH
             }
-            Self::FastBatch { .. } | Self::FastBatchEnd(_) => FAST_BATCH_LEVEL,
-            Self::Consumer(_, ConsumerChange::Skipped(_)) => Level::THIRD,
+            Self::FastBatch { .. } | Self::FastBatchEnd(_) | Self::Consumer(_, ConsumerChange::Skipped(_)) => {
+                Level::THIRD
+            }
             Self::Consumer(_, ConsumerChange::Switch(_)) => Level::SECOND,
             Self::Consumer(_, ConsumerChange::Replaced(state)) if state.switches.is_some() => Level::SECOND,
             Self::Append { .. }

@@ -2,7 +2,6 @@
 
 use clock::Moment;
 use jetstream::{Delivered, StreamContext};
-use level::Level;
 use raft_group::{HostEffect, Liveness, LogChange, LogPoint, LogRead, Output, Retention};
 use store::Position;
 
@@ -239,10 +238,7 @@ impl StreamReplica {
             None => _ = self.contents.open(&self.files, &self.spec.config, context)?.apply(id, bytes)?,
         }
         let applied = self.contents.open(&self.files, &self.spec.config, context)?;
-        // A start may know an earlier level than the snapshot, and a lineage must have no gaps.
-        if let Some(local_peer) = &self.local_peer
-            && (self.spec.level >= Level::THIRD || applied.lineage.last().is_some())
-        {
+        if let Some(local_peer) = &self.local_peer {
             applied.lineage.record(GroupPoint { group: local_peer.store_group(), point });
         }
         if raft_group::Bug::ExpiresByOwnClock.is_on() {

@@ -23,7 +23,6 @@ use store::Position;
 
 use super::{ReplicaOutput, StreamSpec};
 use crate::change::level_of;
-use crate::fast_batches::FAST_BATCH_LEVEL;
 use crate::{LocalFault, StreamLeader};
 
 /// Messages that one consumer may deliver before others get their turn.
@@ -107,7 +106,7 @@ impl StreamLeader {
     ///
     /// The first leader always does, so the log does not depend on the configuration with which a replica was created.
     pub(super) fn follow_spec(&mut self, spec: &StreamSpec, context: &mut StreamContext<'_>) -> Result<(), LocalFault> {
-        self.store().set_level(spec.level);
+        self.store().record_memory_sizes();
         if self.proposals.config_version < Some(spec.config_version) {
             self.configure((*spec.config).clone(), spec.config_version, context)?;
             self.proposals.config_version = Some(spec.config_version);
@@ -147,7 +146,7 @@ impl StreamLeader {
         if group.is_handing_over() && !was_handing_over {
             self.stream().fast_batches().repeat_all();
         }
-        let has_batches = allowed >= FAST_BATCH_LEVEL && self.has_fast_batch_changes();
+        let has_batches = self.has_fast_batch_changes();
         let bytes = self.recorded_bytes() + usize::from(has_batches);
         let (messages, durable) = (self.stream().messages_in_flight(), self.stream().store().durable());
         let Proposals { awaited, gathering, .. } = &mut self.proposals;
@@ -184,9 +183,7 @@ impl StreamLeader {
             }
         }
         while let Some(entry) = self.proposals.unproposed.front() {
-            // The level may have been raised since this replica was last given its record.
-            let is_raised = || context.environment.allows_switches() || self.applied().level() >= Level::SECOND;
-            if level_of(entry) > allowed && (level_of(entry) > Level::SECOND || !is_raised()) {
+            if level_of(entry) > allowed {
                 return Err(LocalFault::AboveLevel { needed: level_of(entry), allowed });
             }
             match group.propose(entry.clone()) {

@@ -51,7 +51,6 @@ use raft_group::{
 };
 use store::{Durability, Position, StoreDirectory};
 
-use crate::fast_batches::FAST_BATCH_LEVEL;
 use crate::store_sync::{StoreSync, SyncInput};
 use crate::{Applied, LocalFault, ReplicaFiles, StreamLeader, SyncSettings};
 use contents::Contents;
@@ -94,7 +93,7 @@ pub struct StreamSpec {
     pub config: Arc<StreamConfig>,
     /// Increases with each update of the configuration.
     pub config_version: u64,
-    /// The level of the cluster. The replica writes and sends nothing above it.
+    /// The level of the cluster, at least [`Level::REQUIRED`]. The replica writes nothing above it.
     pub level: Level,
     /// Where it is, and where it should be.
     pub assignment: Arc<Assignment>,
@@ -461,12 +460,6 @@ impl StreamReplica {
     /// Returns the stream of a leader, even if it may not respond to requests.
     pub fn led_stream(&mut self) -> Option<&mut Stream> {
         self.contents.leader().map(|leader| leader.stream())
-    }
-
-    /// Whether it leads, and a change of leader would end a fast batch because the level of the cluster is too low to record it.
-    pub fn would_end_fast_batch(&mut self) -> bool {
-        self.spec.level < FAST_BATCH_LEVEL
-            && self.led_stream().is_some_and(|stream| stream.fast_batches().open_count() > 0)
     }
 
     /// See [`RaftGroup::set_taking_over`].

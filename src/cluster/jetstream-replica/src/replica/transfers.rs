@@ -37,7 +37,6 @@ impl StreamReplica {
             servers_with_data,
             is_related,
             last_committed,
-            level: self.spec.level,
             group,
             applied,
             turn,

@@ -16,7 +16,6 @@
 //! | 12 | `DeletedRequest` | group, round, first sequence |
 //! | 13 | `DeletedResponse` | round, index, first message, next sequence, deleted sequences |
 
-use level::Level;
 use raft_group::{GroupId, PeerId};
 use store::StoredMessage;
 use store_format::cursor::{Cursor, put_counted, put_uvarint};
@@ -140,28 +139,6 @@ pub struct DeletedResponse {
 }
 
 impl<'a> RepairMessage<'a> {
-    /// Returns the lowest level that has this control message.
-    pub fn level(&self) -> Level {
-        match self {
-            Self::Transfer(
-                _,
-                Step::Offer { .. }
-                | Step::Accept
-                | Step::Refuse
-                | Step::Cancel
-                | Step::Fetched
-                | Step::Want { .. }
-                | Step::Data(_)
-                | Step::Credit(_),
-            )
-            | Self::Digest(..)
-            | Self::RepairRequest { .. }
-            | Self::RepairResponse(..)
-            | Self::DeletedRequest { .. }
-            | Self::DeletedResponse(..) => Level::FIRST,
-        }
-    }
-
     /// Returns the control message's bytes.
     pub fn encode(&self) -> Vec<u8> {
         let numbers = |kind: u8, numbers: &[u64]| {

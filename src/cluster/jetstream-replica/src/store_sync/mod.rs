@@ -26,7 +26,6 @@ use std::time::Duration;
 use bytes::Bytes;
 use clock::Moment;
 use comparison::Comparison;
-use level::Level;
 use raft_group::{Lane, Member, RaftGroup, RaftSnapshot, Role, ServerId};
 use receiver::Receiver;
 use repair::Repair;
@@ -125,8 +124,6 @@ pub(crate) struct Context<'a> {
     pub(crate) is_related: bool,
     /// The last committed entry with data that the store has, or the log of an earlier peer.
     pub(crate) last_committed: Option<GroupPoint>,
-    /// The level of the cluster.
-    pub(crate) level: Level,
     pub(crate) group: &'a mut RaftGroup,
     pub(crate) applied: Option<&'a mut Applied>,
     pub(crate) turn: raft_group::RaftContext<'a>,
@@ -314,13 +311,6 @@ impl StoreSync {
 
 impl Context<'_> {
     fn send(&mut self, to: ServerId, lane: Lane, control: &RepairMessage<'_>) {
-        if control.level() > self.level {
-            return tracing::error!(
-                "JetStream stream '{}' does not send a message of format level {}",
-                self.label(),
-                control.level()
-            );
-        }
         self.outputs.push(SyncOutput::Control(to, lane, control.encode().into()));
     }
 

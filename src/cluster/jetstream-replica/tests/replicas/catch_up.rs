@@ -226,9 +226,8 @@ fn an_erased_message_leaves_blocks_and_logs_also_on_a_member_that_was_away() {
 }
 
 #[test]
-fn all_replicas_in_memory_count_as_nats_server_does_from_an_entry_of_level_four_on() {
+fn all_replicas_in_memory_count_as_nats_server_does() {
     let mut trio = Trio::new(config(r#""storage":"memory""#));
-    trio.respecify(|spec| spec.level = level::Level::THIRD);
     trio.lead(|leader, context| {
         for headers in ["", "NATS/1.0\r\nA: b\r\n\r\n"].map(str::as_bytes) {
             let kind = jetstream::InputKind::Publish;
@@ -241,8 +240,6 @@ fn all_replicas_in_memory_count_as_nats_server_does_from_an_entry_of_level_four_
         trio.pass(std::time::Duration::from_secs(3));
         [0, 1, 2].map(|at| trio.applied(at).store().state().bytes)
     };
-    assert_eq!(bytes(&mut trio), [34 + 56; 3]);
-    trio.respecify(|spec| spec.level = level::Level::FOURTH);
     assert_eq!(bytes(&mut trio), [20 + 38; 3]);
     trio.stop(2);
     trio.start(2);

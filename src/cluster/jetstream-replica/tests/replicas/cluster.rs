@@ -285,17 +285,22 @@ impl Cluster {
                 |at: &usize| self.log[*at].0.term == id.term && decode(*at).is_none_or(|entry| entry.is_continued);
             let first = (0..at).rev().take_while(is_part).last().unwrap_or(at);
             for entry in (first..=at).filter_map(decode) {
+                let mut timestamp = entry.time;
                 for change in &entry.changes {
+                    if let Change::Time(time) = change {
+                        timestamp = *time;
+                    } else if matches!(change, Change::AppendLater(_)) {
+                        timestamp = timestamp + Duration::from_nanos(1);
+                    }
                     if let Change::Skip { count, .. } = change {
                         seq += count;
                     } else if let Change::Purge(Purge::Below(below)) = change {
                         seq = seq.max(below - 1);
-                    } else if let Change::Append { message, .. } = change {
+                    } else if let Change::Append { message, .. } | Change::AppendLater(message) = change {
                         seq += 1;
                         let [subject, headers, payload] =
                             [message.subject, message.headers, message.payload].map(<[u8]>::to_vec);
-                        self.history
-                            .insert(seq, StoredMessage { seq, timestamp: entry.time, subject, headers, payload });
+                        self.history.insert(seq, StoredMessage { seq, timestamp, subject, headers, payload });
                     }
                 }
             }

@@ -85,6 +85,8 @@ fn a_stream_keeps_everything_in_both_directions() {
         let disk = SimDisk::new(1);
         let replica_files = replica_files(&disk, &config, false);
         let mut applied = with_context(|context| filled(&replica_files, &config, context)).0;
+        // In a group, the first leader records this.
+        applied.store_mut().set_memory_sizes(true);
         let picture = picture_of(&mut applied);
         assert_eq!(
             (picture.ids.len(), picture.schedules.entries.len(), picture.consumers[0].4.pending.len()),
@@ -232,9 +234,7 @@ fn the_messages_of_a_deleted_consumer_go_after_a_change_of_replicas() {
     let leader_of = |applied, context: &mut StreamContext<'_>| {
         let parts =
             LeaderParts { applied, created: START, account: "A".to_owned(), domain: None, start: Position::default() };
-        let mut leader = StreamLeader::new(parts, context).unwrap();
-        leader.stream().store_as_mut::<jetstream_replica::LeaderStore>().unwrap().set_level(level::Level::FOURTH);
-        leader
+        StreamLeader::new(parts, context).unwrap()
     };
     for (storage, is_scaled_up) in [("file", false), ("file", true), ("memory", false), ("memory", true)] {
         let config = config(&format!(r#""storage":"{storage}","retention":"interest""#));

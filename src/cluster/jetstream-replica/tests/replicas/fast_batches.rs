@@ -3,15 +3,13 @@
 use std::time::Duration;
 
 use jetstream::{Input, InputKind};
-use level::Level;
 
 use crate::cluster::config;
 use crate::trio::{TICK, Trio};
 
 /// A stream whose first server leads, and has stored three messages of a batch.
-fn begun(level: Level, gaps: &str) -> Trio {
+fn begun(gaps: &str) -> Trio {
     let mut trio = Trio::new(config(r#""allow_batched":true"#));
-    trio.respecify(|spec| spec.level = level);
     let acks = send(&mut trio, gaps, &["1.0", "2.1", "3.1"]);
     assert_eq!(acks, [ack(0), ack(2)]);
     trio
@@ -47,8 +45,7 @@ fn is_unknown(responses: &[String]) -> bool {
 
 #[test]
 fn a_batch_continues_after_planned_changes_also_with_a_successor_that_has_restarted() {
-    let mut trio = begun(Level::THIRD, "fail");
-    assert_eq!(trio.with(0, |replica, _, _| replica.would_end_fast_batch()), Some(false));
+    let mut trio = begun("fail");
     trio.stop(1);
     trio.start(1);
     trio.pass(Duration::from_secs(2));
@@ -65,7 +62,7 @@ fn a_batch_continues_after_planned_changes_also_with_a_successor_that_has_restar
 fn messages_that_were_lost_with_a_leader_are_a_gap() {
     let gap = r#"{"type":"gap","last_seq":4,"seq":6}"#.to_owned();
     for (gaps, last) in [("ok", end(4, 6)), ("fail", end(3, 3))] {
-        let mut trio = begun(Level::THIRD, gaps);
+        let mut trio = begun(gaps);
         trio.cut_power(0);
         trio.leader();
         assert_eq!(heard(&mut trio), [ack(3)]);
@@ -75,17 +72,8 @@ fn messages_that_were_lost_with_a_leader_are_a_gap() {
 
 #[test]
 fn a_batch_that_has_timed_out_stays_ended() {
-    let mut trio = begun(Level::THIRD, "ok");
+    let mut trio = begun("ok");
     trio.pass(Duration::from_secs(11));
     trio.hand_over(1);
     assert!(is_unknown(&send(&mut trio, "ok", &["4.1"])));
-}
-
-#[test]
-fn below_its_level_a_batch_ends_and_its_publisher_hears_how_far_it_is_stored() {
-    let mut trio = begun(Level::SECOND, "fail");
-    assert_eq!(trio.with(0, |replica, _, _| replica.would_end_fast_batch()), Some(true));
-    trio.hand_over(1);
-    assert_eq!(heard(&mut trio), [ack(3)]);
-    assert!(is_unknown(&send(&mut trio, "fail", &["4.1"])));
 }

@@ -177,7 +177,7 @@ fn the_bytes_of_every_note_between_replicas_stay() {
         ),
     ];
     for (control, bytes) in controls {
-        assert_eq!((control.encode(), control.level()), (bytes.to_vec(), Level::FIRST), "{control:?}");
+        assert_eq!(control.encode(), bytes.to_vec(), "{control:?}");
         assert_eq!(RepairMessage::decode(bytes), Ok(control));
     }
 }

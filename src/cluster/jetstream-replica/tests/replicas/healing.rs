@@ -601,11 +601,17 @@ fn a_lost_history_wins_no_election_although_it_has_had_more() {
 #[test]
 fn a_restored_quorum_whose_clocks_went_back_keeps_a_copy_of_its_history_if_a_compacted_log_wins() {
     let mut trio = elect_after_a_restore(Duration::from_secs(3600));
-    // The log with the latest term wins, and one member that lacks its entries proves nothing.
-    assert_eq!(trio.leader(), 1);
+    // The log with the latest term wins. Its lineage shows each of the others that they have another history.
+    trio.wait_until(|trio| trio.counts.distrusts[2] > 0);
     trio.start(0);
-    assert_eq!(trio.wait_until_equal().messages.len(), 102);
-    assert!(trio.servers[0].disk.exists(Path::new("/data/nats-rs/set-aside/1/jetstream/A/streams/S")).unwrap());
+    trio.wait_until(|trio| trio.counts.distrusts[0] > 0);
+    trio.pass(Duration::from_secs(1));
+    assert_eq!(trio.counts.distrusts[1], 0);
+    assert_eq!(trio.applied(1).store().state().msgs, 102);
+    let block = Path::new("/data/nats-rs/set-aside/1").join(Trio::block(1).strip_prefix("/data").unwrap());
+    let kept = trio.servers[0].disk.contents(&block).expect("the store is set aside");
+    assert!(String::from_utf8_lossy(&kept).contains(&payload(105)), "it lacks the last message after the restore");
+    assert!(trio.servers[2].disk.exists(&block).unwrap());
 }
 
 #[test]
@@ -614,11 +620,6 @@ fn a_lost_history_is_set_aside_although_the_others_have_compacted_their_logs() {
     for (lost, is_untrusted) in [(0, false), (0, true), (5, false), (5, true)] {
         let case = format!("{lost} lost, {is_untrusted}");
         let mut trio = Trio::new(config(""));
-        trio.spec.level = level::Level::THIRD;
-        for at in 0..3 {
-            let spec = trio.spec.clone();
-            trio.with(at, |replica, _, _| replica.handle_spec(spec));
-        }
         trio.publish(2);
         trio.pass(Duration::from_millis(200));
         let images =

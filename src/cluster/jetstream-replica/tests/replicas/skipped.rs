@@ -1,7 +1,6 @@
 //! All replicas know how far the filter of a consumer has skipped messages.
 
 use jetstream::{Input, InputKind};
-use level::Level;
 
 use crate::cluster::{START, config, consumer};
 use crate::trio::{TICK, Trio};
@@ -23,8 +22,6 @@ fn what_a_filter_has_skipped_outlasts_restarts_and_leaders_but_no_reset() {
         trio.lead(|leader, context| leader.stream().handle(&input, context));
         skipped(trio)
     };
-    assert_eq!(pull(&mut trio), [0; 3], "older builds could not read it");
-    trio.respecify(|spec| spec.level = Level::THIRD);
     assert_eq!(pull(&mut trio), [5; 3]);
 
     trio.stop(1);

@@ -2,8 +2,6 @@
 
 use std::time::Duration;
 
-use level::Level;
-
 use crate::cluster::config;
 use crate::trio::{TICK, Trio};
 
@@ -79,9 +77,8 @@ fn messages_expire_in_time_while_the_log_is_ahead_of_all_clocks() {
 }
 
 /// Three replicas whose messages live for 20 s, with one message.
-fn aging(level: Level) -> Trio {
+fn aging() -> Trio {
     let mut trio = Trio::new(config(r#""max_age":20000000000"#));
-    trio.respecify(|spec| spec.level = level);
     trio.publish(1);
     trio
 }
@@ -94,7 +91,7 @@ fn left_after(trio: &mut Trio, seconds: u32) -> u64 {
 #[test]
 fn messages_age_by_monotonic_time_while_clocks_are_in_doubt() {
     for lag in [Duration::ZERO, HOUR, 2 * HOUR] {
-        let mut trio = aging(Level::THIRD);
+        let mut trio = aging();
         trio.stop(0);
         (trio.clock_lead, trio.clock_lag, trio.clock_doubt) = (HOUR, lag, Some(HOUR));
         assert_eq!(left_after(&mut trio, 10), 1);
@@ -106,7 +103,7 @@ fn messages_age_by_monotonic_time_while_clocks_are_in_doubt() {
 #[test]
 fn messages_from_a_doubt_keep_their_lifetime_whichever_clock_was_right() {
     for (lead, restarts) in [(HOUR, false), (HOUR, true), (Duration::ZERO, false), (Duration::ZERO, true)] {
-        let mut trio = aging(Level::THIRD);
+        let mut trio = aging();
         trio.pass(10 * SECOND);
         trio.clock_doubt = Some(HOUR);
         trio.publish(1);
@@ -120,7 +117,7 @@ fn messages_from_a_doubt_keep_their_lifetime_whichever_clock_was_right() {
 
 #[test]
 fn a_message_that_is_a_few_seconds_ahead_does_not_age_by_the_wrong_clock_of_a_later_one() {
-    let mut trio = aging(Level::FOURTH);
+    let mut trio = aging();
     trio.pass(5 * SECOND);
     (trio.clock_lag, trio.clock_doubt) = (6 * SECOND, Some(HOUR));
     trio.publish(1);
@@ -131,7 +128,7 @@ fn a_message_that_is_a_few_seconds_ahead_does_not_age_by_the_wrong_clock_of_a_la
 
 #[test]
 fn messages_keep_their_lifetime_under_the_next_leader_if_all_known_clocks_were_behind() {
-    let mut trio = aging(Level::FOURTH);
+    let mut trio = aging();
     trio.pass(10 * SECOND);
     trio.clock_doubt = Some(Duration::ZERO);
     trio.publish(1);
@@ -142,16 +139,14 @@ fn messages_keep_their_lifetime_under_the_next_leader_if_all_known_clocks_were_b
 }
 
 #[test]
-fn an_empty_stream_returns_from_the_future_from_level_four_on() {
-    for level in [Level::THIRD, Level::FOURTH] {
-        let mut trio = aging(level);
-        trio.clock_lag = HOUR;
-        assert_eq!(left_after(&mut trio, 23), 0);
-        trio.publish(1);
-        trio.wait_until_equal();
-        trio.stop(0);
-        let ahead = trio.lead(|leader, context| leader.applied().store().state().last_time.since(context.now.wall));
-        assert_eq!(ahead.is_zero(), level == Level::FOURTH);
-        assert_eq!([15, 10].map(|seconds| left_after(&mut trio, seconds)), [1, 0]);
-    }
+fn an_empty_stream_returns_from_the_future() {
+    let mut trio = aging();
+    trio.clock_lag = HOUR;
+    assert_eq!(left_after(&mut trio, 23), 0);
+    trio.publish(1);
+    trio.wait_until_equal();
+    trio.stop(0);
+    let ahead = trio.lead(|leader, context| leader.applied().store().state().last_time.since(context.now.wall));
+    assert_eq!(ahead, Duration::ZERO);
+    assert_eq!([15, 10].map(|seconds| left_after(&mut trio, seconds)), [1, 0]);
 }

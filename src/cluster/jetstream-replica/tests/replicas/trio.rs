@@ -113,7 +113,7 @@ impl Trio {
             created: START,
             config,
             config_version: 0,
-            level: level::Level::FIRST,
+            level: level::Level::SUPPORTED,
             assignment,
             is_standalone: false,
         };
@@ -141,14 +141,6 @@ impl Trio {
         trio.wait_until(|trio| trio.spec.assignment.is_complete());
         trio.counts = Counts::default();
         trio
-    }
-
-    /// Changes what the meta group says of the stream.
-    pub(crate) fn respecify(&mut self, change: impl FnOnce(&mut StreamSpec)) {
-        change(&mut self.spec);
-        let replicas = self.servers.iter_mut().filter_map(|server| server.replica.as_mut());
-        replicas.for_each(|replica| replica.handle_spec(self.spec.clone()));
-        self.settle();
     }
 
     /// Hands the leadership to a server.

@@ -11,7 +11,7 @@ use crate::greeting::Hello;
 use crate::host::Lane;
 use crate::ids::{ServerId, StreamId};
 use crate::message::{Item, ServerHeartbeat};
-use crate::relay::{LinkKind, Reachable, RelayMessage};
+use crate::relay::{LinkKind, Reachable};
 
 /// Server heartbeats show that a server is live. Other traffic counts if none has come for this long, because one may
 /// wait behind it.
@@ -93,9 +93,9 @@ impl LinkState {
         !self.is_foreign() || matches!(item, Item::Hello(_) | Item::Control(Some(StreamId::META), _))
     }
 
-    /// Whether the connection also carries the frames of leafnodes, once it has begun with this greeting.
-    pub fn is_carrier(&self, hello: &Hello) -> bool {
-        !self.is_relayed() && self.handshake.lane == Lane::Log && hello.level >= RelayMessage::LEVEL
+    /// Whether the connection also carries the frames of leafnodes.
+    pub fn is_carrier(&self) -> bool {
+        !self.is_relayed() && self.handshake.lane == Lane::Log
     }
 }
 

@@ -3,7 +3,7 @@
 //! A link passes these states:
 //!
 //! - **New**: only its [`LinkReader`](super::LinkReader) knows it. Its first item must be a [`Hello`], which is refused if the
-//!   sender runs on a copy of another server's store.
+//!   sender runs on a copy of another server's store, or does not support [`Level::REQUIRED`].
 //! - **Foreign**: it is in the [`Links`](super::Links), but carries only greetings and the discovery of the cluster. It stays so
 //!   while the two servers name different clusters.
 //! - **Open for groups**: it has carried a server heartbeat and the list of leaderships, and carries all items.
@@ -206,7 +206,7 @@ impl<L: Link> NodeCore<L> {
     /// Takes a [`Received::Hello`](super::Received::Hello).
     ///
     /// # Errors
-    /// The sender runs on a copied store. The caller logs that, and closes the connection.
+    /// The sender runs on a copied store, or its build is too old. The caller logs that, and closes the connection.
     pub fn handle_hello(
         &mut self,
         context: NodeContext<'_>,
@@ -219,6 +219,9 @@ impl<L: Link> NodeCore<L> {
         let lane = handshake.lane;
         if id == self.hello.server {
             return Err(format!("its store directory is a copy of this server's; {COPIED}"));
+        }
+        if hello.level < Level::REQUIRED {
+            return Err(format!("it does not support format level {}; upgrade it", Level::REQUIRED));
         }
         if self.others.len() >= SERVERS_MAX {
             self.forget_unlinked();

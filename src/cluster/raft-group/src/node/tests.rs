@@ -3,6 +3,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use clock::{Moment, Now, Timestamp};
+use level::Level;
 
 use super::*;
 use crate::{Body, Entry, GroupId, Incarnation, Lane, LinkKind, LogPoint, Message, Payload, PeerId, RaftMessage};
@@ -64,7 +65,12 @@ fn handshake(name: &str, kind: LinkKind, serial: u64) -> Handshake {
 }
 
 fn remote_on(handshake: Handshake, id: u64, incarnation: u64) -> Remote {
-    let hello = Hello { server: ServerId(id), incarnation: Incarnation(incarnation), ..Hello::default() };
+    let hello = Hello {
+        server: ServerId(id),
+        incarnation: Incarnation(incarnation),
+        level: Level::REQUIRED,
+        ..Hello::default()
+    };
     Remote { link: Arc::new(LinkState::new(handshake)), hello, stats: ServerStats::default(), remembered: None }
 }
 
@@ -212,6 +218,15 @@ fn a_copied_store_is_refused_while_the_original_runs() {
     server.connect(&remote("b", 2, 6)).unwrap();
     assert!(!original.link.is_open(), "that is a restart");
     assert_eq!(server.take_effects(), "Connected((2)) Restarted((2)) Connected((2))");
+}
+
+#[test]
+fn a_server_below_the_required_level_is_refused() {
+    let mut server = Server::new();
+    let mut old = remote("b", 2, 5);
+    old.hello.level = Level::THIRD;
+    assert_eq!(server.connect(&old), Err("it does not support format level 4; upgrade it".to_owned()));
+    assert_eq!(server.core.servers().count(), 0);
 }
 
 #[test]

@@ -9,7 +9,6 @@
 //! Texts and lists begin with their length.
 
 use bytes::Bytes;
-use level::Level;
 
 use crate::codec::{Decoded, Reader, checked, decode_all, put, put_bytes, with_checksum};
 use crate::error::WireError;
@@ -64,9 +63,6 @@ pub enum RelayMessage {
 }
 
 impl RelayMessage {
-    /// The format level that has these messages.
-    pub const LEVEL: Level = Level::SECOND;
-
     /// Returns the bytes that precede the content of a [`Self::Frame`], and all bytes of any other message.
     pub fn head(&self) -> Vec<u8> {
         let mut fields = Vec::new();

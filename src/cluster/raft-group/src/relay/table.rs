@@ -106,7 +106,7 @@ impl RelayTable {
         &self.hubs
     }
 
-    /// Takes the replication connection of a server that supports [`RelayMessage::LEVEL`], in place of any earlier one.
+    /// Takes the replication connection of a server, in place of any earlier one.
     pub fn add_direct(&mut self, carrier: CarrierId, server: Reachable) {
         self.direct.retain(|_, (known, _)| known.server != server.server);
         self.last_path += 1;

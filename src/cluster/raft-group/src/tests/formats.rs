@@ -25,7 +25,7 @@ fn assert_pinned(item: Item, bytes: &[u8]) {
     let head = [(bytes.len() as u32).to_le_bytes(), crc32c::crc32c(bytes).to_le_bytes()];
     let (pinned, mut frame) = ([head.as_flattened(), bytes].concat(), Vec::new());
     encode_frame(std::slice::from_ref(&item), &mut frame);
-    assert_eq!((frame, item.level(), FRAME_KIND), (pinned.clone(), Level::FIRST, 1), "{item:?}");
+    assert_eq!((frame, FRAME_KIND), (pinned.clone(), 1), "{item:?}");
     assert_eq!(decode_frame(&mut pinned.as_slice().into()), Ok(Some(vec![item])));
 }
 

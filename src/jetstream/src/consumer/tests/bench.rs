@@ -41,10 +41,6 @@ impl Environment for Ears {
         !self.deaf.contains(subject)
     }
 
-    fn allows_switches(&self) -> bool {
-        true
-    }
-
     fn pressure(&self, _subject: &[u8]) -> u8 {
         self.pressure
     }

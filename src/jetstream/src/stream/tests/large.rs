@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use disk::{Fault, FaultKind, Operation, SimDisk};
 use jetstream_api::RetentionPolicy;
 use jetstream_api::request::{MsgDeleteRequest, PurgeRequest};
 use store::Filter;
 
-use super::Bench;
+use super::{Bench, say, sync};
 use crate::consumer::Delivered;
 use crate::environment::StreamContext;
 use crate::input::{Input, InputKind};
@@ -151,9 +152,6 @@ fn purges_in_every_turn_do_not_keep_a_consumer_from_its_count() {
 fn the_messages_of_a_deleted_consumer_go_afterwards_also_if_the_stream_is_opened_again() {
     let test = || {
         let mut bench = shops(RetentionPolicy::Interest);
-        if let Some(leader) = bench.stream.store_as_mut::<jetstream_replica::LeaderStore>() {
-            leader.set_level(level::Level::FOURTH);
-        }
         let delete = |name, stream: &mut Stream, context: &mut StreamContext<'_>| {
             assert!(!stream.prepare_consumer_deletion(name, context) && stream.delete_consumer(name, context).unwrap());
         };
@@ -179,9 +177,6 @@ fn the_messages_of_a_deleted_consumer_go_afterwards_also_if_the_stream_is_opened
 fn all_messages_go_at_once_with_the_last_consumer() {
     let test = || {
         let mut bench = Bench::new(|config| (config.retention, config.deny_purge) = (RetentionPolicy::Interest, true));
-        if let Some(leader) = bench.stream.store_as_mut::<jetstream_replica::LeaderStore>() {
-            leader.set_level(level::Level::FOURTH);
-        }
         bench.add_consumer("all", "s.>");
         turn(&mut bench, |stream, context| (1..=MESSAGES).for_each(|number| store_order(stream, number, context)));
         turn(&mut bench, |stream, context| assert!(stream.delete_consumer("all", context).unwrap()));
@@ -193,29 +188,20 @@ fn all_messages_go_at_once_with_the_last_consumer() {
 }
 
 #[test]
-fn below_level_four_a_consumer_of_a_long_interest_stream_is_deleted_after_its_messages() {
-    let test = || {
-        let mut bench = shops(RetentionPolicy::Interest);
-        turn(&mut bench, |stream, context| assert!(stream.prepare_consumer_deletion("3", context)));
-        let left = MESSAGES - MESSAGES / SHOPS;
-        assert!((left + 1..MESSAGES).contains(&bench.stream.state(false).messages));
-        assert_eq!(bench.stream.next_deadline(bench.now).map(|(at, _)| at), Some(bench.now.wall + crate::STEP_PAUSE));
-        bench.now.mono = bench.now.mono + crate::STEP_PAUSE;
-        turn(&mut bench, |stream, context| assert_eq!(stream.handle_timer(context).expect("memory"), ["3"]));
-        assert_eq!((bench.stream.state(false).messages, bench.stream.consumer_counts().all), (left, SHOPS));
-    };
-    as_leader(test);
-}
-
-#[test]
-fn a_leader_takes_no_further_steps_of_a_deletion_before_the_last_is_applied() {
-    as_leader(|| {
-        let mut bench = shops(RetentionPolicy::Interest);
-        turn(&mut bench, |stream, context| {
-            assert!(stream.prepare_consumer_deletion("3", context));
-            let assigned = stream.store.assigned();
-            assert!(stream.prepare_consumer_deletion("3", context));
-            assert_eq!(stream.store.assigned(), assigned);
-        });
-    });
+fn a_consumer_of_a_long_interest_stream_is_deleted_after_its_messages_if_the_disk_cannot_note_that() {
+    let disk = SimDisk::new(1);
+    let mut bench = super::on(&disk, |config| config.retention = RetentionPolicy::Interest);
+    (0..=SHOPS).for_each(|shop| bench.add_consumer(&shop.to_string(), &format!("s.*.{shop}")));
+    let (_, request) =
+        say(&mut bench, |stream, context| (1..=MESSAGES).for_each(|number| store_order(stream, number, context)));
+    sync(&mut bench, request);
+    let (operation, kind) = (Operation::Open, FaultKind::TooManyFiles);
+    disk.add_fault(Fault { operation, path_part: "releasing".to_owned(), skip: 0, times: u64::MAX, kind });
+    say(&mut bench, |stream, context| assert!(stream.prepare_consumer_deletion("3", context)));
+    let left = MESSAGES - MESSAGES / SHOPS;
+    assert!((left + 1..MESSAGES).contains(&bench.stream.state(false).messages));
+    assert_eq!(bench.stream.next_deadline(bench.now).map(|(at, _)| at), Some(bench.now.wall + crate::STEP_PAUSE));
+    bench.now.mono = bench.now.mono + crate::STEP_PAUSE;
+    say(&mut bench, |stream, context| assert_eq!(stream.handle_timer(context).expect("there is space"), ["3"]));
+    assert_eq!((bench.stream.state(false).messages, bench.stream.consumer_counts().all), (left, SHOPS));
 }

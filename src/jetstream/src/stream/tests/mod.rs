@@ -45,10 +45,6 @@ impl Environment for Everybody {
         true
     }
 
-    fn allows_switches(&self) -> bool {
-        true
-    }
-
     fn pressure(&self, _subject: &[u8]) -> u8 {
         0
     }

@@ -16,10 +16,6 @@ impl Environment for Recorder {
         true
     }
 
-    fn allows_switches(&self) -> bool {
-        true
-    }
-
     fn pressure(&self, _subject: &[u8]) -> u8 {
         0
     }

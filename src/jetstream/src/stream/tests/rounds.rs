@@ -7,7 +7,6 @@ use clock::{Now, Rng, Timestamp};
 use jetstream_api::request::{MsgDeleteRequest, PurgeRequest};
 use jetstream_api::{DiscardPolicy, Nanos, Republish, StorageType, StreamConfig};
 use jetstream_replica::{EntryId, LeaderStore};
-use level::Level;
 use store::{StoredMessage, SyncRequest};
 
 use super::{Bench, on_disk};
@@ -60,10 +59,7 @@ impl Run {
             config.duplicate_window = Nanos::from_secs(60);
             config.republish = Some(Republish { src: "s.>".to_owned(), dest: "to.>".to_owned(), headers_only: false });
         };
-        let mut bench = if storage == StorageType::Memory { Bench::new(change) } else { on_disk(change) };
-        if let Some(leader) = bench.stream.store_as_mut::<LeaderStore>() {
-            leader.set_level(if seed.is_multiple_of(2) { Level::FOURTH } else { Level::THIRD });
-        }
+        let bench = if storage == StorageType::Memory { Bench::new(change) } else { on_disk(change) };
         let mut run =
             Self { bench, sync: None, entries: VecDeque::new(), arrivals: Vec::new(), results: Results::default() };
         run.settle();

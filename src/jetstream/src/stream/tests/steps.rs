@@ -28,12 +28,9 @@ fn pull(stream: &mut Stream, consumer: &str, context: &mut StreamContext<'_>) {
     stream.handle(&Input { kind: InputKind::Pull, subject, reply: b"worker", headers: b"", payload: b"1" }, context);
 }
 
-/// A stream with these messages. A leader has the level that allows steps.
+/// A stream with these messages.
 fn filled(msgs: u64, payload: &[u8], subject_of: impl Fn(u64) -> &'static str) -> Bench {
     let mut bench = Bench::new(|_| {});
-    if let Some(leader) = bench.stream.store_as_mut::<jetstream_replica::LeaderStore>() {
-        leader.set_level(level::Level::THIRD);
-    }
     turn(&mut bench, |stream, context| {
         for seq in 1..=msgs {
             publish(stream, subject_of(seq), payload, context);

@@ -109,11 +109,11 @@ pub struct PeerTraits {
     pub has_account: bool,
     pub has_headers: bool,
     pub has_traces: bool,
-    /// Nothing shows that it is nats-rs. That is also true of a leafnode of release 0.3.0 or earlier.
+    /// Nothing shows that it is nats-rs.
     pub is_nats_server: bool,
     /// It knows the mark of messages that must not become requests.
     pub has_response_mark: bool,
-    /// Its publishers wait while this server does not read. Those of release 0.5.0 and earlier do not.
+    /// Its publishers wait while this server does not read.
     pub waits_for_room: bool,
     /// It knows the mark of messages that another server has passed on for a queue group.
     pub has_tried_mark: bool,

@@ -176,16 +176,13 @@ fn obstacle(options: &Options, hub: &PeerInfo) -> Option<String> {
     } else if !options.has_clustered_jetstream() {
         ("the leafnode is a single server", "set \"extension_hint: will_extend\" on the leafnode")
     } else if hub.frames == 0 {
-        (
-            "the hub is a single server, has no JetStream, or has an older build",
-            "make the hub a JetStream cluster of current builds",
-        )
+        ("the hub is a single server, or has no JetStream", "make the hub a JetStream cluster")
     } else if hub.shares_jetstream {
         return None;
     } else if hub.acc_is_sys {
         (
-            "the hub has an older build, or does not admit the user to replication",
-            "upgrade it, allow the user \"$NRG.>\", and remove empty values of default_js_domain",
+            "the hub does not admit the user to replication",
+            "allow the user \"$NRG.>\", and remove empty values of default_js_domain",
         )
     } else {
         ("the remote for the system account logs in to another account", "use a user of the hub's system account")

@@ -96,12 +96,7 @@ impl Api {
 }
 
 impl Call<'_> {
-    /// Returns who has sent the request. If it has come through a leafnode, that is the leafnode.
-    pub(super) fn client(&self) -> Option<ClientInfo> {
-        self.api.client_of(self.message).and_then(|it| serde_json::from_str(it.get()).ok())
-    }
-
-    /// Describes [`Call::client`] for the log.
+    /// Describes who has sent the request, for the log. If it has come through a leafnode, that is the leafnode.
     pub(super) fn requester(&self) -> String {
         self.api.requester(self.message)
     }

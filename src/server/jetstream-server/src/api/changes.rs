@@ -16,7 +16,7 @@ use super::for_account::request_of;
 /// Who has sent a request about an account.
 pub(super) struct Requester {
     account: String,
-    /// `None` for a request of a server, or one that a server of an older release has relayed.
+    /// `None` for a request of a server.
     client: Option<ClientInfo>,
     /// See [`About::shared_requester`].
     shared: Option<String>,

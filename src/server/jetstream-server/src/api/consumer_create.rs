@@ -9,13 +9,13 @@ use jetstream_api::advisory::Action;
 use jetstream_api::api_subjects::ConsumerCreateSubject;
 use jetstream_api::request::{ConsumerAction, CreateConsumerRequest};
 use jetstream_api::response::ConsumerCreated;
-use jetstream_api::switches::{self, Switches};
+use jetstream_api::switches;
 use jetstream_api::time::WrittenTime;
 use jetstream_api::{
     AccountLimits, AckPolicy, ApiError, ConsumerConfig, ConsumerContext, ConsumerInfo, ErrorCode, Nanos,
-    RetentionPolicy, SERVER_VERSION_KEY, ServerLimits, StreamConfig, check_consumer, check_consumer_request,
-    check_consumer_update, check_work_queue, check_work_queue_update, complete_changed_consumer, complete_new_consumer,
-    copy_level, headers, is_valid_name, reader, set_consumer_level,
+    RetentionPolicy, ServerLimits, StreamConfig, check_consumer, check_consumer_request, check_consumer_update,
+    check_work_queue, check_work_queue_update, complete_changed_consumer, complete_new_consumer, copy_level, headers,
+    is_valid_name, reader, set_consumer_level,
 };
 use jetstream_node::{ChangeKind, no_consumer_store};
 
@@ -50,8 +50,7 @@ pub(super) fn create(call: &mut Call<'_>, subject: ConsumerCreateSubject<'_>) ->
     let (account_limits, _) = account.policy().select(tier.unwrap_or(stream.num_replicas))?;
     let headers = check_identity(call, &owner, &request.config)?;
     let limits = (account.context().settings().limits, account_limits);
-    let keeps_switches = !is_edit_of_older_tool(call, &request);
-    let adding = Adding { account, stream: &stream, limits, keeps_switches, is_of_reader };
+    let adding = Adding { account, stream: &stream, limits, is_of_reader };
     let changing = owner.lock_changes();
     let mut rng = Rng::seeded(call.batch.rng.next_u64());
     let (mut planned, old, others) = call.read_stream(&owner, |core| {
@@ -99,16 +98,6 @@ pub(super) fn create(call: &mut Call<'_>, subject: ConsumerCreateSubject<'_>) ->
 
 fn name_of(config: &ConsumerConfig) -> &str {
     if config.is_durable() { &config.durable_name } else { &config.name }
-}
-
-/// Whether the request is from `consumer edit` of a release that switches dead letters off by omitting their key.
-///
-/// That command sends back the metadata that it has read, with the server's version, which later releases remove. An application
-/// that has saved the configuration before a switch was set sends the same. Only the name of the connection tells them apart.
-fn is_edit_of_older_tool(call: &Call<'_>, request: &CreateConsumerRequest) -> bool {
-    request.action == ConsumerAction::Update
-        && request.config.metadata.contains_key(SERVER_VERSION_KEY)
-        && call.client().is_some_and(|client| client.connection.name.starts_with("nats-rs "))
 }
 
 /// A mirror or source asks by a fixed name. If consumers decide what stays, it gets a durable consumer whose flow control
@@ -212,8 +201,6 @@ struct Adding<'a> {
     account: &'a JsAccount,
     stream: &'a StreamConfig,
     limits: (ServerLimits, AccountLimits),
-    /// Whether an existing consumer keeps the switches that the request does not mention.
-    keeps_switches: bool,
     is_of_reader: bool,
 }
 
@@ -236,11 +223,8 @@ impl Adding<'_> {
         let (server, account) = self.limits;
         let context = ConsumerContext { server, account, stream: self.stream, is_pedantic: request.pedantic };
         let mut config = check_consumer(&config, context)?;
-        if Switches::of(&config).is_ok_and(|it| !it.is_empty()) && !self.account.context().allows_switches() {
-            return Err(ErrorCode::ClusterUnSupportFeature.error());
-        }
         let existing = core.consumer(name_of(&config)).map(Consumer::config);
-        let kept = existing.filter(|_| self.keeps_switches).map(|existing| &existing.metadata);
+        let kept = existing.map(|existing| &existing.metadata);
         switches::resolve(&mut config.metadata, kept.unwrap_or(&BTreeMap::new()));
         if existing.is_some() {
             return Ok(Planned::Change(Box::new(config)));

@@ -12,7 +12,6 @@ use jetstream_api::response::StreamCreated;
 use jetstream_api::{ApiError, ErrorCode, StreamConfig};
 use jetstream_meta::{Request, StreamRecord, StreamReport};
 use jetstream_node::{ClusterView, is_config_of, keep_identity, latest_replicas};
-use level::Level;
 use monitor_api::Change;
 use server_core::Batch;
 
@@ -48,11 +47,8 @@ pub(super) fn list(call: &mut Call<'_>) -> Result<(), ApiError> {
         // A server that has just returned may not know of the purge yet.
         let kept = findings.deleted.into_values().flatten().filter(|it| !is_of_purged_account(it, &metadata));
         let mut streams = latest_replicas(kept.collect(), !missing.is_empty());
-        // A leader of an earlier release would name another identity.
-        if metadata.level() >= Level::THIRD {
-            for stream in &mut streams {
-                keep_identity(stream);
-            }
+        for stream in &mut streams {
+            keep_identity(stream);
         }
         respond(streams, missing, batch);
     });

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use parking_lot::{Condvar, Mutex};
 use server_core::{Batch, InternalDelivery, InternalReceiver};
 
-/// How long the sender may be silent. Tools before 0.5.0 send pieces that take 7 s at 640 kbit/s.
+/// How long the sender may be silent. A piece of 512 KiB takes 7 s at 640 kbit/s.
 const SILENCE_MAX: Duration = Duration::from_secs(10);
 
 /// Bytes that may wait to be written; whoever sends more without waiting for acknowledgements fails.

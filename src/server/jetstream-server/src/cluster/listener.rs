@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use level::Level;
 use raft_group::ServerId;
 use server_core::Batch;
 
@@ -21,6 +22,9 @@ pub(crate) trait ClusterListener: Send + Sync {
 
     /// The meta group has lost its quorum of so many voters, and continues with this server's metadata.
     fn handle_meta_rescue(&self, quorum: u64);
+
+    /// The meta leader has to raise the cluster to this level.
+    fn request_upgrade(&self, level: Level, batch: &mut Batch);
 
     /// The cluster has removed this server. JetStream stops next.
     fn handle_removal(&self, batch: &mut Batch);

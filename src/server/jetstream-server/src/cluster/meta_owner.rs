@@ -379,6 +379,7 @@ impl Driver {
                 }
             }
             MetaOutput::Response(id, response) => self.waiting.remove(&id)?(response, batch),
+            MetaOutput::RequestUpgrade(level) => cluster.notify(|listener| listener.request_upgrade(level, batch)),
             MetaOutput::WriteSnapshot(job) => return Some(job),
             MetaOutput::Rescued { quorum } => cluster.notify(|listener| listener.handle_meta_rescue(quorum)),
             MetaOutput::Removed { joins_again } => {
@@ -396,7 +397,6 @@ impl Driver {
             if let Err(error) = store::raise_level(&RealDisk, self.context.directory.paths(), metadata.level()) {
                 return cluster.meta.fail(format!("JetStream cannot record the format level of its cluster: {error}"));
             }
-            cluster.node.set_level(metadata.level());
         }
         cluster.node.set_metadata(Arc::clone(metadata));
         let before = cluster.metadata.swap(Arc::clone(metadata));

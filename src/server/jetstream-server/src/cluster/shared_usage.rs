@@ -1,7 +1,6 @@
 //! What accounts and servers use in the whole cluster. Each server puts its own figures into its server heartbeats, as JSON.
 //!
-//! A server seldom sends the whole list of its accounts, and otherwise those that differ from that list. Releases up to 0.5.0 read only
-//! the whole list, so it is sent for each change while one of them is connected.
+//! A server seldom sends the whole list of its accounts, and otherwise those that differ from that list.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -33,7 +32,7 @@ struct Held {
     revision: u64,
     memory: u64,
     file: u64,
-    /// The kinds of storage for which leaders must accept no more messages. Older builds ignore it.
+    /// The kinds of storage for which leaders must accept no more messages.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     overfull: Vec<StorageType>,
     /// Only a leafnode of 0.7.0 sends it: the accounts whose streams there the hub must not change, because it may mean another tenant.
@@ -59,7 +58,6 @@ impl Sent {
         &mut self,
         totals: &Held,
         accounts: impl Iterator<Item = (&'a String, TierBytes)>,
-        all_read_changes: bool,
     ) -> (Option<Bytes>, Bytes) {
         let mut changes = totals.clone();
         let mut known = self.whole.accounts.iter().peekable();
@@ -73,7 +71,7 @@ impl Sent {
         }
         changes.accounts.extend(known.map(|(removed, _)| (removed.clone(), TierBytes::default())));
         self.changes += changes.accounts.len();
-        if all_read_changes && self.changes <= self.whole.accounts.len() {
+        if self.changes <= self.whole.accounts.len() {
             return (None, encode(&changes).into());
         }
         let mut accounts = std::mem::take(&mut self.whole.accounts);
@@ -189,8 +187,7 @@ impl Cluster {
         };
         let others = self.node.servers();
         let (sent, received) = &mut *self.reconciler.usage.lists.lock();
-        let all_read_changes = others.iter().all(|it| !it.is_linked || it.is_foreign || !it.usage_changes.is_empty());
-        let (whole, changes) = sent.update(&own, of_accounts, all_read_changes);
+        let (whole, changes) = sent.update(&own, of_accounts);
         self.node.set_usage(whole, changes);
         let live = others.iter().filter(|server| self.node.is_live(server.id));
         received.update(live.map(|it| (it.id, [it.usage_changes.clone(), it.usage.clone()])).collect());
@@ -263,8 +260,9 @@ mod tests {
         assert!(!usage.withholds(ServerId(1), "OTHER"));
     }
 
-    /// Changes, adds or removes one of 500 accounts in each of 300 rounds. Returns the bytes that were sent.
-    fn exchange(reads_changes: bool) -> usize {
+    /// Changes, adds or removes one of 500 accounts in each of 300 rounds.
+    #[test]
+    fn other_servers_learn_the_exact_usage_from_little_more_than_its_changes() {
         let bytes = |count: u64| -> TierBytes { serde_json::from_str(&format!("{:?}", [[count, 0]; 5])).unwrap() };
         let mut accounts = BTreeMap::from_iter((0..500).map(|number| (format!("A{number}"), bytes(1))));
         let (mut sent, mut received, mut rng) = (Sent::default(), Received::default(), clock::Rng::seeded(1));
@@ -276,12 +274,11 @@ mod tests {
                 count => accounts.insert(name, bytes(count)),
             };
             let totals = Held { revision, ..Held::default() };
-            let (new, changes) = sent.update(&totals, accounts.iter().map(|(name, it)| (name, *it)), reads_changes);
+            let (new, changes) = sent.update(&totals, accounts.iter().map(|(name, it)| (name, *it)));
             total += new.as_ref().map_or(0, Bytes::len) + changes.len();
             whole = new.unwrap_or(whole);
             // The receiver does not look at each heartbeat.
             if rng.below(3) > 0 {
-                let changes = if reads_changes { changes } else { Bytes::new() };
                 received.update([(ServerId(1), [changes, whole.clone()])].into());
                 let expected = accounts.clone().into_iter().filter(|(_, it)| *it != TierBytes::default());
                 assert_eq!(received.sums, expected.collect());
@@ -290,11 +287,6 @@ mod tests {
         }
         received.update(BTreeMap::new());
         assert!(received.sums.is_empty());
-        total
-    }
-
-    #[test]
-    fn new_and_older_servers_learn_the_exact_usage_and_new_ones_only_what_changes() {
-        assert!(exchange(true) * 30 < exchange(false));
+        assert!(total < 10 * whole.len(), "300 rounds took {total} bytes, and one whole list {}", whole.len());
     }
 }

@@ -614,10 +614,6 @@ impl Environment for StreamEnvironment<'_> {
         self.owner.context.settings().has_long_ack_subjects
     }
 
-    fn allows_switches(&self) -> bool {
-        self.owner.context.allows_switches()
-    }
-
     fn publish_limits(&self) -> PublishLimits {
         self.owner.context.settings().publish
     }

@@ -7,11 +7,11 @@
 //! [`StoredSession::save_all`] starts a new generation: it stores the subscriptions that do not fit into the record, then the
 //! record, and then purges the old generation. The record switches between the two, so a kill leaves one of them whole.
 //!
-//! nats-server and releases up to bfa9840d only read the record. So it gets the changes as well, when they are many, shortly after
+//! nats-server only reads the record. So it gets the changes as well, when they are many, shortly after
 //! them, and at the end of the connection.
 //!
-//! The price is that those servers miss the subscriptions which do not fit into the record, and that a login in a
-//! cluster writes a large record twice. Clusters use the log from format level 3 on.
+//! The price is that nats-server misses the subscriptions which do not fit into the record, and that a login in a
+//! cluster writes a large record twice.
 
 use std::time::Duration;
 
@@ -37,9 +37,6 @@ const GUARD_BYTES_MAX: usize = 128;
 /// The subscriptions of a session at most, and those of them that have consumers.
 const SUBSCRIPTIONS_MAX: usize = 100_000;
 const STORED_MAX: usize = 10_000;
-
-/// The consumers of a session that cannot have a log, at most.
-const CONSUMERS_WITHOUT_LOG_MAX: usize = 1000;
 
 #[derive(Debug, Default)]
 pub(crate) struct Log {
@@ -99,10 +96,6 @@ impl StoredSession {
             format!("a session can have {SUBSCRIPTIONS_MAX} subscriptions")
         } else if adds_many && after.stored > before.stored.max(STORED_MAX) {
             format!("a session can have {STORED_MAX} subscriptions with QoS 1 or 2")
-        } else if adds_many && after.consumers > CONSUMERS_WITHOUT_LOG_MAX && !self.may_have_log() {
-            format!(
-                "a session can have {CONSUMERS_WITHOUT_LOG_MAX} consumers until 'nats-rs meta upgrade' has been run"
-            )
         } else if bytes + GUARD_BYTES_MAX + self.record_subject().len() > self.payload_max() {
             "the stored subscription would exceed max_payload".to_owned()
         } else {
@@ -111,10 +104,6 @@ impl StoredSession {
         self.record.apply(old);
         self.record.releases.take_if(|_| !had_releases);
         Err(limit)
-    }
-
-    fn may_have_log(&self) -> bool {
-        self.log.generation.is_some() || !(self.requests.account.server.cluster)().forbids_session_logs
     }
 
     fn payload_max(&self) -> usize {
@@ -136,7 +125,7 @@ impl StoredSession {
         self.record.log = None;
         let mut bodies = vec![self.record.to_json()];
         let old = self.log.generation;
-        if !self.is_small(bodies[0].len()) && self.may_have_log() {
+        if !self.is_small(bodies[0].len()) {
             // The ID is random, so no entry that an interrupted attempt has left is taken for one of this generation.
             self.log.generations += 1;
             self.record.log = Some(self.requests.mailbox.id.wrapping_add(self.log.generations));

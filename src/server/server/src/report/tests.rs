@@ -66,7 +66,7 @@ pub(crate) fn reports(text: &str) -> (Arc<Reports>, watch::Sender<Readiness>) {
     let published = Arc::new(Published::new(view));
     let shared = Arc::new(Shared {
         events: crate::events::Events::new(&published).0,
-        mqtt: Arc::new(mqtt::Mqtt::new(Arc::clone(&published), Arc::clone(&options), mqtt::ClusterFacts::default)),
+        mqtt: Arc::new(mqtt::Mqtt::new(Arc::clone(&published), Arc::clone(&options), || 0)),
         peering: Arc::new(server_links::Peering::new(settings, Arc::default(), clock::Rng::seeded(1), || {})),
         published,
         registry: Registry::new(10),

@@ -1,6 +1,5 @@
 //! [`Envelope`]: what servers add to a request that they relay or hold.
 
-use jetstream_api::SERVER_VERSION_KEY;
 use jetstream_api::advisory::Client;
 use jetstream_api::api_subjects::{ApiRequest, ConsumerVerb, StreamVerb, SystemVerb};
 use jetstream_node::RequestState;
@@ -25,8 +24,7 @@ pub(in crate::api) struct Envelope {
     pub(in crate::api) cluster: String,
     #[serde(flatten)]
     pub(in crate::api) state: RequestState,
-    /// In a leader's copy of a pull request that it has taken, the reply subject. The copy itself has none, so a server that does
-    /// not know this field passes it back to the leader, which ignores it.
+    /// In a leader's copy of a pull request that it has taken, the reply subject. The copy itself has none.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(in crate::api) waiting: String,
     /// Set once the request has crossed a leafnode connection, or a pull request a gateway.
@@ -50,14 +48,10 @@ impl Envelope {
     pub(in crate::api) fn of(context: &JetStreamContext, message: &InternalDelivery<'_>) -> Self {
         Self::read(message).unwrap_or_else(|| {
             let (_, request) = request_of(context, message);
-            // It depends on the client whether such an update keeps the switches of a consumer.
-            let is_edit = matches!(request, Some(ApiRequest::ConsumerCreate(_)))
-                && memchr::memmem::find(message.payload, SERVER_VERSION_KEY.as_bytes()).is_some();
             let is_durable = || memchr::memmem::find(message.payload, b"durable_name").is_some();
             let is_recorded = matches!(request, Some(ApiRequest::ConsumerCreate(_))) && is_durable();
-            let client =
-                (is_edit || is_recorded || request.is_some_and(names_its_client) || is_audited(message.account))
-                    .then(|| describe_client(context, message));
+            let client = (is_recorded || request.is_some_and(names_its_client) || is_audited(message.account))
+                .then(|| describe_client(context, message));
             Self { client: client.flatten(), cluster: context.published.view().info.cluster.clone(), ..Self::default() }
         })
     }

@@ -3,9 +3,13 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use jetstream_api::json;
+use jetstream_api::recovery::MetaUpgradeRequest;
+use level::Level;
 use raft_group::ServerId;
-use server_core::Batch;
+use server_core::{Arrival, Batch, InternalMessage, OtherReceivers};
 
+use super::routing::route_again;
 use super::{advisories, balancing, pulls, survey};
 use crate::api::context::ApiContext;
 use crate::cluster::ClusterListener;
@@ -26,6 +30,22 @@ impl ClusterListener for ApiContext {
 
     fn handle_meta_rescue(&self, quorum: u64) {
         advisories::announce_meta_rescue(self, quorum);
+    }
+
+    fn request_upgrade(&self, level: Level, batch: &mut Batch) {
+        let Some(account) = self.published.view().system_account.clone() else { return };
+        let request = InternalMessage {
+            subject: "$JS.API.META.UPGRADE".to_owned(),
+            reply: String::new(),
+            headers: Vec::new(),
+            payload: json::encode(&MetaUpgradeRequest { level: level.0.into() }),
+            account,
+            from: None,
+            others: OtherReceivers::None,
+            arrival: Arrival::First,
+        };
+        tracing::info!("JetStream cluster requests format level {level} from its meta leader");
+        route_again(self, None, batch, &request);
     }
 
     fn handle_removal(&self, batch: &mut Batch) {

@@ -52,7 +52,7 @@ pub(in crate::api) struct Findings {
     pub(super) consumers: BTreeMap<String, u64>,
     pub(super) requests: u64,
     pub(super) errors: u64,
-    /// Deleted streams by server. A server of an older build has no entry.
+    /// Deleted streams by server.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(in crate::api) deleted: BTreeMap<String, Vec<Leftover>>,
 }
@@ -79,12 +79,11 @@ struct ApiMessage {
     findings: Option<Findings>,
     /// An account for which the sender holds a request.
     needed_account: Option<String>,
-    /// Older builds ignore this and the next field.
     #[serde(skip_serializing_if = "Option::is_none")]
     undeleted: Option<Undeleted>,
     #[serde(skip_serializing_if = "Option::is_none")]
     erased: Option<Erasure>,
-    /// Only between a hub and its leafnodes, which need the format level that has it.
+    /// Only between a hub and its leafnodes.
     #[serde(skip_serializing_if = "Option::is_none")]
     carried: Option<Carried>,
 }
