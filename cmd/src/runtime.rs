@@ -14,7 +14,7 @@ pub(crate) fn run<T>(
     needs_threads: bool,
     command: impl AsyncFnOnce(&mut Invocation) -> Result<T, CommandError>,
 ) -> Result<T, CommandError> {
-    // One thread keeps what the server says in order: its refusals are seen before the answer that follows them.
+    // On one thread, output that blocks also stops the reading, so messages wait in the socket instead of being dropped.
     let mut builder = if needs_threads {
         tokio::runtime::Builder::new_multi_thread()
     } else {

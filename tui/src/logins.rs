@@ -54,7 +54,7 @@ impl Logins {
     pub(crate) fn system_in(&self, domain: &str) -> Option<JetStream> {
         let connection = self.system.clone()?;
         let mut addressing = ContextJetStream::default();
-        if connection.client().server_info().domain.unwrap_or_default() != domain {
+        if connection.server_info().domain.unwrap_or_default() != domain {
             // A domain becomes a token of the subject, like the name of a stream.
             jetstream_api::StreamName::new(domain).ok()?;
             domain.clone_into(&mut addressing.domain);

@@ -48,7 +48,7 @@ impl SystemSource {
     /// When no server of that name answers within the connection's timeout.
     pub async fn connect(connection: client::Connection, server: Option<&str>) -> Result<Self, Error> {
         let Some(wanted) = server else {
-            let server_name = connection.client().server_info().server_name;
+            let server_name = connection.server_info().server_name;
             return Ok(Self { connection, wanted: None, server_name, account: None });
         };
         let servers = ServerSelection::One(wanted.to_owned());
@@ -108,7 +108,7 @@ impl SystemSource {
     }
 
     fn target(&self) -> String {
-        self.wanted.clone().unwrap_or_else(|| self.connection.client().server_info().server_id)
+        self.wanted.clone().unwrap_or_else(|| self.connection.server_info().server_id)
     }
 
     pub(crate) fn name(&self) -> String {

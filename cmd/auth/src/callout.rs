@@ -3,8 +3,7 @@
 //! Source: NATS documentation, "Auth Callout".
 
 use account::{CALLOUT_SUBJECT, TrustedAccount};
-use async_nats::Message;
-use client::Connection;
+use client::{Connection, Message};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::translate;
@@ -193,7 +192,7 @@ impl<'a> Service<'a> {
     /// Returns the name that the client has given, and why it was not accepted.
     async fn respond(&self, connection: &Connection, message: Message) -> (String, Option<String>) {
         let server_key = message.headers.as_ref().and_then(|headers| headers.get("Nats-Server-Xkey"));
-        let sealing = self.xkey.as_ref().map(|own| (own, server_key.map_or("", |key| key.as_str())));
+        let sealing = self.xkey.as_ref().map(|own| (own, server_key.as_deref().unwrap_or_default()));
         let opened =
             sealing.map_or_else(|| Some(message.payload.to_vec()), |(own, server)| own.open(&message.payload, server));
         let token = String::from_utf8(opened.unwrap_or_default()).unwrap_or_default();

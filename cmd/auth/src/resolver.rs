@@ -200,7 +200,7 @@ async fn look_up(connection: &Connection, store: &Store, key: &str) -> Result<Op
 /// All accounts of the operator that one full resolver has.
 async fn pack(connection: &Connection, store: &Store) -> Result<Vec<TrustedAccount>> {
     const SUBJECT: &str = "$SYS.REQ.CLAIMS.PACK";
-    let inbox = connection.client().new_inbox();
+    let inbox = connection.new_inbox();
     let mut tokens = Vec::new();
     let mut responses = connection.subscribe(&inbox, None).await?;
     connection.publish(SUBJECT, Some(&inbox), None, Default::default()).await?;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use async_nats::{HeaderMap, HeaderName, HeaderValue};
+use client::HeaderMap;
 use clock::Timestamp;
 use jetstream_api::{Nanos, StorageType};
 
@@ -142,14 +142,17 @@ pub fn header(text: &str) -> Result<Header, String> {
 }
 
 impl Header {
-    fn check(&self) -> Result<(HeaderName, HeaderValue), String> {
+    fn check(&self) -> Result<(), String> {
         if self.name.is_empty() {
             return Err("a header needs a name".to_owned());
         }
-        let name = self.name.parse().map_err(|_| format!("{:?} is not a valid header name", self.name))?;
-        let value =
-            self.value.parse().map_err(|_| format!("the value of header {} contains a line break", self.name))?;
-        Ok((name, value))
+        if !HeaderMap::is_name(&self.name) {
+            return Err(format!("{:?} is not a valid header name", self.name));
+        }
+        if !HeaderMap::is_value(&self.value) {
+            return Err(format!("the value of header {} contains a line break", self.name));
+        }
+        Ok(())
     }
 }
 
@@ -160,8 +163,8 @@ pub fn header_map(headers: &[Header]) -> Result<Option<HeaderMap>, String> {
     }
     let mut map = HeaderMap::new();
     for header in headers {
-        let (name, value) = header.check()?;
-        map.append(name, value);
+        header.check()?;
+        map.append(&header.name, &header.value);
     }
     Ok(Some(map))
 }

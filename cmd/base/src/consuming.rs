@@ -1,7 +1,7 @@
 //! Receiving from a consumer, which `sub` and `consumer` both do.
 
-use async_nats::Message;
 use bytes::Bytes;
+use client::Message;
 use jetstream_api::api_subjects::AckSubject;
 
 use crate::error::{CommandError, CommandErrorKind};

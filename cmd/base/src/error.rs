@@ -574,7 +574,7 @@ fn classify_connect(failure: &ConnectFailure) -> (CommandErrorKind, Option<&'sta
         ConnectFailure::TlsAbsent => (
             CommandErrorKind::Failed,
             Some(
-                "the server does not expect TLS at this point: remove tls:// and --tlsfirst, or add --tlsfirst if the server starts with TLS",
+                "the server does not expect TLS at this point: remove --tlsfirst, and if the server has no TLS, also tls://, --tlsca, --tlscert and --tlskey",
             ),
         ),
         ConnectFailure::TlsAuthority => (
@@ -586,6 +586,10 @@ fn classify_connect(failure: &ConnectFailure) -> (CommandErrorKind, Option<&'sta
         ConnectFailure::LoginTooLong => (
             CommandErrorKind::Unreachable,
             Some("the login is too long: set max_control_line: 16KB or more in the server's configuration, and reload"),
+        ),
+        ConnectFailure::Proxy => (
+            CommandErrorKind::Unreachable,
+            Some("check --socks-proxy and its login, and that the proxy can reach the server"),
         ),
         ConnectFailure::Address => (CommandErrorKind::Unreachable, None),
         ConnectFailure::Unreachable => {

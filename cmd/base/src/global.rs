@@ -148,7 +148,7 @@ pub(crate) struct ServerArgs {
     /// Prefix of inbox subjects [default: _INBOX]
     #[arg(long, global = true, value_name = "PREFIX", hide_short_help = true)]
     pub(crate) inbox_prefix: Option<String>,
-    /// SOCKS5 proxy (stored in contexts; connecting through a proxy is not supported)
+    /// Connect through a SOCKS5 proxy: socks5://[USER:PASSWORD@]HOST[:PORT]
     #[arg(
         long,
         global = true,

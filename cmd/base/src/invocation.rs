@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use client::secret::Environment;
-use client::{AccountNames, Reception, ServerSource};
+use client::{AccountNames, ServerSource};
 use client::{Connection, ConnectionSettings, Context, ContextFiles, JetStream, TraceSink};
 
 use crate::connection_flags::ConnectionFlags;
@@ -31,7 +31,6 @@ pub struct Invocation {
     farewells: TaskTracker,
     /// The connection that all of this run share, if it is meant to stay open.
     kept: Option<OnceCell<Connection>>,
-    reception: Reception,
 }
 
 /// How long servers are told at the end what they need not keep any longer.
@@ -44,7 +43,7 @@ impl Invocation {
     pub fn new(global: GlobalArgs, signals: Signals) -> Self {
         let output = Output::stdout(global.output.format(), global.output.color).with_personality(global.personality);
         crate::audience::decide(&output, global.personality);
-        Self { output, global, signals, farewells: TaskTracker::new(), kept: None, reception: Reception::Library }
+        Self { output, global, signals, farewells: TaskTracker::new(), kept: None }
     }
 
     /// A run for something that is done again and again, in another context if one is named, with a connection that stays open if
@@ -269,23 +268,14 @@ impl Invocation {
 
     /// Connects to the servers in use.
     pub async fn connect(&self) -> Result<Connection, CommandError> {
-        self.connect_for(self.reception).await
-    }
-
-    /// The same for a receiver of these messages.
-    pub async fn connect_for(&self, reception: Reception) -> Result<Connection, CommandError> {
-        self.connect_or_keep(self.connection_settings()?, reception).await
+        self.connect_or_keep(self.connection_settings()?).await
     }
 
     /// Connects, or takes the connection that is kept.
-    async fn connect_or_keep(
-        &self,
-        settings: ConnectionSettings,
-        reception: Reception,
-    ) -> Result<Connection, CommandError> {
+    async fn connect_or_keep(&self, settings: ConnectionSettings) -> Result<Connection, CommandError> {
         match &self.kept {
-            Some(kept) => Ok(kept.get_or_try_init(|| self.open(settings, reception)).await?.clone()),
-            None => self.open(settings, reception).await,
+            Some(kept) => Ok(kept.get_or_try_init(|| self.connect_with(settings)).await?.clone()),
+            None => self.connect_with(settings).await,
         }
     }
 
@@ -323,18 +313,9 @@ impl Invocation {
         names.get(key).copied().unwrap_or(key).to_owned()
     }
 
-    /// Makes later connections fit for the messages of applications, whose headers may be any bytes.
-    pub fn expect_any_headers(&mut self) {
-        self.reception = Reception::AnyHeaders;
-    }
-
     /// Connects with settings of one's own.
     pub async fn connect_with(&self, settings: ConnectionSettings) -> Result<Connection, CommandError> {
-        self.open(settings, self.reception).await
-    }
-
-    async fn open(&self, settings: ConnectionSettings, reception: Reception) -> Result<Connection, CommandError> {
-        let connection = Connection::open_for(settings, &Environment, reception).await?;
+        let connection = Connection::open(settings, &Environment).await?;
         connection.report_refusals(self.remarks());
         Ok(connection)
     }
@@ -344,7 +325,7 @@ impl Invocation {
         let context = self.context()?;
         let addressing = context.jetstream.clone();
         Ok(JetStream::new(
-            self.connect_or_keep(self.settings_for(context), self.reception).await?.with_remarks(self.remarks()),
+            self.connect_or_keep(self.settings_for(context)).await?.with_remarks(self.remarks()),
             &addressing,
         ))
     }

@@ -2,8 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use async_nats::Message;
-use client::{Headers, sorted_headers};
+use client::{Headers, Message, sorted_headers};
 use data_encoding::BASE64;
 use serde::{Deserialize, Serialize};
 
@@ -73,8 +72,8 @@ impl MessageRecord {
         Self {
             number,
             time: clock::Clock::real().wall().to_string(),
-            subject: message.subject.to_string(),
-            reply: message.reply.as_ref().map(ToString::to_string),
+            subject: message.subject.clone(),
+            reply: message.reply.clone(),
             status: message.status.map(|status| status.as_u16()),
             description: message.description.clone(),
             headers: message.headers.as_ref().map(sorted_headers).unwrap_or_default(),
@@ -93,8 +92,8 @@ impl DumpedMessage {
     /// The dump of a message with a body that may have been translated.
     pub fn of(message: &Message, body: &[u8]) -> Self {
         Self {
-            subject: message.subject.to_string(),
-            reply: message.reply.as_ref().map(ToString::to_string).unwrap_or_default(),
+            subject: message.subject.clone(),
+            reply: message.reply.clone().unwrap_or_default(),
             header: message.headers.as_ref().map(sorted_headers),
             data: (!body.is_empty()).then(|| BASE64.encode(body)),
             sub: None,
@@ -134,7 +133,7 @@ pub fn body_lines(body: &[u8], style: Style) -> String {
 
 #[cfg(test)]
 mod tests {
-    use async_nats::HeaderMap;
+    use client::HeaderMap;
 
     use super::*;
 
@@ -149,7 +148,6 @@ mod tests {
             headers: Some(headers),
             status: None,
             description: None,
-            length: 0,
         }
     }
 

@@ -2,17 +2,20 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use async_nats::{HeaderMap, Message, StatusCode};
 use bytes::Bytes;
 use futures_util::StreamExt;
 use jetstream_api::{PubAck, PubAckResponse};
 
 use crate::error::Error;
+use crate::headers::HeaderMap;
 use crate::jetstream::JetStream;
+use crate::message::{Message, StatusCode};
 use crate::subscriber::Subscriber;
 
 /// Limits the memory that large messages take on a slow line.
 const UNANSWERED_BYTES_MAX: usize = 16 << 20;
+// A publisher that waited for room in the wire's queue would not notice that the responses are overdue.
+const _: () = assert!(UNANSWERED_BYTES_MAX < crate::wire::QUEUED_LEN_MAX);
 
 /// Messages on their way into streams.
 pub struct AckWindow {
@@ -34,13 +37,6 @@ struct Sent {
     connects: u64,
 }
 
-/// The headers of a message that is sent.
-pub enum SentHeaders {
-    Map(Option<HeaderMap>),
-    /// The bytes of [a block](crate::is_odd_block) that the client library cannot send.
-    Block(Vec<u8>),
-}
-
 /// The answer to one of the messages.
 #[derive(Debug)]
 pub struct NumberedAck {
@@ -54,9 +50,9 @@ impl JetStream {
     /// Begins to publish with at most so many unanswered messages.
     ///
     /// # Errors
-    /// [`Error::Send`] when the connection is closed.
+    /// [`Error::Subscribe`] when the prefix of inboxes is not valid.
     pub async fn ack_window(&self, unanswered_max: usize) -> Result<AckWindow, Error> {
-        let inbox = self.connection().client().new_inbox();
+        let inbox = self.connection().new_inbox();
         let acks = self.connection().subscribe(&format!("{inbox}.*"), None).await?;
         Ok(AckWindow {
             jetstream: self.clone(),
@@ -71,20 +67,6 @@ impl JetStream {
     }
 }
 
-impl SentHeaders {
-    /// As [`JetStream::publish`], with these headers in either form.
-    pub async fn publish(self, jetstream: &JetStream, subject: &str, payload: Bytes) -> Result<PubAck, Error> {
-        match self {
-            Self::Map(headers) => jetstream.publish(subject, headers, payload).await,
-            block @ Self::Block(_) => {
-                let mut window = jetstream.ack_window(1).await?;
-                window.publish_any(subject, block, payload).await?;
-                window.take().await?.ok_or(Error::ConnectionLost)?.ack
-            }
-        }
-    }
-}
-
 impl AckWindow {
     /// Publishes a message; where the window is full, an answer is awaited before and given back.
     ///
@@ -96,36 +78,15 @@ impl AckWindow {
         headers: Option<HeaderMap>,
         payload: Bytes,
     ) -> Result<Option<NumberedAck>, Error> {
-        self.publish_any(subject, SentHeaders::Map(headers), payload).await
-    }
-
-    /// The same with headers in either form.
-    pub async fn publish_any(
-        &mut self,
-        subject: &str,
-        headers: SentHeaders,
-        payload: Bytes,
-    ) -> Result<Option<NumberedAck>, Error> {
-        let needs_wire = matches!(headers, SentHeaders::Block(_)) && !self.acks.is_on_wire();
-        if let SentHeaders::Map(headers) = &headers {
-            self.jetstream.require_headers(headers.as_ref()).await?;
-        }
-        // A message on another connection could overtake those that are unanswered. A reader may also have changed it.
-        let changes = needs_wire || self.jetstream.connection().wire().is_some() != self.acks.is_on_wire();
-        while self.is_full() || (changes && !self.unanswered.is_empty()) {
+        self.jetstream.require_headers(headers.as_ref()).await?;
+        while self.is_full() {
             let ack = self.next_ack().await?;
             self.answered.push_back(ack);
         }
-        if changes && self.jetstream.connection().leave_library().await {
-            self.acks = self.jetstream.connection().subscribe(&format!("{}.*", self.inbox), None).await?;
-        }
         let connection = self.jetstream.connection();
         let reply = format!("{}.{}", self.inbox, self.number);
-        let sent = Sent { subject: subject.to_owned(), len: payload.len(), connects: connection.connects() };
-        match headers {
-            SentHeaders::Map(headers) => connection.publish(subject, Some(&reply), headers, payload).await?,
-            SentHeaders::Block(block) => connection.publish_block(subject, Some(&reply), &block, &payload).await?,
-        }
+        let sent = Sent { subject: subject.to_owned(), len: payload.len(), connects: connection.wire().connects() };
+        connection.publish(subject, Some(&reply), headers, payload).await?;
         self.unanswered_bytes += sent.len;
         self.unanswered.insert(self.number, sent);
         self.number = self.number.saturating_add(1);
@@ -138,7 +99,7 @@ impl AckWindow {
         self.unanswered.first_key_value().is_some_and(|(oldest, sent)| {
             self.number - oldest >= self.unanswered_max as u64
                 || self.unanswered_bytes >= UNANSWERED_BYTES_MAX
-                || sent.connects != self.jetstream.connection().connects()
+                || sent.connects != self.jetstream.connection().wire().connects()
         })
     }
 

@@ -4,7 +4,6 @@
 //!
 //! Source: NATS documentation, "JetStream wire API reference", snapshot and restore.
 
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -59,7 +58,7 @@ impl JetStream {
         mut take: impl FnMut(&[u8]) -> std::io::Result<()>,
     ) -> Result<SnapshotHead, Error> {
         let connection = self.connection();
-        let inbox = connection.client().new_inbox();
+        let inbox = connection.new_inbox();
         let mut chunks = connection.subscribe(&inbox, None).await?;
         let request = SnapshotRequest {
             deliver_subject: inbox.clone(),
@@ -80,8 +79,7 @@ impl JetStream {
         };
         let head = SnapshotHead { config: head["config"].take(), state: head["state"].take() };
         begin(&head);
-        let connects = || connection.client().statistics().connects.load(Ordering::Relaxed);
-        let connects_before = connects();
+        let connects_before = connection.wire().connects();
         loop {
             let chunk = match tokio::time::timeout(options.idle, chunks.next()).await {
                 Ok(Some(chunk)) => chunk,
@@ -89,7 +87,7 @@ impl JetStream {
                 Err(_) => return Err(Error::RequestTimeout { subject: inbox, timeout: options.idle }),
             };
             // The checksums would not show the loss of a chunk that has only whole messages.
-            if connects() != connects_before {
+            if connection.wire().connects() != connects_before {
                 return Err(Error::ConnectionLost);
             }
             take(&chunk.payload).map_err(|source| Error::Output { source })?;

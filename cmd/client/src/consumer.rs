@@ -2,7 +2,6 @@
 
 use std::time::{Duration, Instant};
 
-use async_nats::{Message, StatusCode};
 use bytes::Bytes;
 use clock::Timestamp;
 use futures_util::StreamExt;
@@ -23,6 +22,7 @@ use crate::connection::Connection;
 use crate::error::Error;
 use crate::features::{PAUSE, RESET, UNPIN, check_kept};
 use crate::jetstream::{JetStream, Listed, consumer_name, stream_name};
+use crate::message::{Message, StatusCode};
 use crate::paging::Paging;
 use crate::subscriber::Subscriber;
 
@@ -197,7 +197,7 @@ async fn send_pull(
         request.idle_heartbeat = Nanos::from(PULL_HEARTBEAT);
         silence = 2 * PULL_HEARTBEAT;
     }
-    let inbox = connection.client().new_inbox();
+    let inbox = connection.new_inbox();
     let answers = connection.subscribe(&inbox, None).await?;
     connection.publish(subject, Some(&inbox), None, Bytes::from(json::encode(&request))).await?;
     Ok((answers, silence.saturating_add(PULL_GRACE)))

@@ -153,6 +153,33 @@ impl Context {
         self.url.contains('@') || logins.iter().any(|login| !login.is_empty())
     }
 
+    /// Whether a TLS file, `tls_first` or the scheme of any address asks for TLS. Then no connection of this context sends anything
+    /// of its own without TLS, whichever address it dials and whatever the server allows.
+    ///
+    /// Source: the options `RootCAs`, `ClientCert` and `TLSHandshakeFirst` of nats.go, and its handling of `tls://`.
+    pub fn requires_tls(&self) -> bool {
+        if self.tls != ContextTls::default() || self.tls_first {
+            return true;
+        }
+        let mut schemes = self.url.split(',').filter_map(|server| Some(server.trim().split_once("://")?.0));
+        schemes.any(|scheme| scheme.eq_ignore_ascii_case("tls") || scheme.eq_ignore_ascii_case("wss"))
+    }
+
+    /// Names other servers. They receive the same login, so they require TLS if the former ones did.
+    pub fn replace_servers(&mut self, servers: &str) {
+        if !self.requires_tls() {
+            servers.clone_into(&mut self.url);
+            return;
+        }
+        let secured = servers.split(',').map(str::trim).map(|server| match server.split_once("://") {
+            None => format!("tls://{server}"),
+            Some((scheme, rest)) if scheme.eq_ignore_ascii_case("nats") => format!("tls://{rest}"),
+            Some((scheme, rest)) if scheme.eq_ignore_ascii_case("ws") => format!("wss://{rest}"),
+            Some(_) => server.to_owned(),
+        });
+        self.url = secured.collect::<Vec<_>>().join(",");
+    }
+
     /// Checks what the official tool checks before it saves.
     ///
     /// # Errors
@@ -297,6 +324,23 @@ mod tests {
         assert!(context.validate("a").is_ok());
         context.login.user = "bob".to_owned();
         assert!(matches!(context.validate("a"), Err(Error::ContextCredentials { .. })));
+    }
+
+    #[test]
+    fn any_sign_of_tls_requires_it_also_of_other_servers() {
+        for (json, expected) in [
+            (r#"{"url": "nats://a, ws://b"}"#, false),
+            (r#"{"url": "nats://a, TLS://b"}"#, true),
+            (r#"{"url": "wss://a"}"#, true),
+            (r#"{"ca": "file"}"#, true),
+            (r#"{"cert": "file", "key": "file"}"#, true),
+            (r#"{"tls_first": true}"#, true),
+        ] {
+            let mut context = Context::from_json(json.as_bytes()).expect("valid");
+            assert_eq!(context.requires_tls(), expected, "{json}");
+            context.replace_servers("c,nats://d");
+            assert_eq!(context.requires_tls(), expected, "{json}");
+        }
     }
 
     #[test]

@@ -3,7 +3,6 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use async_nats::Message;
 use bytes::Bytes;
 use futures_util::StreamExt;
 use jetstream_api::request::NextRequest;
@@ -11,6 +10,7 @@ use jetstream_api::{ConsumerInfo, Nanos};
 
 use crate::error::Error;
 use crate::jetstream::JetStream;
+use crate::message::Message;
 use crate::subscriber::Subscriber;
 
 /// How long one request for messages waits.

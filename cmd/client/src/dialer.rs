@@ -1,134 +1,253 @@
-//! [`Dialer`]: which server a connection dials next, with whose login, and whose name its certificate has to show.
+//! [`Dialer`]: which servers a connection dials, with whose login, and whose name their certificates must show.
 
+use std::collections::VecDeque;
 use std::net::IpAddr;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
-use async_nats::{ReconnectToServer, Server, ServerAddr};
-use rustls::pki_types::CertificateDer;
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
+use tokio::time::{Instant, timeout, timeout_at};
+use tokio_rustls::TlsConnector;
 
-/// The address that is being dialled, for the login and the check of the certificate.
-#[derive(Debug)]
-pub(crate) struct Dialer {
-    dialed: Mutex<Dialed>,
-    /// The certificates that the last server has shown, its own first.
-    shown: Mutex<Vec<CertificateDer<'static>>>,
+use crate::address::ServerAddress;
+use crate::context::Context;
+use crate::error::{DialError, Error, LoginKind};
+use crate::handshake::{Handshake, Link, Purpose, Target};
+use crate::login::Login;
+use crate::secret::Lookup;
+use crate::server_info::ServerInfo;
+use crate::settings::ConnectionSettings;
+use crate::socks::SocksProxy;
+use crate::tls::TlsFiles;
+
+/// How long a server may be silent before the next one is tried beside it, unless that leaves no time for the others.
+const HEAD_START_MAX: Duration = Duration::from_secs(1);
+
+/// Connects to the servers of a context, or to their leafnode ports.
+#[derive(Clone)]
+pub struct Dialer {
+    pub(crate) handshake: Handshake,
+    /// The servers that the user has named, in their order.
+    named: Vec<Target>,
+    /// The others that the last server has advertised.
+    advertised: Vec<Target>,
+    /// The last server that has accepted the login, and whether it demanded TLS.
+    last: Option<(Target, bool)>,
 }
 
-#[derive(Debug)]
-struct Dialed {
-    /// The address to begin with, until it was dialled.
-    first: Option<ServerAddr>,
-    /// The first address with a login; others without one use it, too.
-    with_login: Option<ServerAddr>,
-    /// The last dialled address of those that the user named.
-    named: ServerAddr,
-    /// The host of the address that is being dialled, if the user named another: clusters advertise addresses.
-    advertised_host: Option<String>,
-    /// The address of the latest attempt.
-    latest: ServerAddr,
+/// Why one address has failed.
+pub(crate) struct Failure {
+    pub(crate) address: ServerAddress,
+    pub(crate) error: DialError,
 }
 
 impl Dialer {
-    /// Begins with `first`, an address of `server`, which is one of those that the user named.
-    pub(crate) fn new(first: &ServerAddr, server: &ServerAddr, named: &[ServerAddr]) -> Self {
-        let with_login = named.iter().find(|address| address.has_user_pass()).cloned();
-        let advertised_host = (first.host() != server.host()).then(|| first.host().to_owned());
-        let dialed = Dialed {
-            first: Some(first.clone()),
-            with_login,
-            named: server.clone(),
-            advertised_host,
-            latest: first.clone(),
+    /// Prepares client connections that pass messages on, or leafnode connections to `leaf_urls`. A login in these URLs replaces that of
+    /// the context.
+    ///
+    /// # Errors
+    /// [`Error::Secret`] and [`Error::File`] for credentials, [`Error::Setting`] for invalid and WebSocket addresses.
+    pub async fn for_relay(
+        settings: &ConnectionSettings,
+        leaf_urls: Option<&str>,
+        lookup: &(dyn Lookup + Sync),
+    ) -> Result<Self, Error> {
+        let dialer = match leaf_urls {
+            Some(urls) => Self::new(settings, urls, Purpose::Leaf, lookup).await?,
+            None => Self::new(settings, settings.context.servers(), Purpose::Relay, lookup).await?,
         };
-        Self { dialed: Mutex::new(dialed), shown: Mutex::new(Vec::new()) }
+        if dialer.has_websocket() {
+            return Err(Error::setting("url", "this command does not support WebSocket addresses"));
+        }
+        Ok(dialer)
     }
 
-    /// Chooses the server that failed least; earlier ones in the list come first.
-    pub(crate) fn choose(&self, pool: &[Server]) -> Option<ReconnectToServer> {
-        let mut dialed = self.lock();
-        if let Some(addr) = dialed.first.take() {
-            return Some(ReconnectToServer { addr, delay: Some(Duration::ZERO) });
+    /// Prepares the connections of a [`crate::Connection`].
+    pub(crate) async fn for_client(settings: &ConnectionSettings, lookup: &(dyn Lookup + Sync)) -> Result<Self, Error> {
+        let purpose = Purpose::Client { echoes: settings.echo };
+        let mut dialer = Self::new(settings, settings.context.servers(), purpose, lookup).await?;
+        if let Some(address) = &settings.address {
+            dialer.named.truncate(1);
+            // A proxy for WebSocket connections is only known by its name.
+            if let Some(first) = dialer.named.first_mut().filter(|first| !first.address.is_websocket()) {
+                first.address = address.parse()?;
+            }
         }
-        let server = pool.iter().min_by_key(|server| server.failed_attempts)?;
-        dialed.latest = server.addr.clone();
-        if server.is_discovered {
-            dialed.advertised_host = Some(server.addr.host().to_owned());
+        Ok(dialer)
+    }
+
+    async fn new(
+        settings: &ConnectionSettings,
+        urls: &str,
+        purpose: Purpose,
+        lookup: &(dyn Lookup + Sync),
+    ) -> Result<Self, Error> {
+        let context = &settings.context;
+        let addresses = ServerAddress::list(urls)?;
+        let first_login = addresses.iter().find_map(ServerAddress::login);
+        let login = if purpose == Purpose::Leaf && first_login.is_some() {
+            Login::of(&Context::default(), lookup).await?
         } else {
-            dialed.advertised_host = None;
-            dialed.named = server.addr.clone();
+            Login::of(context, lookup).await?
+        };
+        if !context.windows.store.is_empty() {
+            return Err(Error::setting("windows_cert_store", "the Windows certificate store is not supported"));
         }
-        Some(ReconnectToServer { addr: server.addr.clone(), delay: None })
+        let handshake = Handshake {
+            purpose,
+            name: settings.name.clone(),
+            login: Arc::new(login),
+            proxy: SocksProxy::parse(&context.socks_proxy)?,
+            tls: TlsConnector::from(Arc::new(TlsFiles::of(&context.tls)?.client_config()?)),
+            requires_tls: context.requires_tls() || addresses.iter().any(ServerAddress::requires_tls),
+            is_tls_first: context.tls_first,
+            timeout: settings.timeout,
+        };
+        // An address without a login uses the first one that has any.
+        let servers = ServerAddress::list(context.servers())?;
+        let common_login = first_login.or_else(|| servers.iter().find_map(ServerAddress::login));
+        let named = addresses.into_iter().map(|address| Target {
+            certificate_name: address.host().to_owned(),
+            login: address.login().or_else(|| common_login.clone()),
+            address,
+        });
+        Ok(Self { handshake, named: named.collect(), advertised: Vec::new(), last: None })
     }
 
-    /// Returns why the latest attempt has failed, if it has.
-    pub(crate) fn latest_failure<'a>(&self, pool: &'a [Server]) -> Option<&'a str> {
-        let dialed = self.lock();
-        pool.iter().find(|server| server.addr == dialed.latest)?.last_error.as_deref()
+    /// Returns the kind of credentials that the first server receives.
+    pub(crate) fn login_kind(&self) -> LoginKind {
+        self.handshake.login.kind(self.named.first().and_then(|first| first.login.as_ref()))
     }
 
-    /// The address whose login is sent. Servers that the cluster advertised get that of the server that was dialled before.
-    pub(crate) fn login_address(&self) -> ServerAddr {
-        let dialed = self.lock();
-        let own = Some(&dialed.named).filter(|address| address.has_user_pass());
-        own.or(dialed.with_login.as_ref()).unwrap_or(&dialed.named).clone()
+    /// Connects to the first server that accepts the login. They are tried in their order; one that fails is followed by the next at
+    /// once, one that is silent after [`HEAD_START_MAX`] at the latest. Without a deadline for all, each has the whole timeout.
+    pub(crate) async fn dial(&mut self, deadline: Option<Instant>) -> Result<Link, Vec<Failure>> {
+        let (target, link) = self.race(deadline).await?;
+        self.last = Some((target, link.greeting.tls_required));
+        self.learn(&link.greeting);
+        Ok(link)
     }
 
-    /// The name that the server's certificate has to show instead of `host`, if there is one: clusters advertise IP addresses,
-    /// which certificates seldom have.
-    pub(crate) fn certificate_name(&self) -> Option<String> {
-        let dialed = self.lock();
-        let is_address = dialed.advertised_host.as_ref().is_some_and(|host| host.parse::<IpAddr>().is_ok());
-        is_address.then(|| dialed.named.host().to_owned())
+    async fn race(&self, deadline: Option<Instant>) -> Result<(Target, Link), Vec<Failure>> {
+        let mut untried: VecDeque<&Target> = self.named.iter().chain(&self.advertised).collect();
+        let share = self.handshake.timeout / u32::try_from(untried.len().max(1)).unwrap_or(u32::MAX);
+        let mut attempts = FuturesUnordered::new();
+        let mut failures = Vec::new();
+        loop {
+            if let Some(target) = untried.pop_front() {
+                attempts.push(self.attempt(target, deadline));
+            }
+            let patience = if untried.is_empty() { Duration::MAX } else { HEAD_START_MAX.min(share) };
+            match timeout(patience, attempts.next()).await {
+                Ok(Some(Ok(accepted))) => return Ok(accepted),
+                Ok(Some(Err(failure))) => failures.push(failure),
+                Ok(None) => return Err(failures),
+                Err(_) => {}
+            }
+        }
     }
 
-    /// Remembers the certificates of a server that was accepted.
-    pub(crate) fn remember_certificates(&self, own: &CertificateDer<'_>, others: &[CertificateDer<'_>]) {
-        let certificates = std::iter::once(own).chain(others).map(|certificate| certificate.clone().into_owned());
-        *self.shown.lock().unwrap_or_else(PoisonError::into_inner) = certificates.collect();
+    async fn attempt(&self, target: &Target, deadline: Option<Instant>) -> Result<(Target, Link), Failure> {
+        let deadline = deadline.unwrap_or_else(|| Instant::now() + self.handshake.timeout);
+        match timeout_at(deadline, Box::pin(self.handshake.run(target))).await.unwrap_or(Err(DialError::TimedOut)) {
+            Ok(link) => Ok((target.clone(), link)),
+            Err(error) => Err(Failure { address: target.address.clone(), error }),
+        }
     }
 
-    /// The certificates of the server, its own first; none without TLS.
-    pub(crate) fn certificates(&self) -> Vec<CertificateDer<'static>> {
-        self.shown.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    /// Logs in to one of the named servers, and returns its greeting.
+    pub(crate) async fn visit(&self, address: &ServerAddress) -> Result<ServerInfo, DialError> {
+        let Some(target) = self.named.iter().find(|target| target.address == *address) else {
+            return Err(std::io::Error::other("the context does not name this address").into());
+        };
+        self.attempt(target, None).await.map(|(_, link)| link.greeting).map_err(|failure| failure.error)
     }
 
-    fn lock(&self) -> MutexGuard<'_, Dialed> {
-        self.dialed.lock().unwrap_or_else(PoisonError::into_inner)
+    /// Takes the addresses from an `INFO` of the last server.
+    pub(crate) fn learn(&mut self, info: &ServerInfo) {
+        // A cluster advertises its WebSocket ports like ordinary ones, and they are often behind a proxy.
+        if self.has_websocket() {
+            return;
+        }
+        let Some((last, demanded_tls)) = &self.last else { return };
+        let urls = if self.handshake.purpose == Purpose::Leaf { &info.leafnode_urls } else { &info.connect_urls };
+        let mut targets = advertised(urls.as_deref().unwrap_or_default(), last, *demanded_tls);
+        targets.retain(|target| self.named.iter().all(|named| named.address.endpoint() != target.address.endpoint()));
+        self.advertised = targets;
     }
+
+    fn has_websocket(&self) -> bool {
+        self.named.iter().any(|target| target.address.is_websocket())
+    }
+}
+
+/// Returns the servers that `last` has advertised. They receive its login, and so they need TLS if it did.
+fn advertised(urls: &[String], last: &Target, demanded_tls: bool) -> Vec<Target> {
+    let scheme = if demanded_tls || last.address.requires_tls() { "tls" } else { "nats" };
+    let mut targets = Vec::new();
+    for url in urls {
+        let Ok(address) = format!("{scheme}://{url}").parse::<ServerAddress>() else { continue };
+        // Clusters advertise IP addresses, which certificates seldom have.
+        let is_ip = address.host().parse::<IpAddr>().is_ok();
+        let certificate_name = if is_ip { last.certificate_name.clone() } else { address.host().to_owned() };
+        targets.push(Target { address, certificate_name, login: last.login.clone() });
+    }
+    targets
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::mutate::fuzz;
+    use crate::secret::Environment;
 
-    fn address(text: &str) -> ServerAddr {
-        text.parse().expect("an address")
+    fn settings(url: &str) -> ConnectionSettings {
+        ConnectionSettings {
+            context: Context { url: url.to_owned(), ..Context::default() },
+            address: None,
+            name: String::new(),
+            timeout: Duration::from_secs(1),
+            echo: false,
+            trace: None,
+            farewells: tokio_util::task::TaskTracker::new(),
+        }
     }
 
-    fn server(text: &str, is_discovered: bool, failed_attempts: usize) -> Server {
-        Server { addr: address(text), failed_attempts, did_connect: false, is_discovered, last_error: None }
+    #[tokio::test]
+    async fn each_address_has_its_login_and_advertised_ones_that_of_their_cluster() {
+        let settings = settings("nats://a:1@one,nats://b:2@two,three");
+        let mut dialer = Dialer::for_client(&settings, &Environment).await.unwrap();
+        dialer.last = Some((dialer.named[1].clone(), false));
+        let connect_urls = Some(["192.0.2.1:4222", "two:4222", "four:4222"].map(str::to_owned).to_vec());
+        dialer.learn(&ServerInfo { connect_urls, ..ServerInfo::default() });
+        let targets = dialer.named.iter().chain(&dialer.advertised);
+        let found: Vec<_> = targets
+            .map(|target| (target.certificate_name.as_str(), target.login.as_ref().unwrap().0.as_str()))
+            .collect();
+        assert_eq!(found, [("one", "a"), ("two", "b"), ("three", "a"), ("two", "b"), ("four", "b")]);
+    }
+
+    #[tokio::test]
+    async fn the_leafnode_port_of_a_context_with_tls_needs_it_too() {
+        for (url, expected) in [("tls://a", true), ("nats://a", false)] {
+            let dialer = Dialer::for_relay(&settings(url), Some("nats://a:7422"), &Environment).await.unwrap();
+            assert_eq!(dialer.handshake.requires_tls, expected, "{url}");
+        }
     }
 
     #[test]
-    fn each_address_has_its_login_and_advertised_ones_that_of_their_cluster() {
-        let named = ["nats://a:1@one", "nats://b:2@two", "three"].map(address);
-        let dialer = Dialer::new(&named[1], &named[1], &named);
-        let login = || dialer.login_address().username().map(str::to_owned);
-        let pool = |failed: [usize; 4]| {
-            let servers = [("nats://a:1@one", false), ("nats://b:2@two", false), ("three", false), ("10.0.0.1", true)];
-            servers
-                .into_iter()
-                .zip(failed)
-                .map(|((text, found), failed)| server(text, found, failed))
-                .collect::<Vec<_>>()
-        };
-        let choose = |failed| dialer.choose(&pool(failed)).expect("one of them").addr.host().to_owned();
-        assert_eq!((choose([0; 4]), login()), ("two".to_owned(), Some("b".to_owned())));
-        assert_eq!(choose([1, 1, 1, 0]), "10.0.0.1");
-        assert_eq!((login(), dialer.certificate_name()), (Some("b".to_owned()), Some("two".to_owned())));
-        assert_eq!((choose([0; 4]), login()), ("one".to_owned(), Some("a".to_owned())));
-        assert_eq!(dialer.certificate_name(), None);
-        assert_eq!((choose([1, 1, 0, 1]), login()), ("three".to_owned(), Some("a".to_owned())));
+    fn a_server_with_tls_advertises_no_address_without_it() {
+        const WORDS: &[&str] = &["nats://", "[", "]", ":", "@", "%", "/", "\0", "99999"];
+        let last = Target { address: "a.example".parse().unwrap(), certificate_name: "a.example".into(), login: None };
+        let seeds = ["192.0.2.1:4222", "[2001:db8::1]:4222", "b.example:4222"].map(|url| url.as_bytes().to_vec());
+        fuzz(seeds.to_vec(), WORDS, 1000, |input| {
+            let Some(target) = advertised(&[String::from_utf8_lossy(input).into_owned()], &last, true).pop() else {
+                return false;
+            };
+            assert!(target.address.requires_tls(), "{target:?}");
+            assert!(["a.example", target.address.host()].contains(&target.certificate_name.as_str()), "{target:?}");
+            true
+        });
     }
 }

@@ -76,8 +76,7 @@ pub enum Error {
         servers: String,
         /// The class of the failure.
         failure: ConnectFailure,
-        /// What the client library said.
-        source: async_nats::ConnectError,
+        source: DialError,
     },
     /// No connection was made within the time allowed.
     #[error("cannot connect to {servers} within {}", clock::plain_duration(*timeout))]
@@ -325,7 +324,7 @@ pub enum LoginKind {
     Jwt,
 }
 
-/// The class of a failed connection attempt, as far as the client library tells.
+/// The class of a failed connection attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ConnectFailure {
     /// The server refused the credentials.
@@ -342,8 +341,84 @@ pub enum ConnectFailure {
     TlsIdentity,
     /// The server shows the certificate of an authority as its own.
     TlsAuthority,
-    /// The address is not one.
+    /// The name of the server is unknown.
     Address,
+    /// The SOCKS proxy cannot be reached, or does not connect to the server.
+    Proxy,
+}
+
+/// Why one server could not be reached, or has not accepted the login.
+#[derive(Debug, thiserror::Error)]
+pub enum DialError {
+    #[error("DNS error: {0}")]
+    Lookup(io::Error),
+    #[error("SOCKS proxy: {0}")]
+    Proxy(io::Error),
+    /// Also a failure of TLS.
+    #[error("IO error: {0}")]
+    Io(#[from] io::Error),
+    /// A file with a secret was replaced by one that cannot be used.
+    #[error("{0}")]
+    Secret(String),
+    /// The text of the server's `-ERR`.
+    #[error("{}", refusal_text(.0))]
+    Refused(String),
+    #[error("timed out")]
+    TimedOut,
+}
+
+impl DialError {
+    pub(crate) fn class(&self, login: LoginKind) -> ConnectFailure {
+        match self {
+            Self::Lookup(_) => ConnectFailure::Address,
+            Self::Proxy(_) => ConnectFailure::Proxy,
+            Self::Io(error) => tls_failure(error).unwrap_or(ConnectFailure::Unreachable),
+            Self::Secret(_) => ConnectFailure::Denied(login),
+            Self::Refused(text) if text.eq_ignore_ascii_case(WRONG_LOGIN) => ConnectFailure::Denied(login),
+            Self::Refused(text) if text.contains(protocol::ServerError::RETRY_LOGIN) => ConnectFailure::Denied(login),
+            Self::Refused(text) if text.contains("control line exceeded") => ConnectFailure::LoginTooLong,
+            Self::Refused(_) | Self::TimedOut => ConnectFailure::Unreachable,
+        }
+    }
+
+    /// Whether the cause is other than a server that is out of reach, so that waiting may not help.
+    pub(crate) fn is_refusal(&self) -> bool {
+        match self {
+            Self::Secret(_) | Self::Refused(_) => true,
+            Self::Io(error) => tls_failure(error).is_some(),
+            Self::Lookup(_) | Self::Proxy(_) | Self::TimedOut => false,
+        }
+    }
+
+    /// Returns the text without the class of the system's error.
+    pub(crate) fn reason(&self) -> String {
+        match self {
+            Self::Lookup(error) | Self::Io(error) => error.to_string(),
+            Self::Refused(text) => text.to_lowercase(),
+            Self::Proxy(_) | Self::Secret(_) | Self::TimedOut => self.to_string(),
+        }
+    }
+}
+
+const WRONG_LOGIN: &str = "authorization violation";
+
+/// Words a server's `-ERR` as client libraries do, which is what people search for.
+fn refusal_text(text: &str) -> String {
+    if text.eq_ignore_ascii_case(WRONG_LOGIN) { WRONG_LOGIN.to_owned() } else { format!("nats: {text}") }
+}
+
+/// Returns the class of an error of TLS. Only the text shows some, such as those of our own checks of certificates.
+fn tls_failure(error: &io::Error) -> Option<ConnectFailure> {
+    let signs = [
+        ("InvalidContentType", ConnectFailure::TlsAbsent),
+        ("it is marked as an authority", ConnectFailure::TlsAuthority),
+        ("CertificateRequired", ConnectFailure::TlsIdentity),
+        ("certificate", ConnectFailure::Tls),
+        ("received fatal alert", ConnectFailure::Tls),
+        ("handshake", ConnectFailure::Tls),
+    ];
+    let text = error.to_string();
+    signs.into_iter().find(|(sign, _)| text.contains(sign)).map(|(_, failure)| failure)
 }
 
 impl Error {

@@ -2,7 +2,6 @@
 //!
 //! Source: ADR-50, batch publishing.
 
-use async_nats::{HeaderMap, Message};
 use bytes::Bytes;
 use clock::Rng;
 use futures_util::StreamExt;
@@ -11,7 +10,9 @@ use jetstream_api::{BatchFlow, PubAck, PubAckResponse};
 
 use crate::error::Error;
 use crate::features::FAST_BATCH;
+use crate::headers::HeaderMap;
 use crate::jetstream::JetStream;
+use crate::message::Message;
 use crate::subscriber::Subscriber;
 
 /// The operations of reply subjects.
@@ -46,7 +47,7 @@ impl JetStream {
     /// [`Error::Unsupported`]; [`Error::Send`] when the connection is closed.
     pub async fn fast_publisher(&self, flow: u16, unanswered_max: u16) -> Result<FastPublisher, Error> {
         self.require([FAST_BATCH]).await?;
-        let inbox = self.connection().client().new_inbox();
+        let inbox = self.connection().new_inbox();
         let answers = self.connection().subscribe(&format!("{inbox}.>"), None).await?;
         Ok(FastPublisher {
             jetstream: self.clone(),

@@ -8,12 +8,12 @@
 //!
 //! Source: ADR-44, versioning of JetStream assets.
 
-use async_nats::HeaderMap;
 use jetstream_api::{Feature, StreamConfig, stream_features};
 use serde::Serialize;
 use serde_json::Value;
 
 use crate::error::Error;
+use crate::headers::HeaderMap;
 use crate::jetstream::JetStream;
 
 /// Promotes a mirror to a stream of its own, by an update without `mirror`.

@@ -2,12 +2,12 @@
 
 use std::time::{Duration, Instant};
 
-use async_nats::{Message, StatusCode};
 use bytes::Bytes;
 use futures_util::StreamExt;
 
 use crate::connection::Connection;
 use crate::error::Error;
+use crate::message::{Message, StatusCode};
 
 /// Answers beyond this number are not taken; more servers or services than that are not expected in one network.
 const ANSWERS_MAX: usize = 100_000;
@@ -57,7 +57,7 @@ pub(crate) async fn gather_matching(
     patience: Patience,
     is_wanted: impl Fn(&Message) -> bool,
 ) -> Result<Vec<(Message, Duration)>, Error> {
-    let inbox = connection.client().new_inbox();
+    let inbox = connection.new_inbox();
     let mut answers = connection.subscribe(&inbox, None).await?;
     let start = Instant::now();
     connection.publish(subject, Some(&inbox), None, payload).await?;

@@ -187,11 +187,11 @@ impl JetStream {
     /// Returns the body of the response.
     pub(crate) async fn request(&self, path: &str, body: Vec<u8>) -> Result<Bytes, Error> {
         let headers = (self.wants_history && self.is_nats_rs()).then(|| {
-            let mut headers = async_nats::HeaderMap::new();
+            let mut headers = crate::headers::HeaderMap::new();
             headers.insert(jetstream_api::history::HISTORY_HEADER, "1");
             headers
         });
-        match self.connection.transfer(&self.subject(path), headers, Bytes::from(body)).await.map(|it| it.message) {
+        match self.connection.transfer(&self.subject(path), headers, Bytes::from(body)).await {
             Ok(answer) => Ok(answer.payload),
             Err(Error::NoResponders { .. }) => Err(self.unavailable()),
             Err(error) => Err(error),

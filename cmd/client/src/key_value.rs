@@ -6,7 +6,6 @@
 
 use std::time::{Duration, Instant};
 
-use async_nats::{HeaderMap, HeaderValue};
 use bytes::Bytes;
 use clock::Timestamp;
 use jetstream_api::headers::{EXPECTED_LAST_SUBJECT_SEQUENCE, MARKER_REASON, ROLLUP, TTL};
@@ -15,6 +14,7 @@ use jetstream_api::request::{MsgGetRequest, PurgeRequest};
 use jetstream_api::{ErrorCode, StreamInfo};
 
 use crate::error::Error;
+use crate::headers::HeaderMap;
 use crate::jetstream::JetStream;
 use crate::reading::{ReadMessage, ReadMethod, ReadOptions, ReadStart, Scan, same_stream};
 
@@ -352,7 +352,9 @@ fn operation_headers(operation: Operation, ttl: Option<Duration>) -> HeaderMap {
 fn entry_headers(entry: &KeyValueEntry) -> Result<HeaderMap, Error> {
     let mut headers = operation_headers(entry.operation, None);
     if let Some(ttl) = entry.ttl.as_ref().filter(|_| entry.operation == Operation::Put) {
-        let ttl: HeaderValue = ttl.parse().map_err(|_| Error::setting("ttl", "it contains a line break"))?;
+        if !HeaderMap::is_value(ttl) {
+            return Err(Error::setting("ttl", "it contains a line break"));
+        }
         headers.insert(TTL, ttl);
     }
     Ok(headers)

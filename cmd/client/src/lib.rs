@@ -9,12 +9,11 @@
 
 mod account_names;
 mod ack_window;
-mod any_headers;
+mod address;
 mod archive;
 mod backup;
 mod bench;
 mod check;
-mod connect;
 mod connection;
 mod connection_flags;
 mod consumer;
@@ -30,6 +29,8 @@ mod expression;
 mod fast_publisher;
 mod features;
 mod gather;
+mod handshake;
+mod headers;
 pub mod health;
 mod histogram;
 mod jetstream;
@@ -38,16 +39,17 @@ mod leadership;
 mod leftovers;
 pub mod local_file;
 mod login;
+mod message;
 pub mod message_trace;
 #[cfg(test)]
 #[path = "../../../tests/suites/fuzz/mutate.rs"]
 mod mutate;
+mod notices;
 mod object_store;
 mod other_account;
 mod paging;
 mod pending;
 pub mod quantity;
-mod raw;
 mod reading;
 mod removals;
 mod renewed;
@@ -55,9 +57,12 @@ mod report;
 mod roll;
 mod second_stream;
 pub mod secret;
+mod server_info;
 mod service;
+mod settings;
 pub mod shell;
 mod slow_line;
+mod socks;
 mod stream;
 mod subscriber;
 pub mod survey;
@@ -71,31 +76,34 @@ mod websocket;
 pub mod wire;
 
 pub use account_names::AccountNames;
-pub use ack_window::{AckWindow, NumberedAck, SentHeaders};
-pub use any_headers::is_odd_block;
+pub use ack_window::{AckWindow, NumberedAck};
+pub use address::ServerAddress;
 pub use archive::{Archive, ArchiveWriter, Tags as ArchiveTags, artifact};
 pub use backup::{SnapshotHead, SnapshotOptions};
 pub use bench::{BenchLatency, BenchRates, BenchResult, BenchRow, BenchSample};
 pub use check::{Bounds, Check, CheckStatus, Limits, Metric, ServerDemands, judge_certificate, judge_server};
-pub use connection::{Connection, ConnectionSettings, Notice, NoticeKind, Reception, TraceSink};
+pub use connection::Connection;
 pub use connection_flags::ConnectionFlags;
 pub use consumer::{Pull, Pulled};
 pub use context::{Context, ContextJetStream, ContextLogin, ContextTls, ContextWindows, redact_servers};
 pub use context_files::{ContextFiles, validate_context_name};
 pub use deliveries::Deliveries;
+pub use dialer::Dialer;
 pub use dry_run::DryRun;
-pub use error::{ConnectFailure, Error, LoginKind, ObjectFault};
+pub use error::{ConnectFailure, DialError, Error, LoginKind, ObjectFault};
 pub use events::{Event, Events, Remembering};
 pub use expression::{Expression, ExpressionError};
 pub use fast_publisher::FastPublisher;
 pub use features::{MESSAGE_BACKUP, MIRROR_PROMOTION};
 pub use gather::{Patience, gather};
+pub use headers::{HeaderMap, is_odd_block};
 pub use histogram::Histogram;
 pub use jetstream::{JetStream, Listed, is_imported};
 pub use key_value::{KeyValue, KeyValueEntry, KeyValueScope, KeyValueWatch, bucket_name};
+pub use message::{Message, StatusCode};
+pub use notices::{Notice, NoticeKind, TraceSink};
 pub use object_store::{NewObject, ObjectStore, ObjectWatch, StrayChunks, has_content};
 pub use paging::ReportPaging;
-pub use raw::RawDialer;
 pub use reading::{
     Headers, ReadMessage, ReadMethod, ReadOptions, ReadStart, Scan, StreamReader, has_had, removed_count,
     replaces_by_subject, same_stream, sorted_headers, stored_headers, stored_subjects,
@@ -107,10 +115,12 @@ pub use report::{
     route_rows, server_rows,
 };
 pub use second_stream::SecondStream;
+pub use server_info::ServerInfo;
 pub use service::{
     EndpointStats, ServiceEndpoint, ServiceIdentity, ServiceInfo, ServicePing, ServiceSelection, ServiceStats,
     ServiceVerb, ping_services, service_infos, service_stats,
 };
+pub use settings::ConnectionSettings;
 pub use stream::next_from;
 pub use subscriber::Subscriber;
 pub use system::{

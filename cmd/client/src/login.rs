@@ -1,8 +1,8 @@
 //! From the fields of a context to the login that a server receives.
 
-use async_nats::{Auth, ServerAddr};
 use nkeys::KeyPair;
 
+use crate::address::UrlLogin;
 use crate::context::Context;
 use crate::error::{Error, LoginKind};
 use crate::secret::{Lookup, Secret};
@@ -12,6 +12,17 @@ pub(crate) struct Login {
     identity: Identity,
     /// Sent besides the identity; empty without one.
     token: Secret,
+}
+
+/// The fields of `CONNECT` that say who logs in.
+#[derive(Default)]
+pub(crate) struct Auth {
+    pub(crate) username: Option<String>,
+    pub(crate) password: Option<String>,
+    pub(crate) token: Option<String>,
+    pub(crate) nkey: Option<String>,
+    pub(crate) jwt: Option<String>,
+    pub(crate) signature: Option<Vec<u8>>,
 }
 
 enum Identity {
@@ -56,10 +67,10 @@ impl Login {
         Ok(made)
     }
 
-    /// What kind of credentials a server receives at this address.
-    pub(crate) fn kind(&self, address: Option<&ServerAddr>) -> LoginKind {
+    /// What kind of credentials a server receives whose address brings this login.
+    pub(crate) fn kind(&self, of_address: Option<&UrlLogin>) -> LoginKind {
         let token = self.token.current();
-        match (&self.identity, address.and_then(url_login)) {
+        match (&self.identity, of_address) {
             (Identity::User { .. }, _) | (Identity::Address, Some((_, Some(_)))) => LoginKind::Password,
             (Identity::Nkey(_), _) => LoginKind::Nkey,
             (Identity::Creds(_) | Identity::Jwt { .. }, _) => LoginKind::Jwt,
@@ -70,15 +81,15 @@ impl Login {
         }
     }
 
-    /// What a server receives that signs its greeting with `nonce`; `address` brings the login if the context has none.
+    /// What a server receives that signs its greeting with `nonce`; `of_address` is the login if the context has none.
     ///
     /// # Errors
     /// [`Error::Secret`] if a secret has no key or JWT.
-    pub(crate) fn auth(&self, nonce: &[u8], address: Option<&ServerAddr>) -> Result<Auth, Error> {
+    pub(crate) fn auth(&self, nonce: &[u8], of_address: Option<UrlLogin>) -> Result<Auth, Error> {
         let signed = |field, key: KeyPair| key.sign(nonce).map_err(|_| Error::secret(field, "its key cannot sign"));
-        let mut auth = Auth::new();
+        let mut auth = Auth::default();
         match &self.identity {
-            Identity::Address => match address.and_then(url_login) {
+            Identity::Address => match of_address {
                 Some((user, Some(password))) => {
                     auth.username = Some(user);
                     auth.password = Some(password);
@@ -134,25 +145,9 @@ fn creds_parts(content: &str) -> Option<(&str, &str)> {
     Some((after("JWT")?, after("SEED")?))
 }
 
-/// The login in an address: user and password, or a token alone.
-fn url_login(address: &ServerAddr) -> Option<(String, Option<String>)> {
-    let user = address.username().filter(|user| !user.is_empty())?;
-    let decode = |text| percent_encoding::percent_decode_str(text).decode_utf8_lossy().into_owned();
-    Some((decode(user), address.password().map(decode)))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn user_information_is_decoded_and_a_lone_user_is_a_token() {
-        let address = |text: &str| text.parse::<ServerAddr>().expect("an address");
-        assert_eq!(url_login(&address("nats://a%40b:p%3A@h")), Some(("a@b".to_owned(), Some("p:".to_owned()))));
-        assert_eq!(url_login(&address("nats://tok@h")), Some(("tok".to_owned(), None)));
-        assert_eq!(url_login(&address("h:1")), None);
-        assert_eq!(url_login(&address("nats://%zz%+1%4@h")), Some(("%zz%+1%4".to_owned(), None)));
-    }
 
     #[test]
     fn credentials_files_have_two_parts() {

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use async_nats::StatusCode;
 use bytes::Bytes;
 use clock::{Clock, Timestamp};
 use futures_util::StreamExt;
@@ -11,6 +10,7 @@ use serde::de::DeserializeOwned;
 
 use crate::connection::Connection;
 use crate::error::Error;
+use crate::message::StatusCode;
 use crate::system::{ServerAnswer, answer};
 
 /// The pause that ends the wait for servers to which no other one is connected. Servers count others for a while after those were
@@ -63,7 +63,7 @@ impl<T: DeserializeOwned> Roll<T> {
         waits: Waits,
         others_of: impl Fn(&T) -> Others,
     ) -> Result<Self, Error> {
-        let inbox = connection.client().new_inbox();
+        let inbox = connection.new_inbox();
         let mut responses = connection.subscribe(&inbox, None).await?;
         let sent = Clock::real().wall();
         let start = Instant::now();

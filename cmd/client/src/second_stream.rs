@@ -5,7 +5,6 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use async_nats::HeaderMap;
 use bytes::Bytes;
 use futures_util::StreamExt;
 use jetstream_api::Feature;
@@ -13,6 +12,7 @@ use jetstream_api::headers::EXPECTED_STREAM;
 use monitor_api::message_trace::{MessageTraceEvent, TRACE_DESTINATION, TRACE_ONLY, TraceEvent};
 
 use crate::error::Error;
+use crate::headers::HeaderMap;
 use crate::jetstream::JetStream;
 use crate::message_trace::TraceCollector;
 
@@ -48,7 +48,7 @@ impl SecondStream {
         }
         let connection = jetstream.connection();
         let mut headers = HeaderMap::new();
-        let inbox = connection.client().new_inbox();
+        let inbox = connection.new_inbox();
         let mut reports = connection.subscribe(&inbox, None).await?;
         headers.insert(TRACE_DESTINATION, inbox.as_str());
         headers.insert(TRACE_ONLY, "true");

@@ -210,7 +210,7 @@ async fn ask<T: DeserializeOwned + Answer>(
 ) -> Result<Vec<(T, Duration)>, Error> {
     let subject = services.subject(verb)?;
     let answers = gather(connection, &subject, Bytes::new(), services.patience()).await?;
-    let read = |(message, time): (async_nats::Message, Duration)| {
+    let read = |(message, time): (crate::message::Message, Duration)| {
         let answer: T = serde_json::from_slice(&message.payload).ok()?;
         (answer.answer_type() == verb.answer_type()).then_some((answer, time))
     };

@@ -4,14 +4,11 @@
 //! that. Leaving bytes show nothing, because buffers take them at once, so they get the time of the slowest supported line.
 
 use std::pin::pin;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use async_nats::connection::State;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::connection::Connection;
-use crate::wire::Wire;
 
 /// 64 kbit/s.
 const SENT_BYTES_PER_SECOND_MIN: usize = 8 * 1024;
@@ -26,22 +23,20 @@ impl Connection {
         sent_bytes: usize,
         response: impl Future<Output = T>,
     ) -> Option<T> {
-        let mut received = self.received_bytes();
-        let connects = self.connects();
+        let mut received = self.wire().received_bytes();
+        let connects = self.wire().connects();
         let mut response = pin!(response);
         if let Ok(response) = timeout(limit, &mut response).await {
             return Some(response);
         }
         let sent_by = Instant::now() + Duration::from_secs((sent_bytes / SENT_BYTES_PER_SECOND_MIN) as u64);
         // Without it, the messages of another subscription could prolong the wait for a lost response forever.
-        let mut round_trip = Box::pin(self.round_trip());
+        let mut round_trip = Box::pin(self.wire().ping());
         let mut has_waited = false;
         loop {
-            let before = std::mem::replace(&mut received, self.received_bytes());
+            let before = std::mem::replace(&mut received, self.wire().received_bytes());
             let is_busy = received.saturating_sub(before) >= RECEIVED_BYTES_MIN || Instant::now() < sent_by;
-            let is_connected =
-                self.wire().map_or(self.client().connection_state() == State::Connected, Wire::is_connected);
-            if !is_busy || self.connects() != connects || !is_connected {
+            if !is_busy || self.wire().connects() != connects || !self.wire().is_connected() {
                 return None;
             }
             if has_waited {
@@ -50,18 +45,9 @@ impl Connection {
             tokio::select! {
                 biased;
                 response = &mut response => return Some(response),
-                () = &mut round_trip => return timeout(limit, response).await.ok(),
+                _ = &mut round_trip => return timeout(limit, response).await.ok(),
                 () = sleep(limit) => has_waited = true,
             }
         }
-    }
-
-    /// Counts the connections so far. What was under way on an earlier one may be lost.
-    pub(crate) fn connects(&self) -> u64 {
-        self.client().statistics().connects.load(Ordering::Relaxed) + self.wire().map_or(0, Wire::reconnects)
-    }
-
-    fn received_bytes(&self) -> u64 {
-        self.client().statistics().in_bytes.load(Ordering::Relaxed) + self.wire().map_or(0, Wire::received_bytes)
     }
 }

@@ -1,6 +1,5 @@
 //! Streams: listing, creating, changing and deleting them, and the messages they hold.
 
-use async_nats::HeaderMap;
 use clock::Timestamp;
 use jetstream_api::api_subjects::StreamVerb;
 use jetstream_api::request::{
@@ -15,7 +14,9 @@ use jetstream_api::{ErrorCode, PubAck, PubAckResponse, StoredMessage, StreamConf
 
 use crate::error::Error;
 use crate::features::{GET_BY_TIME, MIRROR_PROMOTION, check_kept};
+use crate::headers::HeaderMap;
 use crate::jetstream::{JetStream, Listed, stream_name};
+use crate::message::Message;
 use crate::paging::Paging;
 
 impl JetStream {
@@ -274,13 +275,12 @@ impl JetStream {
         subject: &str,
         headers: Option<HeaderMap>,
         payload: bytes::Bytes,
-    ) -> Result<async_nats::Message, Error> {
-        let has_id = headers.as_ref().is_some_and(|headers| headers.get(async_nats::header::NATS_MESSAGE_ID).is_some());
+    ) -> Result<Message, Error> {
+        let has_id = headers.as_ref().is_some_and(|headers| headers.get(jetstream_api::headers::MSG_ID).is_some());
         let mut unreceived = 0;
         let mut unanswered = 0;
         loop {
-            let result =
-                self.connection().transfer(subject, headers.clone(), payload.clone()).await.map(|it| it.message);
+            let result = self.connection().transfer(subject, headers.clone(), payload.clone()).await;
             let is_open = has_id
                 && match &result {
                     Ok(response) => PubAckResponse::decode(&response.payload)

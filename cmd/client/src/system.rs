@@ -5,7 +5,6 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use async_nats::Message;
 use bytes::Bytes;
 use monitor_api::server_subject::ServerRequest;
 use monitor_api::{Leafz, ServerApiError, ServerFilter, ServerId, ServerInfo, ServerStats, ServerTopology};
@@ -17,6 +16,7 @@ use crate::archive::Archive;
 use crate::connection::Connection;
 use crate::error::Error;
 use crate::gather::{Patience, gather, gather_matching};
+use crate::message::Message;
 
 /// Server ids are public nkeys of this length that begin with `N`.
 const SERVER_ID_CHARS: usize = 56;

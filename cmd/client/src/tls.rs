@@ -9,12 +9,11 @@ use certificates::{Presented, ServerTrust, ServerVerifier, key_of};
 use rustls::client::{ResolvesClientCert, Resumption};
 use rustls::crypto::CryptoProvider;
 use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::CertifiedKey;
 use rustls::{ClientConfig, Error as TlsError, SignatureScheme};
 
 use crate::context::ContextTls;
-use crate::dialer::Dialer;
 use crate::error::Error;
 use crate::renewed::Renewed;
 use crate::secret;
@@ -57,11 +56,6 @@ impl TlsFiles {
     /// # Errors
     /// [`Error::File`] for files that can't be read, [`Error::Setting`] for what they hold.
     pub fn client_config(&self) -> Result<ClientConfig, Error> {
-        self.config_for(None)
-    }
-
-    /// As [`TlsFiles::client_config`], for connections of `dialer`, which knows the names that servers have.
-    pub(crate) fn config_for(&self, dialer: Option<&Arc<Dialer>>) -> Result<ClientConfig, Error> {
         let provider = Arc::new(certificates::provider());
         let own = match (&self.certificate, &self.key) {
             (None, None) => None,
@@ -83,7 +77,6 @@ impl TlsFiles {
             named,
             is_unverified: self.is_unverified,
             provider: Arc::clone(&provider),
-            dialer: dialer.map(Arc::clone),
             of_system: OnceLock::new(),
         };
         let verifier = ServerVerifier::new(&provider, move |presented| verifier.verify(presented));
@@ -158,28 +151,18 @@ struct Verifier {
     /// The user wants no check.
     is_unverified: bool,
     provider: Arc<CryptoProvider>,
-    /// Knows which name a server has that was dialled by another.
-    dialer: Option<Arc<Dialer>>,
     of_system: OnceLock<Result<ServerTrust, TlsError>>,
 }
 
 impl Verifier {
-    fn check_trust(&self, presented: Presented<'_>) -> Result<(), TlsError> {
+    fn verify(&self, presented: Presented<'_>) -> Result<(), TlsError> {
+        if self.is_unverified {
+            return Ok(());
+        }
         if let Some(named) = &self.named {
             return ServerTrust::new(named.current(), &self.provider)?.verify(presented);
         }
         let load = || ServerTrust::new(rustls_native_certs::load_native_certs().certs, &self.provider);
         self.of_system.get_or_init(load).as_ref().map_err(TlsError::clone)?.verify(presented)
-    }
-
-    fn verify(&self, presented: Presented<'_>) -> Result<(), TlsError> {
-        if !self.is_unverified {
-            let dialled = self.dialer.as_ref().and_then(|dialer| ServerName::try_from(dialer.certificate_name()?).ok());
-            self.check_trust(Presented { name: dialled.as_ref().unwrap_or(presented.name), ..presented })?;
-        }
-        if let Some(dialer) = &self.dialer {
-            dialer.remember_certificates(presented.own, presented.others);
-        }
-        Ok(())
     }
 }

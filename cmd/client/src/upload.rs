@@ -4,17 +4,15 @@
 //! while a response is overdue, the next byte follows every few seconds as a *probe*. A server that is only slow acknowledges
 //! it later. If the server has given up, the probe has no responders. If it is acknowledged out of turn, a message was lost.
 
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use async_nats::StatusCode;
-use async_nats::connection::State;
 use bytes::Bytes;
 use futures_util::StreamExt;
 use tokio::time::{Instant, timeout};
 
 use crate::connection::Connection;
 use crate::error::Error;
+use crate::message::StatusCode;
 use crate::subscriber::Subscriber;
 
 const CHUNK_LEN_MIN: usize = 16 << 10;
@@ -54,7 +52,7 @@ impl Upload<'_> {
     /// Sends what `give` returns, until that is empty. Returns the server's result.
     pub(crate) async fn send(&self, give: &mut impl FnMut(usize) -> std::io::Result<Vec<u8>>) -> Result<Bytes, Error> {
         let mut give = |len| give(len).map(Bytes::from).map_err(|source| Error::Input { source });
-        let inbox = self.connection.client().new_inbox();
+        let inbox = self.connection.new_inbox();
         let reply = |number: u64| format!("{inbox}.{number}");
         let mut responses = self.connection.subscribe(&format!("{inbox}.*"), None).await?;
         let len_max = self.payload_max.clamp(1, CHUNK_LEN_MAX);
@@ -113,9 +111,8 @@ impl Upload<'_> {
     }
 
     fn contact(&self) -> Contact {
-        let statistics = self.connection.client().statistics();
-        let received_bytes = statistics.in_bytes.load(Ordering::Relaxed);
-        Contact { at: Instant::now(), received_bytes, connects: statistics.connects.load(Ordering::Relaxed) }
+        let wire = self.connection.wire();
+        Contact { at: Instant::now(), received_bytes: wire.received_bytes(), connects: wire.connects() }
     }
 
     /// Fails if no probe can show the state of the restore.
@@ -127,7 +124,7 @@ impl Upload<'_> {
             return Err(self.broken("the connection was lost", was_sent));
         }
         // A server that has the whole backup does not give up, however long it is silent.
-        let is_connected = self.connection.client().connection_state() == State::Connected;
+        let is_connected = self.connection.wire().is_connected();
         if is_connected && (was_sent || now.received_bytes != last.received_bytes) {
             *last = now;
         }

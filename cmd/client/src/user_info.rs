@@ -3,7 +3,6 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use async_nats::Message;
 use bytes::Bytes;
 use monitor_api::UserInfo;
 use monitor_api::server_subject::USER_INFO;
@@ -12,6 +11,7 @@ use serde::de::IgnoredAny;
 use crate::connection::Connection;
 use crate::error::Error;
 use crate::gather::{Patience, gather_matching};
+use crate::message::Message;
 use crate::system::answer;
 
 impl Connection {

@@ -74,10 +74,10 @@ struct Percentile {
 pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let (a, b) = connect_both(args, invocation).await?;
     let size = usize::try_from(args.size).unwrap_or(usize::MAX).max(NUMBER_BYTES);
-    if size > a.client().server_info().max_payload {
+    if size > a.server_info().max_payload {
         return Err(CommandError::usage("--size is larger than the server's max_payload"));
     }
-    let subject = a.client().new_inbox();
+    let subject = a.new_inbox();
     let messages = b.subscribe(&subject, None).await?;
     let rtt_a = a.sync().await?;
     let rtt_b = b.sync().await?;
@@ -97,7 +97,7 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
     if let Some(path) = &args.histogram {
         write_files(path, &histogram, &times)?;
     }
-    let name = |connection: &Connection| connection.client().server_info().server_name;
+    let name = |connection: &Connection| connection.server_info().server_name;
     let result = Latency {
         server_a: name(&a),
         server_b: name(&b),
@@ -127,13 +127,13 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
 async fn connect_both(args: &Args, invocation: &Invocation) -> Result<(Connection, Connection), CommandError> {
     let a = invocation.connect().await?;
     let mut settings = invocation.connection_settings()?;
-    settings.context.url.clone_from(&args.server_b);
+    settings.context.replace_servers(&args.server_b);
     Ok((a, invocation.connect_with(settings).await?))
 }
 
 /// Waits until a message gets from one server to the other, which takes a moment after subscribing.
 async fn wait_for_route(a: &Connection, b: &Connection) -> Result<(), CommandError> {
-    let subject = a.client().new_inbox();
+    let subject = a.new_inbox();
     let mut probe = b.subscribe(&subject, None).await?;
     b.sync().await?;
     let deadline = Instant::now() + a.timeout();
@@ -172,7 +172,6 @@ async fn publish(
     for number in 0..total {
         let due = start + Duration::from_secs_f64(number as f64 / rate as f64);
         if due > Instant::now() {
-            connection.client().flush().await.map_err(|_| client::Error::ConnectionLost)?;
             tokio::time::sleep_until(due.into()).await;
         }
         let now = Instant::now();

@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
-use async_nats::{HeaderMap, Message};
 use bytes::Bytes;
-use client::Connection;
+use client::{Connection, HeaderMap, Message};
 use clock::Rng;
 use cmd_base::argument::{self, Header};
 use cmd_base::error::CommandError;
@@ -64,7 +63,6 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
     let header = |header: &Header| Ok((header.name.clone(), payload::template(&header.value)?));
     let headers = args.headers.iter().map(header).collect::<Result<Vec<_>, CommandError>>()?;
     let answering = answering(args)?;
-    invocation.expect_any_headers();
     let connection = invocation.connect().await?;
     let mut requests = connection.subscribe(&args.subject, Some(&args.queue)).await?;
     connection.sync().await?;
@@ -156,10 +154,8 @@ impl Responder<'_> {
 
 fn echoed(request: &Message, headers: Option<HeaderMap>, number: u64) -> HeaderMap {
     let mut all = headers.unwrap_or_default();
-    for (name, values) in request.headers.iter().flat_map(HeaderMap::iter) {
-        for value in values {
-            all.append(name.clone(), value.clone());
-        }
+    for (name, value) in request.headers.iter().flat_map(HeaderMap::fields) {
+        all.append(&name, value);
     }
     all.append("NATS-Reply-Counter", number.to_string());
     all

@@ -2,9 +2,8 @@
 
 use std::time::{Duration, Instant};
 
-use async_nats::{HeaderMap, Message, StatusCode};
 use bytes::Bytes;
-use client::Connection;
+use client::{Connection, HeaderMap, Message, StatusCode};
 use cmd_base::argument::{self, Header};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
@@ -101,7 +100,6 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
     let header = |header: &Header| Ok((header.name.clone(), cmd_base::payload::template(&header.value)?));
     let templates = args.headers.iter().map(header).collect::<Result<Vec<_>, CommandError>>()?;
     let mut bodies = args.payload.bodies()?;
-    invocation.expect_any_headers();
     let connection = invocation.connect().await?;
     let mut source = TemplateSource::system();
     let max = connection.server_info().max_payload;
@@ -159,7 +157,7 @@ async fn ask(
     if is_chatty {
         invocation.remark(&format!("Sending request on {subject:?}"));
     }
-    let inbox = connection.client().new_inbox();
+    let inbox = connection.new_inbox();
     let mut answers = connection.subscribe(&inbox, None).await?;
     let start = Instant::now();
     connection.publish(&subject, Some(&inbox), headers, payload).await?;
@@ -209,7 +207,7 @@ async fn ask(
 
 /// Fails with what a service says in the headers of its answer when it could not do what was asked.
 fn refusal_of_service(answer: &Message) -> Result<(), CommandError> {
-    let header = |name: &str| answer.headers.as_ref()?.get(name).map(ToString::to_string);
+    let header = |name: &str| answer.headers.as_ref()?.get(name);
     let Some(text) = header("Nats-Service-Error") else { return Ok(()) };
     let code = header("Nats-Service-Error-Code").map(|code| format!(" ({code})")).unwrap_or_default();
     Err(CommandError::message(CommandErrorKind::Failed, format!("the service responded with an error: {text}{code}")))

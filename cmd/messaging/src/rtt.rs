@@ -1,6 +1,5 @@
 //! `nats-rs rtt`: the round-trip time to each configured server.
 
-use std::net::SocketAddr;
 use std::time::Duration;
 
 use clock::Timestamp;
@@ -47,8 +46,8 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
     let mut results = Vec::new();
     let mut failures = Vec::new();
     for server in &servers {
-        for address in addresses(server, invocation.timeout()).await? {
-            let measured = measure_times(server, address, args.iterations, invocation).await;
+        for address in addresses(server, &context, invocation.timeout()).await? {
+            let measured = measure_times(server, &address, args.iterations, invocation).await;
             let result = RoundTrip::new(server, address);
             results.push(match measured {
                 Ok((name, times)) => result.measured(name, &times),
@@ -68,10 +67,10 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
 
 impl RoundTrip {
     /// A result without times, yet.
-    fn new(server: &str, address: SocketAddr) -> Self {
+    fn new(server: &str, address: String) -> Self {
         Self {
             url: client::redact_servers(server),
-            address: address.to_string(),
+            address,
             server_name: None,
             min_ns: None,
             mean_ns: None,
@@ -103,9 +102,13 @@ fn targets(results: &[RoundTrip]) -> Vec<Target> {
 }
 
 /// All addresses behind the name of a server.
-async fn addresses(server: &str, timeout: Duration) -> Result<Vec<SocketAddr>, CommandError> {
+async fn addresses(server: &str, context: &client::Context, timeout: Duration) -> Result<Vec<String>, CommandError> {
     let invalid = || CommandError::usage("invalid server address");
-    let parsed: async_nats::ServerAddr = server.parse().map_err(|_| invalid())?;
+    let parsed: client::ServerAddress = server.parse().map_err(|_| invalid())?;
+    // A proxy resolves the name, which may be unknown here.
+    if !context.socks_proxy.is_empty() {
+        return Ok(vec![parsed.endpoint()]);
+    }
     let host = parsed.host().to_owned();
     let looking = tokio::time::timeout(timeout, tokio::net::lookup_host((host.as_str(), parsed.port())));
     let found = looking.await.unwrap_or_else(|_| Err(std::io::ErrorKind::TimedOut.into())).map_err(|error| {
@@ -114,25 +117,25 @@ async fn addresses(server: &str, timeout: Duration) -> Result<Vec<SocketAddr>, C
             anyhow::Error::from(error).context(format!("cannot look up {host:?}")),
         )
     })?;
-    Ok(found.collect())
+    Ok(found.map(|address| address.to_string()).collect())
 }
 
 async fn measure_times(
     server: &str,
-    address: SocketAddr,
+    address: &str,
     iterations: u32,
     invocation: &Invocation,
 ) -> Result<(String, Vec<Duration>), CommandError> {
     let mut settings = invocation.connection_settings()?;
     // The others may have a login for this one.
     settings.context.url = format!("{server},{}", settings.context.servers());
-    settings.address = Some(address);
+    settings.address = Some(address.to_owned());
     let connection = invocation.connect_with(settings).await?;
     let mut times = Vec::new();
     for _ in 0..iterations {
         times.push(connection.sync().await?);
     }
-    Ok((connection.client().server_info().server_name, times))
+    Ok((connection.server_info().server_name, times))
 }
 
 fn view(results: &[RoundTrip]) -> Vec<Block> {

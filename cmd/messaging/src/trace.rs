@@ -3,10 +3,9 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use async_nats::HeaderMap;
 use bytes::Bytes;
-use client::Connection;
 use client::message_trace::TraceCollector;
+use client::{Connection, HeaderMap};
 use clock::Timestamp;
 use cmd_base::argument::{self, Header};
 use cmd_base::error::{CommandError, CommandErrorKind};
@@ -67,7 +66,7 @@ struct Trace {
 /// Sends one message and shows the reports about it.
 pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let connection = invocation.connect().await?;
-    if !connection.client().is_server_compatible(2, 11, 0) {
+    if !connection.server_info().is_at_least(2, 11) {
         return Err(CommandError::message(
             CommandErrorKind::Failed,
             "tracing messages needs nats-server 2.11 or newer",
@@ -137,7 +136,7 @@ struct Inbox {
 }
 
 async fn subscribe(connection: &Connection) -> Result<Inbox, client::Error> {
-    let subject = connection.client().new_inbox();
+    let subject = connection.new_inbox();
     let reports = connection.subscribe(&subject, None).await?;
     Ok(Inbox { subject, reports })
 }

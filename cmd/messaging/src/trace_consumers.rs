@@ -46,7 +46,7 @@ pub(crate) async fn follow(connection: &Connection, subject: &str, root: &Messag
         let is_import = |step: &TraceEvent| matches!(step, TraceEvent::ServiceImport(_) | TraceEvent::StreamExport(_));
         let is_imported = was_imported || report.events.iter().any(is_import);
         open.extend(report.egresses().filter_map(|egress| egress.link.as_deref()).map(|next| (next, is_imported)));
-        let is_near = connection.client().server_info().domain.unwrap_or_default() == report.server.domain;
+        let is_near = connection.server_info().domain.unwrap_or_default() == report.server.domain;
         let domain = if is_near { String::new() } else { report.server.domain.clone() };
         let jetstream = JetStream::new(connection.clone(), &ContextJetStream { domain, ..Default::default() });
         for step in &report.events {

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use async_nats::Message;
+use client::Message;
 use cmd_base::argument;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
@@ -69,7 +69,6 @@ struct General {
 
 /// Counts until a signal comes or the number of rows is reached.
 pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    invocation.expect_any_headers();
     let connection = invocation.connect().await?;
     let mut messages = connection.subscribe(&args.subjects, None).await?;
     connection.sync().await?;
@@ -207,7 +206,6 @@ mod tests {
                 headers: None,
                 status: None,
                 description: None,
-                length: 0,
             });
         }
         let General { requests, js_api, js_ack, system, rest } = row.general;

@@ -92,7 +92,7 @@ impl Backups<'_> {
             let mut chunk = Vec::with_capacity(len);
             (&mut input).take(len as u64).read_to_end(&mut chunk).map(|_| chunk)
         };
-        let payload_max = target.jetstream.connection().payload_max(&target.settings).await;
+        let payload_max = target.jetstream.connection().payload_max().await;
         target.jetstream.restore(&head, RESTORE_WAIT, payload_max, give).await?;
         let got = persist(async || target.jetstream.stream(name).await).await?.state;
         let may_shrink = !config.max_age.is_zero() || config.allow_msg_ttl || config.retention != Default::default();

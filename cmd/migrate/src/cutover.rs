@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use async_nats::HeaderMap;
+use client::HeaderMap;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use jetstream_api::headers::EXPECTED_LAST_SEQUENCE;

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use async_nats::HeaderMap;
+use client::HeaderMap;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use futures_util::StreamExt;
 use monitor_api::message_trace::{MessageTraceEvent, TRACE_DESTINATION, TRACE_HOP, TRACE_ONLY, TraceEvent};
@@ -60,7 +60,7 @@ impl Side {
 
     async fn try_filters(&self, filters: &[String]) -> Result<Vec<Mapping>, CommandError> {
         let connection = self.jetstream.connection();
-        let inbox = connection.client().new_inbox();
+        let inbox = connection.new_inbox();
         let mut headers = HeaderMap::new();
         headers.insert(TRACE_DESTINATION, inbox.as_str());
         headers.insert(TRACE_ONLY, "true");

@@ -55,7 +55,7 @@ pub(crate) async fn connect(
 impl Side {
     pub(crate) async fn open(invocation: &Invocation, place: &str) -> Result<Self, CommandError> {
         let (connection, settings) = connect(invocation, place).await?;
-        let server = connection.client().server_info();
+        let server = connection.server_info();
         let jetstream = JetStream::new(connection, &ContextJetStream::default());
         let account = match jetstream.account_info().await {
             // A cluster may be electing its meta leader.

@@ -169,7 +169,7 @@ pub(crate) async fn run_switch(command: &str, invocation: &Invocation) -> Result
 pub(crate) async fn kick_clients(source: &Side, system: &Connection) -> Result<usize, CommandError> {
     let answers = ask_about_accounts::<Value>(source.jetstream.connection(), ACCOUNT_PING_CONNZ, &json!({})).await?;
     // Leafnodes respond too. Their clients follow them to the target, and must stay connected.
-    let own_id = source.jetstream.connection().client().server_info().server_id;
+    let own_id = source.jetstream.connection().server_info().server_id;
     let own = ServerSelection::One(own_id.clone());
     let own = ask_servers::<ServerStats>(system, ServerRequest::Statsz, &NoOptions {}, &own, Some(1)).await?;
     let gateways = own.iter().flat_map(|it| &it.report).flat_map(|stats| &stats.topology.gateways).map(|it| &it.name);

@@ -147,7 +147,7 @@ impl Examination {
 /// A user who had to log in gets only that account's findings. In a cluster, the account's view has all streams, and the port
 /// only those of one server.
 async fn port_of_open_server(connection: &Connection) -> Option<HttpSource> {
-    let info = connection.client().server_info();
+    let info = connection.server_info();
     let is_local = info.client_ip.parse::<std::net::IpAddr>().is_ok_and(|address| address.is_loopback());
     if !is_local || info.auth_required || info.port != DEFAULT_CLIENT_PORT {
         return None;

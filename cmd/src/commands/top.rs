@@ -407,7 +407,7 @@ fn host_of(server: &str) -> Result<String, CommandError> {
     if server.parse::<std::net::Ipv6Addr>().is_ok() {
         return Ok(format!("[{server}]"));
     }
-    let parsed: async_nats::ServerAddr =
+    let parsed: client::ServerAddress =
         server.parse().map_err(|_| CommandError::usage(format!("-s {server:?} is not a host")))?;
     let host = parsed.host();
     Ok(if host.contains(':') && !host.starts_with('[') { format!("[{host}]") } else { host.to_owned() })

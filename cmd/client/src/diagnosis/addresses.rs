@@ -3,6 +3,7 @@
 use futures_util::future::join_all;
 
 use super::{Diagnosis, Finding, RollCall, Rule, Severity};
+use crate::address::ServerAddress;
 use crate::connection::Connection;
 use crate::context::redact_servers;
 use crate::quantity::{listed, one_line};
@@ -26,11 +27,14 @@ impl Address {
     }
 
     async fn visit(connection: &Connection, url: &str) -> Self {
-        let mut dialer = connection.raw_dialer();
-        dialer.timeout = dialer.timeout.min(RollCall::PATIENCE);
-        let found = async { dialer.visit(&url.parse()?).await }.await;
+        let mut dialer = connection.dialer();
+        dialer.handshake.timeout = connection.timeout().min(RollCall::PATIENCE);
+        let found = match url.parse::<ServerAddress>() {
+            Ok(address) => dialer.visit(&address).await.map_err(|error| error.reason()),
+            Err(error) => Err(error.to_string()),
+        };
         let found = found.map(|info| (info.server_name, info.cluster.unwrap_or_default()));
-        Self { url: redact_servers(url), found: found.map_err(|error| error.to_string()) }
+        Self { url: redact_servers(url), found }
     }
 }
 

@@ -84,13 +84,8 @@ impl ObjectStore {
             }
             Err(error) => return Err(error),
         };
-        let payload_max = jetstream.connection().server_info().max_payload;
+        let payload_max = jetstream.connection().payload_max().await;
         Ok(Self { jetstream: jetstream.clone(), name, info, payload_max, is_sole_receiver: Default::default() })
-    }
-
-    /// Notes a `max_payload` of the account or user; see [`Connection::payload_max`](crate::Connection::payload_max).
-    pub fn limit_payload(&mut self, payload_max: usize) {
-        self.payload_max = self.payload_max.min(payload_max);
     }
 
     /// Returns the length of the chunks of a new object: the wanted or usual one, unless the server or the store takes less.

@@ -3,7 +3,6 @@
 //! The description decides which chunks are the object. New chunks are written before it, and old ones are purged after it. If
 //! the server does not confirm the description, it may still store it later, so neither version's chunks may be purged.
 
-use async_nats::HeaderMap;
 use bytes::Bytes;
 use clock::Rng;
 use jetstream_api::headers::{EXPECTED_LAST_SUBJECT_SEQUENCE, ROLLUP};
@@ -18,6 +17,7 @@ use tokio::io::{AsyncRead, AsyncReadExt};
 use super::{NewObject, ObjectStore};
 use crate::ack_window::AckWindow;
 use crate::error::Error;
+use crate::headers::HeaderMap;
 use crate::second_stream::SecondStream;
 
 /// Chunks that are on their way at once.

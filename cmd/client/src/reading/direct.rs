@@ -2,18 +2,20 @@
 //!
 //! Source: ADR-31, JetStream direct get.
 
-use async_nats::StatusCode;
 use bytes::Bytes;
 use clock::Timestamp;
+use futures_util::StreamExt;
 use jetstream_api::headers::{LAST_SEQUENCE, NUM_PENDING, SEQUENCE, STREAM, SUBJECT, TIME_STAMP};
 use jetstream_api::request::MsgGetRequest;
 use jetstream_api::{StreamConfig, json};
+use protocol::HeaderBlock;
 
-use super::{ReadMessage, sorted_headers, stored_headers};
+use super::{ReadMessage, stored_headers};
 use crate::error::Error;
 use crate::features::BATCH_GET;
+use crate::headers::is_odd_block;
 use crate::jetstream::{JetStream, stream_name};
-use crate::subscriber::Received;
+use crate::message::{Message, StatusCode};
 
 impl JetStream {
     /// The message that a request names, asked for directly where the stream's configuration allows that; `None` if there is none.
@@ -28,8 +30,7 @@ impl JetStream {
             last if is_last && !last.is_empty() => (format!("DIRECT.GET.{name}.{last}"), Vec::new()),
             _ => (format!("DIRECT.GET.{name}"), json::encode(request)),
         };
-        let (connection, subject, body) = (self.connection(), self.subject(&path), Bytes::from(body));
-        let answer = match connection.despite_headers(|| connection.transfer(&subject, None, body.clone())).await {
+        let answer = match self.connection().transfer(&self.subject(&path), None, body.into()).await {
             Ok(answer) => answer,
             // The stream is gone, or its servers were started before the option was set.
             Err(Error::NoResponders { .. }) => {
@@ -38,11 +39,11 @@ impl JetStream {
             Err(error) => return Err(error),
         };
         let about = if request.batch > 0 { IN_BATCH } else { ALONE };
-        match answer.message.status {
+        match answer.status {
             Some(StatusCode::NOT_FOUND) => Ok(None),
             Some(status) => Err(Error::DirectRefused {
                 stream: name.to_owned(),
-                description: format!("{} {}", status.as_u16(), answer.message.description.unwrap_or_default()),
+                description: format!("{} {}", status.as_u16(), answer.description.unwrap_or_default()),
             }),
             None => direct_message(name, answer, about).map(Some),
         }
@@ -56,7 +57,7 @@ impl JetStream {
     /// As of [`JetStream::stream`]; [`Error::DirectRefused`], for example where a request names too many subjects.
     pub async fn read_batch(&self, stream: &str, request: &MsgGetRequest) -> Result<Vec<ReadMessage>, Error> {
         self.require([BATCH_GET]).await?;
-        self.connection().despite_headers(|| request_batch(self, stream, request)).await
+        request_batch(self, stream, request).await
     }
 }
 
@@ -66,27 +67,27 @@ async fn request_batch(
     request: &MsgGetRequest,
 ) -> Result<Vec<ReadMessage>, Error> {
     let connection = jetstream.connection();
-    let inbox = connection.client().new_inbox();
+    let inbox = connection.new_inbox();
     let mut answers = connection.subscribe(&inbox, None).await?;
     let subject = jetstream.subject(&format!("DIRECT.GET.{}", stream_name(stream)?));
     connection.publish(&subject, Some(&inbox), None, Bytes::from(json::encode(request))).await?;
     let mut messages = Vec::new();
     loop {
         let timeout = connection.timeout();
-        let answer = match connection.patiently(timeout, 0, answers.receive()).await {
+        let answer = match connection.patiently(timeout, 0, answers.next()).await {
             Some(Some(answer)) => answer,
             Some(None) => return Err(Error::ConnectionLost),
             None => return Err(Error::RequestTimeout { subject, timeout }),
         };
-        connection.show_answer(&answer.message);
-        match answer.message.status.map(|status| status.as_u16()) {
+        connection.show_answer(&answer);
+        match answer.status.map(|status| status.as_u16()) {
             None => messages.push(direct_message(stream, answer, IN_BATCH)?),
             Some(END_OF_BATCH | NOTHING_FOUND) => return Ok(messages),
-            Some(_) if answer.message.status == Some(StatusCode::NO_RESPONDERS) => {
+            Some(_) if answer.status == Some(StatusCode::NO_RESPONDERS) => {
                 return Err(Error::NoResponders { subject });
             }
             Some(status) => {
-                let description = format!("{status} {}", answer.message.description.unwrap_or_default());
+                let description = format!("{status} {}", answer.description.unwrap_or_default());
                 return Err(Error::DirectRefused { stream: stream.to_owned(), description });
             }
         }
@@ -105,29 +106,20 @@ const IN_BATCH: &[&str] = &[STREAM, SUBJECT, SEQUENCE, TIME_STAMP, NUM_PENDING, 
 /// Takes off the `appended` headers, which say where the message is stored.
 ///
 /// A message that another stream has republished has headers of these names already. They come first, and stay.
-fn direct_message(stream: &str, received: Received, appended: &[&str]) -> Result<ReadMessage, Error> {
-    let Received { message: answer, odd_block } = received;
-    let all = answer.headers.unwrap_or_default();
-    let value = |name: &str| all.get_last(name).map(|value| value.as_str());
+fn direct_message(stream: &str, answer: Message, appended: &[&str]) -> Result<ReadMessage, Error> {
+    let all = HeaderBlock::new(answer.header_block());
+    let value = |name: &str| all.appended(name).map(String::from_utf8_lossy);
     let seq = value(SEQUENCE).and_then(|seq| seq.parse().ok());
-    let (Some(subject), Some(seq), Some(time)) = (value(SUBJECT), seq, value(TIME_STAMP).and_then(Timestamp::parse))
-    else {
+    let time = value(TIME_STAMP).and_then(|time| Timestamp::parse(&time));
+    let (Some(subject), Some(seq), Some(time)) = (value(SUBJECT), seq, time) else {
         let description = "the response lacks the subject, sequence or time of the message".to_owned();
         return Err(Error::DirectRefused { stream: stream.to_owned(), description });
     };
-    let mut headers = sorted_headers(&all);
-    headers.retain(|name, values| {
-        if appended.contains(&name.as_str()) {
-            values.pop();
-        }
-        !values.is_empty()
-    });
-    let odd_block = odd_block.map(|block| without_appended(&block, appended));
-    if let Some(block) = &odd_block {
-        headers = stored_headers(block);
-    }
+    let block = without_appended(answer.header_block(), appended);
+    let headers = stored_headers(&block);
+    let odd_block = is_odd_block(&block).then_some(block);
     let pending = value(NUM_PENDING).and_then(|count| count.parse().ok()).unwrap_or(0);
-    Ok(ReadMessage { subject: subject.to_owned(), seq, time, pending, headers, odd_block, data: answer.payload })
+    Ok(ReadMessage { subject: subject.into_owned(), seq, time, pending, headers, odd_block, data: answer.payload })
 }
 
 /// Removes the last line with each of the names from a header block.

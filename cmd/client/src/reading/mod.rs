@@ -11,7 +11,6 @@ mod scan;
 
 use std::collections::BTreeMap;
 
-use async_nats::HeaderMap;
 use bytes::Bytes;
 use clock::Timestamp;
 use jetstream_api::{ConsumerConfig, DeliverPolicy, RetentionPolicy, StoredMessage, StreamConfig, StreamInfo};
@@ -21,8 +20,8 @@ pub use self::continuity::{has_had, same_stream};
 use self::gets::GetReader;
 use self::ordered::OrderedReader;
 pub use self::scan::{Scan, removed_count, replaces_by_subject, stored_subjects};
-use crate::any_headers::is_odd_block;
 use crate::error::Error;
+use crate::headers::{HeaderMap, is_odd_block};
 use crate::jetstream::JetStream;
 
 /// How messages are requested.
@@ -110,10 +109,13 @@ impl ReadStart {
 /// The values of a message's headers, by name.
 pub type Headers = BTreeMap<String, Vec<String>>;
 
-/// Returns the headers of a received message. The client library does not keep their order.
+/// Returns the headers of a received message.
 pub fn sorted_headers(headers: &HeaderMap) -> Headers {
-    let values = |list: &Vec<async_nats::HeaderValue>| list.iter().map(|value| value.as_str().to_owned()).collect();
-    headers.iter().map(|(name, list)| (name.to_string(), values(list))).collect()
+    let mut sorted = Headers::new();
+    for (name, value) in headers.fields() {
+        sorted.entry(name).or_default().push(value);
+    }
+    sorted
 }
 
 /// Returns the headers in a stored block. Bytes that are not UTF-8 are replaced.

@@ -7,20 +7,21 @@
 
 use std::time::{Duration, Instant};
 
-use async_nats::{Message, StatusCode};
 use bytes::Bytes;
 use clock::Timestamp;
+use futures_util::StreamExt;
 use jetstream_api::api_subjects::AckSubject;
 use jetstream_api::headers::{CONSUMER_STALLED, LAST_CONSUMER};
 use jetstream_api::request::ConsumerAction;
 use jetstream_api::{AckPolicy, ConsumerConfig, ConsumerInfo, ErrorCode, Nanos, StreamInfo};
 
 use super::continuity::{across_outage, same_stream};
-use super::{ReadMessage, ReadOptions, ReadStart, sorted_headers, stored_headers};
-use crate::connection::Connection;
+use super::{ReadMessage, ReadOptions, ReadStart, stored_headers};
 use crate::error::Error;
+use crate::headers::is_odd_block;
 use crate::jetstream::JetStream;
-use crate::subscriber::{Received, Subscriber};
+use crate::message::{Message, StatusCode};
+use crate::subscriber::Subscriber;
 
 /// How often the server says that it is there.
 const HEARTBEAT: Duration = Duration::from_secs(1);
@@ -48,8 +49,6 @@ pub(super) struct OrderedReader {
     stream_seq: u64,
     /// New consumers since the last message. Each gets more time, since the server may be searching a large stream.
     restarts: u32,
-    /// The number of the connection, and its server, before the last consumer was created.
-    connected: (u64, String),
     /// Heartbeats of this consumer since its last message.
     idle_heartbeats: u32,
     /// When the first of them said that the server awaits a response to flow control.
@@ -64,7 +63,6 @@ impl OrderedReader {
     ) -> Result<Self, Error> {
         // A cluster of nats-servers delivers before it responds, so a break amid the messages can take the response.
         let name = &stream.config.name;
-        let connected = connected(jetstream.connection());
         let (consumer, inbox) = across_outage(jetstream, name, || start(jetstream, name, &options)).await?;
         if options.start == ReadStart::New {
             // A later consumer must also deliver what has arrived during the interruption.
@@ -81,7 +79,6 @@ impl OrderedReader {
             consumer_seq: 0,
             stream_seq: 0,
             restarts: 0,
-            connected,
             idle_heartbeats: 0,
             stalled_since: None,
         })
@@ -93,17 +90,12 @@ impl OrderedReader {
     /// [`Error::StreamReplaced`], [`Error::ReadStalled`], and as of [`JetStream::read`] if no new consumer can be created.
     pub(super) async fn step(&mut self) -> Result<Option<ReadMessage>, Error> {
         let silence = SILENCE_MAX * (self.restarts + 1);
-        match self.jetstream.connection().patiently(silence, 0, self.inbox.receive()).await {
-            Some(Some(received)) if received.message.status.is_none() => return self.accept(received).await,
-            Some(Some(Received { message, .. })) if message.status == Some(StatusCode::IDLE_HEARTBEAT) => {
+        match self.jetstream.connection().patiently(silence, 0, self.inbox.next()).await {
+            Some(Some(message)) if message.status.is_none() => return self.accept(message).await,
+            Some(Some(message)) if message.status == Some(StatusCode::IDLE_HEARTBEAT) => {
                 self.heed(&message).await?;
             }
-            // The library's task has ended, as it does at a carriage return within a header.
-            Some(None) => {
-                self.jetstream.connection().leave_library().await;
-                Box::pin(self.restart()).await?;
-            }
-            Some(Some(_)) | None => Box::pin(self.restart()).await?,
+            Some(_) | None => Box::pin(self.restart()).await?,
         }
         Ok(None)
     }
@@ -113,9 +105,8 @@ impl OrderedReader {
         self.deletion(self.jetstream.connection().timeout()).await;
     }
 
-    async fn accept(&mut self, Received { message, odd_block }: Received) -> Result<Option<ReadMessage>, Error> {
-        let reply = message.reply.clone().unwrap_or_else(|| "".into());
-        let Some(place) = AckSubject::parse(&reply) else { return Ok(None) };
+    async fn accept(&mut self, message: Message) -> Result<Option<ReadMessage>, Error> {
+        let Some(place) = message.reply.as_deref().and_then(AckSubject::parse) else { return Ok(None) };
         if place.consumer != self.consumer {
             return Ok(None);
         }
@@ -135,17 +126,14 @@ impl OrderedReader {
         if !self.has_old_revisions_ahead() {
             self.options.start = ReadStart::Sequence(self.stream_seq.saturating_add(1));
         }
+        let block = message.header_block();
         Ok(Some(ReadMessage {
-            subject: message.subject.to_string(),
             seq: place.stream_seq,
             time: Timestamp::from_nanos(place.timestamp_ns),
             pending: place.pending,
-            headers: odd_block
-                .as_deref()
-                .map(stored_headers)
-                .or_else(|| message.headers.as_ref().map(sorted_headers))
-                .unwrap_or_default(),
-            odd_block,
+            headers: stored_headers(block),
+            odd_block: is_odd_block(block).then(|| Bytes::copy_from_slice(block)),
+            subject: message.subject,
             data: message.payload,
         }))
     }
@@ -160,9 +148,8 @@ impl OrderedReader {
 
     /// Responds to flow control, and notices by heartbeats that messages were missed or will never come.
     async fn heed(&mut self, message: &Message) -> Result<(), Error> {
-        let header =
-            |name: &str| message.headers.as_ref().and_then(|headers| headers.get(name)).map(ToString::to_string);
-        let stalled = message.reply.as_ref().map(ToString::to_string).or_else(|| header(CONSUMER_STALLED));
+        let header = |name: &str| message.headers.as_ref().and_then(|headers| headers.get(name));
+        let stalled = message.reply.clone().or_else(|| header(CONSUMER_STALLED));
         if let Some(subject) = &stalled {
             self.jetstream.connection().publish(subject, None, None, Bytes::new()).await?;
         }
@@ -197,13 +184,7 @@ impl OrderedReader {
         if self.restarts > RESTARTS_MAX {
             return Err(Error::ReadStalled { stream, seq: self.stream_seq });
         }
-        self.inbox.unsubscribe().await;
-        let connection = self.jetstream.connection();
-        let (connects, server) = std::mem::replace(&mut self.connected, connected(connection));
-        // A connection that is back at the same server may have been dropped by the client library, because of a header.
-        if connects != self.connected.0 && server == self.connected.1 {
-            connection.leave_library().await;
-        }
+        self.inbox.unsubscribe();
         // This waits for the server, so that an outage does not queue up requests that each create a consumer.
         same_stream(&self.jetstream, &self.stream).await?;
         if self.restarts == 2 && self.stream_seq == 0 {
@@ -254,25 +235,13 @@ fn waiting(consumer: &ConsumerInfo) -> u64 {
     consumer.num_pending.saturating_add(consumer.delivered.consumer_seq)
 }
 
-fn connected(connection: &Connection) -> (u64, String) {
-    (connection.connects(), connection.server_info().server_id)
-}
-
 /// Creates a consumer, and subscribes to its messages. They may arrive before the response.
 async fn start(
     jetstream: &JetStream,
     stream: &str,
     options: &ReadOptions,
 ) -> Result<(ConsumerInfo, Subscriber), Error> {
-    jetstream.connection().despite_headers(|| create(jetstream, stream, options)).await
-}
-
-async fn create(
-    jetstream: &JetStream,
-    stream: &str,
-    options: &ReadOptions,
-) -> Result<(ConsumerInfo, Subscriber), Error> {
-    let deliver_subject = jetstream.connection().client().new_inbox();
+    let deliver_subject = jetstream.connection().new_inbox();
     let inbox = jetstream.connection().subscribe(&deliver_subject, None).await?;
     let mut config = ConsumerConfig {
         deliver_subject,

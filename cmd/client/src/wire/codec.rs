@@ -2,12 +2,14 @@
 //!
 //! Source: NATS documentation, "Client Protocol" and "Leaf Node Protocol".
 
+use std::ops::Range;
+
 use bytes::{Buf, Bytes, BytesMut};
 use protocol::Word;
 
 /// The longest line, and the longest message that a server can be configured to accept.
 const LINE_LEN_MAX: usize = 1 << 20;
-const MESSAGE_LEN_MAX: usize = 1 << 30;
+const MESSAGE_LEN_MAX: u64 = 1 << 30;
 
 /// What a connection is to its server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,75 +55,160 @@ impl Message {
 
 /// Takes the operation at the front of `input`; `None` until it is complete.
 pub(super) fn decode(input: &mut BytesMut, role: Role) -> Result<Option<Operation>, &'static str> {
-    const INVALID: &str = "the server sent an invalid message";
-    let Some(line_len) = input.iter().position(|byte| *byte == b'\n').map(|end| end + 1) else {
+    let Some(line_len) = memchr::memchr(b'\n', input).map(|end| end + 1) else {
         return if input.len() > LINE_LEN_MAX { Err("the server sent too long a line") } else { Ok(None) };
     };
     let line = &input[..line_len];
-    let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-    let verb = words(line).next().unwrap_or_default();
+    let mut words = Words { line, start: 0, end: line_len };
+    let verb = &line[words.take_first()];
     let operation = match verb {
         b"MSG" | b"LMSG" | b"HMSG" => {
-            let total = words(line).next_back().and_then(number).and_then(|total| usize::try_from(total).ok());
-            let total = total.filter(|total| *total <= MESSAGE_LEN_MAX).ok_or(INVALID)?;
-            if input.len() < line_len + total + 2 {
-                return Ok(None);
-            }
-            let frame = input.split_to(line_len + total + 2).freeze();
-            return message(&frame, line_len, role).map(|it| Some(Operation::Message(it))).ok_or(INVALID);
+            let head = Head::read(words, role, verb == b"HMSG").ok_or("the server sent an invalid message")?;
+            return Ok(head.take_message(input, line_len).map(Operation::Message));
         }
-        b"LS+" | b"LS-" if words(line).nth(2).is_some() => Operation::Other,
         b"LS+" | b"LS-" => {
-            Operation::Interest { subject: text(words(line).nth(1).unwrap_or_default()), is_added: verb == b"LS+" }
+            let subject = text(&line[words.take_first()]);
+            let has_queue = !words.take_first().is_empty();
+            if has_queue { Operation::Other } else { Operation::Interest { subject, is_added: verb == b"LS+" } }
         }
         b"PING" => Operation::Ping,
         b"PONG" => Operation::Pong,
-        b"-ERR" => Operation::Error(text(line.trim_ascii().get(4..).unwrap_or_default().trim_ascii())),
-        b"INFO" => Operation::Info(text(line.trim_ascii().get(4..).unwrap_or_default())),
+        b"-ERR" => Operation::Error(text(line[words.start..].trim_ascii())),
+        b"INFO" => Operation::Info(text(line[words.start..].trim_ascii())),
         _ => Operation::Other,
     };
     input.advance(line_len);
     Ok(Some(operation))
 }
 
-fn message(frame: &Bytes, line_len: usize, role: Role) -> Option<Message> {
-    let mut words = words(&frame[..line_len]);
-    let verb = words.next()?;
-    let subject = words.next()?;
-    let _total = words.next_back()?;
-    let headers_len = if verb == b"HMSG" { usize::try_from(number(words.next_back()?)?).ok()? } else { 0 };
-    let sid = if role == Role::Client { number(words.next()?)? } else { 0 };
-    let (headers, payload) = frame.get(line_len..frame.len() - 2)?.split_at_checked(headers_len)?;
-    let part = |part| frame.slice_ref(part);
-    let reply = words.next().map(part).unwrap_or_default();
-    Some(Message { subject: part(subject), sid, reply, headers: part(headers), payload: part(payload) })
+/// The line of a message: `MSG subject [sid] [reply] [headers_len] total_len`. Only a client receives the `sid`.
+struct Head {
+    subject: Range<usize>,
+    sid: u64,
+    reply: Range<usize>,
+    headers_len: usize,
+    total_len: usize,
 }
 
-fn words(line: &[u8]) -> impl DoubleEndedIterator<Item = &[u8]> {
-    line.split(|byte| matches!(byte, b' ' | b'\t' | b'\r' | b'\n')).filter(|word| !word.is_empty())
+impl Head {
+    fn read(mut words: Words<'_>, role: Role, has_headers: bool) -> Option<Self> {
+        let line = words.line;
+        let subject = words.take_first();
+        let total_len = number(&line[words.take_last()])?;
+        let headers_len = if has_headers { number(&line[words.take_last()])? } else { 0 };
+        let sid = if role == Role::Client { number(&line[words.take_first()])? } else { 0 };
+        if headers_len > total_len || total_len > MESSAGE_LEN_MAX {
+            return None;
+        }
+        let reply = words.take_first();
+        Some(Self { subject, sid, reply, headers_len: headers_len as usize, total_len: total_len as usize })
+    }
+
+    /// Takes the message from `input` without a copy, if all of it has arrived.
+    fn take_message(self, input: &mut BytesMut, line_len: usize) -> Option<Message> {
+        let end = line_len + self.total_len;
+        if input.len() < end + 2 {
+            return None;
+        }
+        let mut frame = input.split_to(end + 2).freeze();
+        let payload_start = line_len + self.headers_len;
+        let subject = frame.slice(self.subject);
+        let reply = frame.slice(self.reply);
+        let headers = frame.slice(line_len..payload_start);
+        frame.truncate(end);
+        frame.advance(payload_start);
+        Some(Message { subject, sid: self.sid, reply, headers, payload: frame })
+    }
+}
+
+/// The words of a line that were not taken yet. Each message passes here, so every byte is looked at only once.
+struct Words<'a> {
+    line: &'a [u8],
+    start: usize,
+    end: usize,
+}
+
+impl Words<'_> {
+    /// Returns the place of the first word, which is empty if there is none.
+    fn take_first(&mut self) -> Range<usize> {
+        let line = &self.line[..self.end];
+        let mut start = self.start;
+        while start < line.len() && is_blank(line[start]) {
+            start += 1;
+        }
+        let mut end = start;
+        while end < line.len() && !is_blank(line[end]) {
+            end += 1;
+        }
+        self.start = end;
+        start..end
+    }
+
+    fn take_last(&mut self) -> Range<usize> {
+        let mut end = self.end;
+        while end > self.start && is_blank(self.line[end - 1]) {
+            end -= 1;
+        }
+        let mut start = end;
+        while start > self.start && !is_blank(self.line[start - 1]) {
+            start -= 1;
+        }
+        self.end = start;
+        start..end
+    }
+}
+
+fn is_blank(byte: u8) -> bool {
+    matches!(byte, b' ' | b'\t' | b'\r' | b'\n')
 }
 
 fn number(word: &[u8]) -> Option<u64> {
-    std::str::from_utf8(word).ok()?.parse().ok()
+    str::from_utf8(word).ok()?.parse().ok()
+}
+
+fn text(bytes: &[u8]) -> String {
+    String::from_utf8_lossy(bytes).into_owned()
 }
 
 /// Appends a message whose reply subject is made of these parts.
 pub fn encode(out: &mut Vec<u8>, role: Role, subject: &Word, reply: &[&Word], headers: &[u8], payload: &[u8]) {
-    let total = headers.len() + payload.len();
-    let (verb, sizes) = match (role, headers.len()) {
-        (Role::Client, 0) => ("PUB ", format!(" {total}\r\n")),
-        (Role::Leaf, 0) => ("LMSG ", format!(" {total}\r\n")),
-        (Role::Client, len) => ("HPUB ", format!(" {len} {total}\r\n")),
-        (Role::Leaf, len) => ("HMSG ", format!(" {len} {total}\r\n")),
+    encode_head(out, role, subject, reply, headers, payload.len());
+    out.extend_from_slice(payload);
+    out.extend_from_slice(b"\r\n");
+}
+
+/// Appends what precedes the payload of a message.
+pub(super) fn encode_head(
+    out: &mut Vec<u8>,
+    role: Role,
+    subject: &Word,
+    reply: &[&Word],
+    headers: &[u8],
+    payload_len: usize,
+) {
+    let verb = match (role, headers.is_empty()) {
+        (Role::Client, true) => "PUB ",
+        (Role::Leaf, true) => "LMSG ",
+        (Role::Client, false) => "HPUB ",
+        (Role::Leaf, false) => "HMSG ",
     };
     out.extend_from_slice(verb.as_bytes());
     out.extend_from_slice(subject);
+    out.push(b' ');
     if !reply.is_empty() {
+        for part in reply {
+            out.extend_from_slice(part);
+        }
         out.push(b' ');
     }
-    for part in reply.iter().map(|word| &***word).chain([sizes.as_bytes(), headers, payload, b"\r\n"]) {
-        out.extend_from_slice(part);
+    let mut digits = itoa::Buffer::new();
+    if !headers.is_empty() {
+        out.extend_from_slice(digits.format(headers.len()).as_bytes());
+        out.push(b' ');
     }
+    out.extend_from_slice(digits.format(headers.len() + payload_len).as_bytes());
+    out.extend_from_slice(b"\r\n");
+    out.extend_from_slice(headers);
 }
 
 #[cfg(test)]

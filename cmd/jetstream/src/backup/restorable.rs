@@ -153,7 +153,7 @@ impl Restorable {
             bar.inc(chunk.len() as u64);
             Ok(chunk)
         };
-        let payload_max = jetstream.connection().payload_max(&invocation.connection_settings()?).await;
+        let payload_max = jetstream.connection().payload_max().await;
         let restored = jetstream.restore(&head, how.idle_timeout, payload_max, give).await;
         progress.clear();
         Ok(restored?.state.messages)

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use async_nats::Message;
+use client::Message;
 use cmd_base::argument;
 use cmd_base::consuming::{acknowledge_message, pulled};
 use cmd_base::error::{CommandError, CommandErrorKind};
@@ -63,7 +63,6 @@ struct Taken {
 
 /// Takes messages; having got fewer than asked for is a timeout.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    invocation.expect_any_headers();
     let jetstream = invocation.jetstream().await?;
     let wait = args.wait.unwrap_or(invocation.timeout());
     invocation.output.expect_records();

@@ -34,7 +34,6 @@ pub struct Args {
 
 /// Prints messages until it is interrupted.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    invocation.expect_any_headers();
     let jetstream = invocation.jetstream().await?;
     let info = jetstream.consumer(&args.stream, &args.name).await?;
     let mut messages = jetstream.deliveries(&info, args.deliver_group.as_deref()).await?;

@@ -1,6 +1,6 @@
 //! `nats-rs counter incr|decr`.
 
-use async_nats::HeaderMap;
+use client::HeaderMap;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use jetstream_api::headers::INCREMENT;

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::path::PathBuf;
 
-use client::NewObject;
+use client::{NewObject, ObjectStore};
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::document::read_text;
 use cmd_base::error::{CommandError, CommandErrorKind};
@@ -12,7 +12,7 @@ use cmd_base::quantity::counted;
 use jetstream_api::object_store::ObjectInfo;
 
 use super::export::{DATA, LIST};
-use super::put::{open_to_put, put_error, put_file};
+use super::put::{put_error, put_file};
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -33,7 +33,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let path = args.directory.join(LIST);
     let list = read_text(&path)?;
     let jetstream = invocation.jetstream().await?;
-    let store = open_to_put(&jetstream, &args.bucket, invocation).await?;
+    let store = ObjectStore::open(&jetstream, &args.bucket).await?;
     let present: HashMap<_, _> = store.list().await?.into_iter().map(|info| (info.name.clone(), info)).collect();
     let mut wanted = Vec::new();
     let mut over = 0_u64;

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use client::{JetStream, NewObject, ObjectStore};
+use client::{NewObject, ObjectStore};
 use cmd_base::argument::{self, Header};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
@@ -59,7 +59,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let named = args.name.clone().or_else(|| args.file.as_ref().map(|path| path.to_string_lossy().into_owned()));
     let name = clean(&named.unwrap_or_default());
     let jetstream = invocation.jetstream().await?;
-    let store = open_to_put(&jetstream, &args.bucket, invocation).await?;
+    let store = ObjectStore::open(&jetstream, &args.bucket).await?;
     let is_there = store.object(&name).await?.is_some_and(|info| !info.deleted);
     if is_there && !args.force {
         invocation.confirm(&format!("Overwrite the object {} > {name}?", args.bucket)).await?;
@@ -83,17 +83,6 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     };
     let info = info.map_err(put_error)?;
     Ok(invocation.output.show(&ObjectView(info))?)
-}
-
-/// Opens a store, and finds out how large the chunks of this user may be.
-pub(super) async fn open_to_put(
-    jetstream: &JetStream,
-    bucket: &str,
-    invocation: &Invocation,
-) -> Result<ObjectStore, CommandError> {
-    let mut store = ObjectStore::open(jetstream, bucket).await?;
-    store.limit_payload(jetstream.connection().payload_max(&invocation.connection_settings()?).await);
-    Ok(store)
 }
 
 /// Stores a file with progress.
@@ -133,10 +122,7 @@ pub(super) fn put_error(error: client::Error) -> CommandError {
     if !matches!(error, client::Error::RequestTimeout { .. }) {
         return error.into();
     }
-    CommandError::new(CommandErrorKind::Timeout, error)
-        .hint("the object is unchanged; --timeout allows more time")
-        // The server closes the connection, so no acknowledgement arrives. See `open_to_put`.
-        .hint("over WebSocket, a max_payload of the account or user needs 'object put --chunk-size'")
+    CommandError::new(CommandErrorKind::Timeout, error).hint("the object is unchanged; --timeout allows more time")
 }
 
 /// A file that is read and written where it is asked to, like standard input in a pipe.

@@ -4,14 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::path::{Path, PathBuf};
 
-use client::{NewObject, has_content};
+use client::{NewObject, ObjectStore, has_content};
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity::counted;
 use jetstream_api::object_store::ObjectInfo;
 
-use super::put::{open_to_put, put_error, put_file};
+use super::put::{put_error, put_file};
 
 /// How deep folders may lie in each other.
 const DEPTH_MAX: usize = 64;
@@ -63,7 +63,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         invocation.remark(&format!("skipped {name}, which is a link or a special file"));
     }
     let jetstream = invocation.jetstream().await?;
-    let store = open_to_put(&jetstream, &args.bucket, invocation).await?;
+    let store = ObjectStore::open(&jetstream, &args.bucket).await?;
     let mut plan = plan(&files, &store.list().await?, args.prune)?;
     let added = plan.added.len();
     let changed = plan.changed.len();

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::pin::pin;
 
 use client::switches::dead_letter_filter;
-use client::{JetStream, SentHeaders};
+use client::{HeaderMap, JetStream};
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
@@ -220,7 +220,7 @@ impl DeadLetters {
         copy.headers.retain(|name, _| !is_for_jetstream(name));
         copy.headers.extend(earlier);
         let id = format!("redrive:{}:{}:{}", copy.stream, copy.seq, copy.time);
-        let payload_max = jetstream.connection().client().max_payload();
+        let payload_max = jetstream.connection().server_info().max_payload;
         let len_max = destination.config().msg_len_max().map_or(payload_max, |max| max.min(payload_max));
         let (headers, len) = match headers_that_fit(&copy, block, &id, len_max) {
             Ok(fitting) => fitting,
@@ -244,7 +244,7 @@ impl DeadLetters {
             // `Nats-Expected-Stream` would be stored and republished, and a stream that receives it from there would reject it.
             let publishing = async {
                 jetstream.check_sole_receiver(&subject).await?;
-                headers.publish(jetstream, &subject, std::mem::take(&mut copy.body)).await
+                jetstream.publish(&subject, headers, std::mem::take(&mut copy.body)).await
             };
             match publishing.await {
                 Ok(ack) if ack.stream == stream => is_duplicate = ack.duplicate,
@@ -317,7 +317,7 @@ fn headers_that_fit(
     block: Vec<u8>,
     id: &str,
     len_max: usize,
-) -> Result<(SentHeaders, usize), String> {
+) -> Result<(Option<HeaderMap>, usize), String> {
     // What follows a line break could become a header for JetStream, such as `Nats-Rollup`.
     if HeaderBlock::new(&block).fields().any(|(name, value)| name.iter().chain(value).any(|it| b"\r\n".contains(it))) {
         return Err("one of its headers contains a line break".to_owned());
@@ -331,13 +331,13 @@ fn headers_that_fit(
         return Err(format!("it has {len} bytes, and max_payload or max_msg_size allows {len_max}"));
     }
     if client::is_odd_block(&block) {
-        return Ok((SentHeaders::Block(block), len));
+        return Ok((Some(HeaderMap::from_block(block)), len));
     }
     let mut headers = headers_again(copy)?;
     if has_id {
         headers.insert(MSG_ID, id);
     }
-    Ok((SentHeaders::Map(has_fields.then_some(headers)), len))
+    Ok((has_fields.then_some(headers), len))
 }
 
 /// Reads the subject of the original from a copy.

@@ -4,9 +4,8 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use async_nats::HeaderMap;
 use bytes::Bytes;
-use client::{AckWindow, JetStream, NumberedAck, SecondStream, SentHeaders};
+use client::{AckWindow, HeaderMap, JetStream, NumberedAck, SecondStream};
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
@@ -157,7 +156,7 @@ impl Sending {
             check_only_stream(&mut second, jetstream, &subject).await.map_err(|error| {
                 error.hint("copy it with 'nats-rs stream clone --to-context' or a backup, or choose another subject with --subject")
             })?;
-            let ack = self.window.publish_any(&subject, headers, body).await?;
+            let ack = self.window.publish(&subject, Some(headers), body).await?;
             self.sent.insert(count, line_number);
             count += 1;
             if let Some(ack) = ack {
@@ -210,7 +209,7 @@ pub(super) async fn check_only_stream(
     Ok(())
 }
 
-type Message = (u64, String, SentHeaders, Bytes);
+type Message = (u64, String, HeaderMap, Bytes);
 
 /// The message of a line; `None` for an empty one.
 fn message(line: &[u8], number: u64, args: &Args) -> Result<Option<Message>, CommandError> {
@@ -239,13 +238,13 @@ pub(super) fn body_of(record: &StoredRecord) -> Result<Bytes, String> {
 }
 
 /// Returns the headers with which a stored message is published again, with `id` in place of its own ID.
-pub(super) fn any_headers_again(record: &StoredRecord, id: Option<&str>) -> Result<SentHeaders, String> {
+pub(super) fn any_headers_again(record: &StoredRecord, id: Option<&str>) -> Result<HeaderMap, String> {
     let Some(encoded) = &record.headers_base64 else {
         let mut headers = headers_again(record)?;
         if let Some(id) = id {
-            headers.insert(MSG_ID, id.parse::<async_nats::HeaderValue>().map_err(|error| error.to_string())?);
+            headers.insert(MSG_ID, id);
         }
-        return Ok(SentHeaders::Map(Some(headers)));
+        return Ok(headers);
     };
     let mut block = BASE64.decode(encoded.as_bytes()).map_err(|_| "\"headers_base64\" is not base64".to_owned())?;
     // The caller may have removed some from the record.
@@ -254,7 +253,7 @@ pub(super) fn any_headers_again(record: &StoredRecord, id: Option<&str>) -> Resu
             block = protocol::remove_header(&block, name);
         }
     }
-    Ok(SentHeaders::Block(id.map(|id| protocol::set_header(&block, MSG_ID, id.as_bytes())).unwrap_or(block)))
+    Ok(HeaderMap::from_block(id.map(|id| protocol::set_header(&block, MSG_ID, id.as_bytes())).unwrap_or(block)))
 }
 
 fn is_about_storing(name: &str, record: &StoredRecord) -> bool {
@@ -272,11 +271,12 @@ pub(super) fn headers_again(record: &StoredRecord) -> Result<HeaderMap, String> 
     let mut headers = HeaderMap::new();
     for (name, values) in record.headers.iter().filter(|(name, _)| !is_about_storing(name, record)) {
         for value in values {
-            let name =
-                name.parse::<async_nats::HeaderName>().map_err(|_| format!("{name:?} is not a valid header name"))?;
-            let value = value
-                .parse::<async_nats::HeaderValue>()
-                .map_err(|_| format!("the value of header {name} contains a line break"))?;
+            if !HeaderMap::is_name(name) {
+                return Err(format!("{name:?} is not a valid header name"));
+            }
+            if !HeaderMap::is_value(value) {
+                return Err(format!("the value of header {name} contains a line break"));
+            }
             headers.append(name, value);
         }
     }

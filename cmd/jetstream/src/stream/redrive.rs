@@ -167,7 +167,7 @@ async fn publish_again(record: StoredRecord, to: Option<&str>, jetstream: &JetSt
     let subject = to.unwrap_or(&record.subject);
     jetstream.check_sole_receiver(subject).await?;
     let body = body_of(&record).map_err(|text| CommandError::message(CommandErrorKind::Failed, text))?;
-    Ok(headers.publish(jetstream, subject, body).await?.duplicate)
+    Ok(jetstream.publish(subject, Some(headers), body).await?.duplicate)
 }
 
 /// The messages that advisories in a stream tell of.

@@ -4,9 +4,8 @@ use std::future::Future;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use async_nats::HeaderMap;
 use bytes::Bytes;
-use client::{BenchSample, Connection};
+use client::{BenchSample, Connection, HeaderMap};
 use clock::Rng;
 use cmd_base::argument::{self, Header};
 use cmd_base::error::{CommandError, CommandErrorKind};

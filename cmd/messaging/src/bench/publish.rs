@@ -56,7 +56,6 @@ async fn publish(
     // What is still in a buffer has not been published.
     connection.sync().await?;
     let end = Instant::now();
-    connection.close().await?;
     connection.denied(&subject)?;
     let bytes = share.saturating_mul(load.payload.len() as u64);
     Ok(BenchSample { messages: share, bytes, start, end, latencies: None })

@@ -23,7 +23,6 @@ pub struct Args {
 
 /// Asks from all clients at once, each one question at a time.
 pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    invocation.expect_any_headers();
     let load = args.send.load(&args.load)?;
     let total = load.total;
     let samples = args

@@ -53,7 +53,6 @@ struct Served {
 
 /// Answers until a signal comes.
 pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    invocation.expect_any_headers();
     if args.size > 64 * 1024 * 1024 {
         return Err(CommandError::usage("--size is larger than any server accepts"));
     }

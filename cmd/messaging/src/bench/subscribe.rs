@@ -24,7 +24,6 @@ pub struct Args {
 
 /// Receives with all clients at once; each waits for all messages.
 pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    invocation.expect_any_headers();
     let filter = args.subjects.filter(&args.subject);
     invocation.remark(&format!("Waiting for {} messages on {filter:?}", args.load.msgs));
     let total = args.load.msgs.saturating_mul(args.load.clients);

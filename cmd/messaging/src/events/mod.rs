@@ -130,7 +130,7 @@ async fn listen(args: &Args, invocation: &Invocation) -> Result<Events<'static>,
     if subjects.is_empty() {
         return Err(CommandError::usage("no events selected").hint("select all events with --all"));
     }
-    let connection = invocation.connect_for(client::Reception::AnyHeaders).await?;
+    let connection = invocation.connect().await?;
     let mut events = SelectAll::new();
     for subject in &subjects {
         events.push(connection.subscribe(subject, None).await?);
@@ -151,9 +151,9 @@ async fn listen(args: &Args, invocation: &Invocation) -> Result<Events<'static>,
         }
     }
     // The connection has to live as long as it is listened to.
-    let event = move |message: async_nats::Message| {
+    let event = move |message: client::Message| {
         let _ = &connection;
-        Ok(Event { subject: message.subject.to_string(), body: message.payload })
+        Ok(Event { subject: message.subject, body: message.payload })
     };
     Ok(events.map(event).boxed())
 }

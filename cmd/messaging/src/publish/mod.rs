@@ -121,7 +121,7 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
         invocation.remark("Reading payload from STDIN");
     }
     let start = Instant::now();
-    let max = connection.client().server_info().max_payload;
+    let max = connection.server_info().max_payload;
     while let Some(body) = bodies.next(max).await? {
         sender.send_all(&body, args, invocation).await?;
     }

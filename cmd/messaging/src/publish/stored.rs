@@ -1,8 +1,7 @@
 //! Publishing into streams: each message with its acknowledgement, or all as one batch.
 
-use async_nats::HeaderMap;
 use bytes::Bytes;
-use client::JetStream;
+use client::{HeaderMap, JetStream};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::shell;
 use jetstream_api::headers::{BATCH_COMMIT, BATCH_ID, BATCH_SEQUENCE};
@@ -57,7 +56,7 @@ pub(super) struct Batch {
 impl Batch {
     /// A batch under an id that no other has.
     pub(super) fn new(jetstream: &JetStream) -> Self {
-        let inbox = jetstream.connection().client().new_inbox();
+        let inbox = jetstream.connection().new_inbox();
         Self { id: inbox.rsplit('.').next().unwrap_or_default().to_owned(), sent: 0, last: None }
     }
 

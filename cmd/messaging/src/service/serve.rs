@@ -5,11 +5,10 @@
 use std::collections::BTreeMap;
 use std::time::Instant;
 
-use async_nats::{HeaderMap, Message};
 use bytes::Bytes;
 use client::{
-    Connection, EndpointStats, ServiceEndpoint, ServiceIdentity, ServiceInfo, ServicePing, ServiceSelection,
-    ServiceStats, ServiceVerb,
+    Connection, EndpointStats, HeaderMap, Message, ServiceEndpoint, ServiceIdentity, ServiceInfo, ServicePing,
+    ServiceSelection, ServiceStats, ServiceVerb,
 };
 use clock::Rng;
 use cmd_base::argument::{self, Header};
@@ -49,7 +48,6 @@ struct EchoService {
 /// Serves until a signal comes or the count is reached.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let mut service = EchoService::new(args)?;
-    invocation.expect_any_headers();
     let connection = invocation.connect().await?;
     let mut discovery = SelectAll::new();
     for verb in ServiceVerb::ALL {
@@ -115,10 +113,8 @@ impl EchoService {
     async fn echo(&mut self, request: &Message, connection: &Connection) -> Result<(), CommandError> {
         let start = Instant::now();
         let mut headers = self.headers.clone();
-        for (name, values) in request.headers.iter().flat_map(HeaderMap::iter) {
-            for value in values {
-                headers.append(name.clone(), value.clone());
-            }
+        for (name, value) in request.headers.iter().flat_map(HeaderMap::fields) {
+            headers.append(&name, value);
         }
         if let Some(reply) = &request.reply {
             connection.publish(reply, None, Some(headers), request.payload.clone()).await?;

@@ -2,7 +2,7 @@
 
 use std::collections::{HashMap, VecDeque};
 
-use async_nats::Message;
+use client::Message;
 
 /// Requests remembered at most; the oldest is forgotten first.
 const PENDING_MAX: usize = 10_000;
@@ -17,7 +17,7 @@ pub(super) struct Matcher {
 impl Matcher {
     /// Remembers a request with its number.
     pub(super) fn remember(&mut self, number: u64, request: Message) {
-        let Some(reply) = request.reply.as_ref().map(ToString::to_string) else { return };
+        let Some(reply) = request.reply.clone() else { return };
         if self.pending.insert(reply.clone(), (number, request)).is_none() {
             self.order.push_back(reply);
         }
@@ -53,7 +53,6 @@ mod tests {
             headers: None,
             status: None,
             description: None,
-            length: 0,
         }
     }
 

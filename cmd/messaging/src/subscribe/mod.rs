@@ -8,8 +8,7 @@ mod stored;
 
 use std::time::Duration;
 
-use async_nats::Message;
-use client::{Connection, JetStream, NoticeKind};
+use client::{Connection, JetStream, Message, NoticeKind};
 use cmd_base::argument;
 use cmd_base::consuming::acknowledge_message;
 use cmd_base::error::CommandError;
@@ -116,7 +115,6 @@ type Messages<'a> = BoxStream<'a, Result<Incoming, CommandError>>;
 
 /// Prints until the count is reached, nothing comes for the time given, or a signal comes.
 pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    invocation.expect_any_headers();
     let jetstream = invocation.jetstream().await?;
     let connection = jetstream.connection().clone();
     let ignored = argument::all_words(&args.ignore_subject);
@@ -125,7 +123,7 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
     let mut subjects: Vec<String> =
         words.map(|word| word.trim_end_matches(',').to_owned()).filter(|word| !word.is_empty()).collect();
     if args.inbox && subjects.is_empty() {
-        subjects.push(connection.client().new_inbox());
+        subjects.push(connection.new_inbox());
     }
     let mut stored = open_stream(args, &subjects, &jetstream).await?;
     let name = stored.as_ref().map_or_else(|| subjects.join(", "), |stored| format!("the stream {}", stored.stream));
@@ -205,7 +203,7 @@ async fn subscribe(
     let mut incoming: SelectAll<Messages<'static>> = SelectAll::new();
     let received = |subscription, message| Ok(Incoming { subscription, message, place: None });
     if args.match_replies {
-        let inbox = connection.client().new_inbox();
+        let inbox = connection.new_inbox();
         let prefix = inbox.rsplit_once('.').map_or("_INBOX", |(prefix, _)| prefix).to_owned();
         let answers = connection.subscribe(&format!("{prefix}.>"), None).await?;
         incoming.push(answers.map(move |message| received(None, message)).boxed());

@@ -1,7 +1,8 @@
 //! Messages of a stream in place of those that are published right now.
 
-use async_nats::{HeaderMap, HeaderName, HeaderValue, Message};
-use client::{Deliveries, JetStream, ReadMessage, ReadMethod, ReadOptions, ReadStart, StreamReader};
+use client::{
+    Deliveries, HeaderMap, JetStream, Message, ReadMessage, ReadMethod, ReadOptions, ReadStart, StreamReader,
+};
 use clock::Timestamp;
 use cmd_base::argument;
 use cmd_base::consuming::pulled;
@@ -228,19 +229,17 @@ impl Stored {
     }
 }
 
-/// Returns a stored message as a subscriber would receive it, without the headers that the client library cannot hold.
+/// Returns a stored message as a subscriber would receive it.
 fn as_received(read: ReadMessage) -> Message {
     let mut headers = HeaderMap::new();
     for (name, values) in &read.headers {
-        let Ok(name) = name.parse::<HeaderName>() else { continue };
-        for value in values.iter().filter_map(|value| value.parse::<HeaderValue>().ok()) {
-            headers.append(name.clone(), value);
+        for value in values {
+            headers.append(name, value);
         }
     }
     Message {
-        subject: read.subject.into(),
+        subject: read.subject,
         reply: None,
-        length: read.data.len(),
         payload: read.data,
         headers: (!headers.is_empty()).then_some(headers),
         status: None,

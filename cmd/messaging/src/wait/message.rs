@@ -20,7 +20,6 @@ pub struct Args {
 /// Waits for one message and prints it.
 pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let start = Instant::now();
-    invocation.expect_any_headers();
     let connection = invocation.connect().await?;
     let mut messages = connection.subscribe(&args.subject, None).await?;
     connection.sync().await?;

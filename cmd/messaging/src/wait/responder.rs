@@ -1,7 +1,7 @@
 //! `nats-rs wait responder SUBJECT`.
 
-use async_nats::HeaderMap;
 use bytes::Bytes;
+use client::HeaderMap;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::wait::{Progress, Times};
@@ -23,7 +23,7 @@ pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let subject = args.subject.clone();
     args.times.wait_for(&format!("a subscriber on {subject:?}"), invocation, async |invocation| {
         let connection = invocation.connect().await?;
-        if !connection.client().is_server_compatible(2, 11, 0) {
+        if !connection.server_info().is_at_least(2, 11) {
             let message = "checking for subscribers needs nats-server 2.11 or later";
             return Err(CommandError::message(CommandErrorKind::Failed, message));
         }

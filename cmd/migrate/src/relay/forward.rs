@@ -60,7 +60,7 @@ pub(crate) struct Forwarder {
 impl Forwarder {
     /// Connects to both sides; `from` is the source of the `mappings`. Messages are held until [`Forwarder::release`].
     pub(crate) async fn open(from: &Side, to: &Side, mappings: BothMappings) -> Result<Self, CommandError> {
-        let reply_prefix = format!("{}.", to.jetstream.connection().client().new_inbox());
+        let reply_prefix = format!("{}.", to.jetstream.connection().new_inbox());
         let (from, requests) = wire::open(&from.settings, None).await?;
         let (to, mut responses) = wire::open(&to.settings, None).await?;
         to.subscribe(&format!("{reply_prefix}>"), Word::EMPTY).await;

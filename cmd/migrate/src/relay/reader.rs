@@ -224,7 +224,7 @@ impl Reader {
     async fn create_consumer(&mut self) -> Result<(), CommandError> {
         let Inboxes { wire, jetstream, routes, .. } = &*self.inboxes;
         if self.inbox.is_none() {
-            let inbox = jetstream.connection().client().new_inbox();
+            let inbox = jetstream.connection().new_inbox();
             let (route, arrivals) = mpsc::channel(2 * BATCH_LEN);
             let sid = wire.subscribe(&format!("{inbox}.*"), Word::EMPTY).await;
             routes.borrow_mut().retain(|_, route| !route.is_closed());

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use client::secret::Environment;
-use client::wire::{Event, Wire};
-use client::{ConnectionSettings, RawDialer};
+use client::wire::{Event, OpenError, Wire};
+use client::{ConnectionSettings, Dialer};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use tokio::sync::mpsc;
 
@@ -15,26 +15,26 @@ pub(super) async fn open(
     settings: &ConnectionSettings,
     leaf_urls: Option<&str>,
 ) -> Result<(Wire, mpsc::Receiver<Event>), CommandError> {
-    let dialer = RawDialer::new(settings, leaf_urls, &Environment).await?;
-    let unreachable =
-        |error| CommandError::message(CommandErrorKind::Unreachable, format!("cannot connect to {error}"));
-    let (wire, events) = Wire::open(dialer, PING_INTERVAL).await.map_err(unreachable)?;
-    // A leafnode first receives all interest of its account, and its caller is not reading yet.
-    if leaf_urls.is_none() {
-        check_login(&wire).await?;
-    }
-    Ok((wire, events))
+    let dialer = Dialer::for_relay(settings, leaf_urls, &Environment).await?;
+    Wire::open(dialer, PING_INTERVAL).await.map_err(|error| match error {
+        OpenError::Refused(text) => rejection(&format!("'{text}'")),
+        OpenError::Unreachable(text) => {
+            CommandError::message(CommandErrorKind::Unreachable, format!("cannot connect to {text}"))
+        }
+    })
 }
 
-/// Fails unless the server has accepted the connection.
+/// Fails if the server has closed the connection after the login, as it may that of a leafnode.
 pub(super) async fn check_login(wire: &Wire) -> Result<(), CommandError> {
     if wire.sync().await {
         return Ok(());
     }
     Err(match wire.take_complaint() {
-        Some(text) => {
-            CommandError::message(CommandErrorKind::Denied, format!("the server rejected the connection: {text}"))
-        }
+        Some(text) => rejection(&text),
         None => CommandError::message(CommandErrorKind::Unreachable, "the server did not accept the connection"),
     })
+}
+
+fn rejection(complaint: &str) -> CommandError {
+    CommandError::message(CommandErrorKind::Denied, format!("the server rejected the connection: {complaint}"))
 }

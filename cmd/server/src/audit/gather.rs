@@ -160,7 +160,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
 }
 
 fn metadata(connection: &Connection, time: String, invocation: &Invocation) -> Result<Metadata, CommandError> {
-    let server = connection.client().server_info();
+    let server = connection.server_info();
     Ok(Metadata {
         capture_timestamp: time,
         connected_server_name: server.server_name,

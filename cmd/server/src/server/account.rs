@@ -69,7 +69,7 @@ async fn find(name: &str, source: &ServerSource, servers: &ServerSelection) -> R
         source.ask(ServerRequest::Accountz, &options, servers, None).await.map_err(system_error)?;
     // A leafnode may be first to respond, and have other accounts.
     let connected = match source {
-        ServerSource::Connection(connection) => connection.client().server_info().server_id,
+        ServerSource::Connection(connection) => connection.server_info().server_id,
         ServerSource::Archive(_) => String::new(),
     };
     let rank = |answer: &ServerAnswer<Accountz>| (answer.report.is_err(), answer.server.id != connected);

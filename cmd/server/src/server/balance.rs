@@ -43,7 +43,7 @@ pub struct Args {
 
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let connection = invocation.connect().await?;
-    let own = connection.client().server_info();
+    let own = connection.server_info();
     let source = ServerSource::Connection(connection.clone());
     let all = ServerSelection::All;
     let servers: Vec<ServerAnswer<ServerStats>> =

@@ -78,7 +78,7 @@ async fn reload_all(guard: Guard, invocation: &mut Invocation) -> Result<(), Com
         return Err(no_answer());
     }
     // The new configuration may end this connection, so its server comes last.
-    let own = connection.client().server_info().server_id;
+    let own = connection.server_info().server_id;
     servers.sort_by_key(|server| server.id == own);
     let mut plan = Plan::default();
     plan.step(format!("reload the configuration files of {}", listed(servers.iter().map(|server| &server.name))));

@@ -49,7 +49,7 @@ struct ServerSample {
 /// Draws how busy a server is.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let connection = invocation.connect().await?;
-    let name = args.name.clone().unwrap_or_else(|| connection.client().server_info().server_id);
+    let name = args.name.clone().unwrap_or_else(|| connection.server_info().server_id);
     let mut before = stats(&connection, &name).await?;
     let labels: &[&str] = if args.jetstream {
         &["CPU %", "Stream bytes in memory", "Stream bytes on disk", "API requests per second"]

@@ -40,7 +40,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let source = args.source.open(invocation).await?;
     let name = match (&args.name, &source) {
         (Some(name), _) => name.clone(),
-        (None, ServerSource::Connection(connection)) => connection.client().server_info().server_id,
+        (None, ServerSource::Connection(connection)) => connection.server_info().server_id,
         (None, ServerSource::Archive(_)) => {
             return Err(CommandError::usage("an archive may have several servers: name one")
                 .hint("list them with 'nats-rs server ls --archive FILE'"));

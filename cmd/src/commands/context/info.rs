@@ -46,7 +46,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     show(&name, &context, &files, invocation)?;
     if args.connect {
         let connection = invocation.connect_with(invocation.settings_for(context)).await?;
-        let info = connection.client().server_info();
+        let info = connection.server_info();
         invocation.remark(&format!("Connected to {} ({}), version {}", info.server_name, info.server_id, info.version));
     }
     Ok(())
@@ -91,6 +91,7 @@ pub(super) fn show(
 fn hidden(context: &Context) -> Context {
     let mut shown = context.clone();
     shown.url = context.servers_redacted();
+    shown.socks_proxy = client::redact_servers(&context.socks_proxy);
     let login = &mut shown.login;
     let literals = [&mut login.token, &mut login.password, &mut shown.user_jwt, &mut shown.user_seed];
     for field in literals.into_iter().filter(|field| !field.is_empty() && !is_reference(field)) {

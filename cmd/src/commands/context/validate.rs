@@ -66,7 +66,7 @@ async fn check(
         return Ok(None);
     }
     let connection = invocation.connect_with(invocation.settings_for(context)).await?;
-    Ok(Some(connection.client().server_info().server_name))
+    Ok(Some(connection.server_info().server_name))
 }
 
 fn view(verdicts: &[Verdict]) -> Vec<Block> {

@@ -210,7 +210,6 @@ fn a_running_command_reports_a_refusal_and_reads_renewed_files() {
     let [ca, cert, key] = ["client-ca", "client-cert", "client-key"].map(path);
     let token = format!("file://{}", path("token"));
     let tool = Tool::of(&server);
-    // One receives through the client library, and one through a connection of our own.
     let commands = ["events", "reply a b"].map(|command| {
         tool.start(
             &format!("{command} --tlsca {{}} --tlscert {{}} --tlskey {{}} --token {{}}"),
@@ -237,7 +236,7 @@ fn servers_that_do_not_answer_have_a_status_of_their_own() {
     let tool = Tool::with_url("127.0.0.1:1");
     tool.run("pub a b", &[]).fails(6, "hint: check that the server is running");
     tool.run("pub a b --server nats://h:port", &[]).fails(2, "is not a server address");
-    tool.run("pub a b --socks-proxy socks5://p", &[]).fails(2, "SOCKS");
+    tool.run("pub a b --socks-proxy http://127.0.0.1:1", &[]).fails(2, "is not a proxy address");
     let silent = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = silent.local_addr().expect("bound").to_string();
     tool.run("pub a b --timeout 300ms --server {}", &[&address]).fails(6, "within 300ms");

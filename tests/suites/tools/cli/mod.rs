@@ -13,3 +13,4 @@ mod messaging;
 mod observing;
 mod output;
 mod store;
+mod transport;

@@ -85,7 +85,7 @@ async fn private_prefix(to: &JetStream) -> Result<Option<String>, CommandError> 
         return Ok(None);
     }
     let connection = to.connection();
-    let prefix = connection.client().new_inbox();
+    let prefix = connection.new_inbox();
     let subject = format!("{prefix}.permission");
     connection.publish(&subject, None, None, bytes::Bytes::new()).await?;
     connection.sync().await?;
@@ -145,7 +145,7 @@ async fn load(cloning: &Cloning<'_>, copy: &StreamConfig, prefix: Option<&str>) 
             check_only_stream(&mut second, to, &record.subject).await.map_err(|error| error.hint(PERMISSION_HINT))?;
         }
         let subject = prefix.map_or_else(|| record.subject.clone(), |prefix| format!("{prefix}.{}", record.subject));
-        if let Some(ack) = window.publish_any(&subject, headers, record.body).await? {
+        if let Some(ack) = window.publish(&subject, Some(headers), record.body).await? {
             check_stored(ack)?;
         }
     }

@@ -133,7 +133,6 @@ fn too_few(messages: u64, count: u64) -> CommandError {
 
 /// Shares the messages of a consumer among the clients.
 pub(super) async fn fetch(args: &FetchArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    invocation.expect_any_headers();
     let addressing = invocation.context()?.jetstream;
     let jetstream = invocation.jetstream().await?;
     let read = &args.read;

@@ -3,9 +3,8 @@
 use std::collections::HashMap;
 use std::time::Instant;
 
-use async_nats::HeaderMap;
 use bytes::Bytes;
-use client::{BenchSample, Connection, Histogram, JetStream};
+use client::{BenchSample, Connection, HeaderMap, Histogram, JetStream};
 use clock::Rng;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;

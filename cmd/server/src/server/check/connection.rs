@@ -82,7 +82,7 @@ async fn measure(args: &Args, invocation: &Invocation, check: &mut Check) -> Res
 
 async fn measure_message(args: &Args, connection: &client::Connection, check: &mut Check) -> Result<(), CommandError> {
     let message = clock::Rng::from_system().alphanumeric(MESSAGE_CHARS);
-    let inbox = connection.client().new_inbox();
+    let inbox = connection.new_inbox();
     let mut back = connection.subscribe(&inbox, None).await?;
     let start = Instant::now();
     connection.publish(&inbox, None, None, message.clone().into()).await?;

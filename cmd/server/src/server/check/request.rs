@@ -2,8 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use async_nats::Message;
-use client::{Check, CheckStatus, Limits, Metric};
+use client::{Check, CheckStatus, Limits, Message, Metric};
 use cmd_base::argument::{self, Header};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
@@ -38,7 +37,7 @@ pub(crate) struct Args {
 pub(super) async fn check(args: &Args, invocation: &Invocation) -> Result<Check, CommandError> {
     let headers = argument::header_map(&args.headers).map_err(CommandError::usage)?;
     let mut check = Check::new("request", args.subject.clone());
-    let connection = match invocation.connect_for(client::Reception::AnyHeaders).await {
+    let connection = match invocation.connect().await {
         Ok(connection) => connection,
         Err(error) => {
             check.critical(format!("connection failed: {}", error.summary()));
@@ -63,7 +62,7 @@ fn judge(args: &Args, answer: &Message, taken: Duration, limits: Limits, check: 
     }
     for wanted in &args.match_headers {
         let found = answer.headers.as_ref().and_then(|headers| headers.get(wanted.name.as_str()));
-        let found = found.map_or("", async_nats::HeaderValue::as_str);
+        let found = found.unwrap_or_default();
         if found != wanted.value {
             check.critical(format!("invalid header {:?} = {found:?}", wanted.name));
         }

@@ -2,8 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use async_nats::Message;
-use client::{AccountRow, ServerAnswer, account_rows};
+use client::{AccountRow, Message, ServerAnswer, account_rows};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns};

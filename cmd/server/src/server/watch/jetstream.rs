@@ -2,8 +2,8 @@
 
 use std::time::Instant;
 
-use async_nats::Message;
 use clap::ValueEnum;
+use client::Message;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns};

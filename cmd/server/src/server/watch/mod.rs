@@ -11,8 +11,8 @@ mod servers;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use async_nats::Message;
 use clap::{Subcommand, ValueEnum};
+use client::Message;
 use cmd_base::argument;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
@@ -148,7 +148,7 @@ async fn follow(
     invocation: &mut Invocation,
 ) -> Result<(), CommandError> {
     let connection = invocation.connect().await?;
-    let inbox = connection.client().new_inbox();
+    let inbox = connection.new_inbox();
     let answers = connection.subscribe(&inbox, None).await?;
     let news = connection.subscribe(events, None).await?;
     let mut messages = futures_util::stream::select(answers, news);
@@ -181,7 +181,7 @@ async fn follow(
 
 /// Without a user of the system account nobody hears the question.
 fn refuse_strangers(message: &Message, question: &str) -> Result<(), CommandError> {
-    if message.status == Some(async_nats::StatusCode::NO_RESPONDERS) {
+    if message.status == Some(client::StatusCode::NO_RESPONDERS) {
         return Err(super::system_error(client::Error::NoResponders { subject: question.to_owned() }));
     }
     Ok(())

@@ -2,9 +2,9 @@
 
 use std::time::Instant;
 
-use async_nats::Message;
 use clap::ValueEnum;
 use clap::builder::PossibleValue;
+use client::Message;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns};

@@ -1,0 +1,334 @@
+//! One connection to the servers that a context names.
+//!
+//! It adds to a [`Wire`] what every tool needs: subscriptions, requests with a response, the server's complaints ([`Notice`]), and
+//! "has the server seen all I sent" ([`Connection::sync`]).
+
+use std::fmt;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use clock::Rng;
+use protocol::Word;
+use rustls::pki_types::CertificateDer;
+use tokio_util::task::TaskTracker;
+
+use crate::dialer::{Dialer, Failure};
+use crate::error::{ConnectFailure, DialError, Error, LoginKind};
+use crate::headers::HeaderMap;
+use crate::message::{Message, StatusCode};
+use crate::notices::{Notice, NoticeKind, TraceSink};
+use crate::secret::Lookup;
+use crate::server_info::ServerInfo;
+use crate::settings::ConnectionSettings;
+use crate::subscriber::{Subscriber, Subscriptions};
+use crate::wire::Wire;
+
+const INBOX_PREFIX_DEFAULT: &str = "_INBOX";
+/// The letters and digits that make an inbox unique, as many as in other clients.
+const INBOX_ID_LEN: usize = 22;
+
+/// A connection with its complaints.
+#[derive(Clone)]
+pub struct Connection {
+    subscriptions: Arc<Subscriptions>,
+    dialer: Arc<Dialer>,
+    inbox_prefix: Arc<str>,
+    timeout: Duration,
+    trace: Option<TraceSink>,
+    remarks: Option<TraceSink>,
+    farewells: TaskTracker,
+}
+
+impl Connection {
+    /// Connects to one of the servers of the context, in their order. A server that does not respond delays the others by a second.
+    ///
+    /// # Errors
+    /// [`Error::Secret`] and [`Error::File`] for credentials, [`Error::Setting`] for what is not supported,
+    /// [`Error::Connect`] and [`Error::ConnectTimeout`] for the network and the server's refusal.
+    pub async fn open(settings: ConnectionSettings, lookup: &(dyn Lookup + Sync)) -> Result<Self, Error> {
+        let mut dialer = Dialer::for_client(&settings, lookup).await?;
+        let deadline = tokio::time::Instant::now() + settings.timeout;
+        let link = match dialer.dial(Some(deadline)).await {
+            Ok(link) => link,
+            Err(failures) => return Err(most_telling(failures, &settings, dialer.login_kind())),
+        };
+        let ConnectionSettings { context, timeout, trace, farewells, .. } = settings;
+        let inbox_prefix = if context.inbox_prefix.is_empty() { INBOX_PREFIX_DEFAULT } else { &context.inbox_prefix };
+        Ok(Self {
+            subscriptions: Arc::new(Subscriptions::over(dialer.clone(), link, new_inbox(inbox_prefix))),
+            dialer: Arc::new(dialer),
+            inbox_prefix: inbox_prefix.into(),
+            timeout,
+            trace,
+            remarks: None,
+            farewells,
+        })
+    }
+
+    /// Returns a dialer with the addresses and the login of this connection.
+    pub(crate) fn dialer(&self) -> Dialer {
+        Dialer::clone(&self.dialer)
+    }
+
+    pub(crate) fn wire(&self) -> &Wire {
+        &self.subscriptions.wire
+    }
+
+    /// Names the receiver of sentences that explain a long wait, or what a failure has left behind.
+    #[must_use]
+    pub fn with_remarks(self, remarks: TraceSink) -> Self {
+        Self { remarks: Some(remarks), ..self }
+    }
+
+    /// Names the receiver of a sentence for each new reason why a lost connection is refused, and for its return after that.
+    pub fn report_refusals(&self, sink: TraceSink) {
+        self.wire().notices().report_refusals(sink);
+    }
+
+    /// Returns why the connection is refused, while it is.
+    pub fn refusal(&self) -> Option<String> {
+        self.wire().notices().refusal()
+    }
+
+    pub(crate) fn remark(&self, text: &str) {
+        if let Some(remarks) = &self.remarks {
+            remarks(text);
+        }
+    }
+
+    /// Returns the `INFO` with which the server has greeted this connection.
+    pub fn server_info(&self) -> ServerInfo {
+        self.wire().server_info()
+    }
+
+    /// Returns the `max_payload` of the login, which may be lower than that of the server.
+    pub async fn payload_max(&self) -> usize {
+        // Servers announce it in a second `INFO`, which follows the `PONG` of the handshake.
+        if self.wire().login_payload_max().is_none() {
+            self.wire().sync().await;
+        }
+        let of_server = self.wire().payload_max();
+        self.wire().login_payload_max().map_or(of_server, |max| max.min(of_server))
+    }
+
+    /// Returns a subject that no other client uses.
+    pub fn new_inbox(&self) -> String {
+        new_inbox(&self.inbox_prefix)
+    }
+
+    /// The certificates that the server has shown, its own first, in DER; none without TLS.
+    pub fn server_certificates(&self) -> Vec<CertificateDer<'static>> {
+        self.wire().server_certificates()
+    }
+
+    /// Time allowed for one request.
+    pub fn timeout(&self) -> Duration {
+        self.timeout
+    }
+
+    /// Sees to it that the server is told something although whoever begins this can't wait for it.
+    pub(crate) fn bid_farewell(&self, telling: impl Future<Output = ()> + Send + 'static) {
+        // Without a runtime the connection is gone, too.
+        if let Ok(runtime) = tokio::runtime::Handle::try_current() {
+            self.farewells.spawn_on(telling, &runtime);
+        }
+    }
+
+    /// Runs requests that belong together to their end, even if a signal drops the caller.
+    pub(crate) async fn uninterrupted<T: Send + 'static>(
+        &self,
+        requests: impl Future<Output = Result<T, Error>> + Send + 'static,
+    ) -> Result<T, Error> {
+        self.farewells.spawn(requests).await.unwrap_or(Err(Error::ConnectionLost))
+    }
+
+    /// Takes the oldest complaint that nobody has seen.
+    pub fn take_notice(&self) -> Option<Notice> {
+        self.wire().notices().take()
+    }
+
+    /// Waits for a complaint and takes it.
+    pub async fn next_notice(&self) -> Notice {
+        self.wire().notices().wait(|notices| notices.take()).await
+    }
+
+    /// Queues one message. It is written as soon as the caller waits for anything.
+    ///
+    /// # Errors
+    /// [`Error::Send`] when subject or size are refused.
+    pub async fn publish(
+        &self,
+        subject: &str,
+        reply: Option<&str>,
+        headers: Option<HeaderMap>,
+        payload: Bytes,
+    ) -> Result<(), Error> {
+        if reply.is_some() {
+            self.show(">>>", subject, &payload);
+        }
+        let refused = |reason: &str| Error::Send { subject: subject.to_owned(), reason: reason.to_owned() };
+        let word = |subject| Word::required(subject).ok_or_else(|| refused("invalid subject"));
+        let reply = reply.map(word).transpose()?;
+        let block = headers.as_ref().map(HeaderMap::block).unwrap_or_default();
+        let payload_max = self.wire().payload_max();
+        if block.len() + payload.len() > payload_max {
+            return Err(refused(&format!("max payload size exceeded: the limit is {payload_max} bytes")));
+        }
+        self.wire().publish_shared(word(subject)?, reply.as_slice(), block, payload).await;
+        Ok(())
+    }
+
+    /// Subscribes, in a queue group if one is given.
+    ///
+    /// # Errors
+    /// [`Error::Subscribe`] when the subject or the name of the group is not valid.
+    pub async fn subscribe(&self, subject: &str, queue: Option<&str>) -> Result<Subscriber, Error> {
+        if !subject::subject::is_valid_subject(subject) {
+            // The server would only complain, and the subscription would wait for ever.
+            let reason = "it is not a valid subject".to_owned();
+            return Err(Error::Subscribe { subject: subject.to_owned(), reason });
+        }
+        let Some(queue) = queue.map_or(Some(Word::EMPTY), |queue| Word::required(queue.as_bytes())) else {
+            return Err(Error::Subscribe { subject: subject.to_owned(), reason: "invalid queue name".to_owned() });
+        };
+        Ok(self.subscriptions.subscribe(subject, queue).await)
+    }
+
+    /// Sends a request and waits for its first answer.
+    ///
+    /// # Errors
+    /// [`Error::NoResponders`], [`Error::RequestTimeout`], [`Error::PermissionDenied`] or [`Error::Send`].
+    pub async fn request(&self, subject: &str, headers: Option<HeaderMap>, payload: Bytes) -> Result<Message, Error> {
+        let answer = tokio::time::timeout(self.timeout, Box::pin(self.exchange(subject, headers, payload))).await;
+        answer.unwrap_or_else(|_| Err(Error::RequestTimeout { subject: subject.to_owned(), timeout: self.timeout }))
+    }
+
+    /// Sends a request whose answer may take longer than usual.
+    pub async fn request_within(&self, subject: &str, payload: Bytes, timeout: Duration) -> Result<Message, Error> {
+        let answer = tokio::time::timeout(timeout, Box::pin(self.exchange(subject, None, payload))).await;
+        answer.unwrap_or_else(|_| Err(Error::RequestTimeout { subject: subject.to_owned(), timeout }))
+    }
+
+    /// Sends a request whose timeout does not count the time that a slow line needs for it and its response.
+    pub(crate) async fn transfer(
+        &self,
+        subject: &str,
+        headers: Option<HeaderMap>,
+        payload: Bytes,
+    ) -> Result<Message, Error> {
+        let timeout = self.timeout;
+        let sent_bytes = payload.len();
+        let answer = self.patiently(timeout, sent_bytes, Box::pin(self.exchange(subject, headers, payload))).await;
+        answer.unwrap_or_else(|| Err(Error::RequestTimeout { subject: subject.to_owned(), timeout }))
+    }
+
+    /// Sends a request, and waits for its response without a limit on the time.
+    async fn exchange(&self, subject: &str, headers: Option<HeaderMap>, payload: Bytes) -> Result<Message, Error> {
+        let (reply, mut response) = self.subscriptions.expect_response().await;
+        self.publish(subject, Some(&reply), headers, payload).await?;
+        let answer = self.unless_denied(subject, &mut response.message).await?.map_err(|_| Error::ConnectionLost)?;
+        if answer.status == Some(StatusCode::NO_RESPONDERS) {
+            return Err(Error::NoResponders { subject: subject.to_owned() });
+        }
+        self.show_answer(&answer);
+        Ok(answer)
+    }
+
+    /// Waits until the server has handled everything sent before, and returns how long that took. [`Connection::take_notice`] and
+    /// [`Connection::denied`] then know all complaints about it.
+    ///
+    /// # Errors
+    /// [`Error::RequestTimeout`] when nothing comes back in time, [`Error::ConnectionLost`] when the connection breaks.
+    pub async fn sync(&self) -> Result<Duration, Error> {
+        let start = Instant::now();
+        let connects = self.wire().connects();
+        let Ok(is_answered) = tokio::time::timeout(self.timeout, self.wire().ping()).await else {
+            return Err(Error::RequestTimeout { subject: "PING".to_owned(), timeout: self.timeout });
+        };
+        // Another connection knows nothing of what was sent over the one before.
+        if !is_answered || self.wire().connects() != connects {
+            return Err(Error::ConnectionLost);
+        }
+        Ok(start.elapsed())
+    }
+
+    /// Waits for an answer to what was sent to a subject, unless the server refuses that: then no answer will come.
+    ///
+    /// # Errors
+    /// [`Error::PermissionDenied`].
+    pub async fn unless_denied<T>(&self, subject: &str, answer: impl Future<Output = T>) -> Result<T, Error> {
+        tokio::select! {
+            biased;
+            answer = answer => Ok(answer),
+            denial = self.wire().notices().wait(|notices| notices.take_denial(subject)) => {
+                Err(Error::PermissionDenied { text: denial.text })
+            }
+        }
+    }
+
+    /// Fails with the server's refusal if one names this subject; the refusal is then taken.
+    ///
+    /// # Errors
+    /// [`Error::PermissionDenied`].
+    pub fn denied(&self, subject: &str) -> Result<(), Error> {
+        match self.wire().notices().take_denial(subject) {
+            Some(denial) => Err(Error::PermissionDenied { text: denial.text }),
+            None => Ok(()),
+        }
+    }
+
+    /// Adds a notice of kind [`NoticeKind::Client`].
+    pub(crate) fn add_notice(&self, text: String) {
+        self.wire().notices().add(NoticeKind::Client, text);
+    }
+
+    /// Shows a response if tracing is on; requests are shown when they are sent.
+    pub fn show_answer(&self, answer: &Message) {
+        if let (Some(trace), Some(status)) = (&self.trace, answer.status) {
+            let description = answer.description.as_deref().unwrap_or_default();
+            trace(format!("<<< {}: {} {description}", answer.subject, status.as_u16()).trim_end());
+        } else {
+            self.show("<<<", &answer.subject, &answer.payload);
+        }
+    }
+
+    fn show(&self, direction: &str, subject: &str, payload: &[u8]) {
+        if let Some(trace) = &self.trace {
+            trace(&format!("{direction} {subject}: {}", String::from_utf8_lossy(payload)));
+        }
+    }
+}
+
+impl fmt::Debug for Connection {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.debug_struct("Connection").field("timeout", &self.timeout).finish_non_exhaustive()
+    }
+}
+
+fn new_inbox(prefix: &str) -> String {
+    format!("{prefix}.{}", Rng::from_system().alphanumeric(INBOX_ID_LEN))
+}
+
+/// Returns, of the failures of several servers, the one that the user can do something about.
+fn most_telling(failures: Vec<Failure>, settings: &ConnectionSettings, login: LoginKind) -> Error {
+    let servers = settings.address.clone().unwrap_or_else(|| settings.context.servers_redacted());
+    let responded =
+        failures.into_iter().map(|failure| failure.error).filter(|error| !matches!(error, DialError::TimedOut));
+    let most_telling = responded.min_by_key(|error| match error.class(login) {
+        ConnectFailure::Denied(_) | ConnectFailure::LoginTooLong => 0,
+        ConnectFailure::TlsIdentity
+        | ConnectFailure::TlsAuthority
+        | ConnectFailure::TlsAbsent
+        | ConnectFailure::Tls => 1,
+        ConnectFailure::Address => 2,
+        ConnectFailure::Proxy | ConnectFailure::Unreachable => 3,
+    });
+    match most_telling {
+        Some(source) => Error::Connect { servers, failure: source.class(login), source },
+        None => Error::ConnectTimeout { servers, timeout: settings.timeout },
+    }
+}
+
+#[cfg(test)]
+mod tests;
