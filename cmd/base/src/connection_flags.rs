@@ -127,7 +127,7 @@ mod tests {
             ("--user SECRET", ""),
             ("--token SECRET --no-context", " --no-context"),
             ("-s tls://ann:SECRET,SECRET@a:1,tls://SECRET@b:1,c", " --server tls://b:1,c"),
-            ("--socks-proxy socks5://ann:SECRET@p:1", " --socks-proxy socks5://p:1"),
+            ("--socks-proxy socks5://ann:SECRET@p:1", " --socks-proxy p:1"),
             ("-s SECRET://x:SECRET@a", " --server a"),
             ("--creds data:SECRET --seed SECRET --jwt SECRET --nkey SECRET --tlskey SECRET", ""),
             ("--creds env://CREDS --tlsca Cargo.toml --tlsfirst", " --creds env://CREDS --tlsca Cargo.toml --tlsfirst"),

@@ -137,8 +137,11 @@ impl Routes {
             }
             return;
         }
-        let sent = self.lock().by_sid.get(&sid).map(|subscriber| subscriber.try_send(message));
-        if let Some(Err(mpsc::error::TrySendError::Full(_))) = sent {
+        let is_full = match self.lock().by_sid.get(&sid) {
+            Some(subscriber) => matches!(subscriber.try_send(message), Err(mpsc::error::TrySendError::Full(_))),
+            None => false,
+        };
+        if is_full {
             notices.add(NoticeKind::SlowConsumer, format!("slow consumers for subscription {sid}"));
         }
     }

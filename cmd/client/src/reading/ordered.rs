@@ -18,7 +18,7 @@ use jetstream_api::{AckPolicy, ConsumerConfig, ConsumerInfo, ErrorCode, Nanos, S
 use super::continuity::{across_outage, same_stream};
 use super::{ReadMessage, ReadOptions, ReadStart, stored_headers};
 use crate::error::Error;
-use crate::headers::is_odd_block;
+use crate::headers::{HeaderMap, is_odd_block};
 use crate::jetstream::JetStream;
 use crate::message::{Message, StatusCode};
 use crate::subscriber::Subscriber;
@@ -126,13 +126,13 @@ impl OrderedReader {
         if !self.has_old_revisions_ahead() {
             self.options.start = ReadStart::Sequence(self.stream_seq.saturating_add(1));
         }
-        let block = message.header_block();
+        let block = message.headers.as_ref().map(HeaderMap::block);
         Ok(Some(ReadMessage {
             seq: place.stream_seq,
             time: Timestamp::from_nanos(place.timestamp_ns),
             pending: place.pending,
-            headers: stored_headers(block),
-            odd_block: is_odd_block(block).then(|| Bytes::copy_from_slice(block)),
+            headers: block.map(stored_headers).unwrap_or_default(),
+            odd_block: block.filter(|block| is_odd_block(block)).map(Bytes::copy_from_slice),
             subject: message.subject,
             data: message.payload,
         }))

@@ -130,7 +130,7 @@ fn a_tls_file_requires_tls_also_of_a_server_that_the_cluster_advertises() {
     let [first, second] = [0, 1].map(|own| {
         let (own, other) = (routes[own], routes[1 - own]);
         let cluster = format!(r#"name: C, listen: "127.0.0.1:{own}", routes: ["nats-route://127.0.0.1:{other}"]"#);
-        lenient_server(&authority, &format!("client_advertise: \"127.0.0.1:@PORT@\"\ncluster {{ {cluster} }}"))
+        lenient_server(&authority, &format!("server_name: S{own}\ncluster {{ {cluster} }}"))
     });
     let tool = Tool::with_url(&format!("nats://ann:{PASSWORD}@{}", first.address()));
     let _responder = tool.start("reply a --echo --timeout 60s --tlsca {}", &[&ca_of(&second)]);

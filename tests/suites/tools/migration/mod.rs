@@ -7,7 +7,7 @@ const DIRECTIONS: [(&str, &str); 4] = [("go", "ours"), ("ours", "go"), ("ours", 
 fn run_script(name: &str, arguments: &str) {
     crate::tools::run::needs_release(15, "a script names the older releases that it can run with");
     eprintln!("{name} {arguments}");
-    succeed(script(&format!("tools/migration/{name}.py")).arg(support::nats_rs()).args(arguments.split(' ')));
+    succeed(script(&format!("suites/tools/migration/{name}.py")).arg(support::nats_rs()).args(arguments.split(' ')));
 }
 
 #[test]
