@@ -247,6 +247,40 @@ fn a_member_goes_offline_when_the_hub_gives_its_user_to_another_tenant_and_serve
 }
 
 #[test]
+fn a_member_whose_login_the_hub_has_withdrawn_does_not_reach_the_next_tenant() {
+    let (hub, port) = start_hub(&["MAIN"]);
+    let hub = hub.server(0);
+    let of_main = "{user: MAIN,";
+    let with_site = format!("{{user: site, password: site}}, {of_main}");
+    reloaded(hub, of_main, &with_site);
+    let remote = Remote::Same.config("MAIN", &port).replace("MAIN:MAIN", "site:site");
+    let leafnode = start_member("L", &remotes(&port, &remote));
+    reloaded(hub, &with_site, of_main);
+    expect_offline(&leafnode, "waits until the remote");
+    reloaded(hub, of_main, &with_site);
+    expect_online(hub, &leafnode);
+}
+
+#[test]
+fn a_server_of_the_hub_without_jetstream_and_domain_counts_for_the_same_name_and_admits_no_other() {
+    support::needs_configured_accounts("an account has one key on all servers");
+    let [port, plain_port] = [(); 2].map(|()| ReservedPort::new().unwrap());
+    let accounts = accounts(["MAIN", "BRANCH_MAIN", "app"].map(str::to_owned).into_iter()) + "no_auth_user: app";
+    let launch = Cluster::launch(Implementation::NatsRs, 3).accounts(accounts).jetstream("domain: all");
+    let cluster =
+        launch.without_jetstream(2).config_of(0, accept(&port)).config_of(2, accept(&plain_port)).start().unwrap();
+    let hub = cluster.server(0);
+    create(hub, "MAIN", json!({"name": "HUB"}));
+    let [same, other] = [Remote::Same, Remote::Other].map(|remote| remote.config("MAIN", &plain_port));
+    let leafnode = start_member("L", &remotes(&port, &same));
+    expect_online(hub, &leafnode);
+    reloaded(&leafnode, &same, &other);
+    expect_offline(&leafnode, "rename the account");
+    let response = connect(hub, "BRANCH_MAIN").request("FILE.BRANCH_MAIN", &[], b"").unwrap();
+    assert_eq!(response.status(), Some(503));
+}
+
+#[test]
 fn a_server_of_a_leafnode_cluster_does_not_connect_the_streams_of_its_neighbour_to_another_tenant() {
     let (hub, port) = start_hub(&["MAIN"]);
     let hub = hub.server(0);

@@ -65,7 +65,7 @@ pub fn missing_remotes(options: &Options) -> Option<String> {
         return None;
     }
     Some(format!(
-        "a leafnode extends the JetStream of its hub only if each account with JetStream logs in there; add a remote for these accounts, or remove their JetStream: {}",
+        "a leafnode extends the JetStream of its hub only if each account with JetStream logs in there; give it a domain of its own without extension_hint, add a remote for these accounts, or remove their JetStream: {}",
         names.join(", ")
     ))
 }

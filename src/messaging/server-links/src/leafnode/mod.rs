@@ -184,7 +184,11 @@ impl Leafnode {
         } else if self.sharing == Sharing::Extended {
             RemoteLogin::Extended { cluster: self.info.cluster.clone() }
         } else {
-            RemoteLogin::Separate
+            let is_renamed = !is_system && account.as_str() != on_hub;
+            RemoteLogin::Separate {
+                cluster: self.info.cluster.clone(),
+                other_name: is_renamed.then(|| on_hub.to_owned()),
+            }
         };
         record_login(wire, Some(login));
         checked
@@ -492,6 +496,10 @@ impl Leafnode {
     fn follow_hub(&mut self, wire: &mut Wire, batch: &mut Batch) -> Handled {
         let Some(remote) = &self.remote else { return Ok(()) };
         extension::review(wire, remote, &self.info)?;
+        let target = wire.dial.as_ref().map(|dial| dial.target);
+        if let Some(on_hub) = wire.peering.read(|topology| topology.other_name_on_hub(target?)) {
+            Sharing::Extended.check_names(local_account(remote).as_str(), &on_hub)?;
+        }
         if Sharing::with_hub(&wire.settings.options, &self.info) != Sharing::Extended {
             return Ok(());
         }
@@ -637,6 +645,19 @@ impl Leafnode {
 
     pub(crate) fn remove_page(&mut self, batch: &mut Batch) -> bool {
         self.interest.as_mut().is_some_and(|interest| interest.remove_page(batch))
+    }
+}
+
+/// Forgets the login of a remote if `error` of its hub withdraws it. The hub may give the name of the account to another tenant.
+pub(crate) fn forget_login_after(wire: &Wire, error: &str) {
+    let withdrawals = [
+        ServerError::AuthorizationViolation,
+        ServerError::UserAuthenticationExpired,
+        ServerError::UserAuthenticationRevoked,
+        ServerError::AccountAuthenticationExpired,
+    ];
+    if withdrawals.iter().any(|withdrawal| error.contains(&withdrawal.to_string())) {
+        record_login(wire, None);
     }
 }
 

@@ -284,6 +284,9 @@ impl PeerSession {
                 if text.contains(duplicate.text()) {
                     return Err(Failure::logged(duplicate, logged));
                 }
+                if wire.kind == PortKind::Leafnode {
+                    leafnode::forget_login_after(wire, &text);
+                }
                 let retry_delay = leafnode::delay_after(&text);
                 // A leafnode or hub also reports single subscriptions that it rejects, and closes the connection itself if it must.
                 if wire.kind != PortKind::Leafnode || !wire.is_confirmed || retry_delay.is_some() {

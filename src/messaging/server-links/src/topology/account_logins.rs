@@ -4,8 +4,8 @@
 //! has not. So the link of JetStream opens only when each account with JetStream has logged in, and nothing that crosses the link has
 //! to ask. Until then the leafnode is offline.
 //!
-//! A login counts until its remote logs in again, or a reload changes or removes that remote. It outlasts its connection, so that an
-//! outage of one account does not take the whole leafnode offline.
+//! A login counts until its remote logs in again, the hub rejects it, or a reload changes or removes that remote. It outlasts its
+//! connection, so that an outage of one account does not take the whole leafnode offline.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -23,8 +23,19 @@ pub(crate) enum RemoteLogin {
     Extended { cluster: String },
     /// To such a server, which has this other name for the account. The connection was closed.
     Renamed { on_hub: String },
-    /// To a server that does not share its JetStream.
-    Separate,
+    /// To a server that does not share its JetStream. It may still be in the hub's cluster, if it has neither JetStream nor the domain.
+    Separate { cluster: String, other_name: Option<String> },
+}
+
+impl RemoteLogin {
+    /// Returns the name of the account on the hub, if it differs from that on the leafnode.
+    pub(super) fn other_name_in(&self, hub_cluster: &str) -> Option<&str> {
+        match self {
+            Self::Renamed { on_hub } => Some(on_hub),
+            Self::Separate { cluster, other_name } if cluster == hub_cluster => other_name.as_deref(),
+            Self::Separate { .. } | Self::Extended { .. } => None,
+        }
+    }
 }
 
 /// Why an account with JetStream has not logged in to the hub.
@@ -98,7 +109,8 @@ pub(super) fn at_hub<'a>(
         }
     }
     let lacking = options.accounts_that_need_a_login().into_iter().filter(|account| !shared.contains(*account));
-    let missing = lacking.map(|account| why_missing(account, others.get(account).map_or(&[], Vec::as_slice)));
+    let missing =
+        lacking.map(|account| why_missing(account, others.get(account).map_or(&[], Vec::as_slice), hub_cluster));
     // A refusal comes first, since waiting would not help.
     match missing.min_by_key(|missing| !missing.is_refusal()) {
         Some(missing) => Err(missing),
@@ -111,7 +123,12 @@ pub(super) fn at_hub<'a>(
 /// Another installation with the same domain, or with none, also agrees to have one JetStream, and says nothing about the tenants of
 /// the hub. In a supercluster, two remotes with the same URLs may reach different clusters of one hub.
 fn is_at_hub((remote, login): Remote<'_>, system: &RemoteLeafOptions, hub_cluster: &str) -> bool {
-    let Some(RemoteLogin::Extended { cluster }) = login else { return false };
+    let cluster = match login {
+        Some(RemoteLogin::Extended { cluster }) => cluster,
+        // All servers of a cluster have the same tenants.
+        Some(RemoteLogin::Separate { cluster, other_name }) => return cluster == hub_cluster && other_name.is_none(),
+        Some(RemoteLogin::Renamed { .. }) | None => return false,
+    };
     if cluster == hub_cluster {
         return true;
     }
@@ -120,7 +137,7 @@ fn is_at_hub((remote, login): Remote<'_>, system: &RemoteLeafOptions, hub_cluste
 }
 
 /// Returns why none of the `remotes` of an account has logged in to the hub.
-fn why_missing(account: &str, remotes: &[Remote<'_>]) -> MissingLogin {
+fn why_missing(account: &str, remotes: &[Remote<'_>], hub_cluster: &str) -> MissingLogin {
     let account = account.to_owned();
     if remotes.is_empty() {
         return MissingLogin::WithoutRemote { account };
@@ -129,8 +146,8 @@ fn why_missing(account: &str, remotes: &[Remote<'_>]) -> MissingLogin {
         return MissingLogin::Awaited { account };
     }
     for (_, login) in remotes {
-        if let Some(RemoteLogin::Renamed { on_hub }) = login {
-            return MissingLogin::Renamed { account, on_hub: on_hub.clone() };
+        if let Some(on_hub) = login.and_then(|login| login.other_name_in(hub_cluster)) {
+            return MissingLogin::Renamed { account, on_hub: on_hub.to_owned() };
         }
     }
     MissingLogin::Elsewhere { account }
@@ -159,6 +176,16 @@ mod tests {
             let login = RemoteLogin::Extended { cluster: cluster.to_owned() };
             assert_eq!(is_at_hub((&remote(urls), Some(&login)), &system, "EAST"), expected, "{urls:?}");
         }
-        assert!(!is_at_hub((&system, Some(&RemoteLogin::Separate)), &system, "EAST"));
+    }
+
+    #[test]
+    fn a_login_without_a_shared_jetstream_counts_only_under_the_same_name_in_the_cluster_of_the_hub() {
+        let system = remote(&["nats://sys:sys@east:7422"]);
+        for (cluster, other_name, expected) in [("EAST", None, true), ("EAST", Some("B"), false), ("TWIN", None, false)]
+        {
+            let login =
+                RemoteLogin::Separate { cluster: cluster.to_owned(), other_name: other_name.map(str::to_owned) };
+            assert_eq!(is_at_hub((&system, Some(&login)), &system, "EAST"), expected, "{login:?}");
+        }
     }
 }

@@ -106,21 +106,43 @@ impl Topology {
             return;
         }
         target.login = login;
-        let of_system = self.targets.values().filter(|target| target.finding.is_some());
-        self.effects.extend(of_system.filter_map(|target| Some((target.connection?, Effect::Refresh))));
+        // Only the login of the system account shows which cluster is the hub, and others may have come before it.
+        let has_found_hub = self.hub_of(id).is_some();
+        let mut affected = Vec::new();
+        for (other, target) in &self.targets {
+            if target.finding.is_some() || (has_found_hub && self.other_name_on_hub(*other).is_some()) {
+                affected.extend(target.connection);
+            }
+        }
+        self.effects.extend(affected.into_iter().map(|connection| (connection, Effect::Refresh)));
+    }
+
+    /// Returns the remote `id` and the cluster that it has reached, if it is of the system account, and that hub has agreed to have
+    /// one JetStream.
+    fn hub_of(&self, id: TargetId) -> Option<(&RemoteLeafOptions, &str)> {
+        let target = self.targets.get(&id)?;
+        let (Goal::Leafnode(system), Some(RemoteLogin::Extended { cluster })) = (&target.goal, &target.login) else {
+            return None;
+        };
+        let is_system = self.settings.options.system_remotes().any(|remote| remote.is_same_remote(system));
+        is_system.then_some((&**system, cluster.as_str()))
+    }
+
+    /// Returns the other name under which the remote `id` has logged in at a server of the hub that does not compare names itself.
+    pub(crate) fn other_name_on_hub(&self, id: TargetId) -> Option<String> {
+        let login = self.targets.get(&id)?.login.as_ref()?;
+        if !matches!(login, RemoteLogin::Separate { other_name: Some(_), .. }) {
+            return None;
+        }
+        let mut hubs = self.targets.keys().filter_map(|id| self.hub_of(*id));
+        hubs.find_map(|(_, cluster)| login.other_name_in(cluster)).map(str::to_owned)
     }
 
     /// Returns the logins at the hub of the remote `id`; `None` unless it is of the system account, and its hub has agreed to have
     /// one JetStream.
     pub(crate) fn account_logins(&self, id: TargetId) -> Option<AccountLogins> {
         let options = &self.settings.options;
-        let target = self.targets.get(&id)?;
-        let (Goal::Leafnode(system), Some(RemoteLogin::Extended { cluster })) = (&target.goal, &target.login) else {
-            return None;
-        };
-        if !options.system_remotes().any(|remote| remote.is_same_remote(system)) {
-            return None;
-        }
+        let (system, cluster) = self.hub_of(id)?;
         let remotes = self.targets.values().filter_map(|target| {
             let Goal::Leafnode(remote) = &target.goal else { return None };
             Some((&**remote, target.login.as_ref()))
