@@ -60,6 +60,8 @@ def a_reader_changes_nothing_else(reader: NatsClient) -> None:
         consumer_request("ORDERS", "new", ack_policy="explicit", metadata=DEAD_LETTERS),
         consumer_request("ORDERS", "new", ack_policy="none", deliver_subject="audit.forged"),
         consumer_request("JOBS", "new", ack_policy="none", direct=True, deliver_subject="_INBOX.drain"),
+        consumer_request("JOBS", "new", ack_policy="explicit"),
+        consumer_request("ORDERS", "new", ack_policy="none", inactive_threshold=3600 * 10**9),
     ]:
         response = reader.api(operation, body)
         assert response.get("error", {}).get("err_code") == 20403, (operation, body, response)
@@ -244,10 +246,27 @@ def the_examples_of_symptoms_have_no_subjects() -> None:
         assert all("a subject of the account" in text and "secret" not in text for text in examples), examples
 
 
+def a_permit_to_respond_lifts_no_restriction() -> None:
+    with Installation() as site:
+        reader = '{ user: reader, password: p, permissions { publish: "$ROLE.read.ORDERS", allow_responses: true } }'
+        users = f"[{{ user: owner, password: p }}, {reader}]"
+        site.add("C1", f'jetstream {{ store_dir: "$STORE" }}\naccounts {{ A {{ jetstream: on, users: {users} }} }}')
+        owner, reader = site.client("C1", "owner"), site.client("C1", "reader")
+        succeed(owner, "STREAM.CREATE.ORDERS", {"name": "ORDERS"})
+        add_durable(owner, "ORDERS", "billing")
+        reader.subscribe("service")
+        for subject in "$JS.API.CONSUMER.DELETE.ORDERS.billing", EVENTS:
+            owner.publish("service", reply=subject)
+            assert reader.receive().reply == subject
+        assert reader.api("CONSUMER.DELETE.ORDERS.billing")["error"]["err_code"] == 20403
+        assert is_denied(reader, EVENTS)
+
+
 if __name__ == "__main__":
     run(
         readers_and_dead_letters_keep_their_bounds_on_every_path,
         events_need_a_rule_or_an_import_that_names_them,
         a_restricted_leafnode_gets_no_events_and_stays_connected,
         the_examples_of_symptoms_have_no_subjects,
+        a_permit_to_respond_lifts_no_restriction,
     )

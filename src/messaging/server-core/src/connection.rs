@@ -324,10 +324,15 @@ impl Connection {
 
     /// Lets a user with `allow_responses` respond to a request that it receives.
     pub fn grant_reply(&self, reply: &[u8], now: clock::Moment) {
-        // A leafnode has rules of its own.
-        let is_allowed = |permissions: &Arc<Permissions>| permissions.client_may_publish(reply);
-        if self.kind.peer_index().is_none() && self.permissions.load().as_ref().is_some_and(is_allowed) {
-            return;
+        if let Some(permissions) = &*self.permissions.load() {
+            // A leafnode has rules of its own.
+            if self.kind.peer_index().is_none() && permissions.client_may_publish(reply) {
+                return;
+            }
+            // A user can send a request to itself, with any reply subject. That must not lift these restrictions.
+            if permissions.is_only_for_reading(reply) || permissions.withholds_events(reply) {
+                return;
+            }
         }
         let is_granted = self.reply_permits.lock().as_mut().is_none_or(|permits| permits.grant(reply, now));
         if !is_granted {

@@ -18,7 +18,8 @@ pub const PULL_REFUSAL: &str = "403 A reading role does not allow pulling from t
 /// # Errors
 /// The consumer is durable, or would write dead letters into another stream.
 pub fn check_consumer(config: &ConsumerConfig) -> Result<(), ApiError> {
-    if config.is_durable() {
+    // A worker's consumer can be durable in all but name. Ordered consumers, which may last too, acknowledge nothing.
+    if config.is_durable() || (config.is_lasting() && config.ack_policy != AckPolicy::None) {
         return Err(ErrorCode::ReaderDenied.because("creating, changing or deleting a durable consumer"));
     }
     if Switches::of(config).is_ok_and(|switches| switches.dead_letter.is_some()) {
@@ -31,7 +32,7 @@ pub fn check_consumer(config: &ConsumerConfig) -> Result<(), ApiError> {
 /// stores a subject.
 ///
 /// # Errors
-/// As [`check_consumer`], or the consumer would add messages to a stream, or remove them from a work queue.
+/// As [`check_consumer`], or the consumer would add messages to a stream, or decide which messages a stream keeps.
 pub fn check_requested_consumer(
     config: &ConsumerConfig,
     stream: &StreamConfig,
@@ -41,10 +42,13 @@ pub fn check_requested_consumer(
     if !config.is_pull() && is_stored(&config.deliver_subject) {
         return Err(ErrorCode::ReaderDenied.because("a deliver subject that a stream stores"));
     }
-    // All other consumers of a work queue need explicit acknowledgements, which a reader cannot send.
-    let may_acknowledge = config.direct || config.sourcing || config.ack_policy == AckPolicy::FlowControl;
-    if stream.retention == RetentionPolicy::WorkQueue && may_acknowledge {
-        return Err(ErrorCode::ReaderDenied.because("a consumer that removes the messages of a work queue"));
+    // It would remove the messages, or take the place of the worker's consumer.
+    if stream.retention == RetentionPolicy::WorkQueue {
+        return Err(ErrorCode::ReaderDenied.because("a consumer of a work queue"));
+    }
+    // It would keep all messages in the stream long after the reader has left.
+    if stream.retention == RetentionPolicy::Interest && config.is_lasting() {
+        return Err(ErrorCode::ReaderDenied.because("an inactive_threshold above five minutes on an interest stream"));
     }
     Ok(())
 }
