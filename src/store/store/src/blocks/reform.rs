@@ -31,20 +31,27 @@ impl<B: Backing> BlockStore<B> {
         self.backing.turn_to(number, self.backing.written_len())
     }
 
-    /// Brings all full blocks into the configured form now, and returns whether it could. After a failure, maintenance tries
-    /// again and reports the error.
+    /// Encrypts all blocks now, and returns whether it could. If not, as on a full disk, the store reports that among its faults.
+    /// The stream must run all the same, so that its consumers can make room.
     pub(crate) fn finish_reforming(&mut self) -> bool {
         self.outdate_checkpoint();
-        loop {
-            match self.reform_next() {
-                Ok(true) => {}
-                Ok(false) => return true,
-                Err(_) => {
-                    self.maintenance.reform_from = Some(0);
-                    return false;
-                }
-            }
+        let mut outcome = Ok(true);
+        while matches!(outcome, Ok(true)) {
+            outcome = self.reform_next();
         }
+        // The last block had its turn in `start_reforming`.
+        let last = self.catalog.blocks().back().map_or(0, |block| block.number);
+        let is_last_plain = matches!(self.backing.needs_encryption(last), Ok(true));
+        if outcome.is_ok() && !is_last_plain {
+            return true;
+        }
+        // Maintenance tries the full blocks again, and logs any other error.
+        self.maintenance.reform_from = Some(0);
+        if is_last_plain || outcome.is_err_and(|error| error.is_disk_full()) {
+            let what = "had no room to encrypt all its blocks at its start; make room, and restart the server";
+            self.record_other_damage(what.to_owned());
+        }
+        false
     }
 
     /// Notes that compression was switched.

@@ -35,11 +35,16 @@ impl FirstKey<'_> {
                 MapFiles(self.0).remove(number);
             }
         }
-        self.seal_message_ids(MESSAGE_IDS)?;
-        self.seal_message_ids(OLD_MESSAGE_IDS)
+        self.seal_message_ids()
     }
 
-    fn seal_message_ids(&self, name: &str) -> Result<()> {
+    /// Seals the IDs of removed messages. A store that got its key from 0.7.0 has plain ones beside a sealed state.
+    pub(super) fn seal_message_ids(&self) -> Result<()> {
+        self.seal_frames(MESSAGE_IDS)?;
+        self.seal_frames(OLD_MESSAGE_IDS)
+    }
+
+    fn seal_frames(&self, name: &str) -> Result<()> {
         let (Some(key), Some(place)) = (&self.0.stream_key, self.0.location.own_place()) else { return Ok(()) };
         let path = place.join(name);
         let file = match self.0.disk().read_past_damage(&path, u64::MAX) {
@@ -48,6 +53,10 @@ impl FirstKey<'_> {
         };
         let hasher = message_ids::hasher(self.0.stream());
         let (bodies, _) = message_ids::frames(&file, &hasher);
+        // Plain frames are older than all sealed ones.
+        if bodies.first().is_none_or(|body| key.unseal(body).is_ok()) {
+            return Ok(());
+        }
         let mut sealed = Vec::new();
         for body in bodies {
             let frame = match key.unseal(body) {
@@ -56,10 +65,7 @@ impl FirstKey<'_> {
             };
             sealed.extend(frame.map_err(|source| Error::Format { file: name.to_owned(), source })?);
         }
-        if sealed != file {
-            self.0.disk().replace(&path, &sealed)?;
-        }
-        Ok(())
+        Ok(self.0.disk().replace(&path, &sealed)?)
     }
 }
 

@@ -127,9 +127,10 @@ fn recover(
     let (index, form) = backing.read_index()?;
     let index = index.map(Arc::new);
     let state_form = if backing.stream_key.is_some() { form } else { StateForm::AsConfigured };
-    if state_form != StateForm::AsConfigured {
-        unless_disk_is_full(FirstKey(&mut backing).seal_side_files())?;
-    }
+    unless_disk_is_full(match state_form {
+        StateForm::AsConfigured => FirstKey(&mut backing).seal_message_ids(),
+        StateForm::Plain | StateForm::Unknown => FirstKey(&mut backing).seal_side_files(),
+    })?;
     let mut status = IndexStatus::Missing;
     if let Some(index) = &index {
         status = IndexStatus::of(backing.files(), index, &numbers, |number| backing.block_key(number))?;
