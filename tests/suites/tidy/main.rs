@@ -91,7 +91,7 @@ const METHOD_COUNTS: &[(&str, &[&str], usize)] = &[
     ("jetstream", &["Consumer"], 107),
     ("jetstream-server", &["StreamOwner"], 61),
     ("server-core", &["ClientSession"], 133),
-    ("client", &["JetStream"], 115),
+    ("client", &["JetStream"], 114),
     ("store", &["FileBacking"], 116),
     ("server", &["Driver"], 106),
 ];
