@@ -11,7 +11,7 @@ mod migration;
 mod mistakes;
 mod network;
 mod official;
-mod releases;
+mod older_nats_servers;
 mod run;
 mod server;
 mod service;

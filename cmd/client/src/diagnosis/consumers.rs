@@ -194,7 +194,7 @@ fn present_reasons(
     let ignored = switches::inactive(info);
     if !ignored.is_empty() {
         let text = format!("has {} in its metadata, which its server ignores", ignored.join(" and "));
-        let advice = "This needs nats-rs, and in a cluster format level 2: see 'nats-rs meta upgrade'.";
+        let advice = "This needs nats-rs as the server.";
         reasons.push(Reason::new(Cause::SwitchIgnored, text, advice));
     }
     let mistyped = switches::mistyped(info);

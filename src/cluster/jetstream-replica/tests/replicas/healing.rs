@@ -602,6 +602,7 @@ fn a_lost_history_wins_no_election_although_it_has_had_more() {
 fn a_restored_quorum_whose_clocks_went_back_keeps_a_copy_of_its_history_if_a_compacted_log_wins() {
     let mut trio = elect_after_a_restore(Duration::from_secs(3600));
     // The log with the latest term wins. Its lineage shows each of the others that they have another history.
+    // Only a meta leader, which these three lack, then bootstraps the group again.
     trio.wait_until(|trio| trio.counts.distrusts[2] > 0);
     trio.start(0);
     trio.wait_until(|trio| trio.counts.distrusts[0] > 0);
