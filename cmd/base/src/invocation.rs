@@ -208,7 +208,13 @@ impl Invocation {
 
     /// Puts what flags and variables say over the fields of a context.
     pub fn apply_flags(&self, context: &mut Context) {
+        let mut saved = context.clone();
         self.apply(context, |_| true);
+        // Other servers receive the login of the context, so its address still decides about TLS.
+        if context.url != saved.url {
+            saved.replace_servers(&context.url);
+            context.url = saved.url;
+        }
     }
 
     /// Puts what was typed over the fields of a context that is going to be kept: variables are for one run.

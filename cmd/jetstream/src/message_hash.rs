@@ -1,7 +1,7 @@
 //! Hashes the messages of a stream on a server, as `store hash` does on disk.
 //!
-//! Headers count byte for byte, and the client library reorders those of delivered messages. So the messages come as a
-//! snapshot, which is hashed while it arrives. A snapshot also leaves work queues as they are.
+//! The messages come as a snapshot, which is hashed while it arrives. It has their stored bytes, and leaves work queues as
+//! they are.
 
 use std::io::Write;
 use std::ops::ControlFlow;

@@ -160,6 +160,8 @@ fn a_server_without_tls_gets_no_login_of_a_context_that_asks_for_it() {
     ] {
         tool.run(&format!("{line} {login}"), &[]).fails(1, "hint: the server does not expect TLS");
     }
+    tool.run(&format!("context add saved -s tls://127.0.0.1:1 {login}"), &[]).succeeds();
+    tool.run(&format!("pub a b --context saved -s {plain_url}"), &[]).fails(1, "hint: the server does not expect TLS");
 
     let responder = tool.start(&format!("reply a --echo {login} --tlsca {ca} -s {secure_url},{plain_url}"), &[]);
     assert!(subscriber_has_tls(&secure));
