@@ -80,6 +80,25 @@ fn a_member_on_the_hub_takes_what_the_members_of_a_leafnode_cluster_may_not() {
 }
 
 #[test]
+fn a_message_that_is_passed_on_between_a_hub_and_a_leafnode_cluster_reaches_plain_subscribers_once() {
+    run(OURS, &[()], |network, ()| {
+        let h = network.start("H", &[ACCOUNTS, &hub("")]);
+        let l1 = network.start("L1", &[ACCOUNTS, &cluster("L", &[], ""), &leafnode_of("H", "")]);
+        let l2 = network.start("L2", &[ACCOUNTS, &cluster("L", &["L1"], ""), &leafnode_of("H", "")]);
+        l1.await_routes(ROUTES_PER_PEER);
+        h.await_leafnodes(2);
+        for (publisher, allowed) in [(&l1, &h), (&h, &l1)] {
+            let plain = [&h, &l1, &l2].map(|node| node.client("one"));
+            plain.iter().for_each(|client| _ = client.subscribe("jobs.payroll"));
+            sync_all(&plain);
+            check(publisher, allowed, &[(&l2, "denied")]);
+            sync_all(&plain);
+            assert_eq!(plain.each_ref().map(|client| client.take().len()), [JOBS; 3]);
+        }
+    });
+}
+
+#[test]
 fn a_leafnode_that_may_respond_does_not_choose_the_hub_for_other_messages() {
     run(OURS, &[()], |network, ()| {
         let h = network.start("H", &[ACCOUNTS, &hub("")]);

@@ -95,3 +95,15 @@ fn a_leafnode_logs_which_denied_imports_it_stops_sending() {
         assert_eq!(l.logged("a subscription to \"t.*\""), 1);
     });
 }
+
+#[test]
+fn denied_imports_do_not_reach_a_literal_subscription_of_a_hub_with_jetstream() {
+    compare(&MIXES[..count(1, 3)], &["t.a"], |network, subscription| {
+        let h = network.start("H", &["jetstream { store_dir: \"@DIR@/store\" }", &hub("")]);
+        let l = network.start("L", &[&spoke(&[remote("", "H", "deny_imports: t.a")])]);
+        h.await_leafnodes(1);
+        let mut observations = Observations::default();
+        observe(&mut observations, "rules/JetStream", &l.client(""), &h.client(""), subscription);
+        observations
+    });
+}

@@ -84,6 +84,22 @@ fn a_push_to_a_resolver_that_has_missed_the_deletion_restores_the_account() -> R
 }
 
 #[test]
+fn only_the_system_account_reads_the_kept_deletions() -> Result<()> {
+    let (operator, [deleted, tenant], port) = (Operator::new(), account_keys(), ReservedPort::new()?);
+    let [seed, _] = cluster(&port);
+    let jwts = [&deleted, &tenant].map(|key| operator.account(key, json!({})));
+    let server = start(OURS, &operator.config(&(seed + FULL), &jwts))?;
+    delete(&operator, &server, &[&deleted])?;
+    let mut outsider = Client::of(&server, &tenant)?;
+    let early = outsider.run("SUB in 99\r\nPUB $SYS.REQ.CLAIMS.DELETIONS in 0\r\n\r\n")?;
+    let response = operator.admin(&server)?.request("$SYS.REQ.CLAIMS.DELETIONS", "")?;
+    assert!(String::from_utf8_lossy(&response.payload).contains(&deleted.public_key()));
+    let seen = early + &outsider.run("")?;
+    assert!(seen.contains("NATS/1.0 503") && !seen.contains(&deleted.public_key()), "{seen}");
+    Ok(())
+}
+
+#[test]
 fn a_cache_that_returns_drops_a_deleted_account() -> Result<()> {
     let (operator, [a], port) = (Operator::new(), account_keys(), ReservedPort::new()?);
     let jwts = [operator.account(&a, json!({}))];

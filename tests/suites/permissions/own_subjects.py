@@ -85,6 +85,9 @@ ENDPOINTS = {
 # A role is only an entry of a permission.
 SUBJECTS = {"$DLQ": ["$DLQ.>", "$JSC.>", "seen.>"], "$ROLE": ["$ROLE.>"]}
 
+# Only a resolver of operator mode has these. tests/suites/operator/deletions.rs tries them as a tenant.
+OF_RESOLVERS = {"Service::Deletions", "Service::Decided"}
+
 # The file of each list of requests, options or endpoints, and those of its entries that nats-server has too.
 API = "src/wire/jetstream-api/src/api_subjects.rs"
 MONITORING = "src/wire/monitor-api/src"
@@ -145,7 +148,7 @@ def each_has_a_row() -> None:
         if "tests" not in str(path.relative_to(ROOT)):
             code = path.read_text().split("#[cfg(test)]\nmod tests {")[0]
             own |= set(re.findall(r'"(\$[A-Z]+)\.', code)) - SHARED_FIRST_TOKENS
-    tried = {row.source for row in REQUESTS} | set(ENDPOINTS) | set(SUBJECTS)
+    tried = {row.source for row in REQUESTS} | set(ENDPOINTS) | set(SUBJECTS) | OF_RESOLVERS
     assert own == tried, f"without a row: {own - tried}; no longer in the sources: {tried - own}"
 
 

@@ -368,6 +368,7 @@ fn port_info(kind: PortKind, options: &Options, view: &ServerView, addresses: &O
             compression: compression::offer(&options.leafnodes.compression).to_owned(),
             api_lvl: server.api_lvl,
             info_on_connect: true,
+            tried_mark: true,
             leafnode_urls: Some(if options.leafnodes.no_advertise { Vec::new() } else { vec![url.clone()] }),
             ip: url,
             ..info

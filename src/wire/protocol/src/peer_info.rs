@@ -117,7 +117,7 @@ pub struct PeerInfo {
     pub response_mark: bool,
     /// Its publishers wait while a route or a hub does not read.
     pub waits_for_room: bool,
-    /// On a route: it knows the mark of messages that are passed on for a queue group, and gives those to no other subscriber.
+    /// On a route or a leafnode connection: it knows the mark of messages that are passed on for a queue group, and gives those to no other subscriber.
     pub tried_mark: bool,
 }
 
@@ -202,6 +202,8 @@ pub struct PeerConnect {
     pub response_mark: bool,
     /// The same.
     pub waits_for_room: bool,
+    /// The same.
+    pub tried_mark: bool,
 }
 
 impl std::fmt::Debug for PeerConnect {

@@ -132,10 +132,10 @@ impl<'a> Delivery<'a> {
             .map(Member::Remote)
     }
 
-    /// Another server for a message from a route, which no member on this server or its spokes has taken.
+    /// Another server for a message from a route or a hub, which no member on this server or its spokes has taken.
     ///
-    /// The other servers have received their copies for plain subscriptions. A route that knows the
-    /// [mark](super::tried_mark) does not deliver it there again, but other peers do. These are the last choice, as in nats-server,
+    /// The other servers have received their copies for plain subscriptions. A peer that knows the [mark](super::tried_mark)
+    /// does not deliver it there again, but others do. Of these, a nats-server is the last choice, as it is among its own kind,
     /// and only if permissions are the cause: otherwise every member that leaves could cause duplicates.
     #[cold]
     fn pass_on(
@@ -144,15 +144,17 @@ impl<'a> Delivery<'a> {
         local: &[SubscriptionRef],
         remote: &'a [RemoteMatch],
     ) -> Option<&'a RemoteMatch> {
-        let ingress = self.from.ingress.filter(|ingress| ingress.peer.kind == PeerKind::Route)?;
+        let ingress =
+            self.from.ingress.filter(|ingress| matches!(ingress.peer.kind, PeerKind::Route | PeerKind::Hub))?;
+        let is_from_route = ingress.peer.kind == PeerKind::Route;
         let is_rejected = ingress.is_passed_on()
             || local.iter().any(|member| !member.is_closed())
             || remote.iter().any(|member| member.destination.peer.kind == PeerKind::Spoke);
         let candidates = remote.iter().filter(|member| {
             let to = &*member.destination;
             let is_next = match to.peer.kind {
-                PeerKind::Route => !ingress.has_tried(&to.peer),
-                PeerKind::Hub => is_rejected,
+                PeerKind::Route => !ingress.has_tried(&to.peer) && (is_from_route || to.peer.traits.has_tried_mark),
+                PeerKind::Hub => is_from_route && is_rejected,
                 // A spoke would have been chosen before. A route's line does not show whether the message has crossed a gateway.
                 PeerKind::Spoke | PeerKind::Gateway => false,
             };
@@ -161,13 +163,12 @@ impl<'a> Delivery<'a> {
         let without_duplicates = candidates.clone().filter(|member| {
             let peer = &member.destination.peer;
             let mut plain = self.matches.remote_plain().iter();
-            (peer.traits.has_tried_mark && member.is_client_of_route())
-                || !plain.any(|other| Arc::ptr_eq(&other.destination.peer, peer))
+            peer.traits.has_tried_mark || !plain.any(|other| Arc::ptr_eq(&other.destination.peer, peer))
         });
         let chosen = draw(batch, 0, without_duplicates.clone().filter(|member| member.is_client_of_route()))
             .or_else(|| draw(batch, 0, without_duplicates));
         if chosen.is_none() && is_rejected {
-            return draw(batch, 0, candidates);
+            return draw(batch, 0, candidates.filter(|member| member.destination.peer.traits.is_nats_server));
         }
         chosen
     }

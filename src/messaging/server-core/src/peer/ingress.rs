@@ -88,16 +88,22 @@ impl<'a> Ingress<'a> {
     /// Returns the queue groups with the [mark](tried_mark), if the line to this peer passes the message on.
     #[inline]
     pub(super) fn marked_as_tried(&self, own_id: &str, to: &Peer, queues: &Queues) -> Option<QueuesBuf> {
-        // Apart from a redirected reply, nothing else goes from one route to another.
-        if self.peer.kind != PeerKind::Route || to.kind != PeerKind::Route || self.is_redirected {
+        use PeerKind::{Hub, Route};
+        if !to.traits.has_tried_mark || self.is_redirected {
             return None;
         }
-        if !to.traits.has_tried_mark {
+        // These are the ways that only a message which is passed on takes, see `reaches`.
+        let is_detour = matches!((self.peer.kind, to.kind), (Route, Route | Hub) | (Hub, Route));
+        if !is_detour && !self.is_passed_on() {
             return None;
         }
         let own = name_hash(own_id);
-        let mut servers = vec![&own[..]];
-        if self.peer.traits.is_nats_server {
+        let mut servers = Vec::new();
+        // From any other peer, a message may go to a route by the lot, before the members here were tried.
+        if matches!(self.peer.kind, Route | Hub) {
+            servers.push(&own[..]);
+        }
+        if self.peer.kind == Route && self.peer.traits.is_nats_server {
             servers.push(&self.peer.traits.hash);
         }
         if self.is_passed_on() {

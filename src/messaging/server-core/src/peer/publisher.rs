@@ -124,7 +124,7 @@ impl PeerPublisher {
     ) -> Result<(), PublishDenied> {
         let peer = context.peer;
         let (queues, is_marked) = response_mark::split(sent.queues);
-        let (queues, tried) = if peer.kind == PeerKind::Route { tried_mark::split(queues) } else { (queues, &[][..]) };
+        let (queues, tried) = if peer.traits.has_tried_mark { tried_mark::split(queues) } else { (queues, &[][..]) };
         if peer.kind != PeerKind::Route && !admit(batch, context, &self.account, sent.subject)? {
             return Ok(());
         }

@@ -6,7 +6,7 @@
 //! - The next server has received its own copy for plain subscriptions. So a marked message only serves its queue groups.
 //! - Servers that all reject the message would pass it around forever. So the mark lists those that have tried.
 //!
-//! The mark follows the queue groups of a route's line, as a name that appears twice. No other line names a group twice, so no
+//! The mark follows the queue groups of the line to a route or a leafnode, as a name that appears twice. No other line names a group twice, so no
 //! client can forge it. Each server is one token of the name:
 //!
 //! ```text

@@ -25,6 +25,9 @@ use crate::exchange::Exchange;
 use crate::permission::denying;
 use crate::wire::Wire;
 
+/// A hub with JetStream subscribes to this in every account. A nats-server announces that, even where it does not cross.
+const JETSTREAM_API: &str = "$JS.API.>";
+
 #[derive(Debug, Default)]
 pub(super) struct DeniedImports {
     /// Whether the rules of the connection have them. The interest of this side is noted on other threads, some time before.
@@ -54,11 +57,14 @@ impl DeniedImports {
         wire: &mut Wire,
         remote: &RemoteLeafOptions,
         hub: &PeerInfo,
+        from_hub: &PeerRules,
         to_hub: PeerRules,
     ) -> Result<PeerRules, PermissionError> {
-        let Some(cause) = wire.exchange.as_ref().and_then(|exchange| exchange.peer.overlapping_interest.get()) else {
-            return Ok(to_hub);
-        };
+        let Some(exchange) = &wire.exchange else { return Ok(to_hub) };
+        if hub.jetstream && from_hub.deny_part_of(JETSTREAM_API) {
+            exchange.peer.overlapping_interest.get_or_init(|| JETSTREAM_API.into());
+        }
+        let Some(cause) = exchange.peer.overlapping_interest.get() else { return Ok(to_hub) };
         let of_user = hub.import.iter().flat_map(|permission| &permission.deny);
         let denied = denying(&Vec::from_iter(remote.denials.imports.iter().chain(of_user)));
         let withheld = denied.deny.iter().filter(|rule| to_hub.allow_part_of(rule.subject.as_bytes(), None));

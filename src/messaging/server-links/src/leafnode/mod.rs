@@ -260,6 +260,7 @@ impl Leafnode {
             implementation: if extension::is_system_remote(options, remote) { implementation } else { String::new() },
             response_mark: true,
             waits_for_room: true,
+            tried_mark: true,
             ..PeerConnect::default()
         };
         if let Some(credentials) = self.credentials.take() {
@@ -308,6 +309,7 @@ impl Leafnode {
             domain,
             response_mark: connect.response_mark,
             waits_for_room: connect.waits_for_room,
+            tried_mark: connect.tried_mark,
             ..PeerInfo::default()
         });
         self.unwanted.clone_from(&connect.deny_pub);
@@ -447,7 +449,7 @@ impl Leafnode {
         self.limits = self.limits.for_user(wire.connection.details().jwt_user.as_deref());
         let (mut rules, announced) = self.rules(wire, &account, logins.as_ref()).map_err(Failure::violation)?;
         if let Some(remote) = &self.remote {
-            let restricted = self.denied_imports.restrict(wire, remote, &self.info, rules.to_peer);
+            let restricted = self.denied_imports.restrict(wire, remote, &self.info, &rules.from_peer, rules.to_peer);
             rules.to_peer = restricted.map_err(Failure::violation)?;
         }
         let (Some(exchange), Some(interest)) = (&mut wire.exchange, &mut self.interest) else { return Ok(()) };
