@@ -9,6 +9,7 @@ use cmd_base::global::{GlobalArgs, hidden_options};
 use cmd_base::personality::Personality;
 
 use crate::effects::{self, Effects};
+use crate::repeated_flags::SingleFlags;
 use crate::{commands, examples, help, mistakes, numbers};
 
 /// The version of nats-server whose behaviour this program follows.
@@ -107,8 +108,11 @@ pub(crate) fn parse(arguments: &[OsString]) -> Result<Cli, clap::Error> {
 /// As [`parse`], with the result of [`definition`].
 pub(crate) fn parse_with(definition: Command, arguments: &[OsString]) -> Result<Cli, clap::Error> {
     // clap enters only a command that the arguments name. Preparing the others would take a fifth of the time of a short command.
-    let is_typed = |name: &str| arguments.iter().any(|word| word == name);
-    let mut command = with_references(definition, |it| is_typed(it.get_name()) || it.get_all_aliases().any(is_typed));
+    let is_typed = |command: &Command| {
+        let mut names = command.get_all_aliases().chain([command.get_name()]);
+        names.any(|name| arguments.iter().any(|word| word == name))
+    };
+    let (mut command, single_flags) = SingleFlags::prepare(with_references(definition, is_typed), &is_typed);
     if personality(arguments).is_official() {
         command = requiring_stream(command);
     }
@@ -118,6 +122,7 @@ pub(crate) fn parse_with(definition: Command, arguments: &[OsString]) -> Result<
         }
         numbers::matches(&mut for_help(), arguments).err().unwrap_or(error)
     })?;
+    single_flags.check(&command, &matches)?;
     let mut cli = Cli::from_arg_matches(&matches).map_err(|error| error.format(&mut command))?;
     cli.effects = Effects::of(&effects::called(&command, &matches).0);
     cli.global.is_destructive = crate::blank_values::check(&command, &matches)?;

@@ -24,6 +24,11 @@ impl Effects {
         self.has("changes")
     }
 
+    /// Whether it changes a server or local files.
+    pub(crate) fn changes_anything(self) -> bool {
+        self.has("changes") || self.has("writes")
+    }
+
     pub(crate) fn is_destructive(self) -> bool {
         self.has("deletes") || self.has("disrupts")
     }

@@ -21,6 +21,7 @@ mod mistakes;
 mod names;
 mod nats_top;
 mod numbers;
+mod repeated_flags;
 mod runtime;
 mod server_log;
 mod server_signals;

@@ -130,3 +130,22 @@ accounts {{ A {{ jetstream: enabled, users: [{{user: a, password: a}}] }}
     succeed("a", "object verify O");
     assert_eq!(run_as("a", &server, &["stream", "info", "OBJ_O", "-o", "json"]).json()["state"]["messages"], 5);
 }
+
+#[test]
+fn each_repeated_file_counts_and_a_repeated_selector_deletes_nothing() {
+    let js = JetStream::start();
+    let folder = tempfile::tempdir().expect("a folder");
+    let [a, b, blank] = [("a", "[{name: A}]"), ("b", "[{name: B}]"), ("blank", "")].map(|(name, list)| {
+        let path = folder.path().join(name).display().to_string();
+        std::fs::write(&path, format!("streams: {list}")).expect("written");
+        path
+    });
+    js.json(&["apply", "-f", &a]);
+    js.publish("A", "x", "3");
+    js.json(&["apply", "-f", &a, "-f", &b, "--prune", "--yes"]);
+    js.run(&["apply", "-f", &blank, "-f", &b, "--prune", "--yes"]).fails(2, "describes nothing");
+    js.run(&["apply", "-f", &a, "-f", &a]).fails(2, "A is defined twice");
+    js.run(&["stream", "purge", "A", "--subject", "B", "--subject", "A", "--force"]).fails(2, "takes one value");
+    assert_eq!(js.json(&["stream", "ls", "--names"]), json!(["A", "B"]));
+    assert_eq!(js.json(&["stream", "info", "A"])["state"]["messages"], 3);
+}

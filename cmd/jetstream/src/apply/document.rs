@@ -1,5 +1,6 @@
 //! The file that describes the desired state.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -15,12 +16,12 @@ use serde_json::{Map, Value};
 
 use super::wrong_file;
 
-/// The file.
+/// What one or several files describe.
 #[derive(Debug, Default)]
 pub(super) struct Document {
     /// Streams, also those of buckets, each with the settings that are named.
     pub(super) streams: Vec<WantedStream>,
-    /// Whether none of the lists has a value. That is an emptied file rather than the wish to have nothing, which `[]` says.
+    /// Whether no list has a value in one of the files. That is an emptied file, not the wish to have nothing, which `[]` says.
     pub(super) is_blank: bool,
 }
 
@@ -55,7 +56,7 @@ struct Bucket {
     #[serde(default)]
     compress: bool,
     #[serde(default)]
-    metadata: std::collections::BTreeMap<String, String>,
+    metadata: BTreeMap<String, String>,
 }
 
 /// The settings of its stream that each setting of a bucket decides.
@@ -73,16 +74,39 @@ const STREAM_SETTINGS: [(&str, &[&str]); 11] = [
     ("metadata", &["metadata"]),
 ];
 
+impl WantedStream {
+    pub(super) fn name(&self) -> &str {
+        self.settings.get("name").and_then(Value::as_str).unwrap_or_default()
+    }
+}
+
 impl Document {
-    /// Reads a file.
+    /// Reads files as one document.
     ///
     /// # Errors
-    /// It cannot be read, or is none.
-    pub(super) async fn read(path: PathBuf) -> Result<Self, CommandError> {
-        interruptible(move || Self::read_now(&path)).await
+    /// One cannot be read or is not valid, or a name is defined twice.
+    pub(super) async fn read(paths: Vec<PathBuf>) -> Result<Self, CommandError> {
+        interruptible(move || Self::read_all(&paths)).await
     }
 
-    fn read_now(path: &Path) -> Result<Self, CommandError> {
+    fn read_all(paths: &[PathBuf]) -> Result<Self, CommandError> {
+        let mut all = Self::default();
+        let mut places = BTreeMap::new();
+        for path in paths {
+            let one = Self::read_one(path)?;
+            for name in one.streams.iter().map(WantedStream::name) {
+                if let Some(first) = places.insert(name.to_owned(), path) {
+                    let text = format!("{name} is defined twice, in {} and in {}", first.display(), path.display());
+                    return Err(CommandError::usage(text));
+                }
+            }
+            all.streams.extend(one.streams);
+            all.is_blank |= one.is_blank;
+        }
+        Ok(all)
+    }
+
+    fn read_one(path: &Path) -> Result<Self, CommandError> {
         let text = document::read_text(path)?;
         let read = document::parse(&text).and_then(|mut value| Self::of(&mut value));
         read.map_err(|problem| wrong_file(path, problem))

@@ -47,14 +47,14 @@ struct FileArgument {
     /// YAML or JSON file; -: standard input. Settings that it omits stay unchanged
     #[arg(value_name = "FILE")]
     path: Option<PathBuf>,
-    /// The same as FILE
+    /// The same as FILE; can be repeated, and all files count
     #[arg(short, long, value_name = "FILE")]
-    file: Option<PathBuf>,
+    file: Vec<PathBuf>,
 }
 
 impl FileArgument {
-    fn path(&self) -> PathBuf {
-        self.path.clone().or_else(|| self.file.clone()).expect("the group requires one of them")
+    fn paths(&self) -> Vec<PathBuf> {
+        self.path.iter().chain(&self.file).cloned().collect()
     }
 }
 
@@ -70,7 +70,7 @@ struct Outcome {
 
 /// Makes everything as the file says; doing it again changes nothing.
 pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let document = Document::read(args.file.path()).await?;
+    let document = Document::read(args.file.paths()).await?;
     let jetstream = invocation.jetstream().await?;
     let steps = plan::plan(&document, &jetstream, args.prune).await?;
     plan::check_supported(&steps, &jetstream).await?;
@@ -117,7 +117,7 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
 
 /// Shows what `apply` would do.
 pub async fn diff(args: &DiffArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let document = Document::read(args.file.path()).await?;
+    let document = Document::read(args.file.paths()).await?;
     let jetstream = invocation.jetstream().await?;
     let steps = plan::plan(&document, &jetstream, args.prune).await?;
     let outcomes: Vec<Outcome> = steps.into_iter().map(|step| Outcome { step, is_done: false, error: None }).collect();

@@ -132,7 +132,7 @@ pub(super) async fn plan(
     is_pruning: bool,
 ) -> Result<Vec<Step>, CommandError> {
     if is_pruning && document.is_blank {
-        let refused = CommandError::usage("the file describes nothing, so --prune would delete everything");
+        let refused = CommandError::usage("a file describes nothing, so --prune would delete everything that it had");
         return Err(refused.hint("if that is what you want, write \"streams: []\" into the file"));
     }
     let there = jetstream.streams("").await?;
@@ -145,10 +145,8 @@ pub(super) async fn plan(
     wanted.sort_by_key(|wanted| wanted.settings.contains_key("mirror") || wanted.settings.contains_key("sources"));
     let mut names = BTreeSet::new();
     for wanted in wanted {
-        let name = wanted.settings.get("name").and_then(Value::as_str).unwrap_or_default().to_owned();
-        if !names.insert(name.clone()) {
-            return Err(CommandError::usage(format!("{name} is defined twice")));
-        }
+        let name = wanted.name().to_owned();
+        names.insert(name.clone());
         let old = there.items.iter().find(|info| info.config.name == name).map(|info| &info.config);
         steps.push(stream_step(wanted, &name, old, jetstream).await?);
         if let Some(consumers) = &wanted.consumers {
