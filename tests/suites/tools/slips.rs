@@ -149,3 +149,15 @@ fn each_repeated_file_counts_and_a_repeated_selector_deletes_nothing() {
     assert_eq!(js.json(&["stream", "ls", "--names"]), json!(["A", "B"]));
     assert_eq!(js.json(&["stream", "info", "A"])["state"]["messages"], 3);
 }
+
+#[test]
+fn an_exported_configuration_prunes_no_bucket() {
+    let js = JetStream::start();
+    js.json(&["kv", "add", "B"]);
+    js.json(&["object", "add", "O"]);
+    let exported = js.run(&["export-config"]).stdout;
+    let applied = js.run_with_input(&["apply", "-", "--prune", "--yes", "-o", "json"], exported.as_bytes());
+    let steps = applied.json();
+    assert_eq!([&steps[0]["name"], &steps[1]["name"]], ["KV_B", "OBJ_O"]);
+    assert_eq!([&steps[0]["action"], &steps[1]["action"]], ["unchanged"; 2]);
+}

@@ -7,18 +7,18 @@ use cmd_base::output::{Block, View};
 use jetstream_api::{ConsumerInfo, ErrorCode};
 use serde_json::{Map, Value, json};
 
-use super::plan::{is_declarable, kind_of};
+use super::plan::is_declarable;
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
 pub struct Args {
-    /// Streams to export; default: all
+    /// Streams to export; default: all, with those of buckets and object stores
     streams: Vec<String>,
     /// Omit consumers
     #[arg(long)]
     no_consumers: bool,
-    /// Include the streams of buckets and object stores
-    #[arg(short, long)]
+    /// Accepted for compatibility: buckets and object stores are always included
+    #[arg(short, long, hide = true)]
     all: bool,
 }
 
@@ -35,11 +35,7 @@ impl View for Described {
 
 impl Args {
     fn selects(&self, stream: &str) -> bool {
-        if self.streams.is_empty() {
-            self.all || kind_of(stream) == "stream"
-        } else {
-            self.streams.iter().any(|name| name == stream)
-        }
+        self.streams.is_empty() || self.streams.iter().any(|name| name == stream)
     }
 }
 
@@ -59,10 +55,6 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
         }
     }
     streams.sort_by(|a, b| a.config.name.cmp(&b.config.name));
-    if args.streams.is_empty() && streams.iter().any(|info| !args.selects(&info.config.name)) {
-        invocation
-            .remark("Buckets and object stores are left out, and 'apply --prune' would delete them; --all has them");
-    }
     let mut described = Vec::new();
     for mut info in streams {
         let name = info.config.name.clone();
@@ -116,19 +108,4 @@ fn described_fields(config: &impl serde::Serialize) -> Result<Map<String, Value>
         }
     }
     Ok(fields)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_bucket_counts_only_if_it_is_asked_for() {
-        let mut args = Args { streams: Vec::new(), no_consumers: false, all: false };
-        assert!(args.selects("S") && !args.selects("KV_B"));
-        args.all = true;
-        assert!(args.selects("S") && args.selects("KV_B"));
-        args.streams.push("KV_B".to_owned());
-        assert!(!args.selects("S") && args.selects("KV_B"));
-    }
 }

@@ -196,7 +196,7 @@ fn is_of_server(stream: &str) -> bool {
 }
 
 /// What a stream holds, by its name.
-pub(super) fn kind_of(stream: &str) -> &'static str {
+fn kind_of(stream: &str) -> &'static str {
     if jetstream_api::key_value::BucketName::of_stream(stream).is_some() {
         "kv"
     } else if jetstream_api::object_store::bucket_of_stream(stream).is_some() {
