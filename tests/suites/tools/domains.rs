@@ -148,7 +148,7 @@ fn copies_to_a_linked_context_do_not_reach_their_source() {
 }
 
 #[test]
-fn a_user_who_may_publish_only_on_the_subjects_of_a_stream_can_clone_it() {
+fn a_user_who_may_publish_only_on_the_subjects_of_a_stream_can_clone_it_only_while_it_is_empty() {
     let home = tempfile::tempdir().expect("a folder");
     let program = |words: &[&str]| {
         run_at(home.path(), words).succeeds();
@@ -161,9 +161,12 @@ fn a_user_who_may_publish_only_on_the_subjects_of_a_stream_can_clone_it() {
         server
     });
     program(&["stream", "add", "S", "--subjects", "s.>", "--context", "from"]);
+    let clone = ["stream", "clone", "S", "S", "--context", "from", "--to-context", "to"];
+    program(&clone);
+    program(&["stream", "rm", "S", "--force", "--context", "to"]);
     program(&["pub", "s.a", "x", "--count", "3", "--jetstream", "--context", "from"]);
-    program(&["stream", "clone", "S", "S", "--context", "from", "--to-context", "to"]);
-    program(&["stream", "get", "S", "3", "--context", "to"]);
+    run_at(home.path(), &clone).fails(8, "subscribers would receive them");
+    assert_eq!(run_at(home.path(), &["stream", "info", "S", "--context", "to"]).status, 3);
 }
 
 #[test]

@@ -198,7 +198,7 @@ impl Sending {
 }
 
 /// Refuses a subject on which a message would also reach a stream behind a link, which may be the one that it was read from.
-pub(super) async fn check_only_stream(
+async fn check_only_stream(
     second: &mut SecondStream,
     jetstream: &JetStream,
     subject: &str,

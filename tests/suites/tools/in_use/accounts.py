@@ -59,12 +59,11 @@ def a_local_store_of_the_same_name_is_spared(site: Accounts) -> None:
         assert site.run(context, "object get O small -f -O /dev/stdout").stdout == context
 
 
-def a_clone_uses_imported_subjects_or_is_refused(site: Accounts) -> None:
+def a_clone_through_an_import_is_refused(site: Accounts) -> None:
     site.run("c", "stream add Q --subjects copy --retention work --defaults")
     site.run("c", "pub --jetstream copy job")
-    site.run("c", "stream clone Q Q --to-context imported")
-    assert "job" in site.run("a", "stream get Q 1").stdout
-    assert "unfinished" not in site.run("imported", "stream clone Q BESIDE", 8).stderr
+    assert "unfinished" not in site.run("c", "stream clone Q Q --to-context imported", 8).stderr
+    site.run("a", "stream info Q", 3)
 
 
 def a_download_ends_without_flow_control(site: Accounts) -> None:
@@ -81,7 +80,7 @@ def run_all(side: str) -> None:
     with Accounts() as site:
         site.start(side)
         a_local_store_of_the_same_name_is_spared(site)
-        a_clone_uses_imported_subjects_or_is_refused(site)
+        a_clone_through_an_import_is_refused(site)
         a_download_ends_without_flow_control(site)
         a_clone_that_cannot_fit_does_not_begin(site)
     print("ok accounts")

@@ -3,27 +3,30 @@
 use std::collections::HashSet;
 use std::time::{Duration, Instant};
 
-use client::{JetStream, NumberedAck, SecondStream, UnfinishedStream, same_stream};
+use client::{JetStream, NumberedAck, UnfinishedStream, same_stream};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::quantity::counted;
 use jetstream_api::headers::{MSG_ID, ROLLUP, SCHEDULE_SOURCE, SCHEDULE_TARGET, TTL};
 use jetstream_api::{StreamConfig, StreamInfo, SubjectTransformConfig};
-use subject::overlap::{filters_overlap, matches_filter};
+use subject::overlap::matches_filter;
 
 use super::{Cloning, refused, settings};
-use crate::stream::import::{any_headers_again, check_only_stream};
+use crate::stream::import::any_headers_again;
 use crate::stream::reading::{Reading, SelectFlags};
 
 /// Messages that are on their way at once.
 const WINDOW: usize = 256;
-const PERMISSION_HINT: &str = "use a user of the copy's account who may publish on _INBOX.>";
 
 pub(super) async fn copy(cloning: &Cloning<'_>, mut unfinished: UnfinishedStream) -> Result<StreamInfo, CommandError> {
     let Cloning { args, to, wanted, .. } = cloning;
     check_schedules(cloning).await?;
     let prefix = private_prefix(to).await?;
     if prefix.is_none() && cloning.source.state.messages > 0 {
-        check_own_subjects(cloning).await?;
+        let text =
+            "the messages cannot reach the copy privately, and subscribers would receive them on their own subjects";
+        return Err(refused(text.to_owned())
+            .hint("use a user of the copy's account who may publish on _INBOX.>")
+            .hint("'nats-rs backup create' and 'backup restore' copy a stream without publishing its messages"));
     }
     let loading = loading_config(wanted, prefix.as_deref());
     let created = if unfinished.is_new() {
@@ -36,7 +39,10 @@ pub(super) async fn copy(cloning: &Cloning<'_>, mut unfinished: UnfinishedStream
         to.update_stream(&loading).await?
     };
     let copying = async {
-        load(cloning, &created.config, prefix.as_deref()).await?;
+        // Without a prefix, the original was empty at the start.
+        if let Some(prefix) = &prefix {
+            load(cloning, &created.config, prefix).await?;
+        }
         cloning.check_count(&same_stream(to, &created).await?).await?;
         Ok(to.update_stream(wanted).await?)
     };
@@ -61,21 +67,6 @@ async fn check_schedules(cloning: &Cloning<'_>) -> Result<(), CommandError> {
         }
     }
     reading.close().await;
-    Ok(())
-}
-
-/// Checks that messages on their original subjects can reach the copy, and no stream of the importing account.
-async fn check_own_subjects(cloning: &Cloning<'_>) -> Result<(), CommandError> {
-    let Cloning { to, source, wanted, .. } = cloning;
-    let is_stored = |subject: &String| wanted.subjects.iter().any(|filter| filters_overlap(subject, filter));
-    let original = &source.config;
-    if !original.subjects.is_empty() && original.subject_transform.is_none() && !original.subjects.iter().any(is_stored)
-    {
-        return Err(refused("the copy does not store the subjects of the original".to_owned()).hint(PERMISSION_HINT));
-    }
-    for subject in &wanted.subjects {
-        to.check_sole_receiver(subject).await?;
-    }
     Ok(())
 }
 
@@ -109,14 +100,13 @@ fn loading_config(wanted: &StreamConfig, prefix: Option<&str>) -> StreamConfig {
     config
 }
 
-/// Publishes every message under `prefix`, or without one on its own subject.
-async fn load(cloning: &Cloning<'_>, copy: &StreamConfig, prefix: Option<&str>) -> Result<(), CommandError> {
+/// Publishes every message under `prefix`.
+async fn load(cloning: &Cloning<'_>, copy: &StreamConfig, prefix: &str) -> Result<(), CommandError> {
     let Cloning { from, to, source, invocation, .. } = cloning;
     let mut reading = Reading::of(from, same_stream(from, source).await?, &SelectFlags::default(), None).await?;
     let progress = invocation.progress(true);
     let bar = progress.bar("clone", reading.last_seq());
     let mut window = to.ack_window(WINDOW).await?;
-    let mut second = SecondStream::default();
     let mut ids = RecentIds::new(copy.duplicate_window.positive().unwrap_or_default());
     let mut repeated = 0;
     let mut dropped = HashSet::new();
@@ -136,15 +126,7 @@ async fn load(cloning: &Cloning<'_>, copy: &StreamConfig, prefix: Option<&str>) 
         let headers =
             any_headers_again(&record, None).map_err(|text| CommandError::message(CommandErrorKind::Failed, text))?;
         bar.set_position(record.seq);
-        if prefix.is_none() {
-            if !copy.subjects.iter().any(|filter| matches_filter(&record.subject, filter)) {
-                return Err(
-                    refused(format!("the copy does not store the subject {:?}", record.subject)).hint(PERMISSION_HINT)
-                );
-            }
-            check_only_stream(&mut second, to, &record.subject).await.map_err(|error| error.hint(PERMISSION_HINT))?;
-        }
-        let subject = prefix.map_or_else(|| record.subject.clone(), |prefix| format!("{prefix}.{}", record.subject));
+        let subject = format!("{prefix}.{}", record.subject);
         if let Some(ack) = window.publish(&subject, Some(headers), record.body).await? {
             check_stored(ack)?;
         }
