@@ -9,6 +9,7 @@ use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 
 use crate::folder::Folder;
+use crate::left_behind;
 use crate::migration::{Migration, check, survey, survey_as_leaf};
 use crate::readers::add_readers;
 use crate::report::{Status, remark_plan};
@@ -29,7 +30,7 @@ pub enum Command {
     Cutover(CutoverArgs),
     /// Delete the copies; after a cutover, move the streams back with all changes
     Rollback(RollbackArgs),
-    /// End the forwarding after a cutover; the source stays fenced
+    /// End the forwarding after a cutover; exit status 8 if the source has stored or created anything since
     Finish(FinishArgs),
 }
 
@@ -261,6 +262,14 @@ async fn plan_rollback(state: &State, leaf: &str, invocation: &Invocation) -> Re
 async fn finish(args: &FinishArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
     let folder = Folder(args.folder.state.clone());
     let action = decide(&folder, Verb::Finish)?;
+    let state = folder.state()?;
+    // This comes before the claim, so that the forwarding continues after a refusal.
+    if action == Action::Finish && (state.phase != Phase::Finished || args.delete_source) {
+        let source = Side::open(invocation, &state.from).await;
+        let source =
+            source.map_err(|error| error.hint("the source must run, to show that it has stored nothing new"))?;
+        left_behind::check(&source, &state).await?;
+    }
     if action == Action::Abandon && args.delete_source {
         return Err(refused("the rollback is not committed, so its source still serves the streams"));
     } else if action == Action::Abandon {

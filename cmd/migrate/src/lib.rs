@@ -16,6 +16,7 @@ mod command;
 mod cutover;
 mod folder;
 mod follow;
+mod left_behind;
 mod mapping;
 mod migration;
 #[cfg(test)]

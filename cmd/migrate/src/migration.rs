@@ -16,6 +16,7 @@ use crate::command::CutoverFlags;
 use crate::cutover::{Cutover, each, lift};
 use crate::folder::{Claim, Folder};
 use crate::follow::Follower;
+use crate::left_behind;
 use crate::mapping::warn_of_unknown_mappings;
 use crate::relay::forward::Forwarder;
 use crate::relay::reader::Inboxes;
@@ -464,6 +465,12 @@ impl Migration<'_> {
 
     /// Ends a committed migration.
     pub(crate) async fn finish(&mut self, deletes_source: bool) -> Result<(), CommandError> {
+        if self.state.phase != Phase::Finished {
+            // No command guards the fence from now on, and a client may have lifted it since the last look.
+            let source = Side::open(self.invocation, &self.state.from).await?;
+            switch::guard_fence(&source, &self.state).await?;
+            left_behind::check(&source, &self.state).await?;
+        }
         if self.state.phase == Phase::Committed {
             let target = self.open_active_target().await?.0;
             let source = Side::open(self.invocation, &self.state.from).await?;

@@ -33,6 +33,11 @@ fn a_target_without_room_for_max_bytes_fails_before_the_commit() {
 }
 
 #[test]
+fn a_migration_does_not_finish_while_the_source_has_what_the_target_lacks() {
+    run_script("left_behind", "go ours");
+}
+
+#[test]
 fn a_cutover_that_times_out_also_lifts_a_fence_that_was_late() {
     run_script("late_fence", "ours ours");
 }
