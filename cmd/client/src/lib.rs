@@ -108,7 +108,7 @@ pub use reading::{
     Headers, ReadMessage, ReadMethod, ReadOptions, ReadStart, Scan, StreamReader, has_had, removed_count,
     replaces_by_subject, same_stream, sorted_headers, stored_headers, stored_subjects,
 };
-pub use removals::describe_removals;
+pub use removals::{describe_interest_removals, describe_removals};
 pub use report::{
     AccountRow, ConnectionRow, GatewayRow, HealthRow, JetStreamRow, LeafRow, RouteRow, RowServer, ServerRow,
     account_connection_rows, account_rows, connection_rows, gateway_rows, health_rows, jetstream_rows, leaf_rows,

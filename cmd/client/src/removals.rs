@@ -1,8 +1,9 @@
-//! How many messages a change of a stream's configuration would remove.
+//! How many messages a change of a stream or a consumer would remove.
 
 use clock::{Clock, plain_duration};
 use jetstream_api::request::MsgGetRequest;
 use jetstream_api::{RetentionPolicy, StreamConfig, StreamInfo};
+use subject::overlap::matches_filter;
 
 use crate::error::Error;
 use crate::jetstream::JetStream;
@@ -23,8 +24,63 @@ struct Removal {
 pub async fn describe_removals(jetstream: &JetStream, old: &StreamConfig, new: &StreamConfig) -> Option<String> {
     let (total, removals) = match removals(jetstream, old, new).await {
         Ok(found) => found,
-        Err(error) => return Some(format!("may remove messages, which could not be counted: {error}")),
+        Err(error) => return Some(uncounted(&error)),
     };
+    describe(total, &removals)
+}
+
+/// Describes what a stream removes if a consumer's filters change from `old` to `new`, or without `new` if the consumer is
+/// deleted. Only a stream with interest retention removes anything then.
+pub async fn describe_interest_removals(
+    jetstream: &JetStream,
+    stream: &StreamConfig,
+    consumer: &str,
+    old: &[String],
+    new: Option<&[String]>,
+) -> Option<String> {
+    if stream.retention != RetentionPolicy::Interest || new.is_some_and(|new| new.is_empty() || new == old) {
+        return None;
+    }
+    match lost_interest(jetstream, &stream.name, consumer, old, new).await {
+        Ok((total, removal)) => describe(total, &[removal]),
+        Err(error) => Some(uncounted(&error)),
+    }
+}
+
+/// Returns the messages of the stream, and those that it may keep for this consumer alone.
+async fn lost_interest(
+    jetstream: &JetStream,
+    stream: &str,
+    consumer: &str,
+    old: &[String],
+    new: Option<&[String]>,
+) -> Result<(u64, Removal), Error> {
+    fn selects(filters: &[String], subject: &str) -> bool {
+        filters.is_empty() || filters.iter().any(|filter| matches_filter(subject, filter))
+    }
+    let state = jetstream.stream_with_subjects(stream, ">").await?.state;
+    let consumers = jetstream.consumers(stream).await?;
+    let others: Vec<_> =
+        consumers.items.iter().filter(|it| it.name != consumer).filter_map(|it| it.config.as_ref()).collect();
+    let mut is_exact = consumers.missing.is_empty() && consumers.offline.is_empty();
+    let mut messages: u64 = 0;
+    for (subject, held) in &state.subjects {
+        if !selects(old, subject) || new.is_some_and(|new| selects(new, subject)) {
+            continue;
+        }
+        messages = messages.saturating_add(*held);
+        // The API does not show which of these messages another consumer has acknowledged.
+        is_exact &= !others.iter().any(|other| selects(other.filters(), subject));
+    }
+    let precision = if is_exact { "" } else { "up to " };
+    Ok((state.messages, Removal { messages, precision, setting: "interest retention".to_owned() }))
+}
+
+fn uncounted(error: &Error) -> String {
+    format!("may remove messages, which could not be counted: {error}")
+}
+
+fn describe(total: u64, removals: &[Removal]) -> Option<String> {
     let removals: Vec<&Removal> = removals.iter().filter(|removal| removal.messages > 0).collect();
     let most = removals.iter().max_by_key(|removal| removal.messages)?;
     let settings: Vec<&str> = removals.iter().map(|removal| removal.setting.as_str()).collect();

@@ -161,3 +161,24 @@ fn an_exported_configuration_prunes_no_bucket() {
     assert_eq!([&steps[0]["name"], &steps[1]["name"]], ["KV_B", "OBJ_O"]);
     assert_eq!([&steps[0]["action"], &steps[1]["action"]], ["unchanged"; 2]);
 }
+
+#[test]
+fn a_narrower_filter_counts_what_an_interest_stream_would_remove() {
+    let js = JetStream::start();
+    let file = |consumers: &str| {
+        format!("streams: [{{name: S, subjects: [s.*], retention: interest, consumers: {consumers}}}]")
+    };
+    let both = file("[{name: C}, {name: D, filter_subject: s.shared}]");
+    js.run_with_input(&["apply", "-"], both.as_bytes()).succeeds();
+    for (subject, count) in [("s.own", "3"), ("s.shared", "2"), ("s.kept", "1")] {
+        js.publish(subject, "x", count);
+    }
+    let edit = |filters: &str| js.run(&["consumer", "edit", "S", "C", "--filter", filters, "--dry-run"]);
+    edit("s.kept,s.shared").fails(4, "removes 3 of 6 messages");
+    edit("s.kept").fails(4, "removes up to 5 of 6 messages");
+    assert!(!edit("s.*").stderr.contains("remove"));
+    let narrowed = file("[{name: C, filter_subjects: [s.own, s.shared]}]");
+    let plan = js.run_with_input(&["diff", "-", "--prune", "-o", "json"], narrowed.as_bytes()).json();
+    assert_eq!(plan[1]["removals"], "removes 1 of 6 messages, by interest retention");
+    assert_eq!(plan[2]["removals"], "removes up to 2 of 6 messages, by interest retention");
+}

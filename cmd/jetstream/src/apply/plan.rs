@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use client::{DryRun, Error, JetStream};
+use client::{DryRun, Error, JetStream, describe_interest_removals};
 use cmd_base::edit::{Change, changes};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use jetstream_api::request::ConsumerAction;
@@ -43,7 +43,7 @@ pub(super) struct Step {
     pub(super) action: Action,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) changes: Vec<Change>,
-    /// What an update does to the stored messages.
+    /// What it does to the stored messages.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) removals: Option<String>,
     #[serde(skip)]
@@ -148,9 +148,10 @@ pub(super) async fn plan(
         let name = wanted.name().to_owned();
         names.insert(name.clone());
         let old = there.items.iter().find(|info| info.config.name == name).map(|info| &info.config);
-        steps.push(stream_step(wanted, &name, old, jetstream).await?);
+        let (step, new) = stream_step(wanted, &name, old, jetstream).await?;
+        steps.push(step);
         if let Some(consumers) = &wanted.consumers {
-            steps.extend(consumer_steps(jetstream, &name, consumers, old, is_pruning && !is_of_server(&name)).await?);
+            steps.extend(consumer_steps(jetstream, &new, consumers, old, is_pruning && !is_of_server(&name)).await?);
         }
     }
     if is_pruning {
@@ -206,12 +207,13 @@ fn kind_of(stream: &str) -> &'static str {
     }
 }
 
+/// Returns the step, and the configuration that the stream has after it.
 async fn stream_step(
     wanted: &WantedStream,
     name: &str,
     old: Option<&StreamConfig>,
     jetstream: &JetStream,
-) -> Result<Step, CommandError> {
+) -> Result<(Step, StreamConfig), CommandError> {
     let unlimited = StreamConfig {
         num_replicas: 1,
         max_consumers: -1,
@@ -236,8 +238,8 @@ async fn stream_step(
     };
     let action = action(old.is_some(), &changes);
     let removals = if let Some(old) = old { client::describe_removals(jetstream, old, &config).await } else { None };
-    let target = Target::Stream(Box::new(config));
-    Ok(Step { kind: wanted.kind, name: name.to_owned(), action, changes, removals, target })
+    let target = Target::Stream(Box::new(config.clone()));
+    Ok((Step { kind: wanted.kind, name: name.to_owned(), action, changes, removals, target }, config))
 }
 
 /// A configuration as servers store it, so that a setting in another spelling, such as a limit of 0 for none, is no difference.
@@ -283,11 +285,12 @@ fn action(is_there: bool, changes: &[Change]) -> Action {
 
 async fn consumer_steps(
     jetstream: &JetStream,
-    stream: &str,
+    planned: &StreamConfig,
     wanted: &[Map<String, Value>],
     stream_config: Option<&StreamConfig>,
     is_pruning: bool,
 ) -> Result<Vec<Step>, CommandError> {
+    let stream = planned.name.as_str();
     let there = if stream_config.is_some() { jetstream.consumers(stream).await?.items } else { Vec::new() };
     let stream_config = stream_config.cloned().unwrap_or_default();
     let mut steps = Vec::new();
@@ -324,29 +327,23 @@ async fn consumer_steps(
         };
         name_removed(&mut config.metadata, old_metadata);
         let action = action(old.is_some(), &changes);
+        let removals = match &old {
+            Some(old) => {
+                describe_interest_removals(jetstream, planned, &name, old.filters(), Some(config.filters())).await
+            }
+            None => None,
+        };
         let target = Target::Consumer { stream: stream.to_owned(), config: Box::new(config) };
-        steps.push(Step {
-            kind: "consumer",
-            name: format!("{stream} > {name}"),
-            action,
-            changes,
-            removals: None,
-            target,
-        });
+        steps.push(Step { kind: "consumer", name: format!("{stream} > {name}"), action, changes, removals, target });
     }
     let declarable = there.into_iter().filter(|info| info.config.as_ref().is_some_and(is_declarable));
     for info in declarable.filter(|info| is_pruning && !names.contains(&info.name)) {
+        let filters = info.config.as_ref().map(ConsumerConfig::filters).unwrap_or_default();
+        let removals = describe_interest_removals(jetstream, planned, &info.name, filters, None).await;
         let config = ConsumerConfig { name: info.name.clone(), ..ConsumerConfig::default() };
         let target = Target::Consumer { stream: stream.to_owned(), config: Box::new(config) };
         let name = format!("{stream} > {}", info.name);
-        steps.push(Step {
-            kind: "consumer",
-            name,
-            action: Action::Delete,
-            changes: Vec::new(),
-            removals: None,
-            target,
-        });
+        steps.push(Step { kind: "consumer", name, action: Action::Delete, changes: Vec::new(), removals, target });
     }
     Ok(steps)
 }

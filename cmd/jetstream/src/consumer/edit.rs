@@ -76,7 +76,17 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         jetstream.dry_run_update_consumer(&args.stream, wanted).await?;
         args.target.dry_run(&args.stream, &args.name, wanted, &jetstream).await
     };
-    args.edit.run(edit, invocation, async |_, _| None, check, change).await?;
+    let removals = async |old: &ConsumerConfig, new: &ConsumerConfig| {
+        if old.filters() == new.filters() {
+            return None;
+        }
+        let stream = match jetstream.stream(&args.stream).await {
+            Ok(info) => info.config,
+            Err(error) => return Some(format!("removes messages if the stream has interest retention: {error}")),
+        };
+        client::describe_interest_removals(&jetstream, &stream, &args.name, old.filters(), Some(new.filters())).await
+    };
+    args.edit.run(edit, invocation, removals, check, change).await?;
     if args.edit.is_dry() {
         return Ok(());
     }
