@@ -155,6 +155,7 @@ fn messages_are_exported_imported_searched_and_cloned() {
 
     assert_eq!(js.json(&["stream", "search", "S", "^m1.$"]).as_array().map(Vec::len), Some(10));
     assert_eq!(js.json(&["stream", "search", "S", "^5$", "--field", "/n/x"])[0]["seq"], 21);
+    assert_eq!(js.json(&["stream", "search", "S", "^5$", "--field", ".n.x"])[0]["seq"], 21);
     assert_eq!(js.json(&["stream", "search", "S", "special", "--headers"])[0]["seq"], 21);
     assert_eq!(js.run(&["stream", "search", "S", "nowhere"]).status, 3);
 

@@ -21,8 +21,8 @@ pub struct Args {
     /// Match headers instead, as lines of NAME: VALUE
     #[arg(long, conflicts_with = "field")]
     headers: bool,
-    /// Match a value in JSON bodies instead, given as /name/0/name
-    #[arg(long, value_name = "POINTER")]
+    /// Match a value in JSON bodies instead, given as .items[0].id or /items/0/id
+    #[arg(long, value_name = "PATH", value_parser = pointer)]
     field: Option<String>,
     /// Invert the match
     #[arg(long)]
@@ -80,6 +80,54 @@ impl Args {
             Some(serde_json::Value::String(text)) => pattern.is_match(text.as_bytes()),
             Some(value) => pattern.is_match(value.to_string().as_bytes()),
             None => false,
+        }
+    }
+}
+
+/// Returns the JSON pointer for a path as jq writes it. A pointer stays as it is.
+fn pointer(path: &str) -> Result<String, String> {
+    if path.is_empty() || path.starts_with('/') {
+        return Ok(path.to_owned());
+    }
+    if path == "." {
+        return Ok(String::new());
+    }
+    let step = regex::Regex::new(r#"^(?:\.?\[(\d+)\]|\.?\["([^"\\]*)"\]|\."([^"\\]*)"|\.([\w@-]+))"#)
+        .expect("the pattern is valid");
+    let path = if path.starts_with(['.', '[']) { path.to_owned() } else { format!(".{path}") };
+    let mut rest = path.as_str();
+    let mut pointer = String::new();
+    while !rest.is_empty() {
+        let Some(found) = step.captures(rest) else {
+            return Err("name one value, as in .items[0].id or /items/0/id".to_owned());
+        };
+        let (whole, [name]) = found.extract();
+        pointer.push('/');
+        pointer.push_str(&name.replace('~', "~0").replace('/', "~1"));
+        rest = rest.strip_prefix(whole).expect("the pattern matches at the start");
+    }
+    Ok(pointer)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_field_is_a_path_of_jq_or_a_pointer() {
+        for (path, expected) in [
+            (".customer.id", "/customer/id"),
+            ("customer.id", "/customer/id"),
+            (".items[0].id", "/items/0/id"),
+            (".[1]", "/1"),
+            (r#"."a.b"["c/d"]"#, "/a.b/c~1d"),
+            (".", ""),
+            ("/a.b/0", "/a.b/0"),
+        ] {
+            assert_eq!(pointer(path).as_deref(), Ok(expected), "{path}");
+        }
+        for path in [".items[].id", ".a | .b", "..a", ".a.", ".a[-1]", "a/b", "$.a"] {
+            assert!(pointer(path).is_err(), "{path}");
         }
     }
 }
