@@ -23,7 +23,7 @@ const AFTER_HELP: &str = "Exit status:
   1  the operation failed       6  timeout, no responders, server unreachable
   2  wrong usage                7  authentication failed or permission denied
   3  object or file not found   8  not confirmed, or blocked by a safety check
-  4  a check found a problem    9  some of several operations failed
+  4  a check found a problem    9  some operations failed, or data is missing
   130/143  ended by a signal    141  broken pipe
 
 Contexts, connection flags and NATS_* variables are those of the official nats tool.

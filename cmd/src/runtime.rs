@@ -8,7 +8,7 @@ use cmd_base::invocation::Invocation;
 /// Runs `command` to its end, and prints what is left of its output.
 ///
 /// # Errors
-/// What the command fails with, or the signal that came.
+/// What the command fails with, the signal that came, or that its result is incomplete.
 pub(crate) fn run<T>(
     global: GlobalArgs,
     needs_threads: bool,
@@ -33,7 +33,11 @@ pub(crate) fn run<T>(
         let finished = invocation.output.finish();
         let outcome = outcome?;
         finished?;
-        signals.received().map_or(Ok(outcome), |signal| Err(CommandError::interrupted(signal)))
+        if let Some(signal) = signals.received() {
+            return Err(CommandError::interrupted(signal));
+        }
+        cmd_base::incomplete::outcome()?;
+        Ok(outcome)
     });
     // A thread that still waits for standard input must not keep the process alive.
     runtime.shutdown_background();

@@ -12,6 +12,7 @@ use crate::connection_flags::ConnectionFlags;
 use crate::editor::edit_text;
 use crate::error::{CommandError, CommandErrorKind};
 use crate::global::GlobalArgs;
+use crate::incomplete;
 use crate::interrupt::{Signal, Signals};
 use crate::local_file;
 use crate::output::{self, Block, ColorChoice, Output};
@@ -331,7 +332,7 @@ impl Invocation {
         let context = self.context()?;
         let addressing = context.jetstream.clone();
         Ok(JetStream::new(
-            self.connect_or_keep(self.settings_for(context)).await?.with_remarks(self.remarks()),
+            self.connect_or_keep(self.settings_for(context)).await?.with_remarks(self.remarks(), incomplete::warn),
             &addressing,
         ))
     }
@@ -343,7 +344,10 @@ impl Invocation {
         context.expand(&Environment);
         let addressing = context.jetstream.clone();
         let settings = ConnectionSettings { context, ..self.connection_settings()? };
-        Ok(JetStream::new(self.connect_with(settings).await?.with_remarks(self.remarks()), &addressing))
+        Ok(JetStream::new(
+            self.connect_with(settings).await?.with_remarks(self.remarks(), incomplete::warn),
+            &addressing,
+        ))
     }
 
     /// Prints the remarks of a connection, but not the same one twice in a row.

@@ -21,6 +21,7 @@ pub mod error;
 pub mod findings;
 pub mod global;
 pub mod graph;
+pub mod incomplete;
 pub mod interrupt;
 pub mod invocation;
 pub mod live;

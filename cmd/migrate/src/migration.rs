@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use clock::Rng;
 use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::incomplete;
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity::counted;
 use jetstream_api::StreamInfo;
@@ -476,7 +477,9 @@ impl Migration<'_> {
             let source = Side::open(self.invocation, &self.state.from).await?;
             let mut left = self.state.clone();
             for name in switch::lost_streams(&source, &target, &self.state).await? {
-                warn(&format!("the stream {name} was deleted before it served on the target, and is given up"));
+                incomplete::warn(&format!(
+                    "the stream {name} was deleted before it served on the target, and is given up"
+                ));
                 left.streams.remove(&name);
             }
             let activated = switch::activate_streams(&target, &left).await;

@@ -9,6 +9,7 @@ use std::time::Duration;
 use client::{Connection, ask_about_accounts, order_server};
 use client::{ServerSelection, ask_servers};
 use cmd_base::error::CommandError;
+use cmd_base::incomplete;
 use cmd_base::invocation::Invocation;
 use jetstream_api::{StreamConfig, StreamInfo};
 use monitor_api::ConnectionRequest;
@@ -149,8 +150,15 @@ pub(crate) async fn guard_fence(source: &Side, state: &State) -> Result<(), Comm
     let open =
         streams.iter().filter(|it| stream::is_writable(&it.config) && state.streams.contains_key(&it.config.name));
     for_all(open.filter_map(|info| stream::fenced(&info.config)), async |fenced| {
-        persist(async || source.jetstream.update_stream(&fenced).await).await?;
-        warn(&format!("a client lifted the fence of {}; the source may have stored messages meanwhile", fenced.name));
+        let info = persist(async || source.jetstream.update_stream(&fenced).await).await?;
+        let name = &fenced.name;
+        if state.streams.get(name).is_some_and(|saved| saved.has_strays(&info)) {
+            incomplete::warn(&format!(
+                "a client lifted the fence of {name}, and the target lacks what it stored there"
+            ));
+        } else {
+            warn(&format!("a client lifted the fence of {name}; the source may have stored messages meanwhile"));
+        }
         Ok(())
     })
     .await

@@ -123,7 +123,7 @@ def nights_are_listed_with_dates_and_sizes_and_are_validated() -> None:
         scene.publish("A", "later")
         scene.ok("backup create A nights/1/app/A --resume")
         scene.fails("backup validate nights", 4, "nights/2/B")
-        assert "another run" in scene.ok("backup validate nights/1").stderr
+        scene.fails("backup validate nights/1", 9, "another run")
 
 
 def the_copy_of_a_piped_backup_is_private_and_is_removed() -> None:

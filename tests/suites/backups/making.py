@@ -103,23 +103,23 @@ def the_tool_completes_an_object_store_of_nats_server() -> None:
         assert scene.connection.messages("OBJ_O") == live
 
 
-def a_backup_that_cannot_be_completed_restores_with_warnings(is_piped: bool) -> None:
+def a_backup_that_cannot_be_completed_restores_but_fails(is_piped: bool) -> None:
     with Scene(GO) as scene:
         scene.bucket("B")
         scene.fill(KEYS, VALUE_BYTES)
-        if is_piped:
-            runs = [scene.ok("backup create KV_B -", *NARROW_WINDOW, through=overwriting(scene))]
-        else:
-            config = scene.members[0].config_file
-            denial = 'password: app, permissions { publish { deny: "$JS.API.STREAM.MSG.GET.>" } }'
-            config.write_text(config.read_text().replace("password: app", denial))
-            scene.members[0].restart()
-            runs = [scene.ok("backup create KV_B b -o json", *NARROW_WINDOW, through=overwriting(scene))]
-            assert json.loads(runs[0].stdout)["warnings"]
+        config = scene.members[0].config_file
+        denial = 'password: app, permissions { publish { deny: "$JS.API.STREAM.MSG.GET.>" } }'
+        config.write_text(config.read_text().replace("password: app", denial))
+        scene.members[0].restart()
+        target = ["-"] if is_piped else ["b", "-o", "json", "--quiet"]
+        runs = [scene.run("backup", "create", "KV_B", *target, *NARROW_WINDOW, through=overwriting(scene))]
+        if not is_piped:
+            assert "can be missing" in json.loads(runs[0].stdout)["warnings"][0]
             scene.replace_servers(OURS)
-            runs += [scene.ok(f"backup {command} b") for command in ("validate", "restore --dry-run", "restore")]
+            runs += [scene.run("backup", *words, "b") for words in (["validate"], ["restore", "--dry-run"], ["restore"])]
             assert scene.state("KV_B")["messages"] == len(KEYS) - 20
         for run in runs:
+            assert run.status == 9, run.stderr
             assert "20 messages left the stream" in run.stderr and "can be missing" in run.stderr, run.stderr
 
 
@@ -144,5 +144,5 @@ CASES = [
     *((the_tool_completes_a_bucket_of_nats_server, each) for each in (False, True)),
     (a_completed_bucket_has_no_purged_or_discarded_value,),
     (the_tool_completes_an_object_store_of_nats_server,),
-    *((a_backup_that_cannot_be_completed_restores_with_warnings, each) for each in (False, True)),
+    *((a_backup_that_cannot_be_completed_restores_but_fails, each) for each in (False, True)),
 ]

@@ -113,6 +113,12 @@ def keys_without_enough_history_are_named_and_left_alone(site: BusySite) -> None
     same(outcomes(Bucket(site, "WHOLE", 1).deploy("a=1", "b=2 c=2 c=3").revert(0)), {"b": "delete", "c": "delete"})
 
 
+def a_key_that_has_vanished_cannot_be_ruled_out(site: BusySite) -> None:
+    bucket = Bucket(site, "VANISHED").deploy("a=1 gone=1 b=1", "a=2")
+    bucket.connection.api(f"STREAM.PURGE.{bucket.stream}", {"filter": "$KV.VANISHED.gone"})
+    same(outcomes(bucket.revert(9)), {"a": "restore"})
+
+
 def old_keys_that_look_new_are_not_deleted(site: BusySite) -> None:
     bucket = Bucket(site, "RAISED", 1).deploy("a=1 b=1", "a=2")
     bucket.edit(max_msgs_per_subject=10)
@@ -214,6 +220,7 @@ def main() -> None:
             for test in (
                 changed_deleted_and_new_keys_are_reverted,
                 keys_without_enough_history_are_named_and_left_alone,
+                a_key_that_has_vanished_cannot_be_ruled_out,
                 old_keys_that_look_new_are_not_deleted,
                 a_value_keeps_the_rest_of_its_ttl,
                 writes_are_conditional,

@@ -182,3 +182,17 @@ fn a_narrower_filter_counts_what_an_interest_stream_would_remove() {
     assert_eq!(plan[1]["removals"], "removes 1 of 6 messages, by interest retention");
     assert_eq!(plan[2]["removals"], "removes up to 2 of 6 messages, by interest retention");
 }
+
+#[test]
+fn a_resumed_export_that_has_missed_messages_continues_and_fails() {
+    let js = JetStream::start();
+    let folder = tempfile::tempdir().expect("a folder");
+    let file = folder.path().join("export").display().to_string();
+    let export = ["stream", "export", "S", "--file", &file, "--resume", "--quiet"];
+    js.json(&["stream", "add", "S", "--subjects", "s", "--max-msgs", "1"]);
+    js.publish("s", "x", "1");
+    js.run(&export).succeeds();
+    js.publish("s", "x", "3");
+    js.run(&export).fails(9, "no longer has the sequences 2 to 3");
+    assert_eq!(std::fs::read_to_string(&file).expect("it exists").lines().count(), 2);
+}

@@ -192,7 +192,8 @@ fn what_a_consumer_gave_up_is_published_again() {
     assert_eq!((&redrive()["sequences"], &redrive()["duplicates"]), (&json!([1]), &json!([1])));
     assert_eq!(js.json(&["stream", "get", "S", "4"])["data"], "1");
     assert_eq!(js.run(&["stream", "get", "S", "5"]).status, 3);
-    assert_eq!(js.json(&["stream", "redrive", "S", "--seq", "2,99", "--yes"])["missing"], json!([99]));
+    let partial = js.run(&["stream", "redrive", "S", "--seq", "2,99", "--yes", "-o", "json"]);
+    assert_eq!((partial.status, &partial.json()["missing"]), (9, &json!([99])));
 }
 
 #[test]

@@ -37,6 +37,7 @@ pub struct Connection {
     timeout: Duration,
     trace: Option<TraceSink>,
     remarks: Option<TraceSink>,
+    omissions: Option<fn(&str)>,
     farewells: TaskTracker,
 }
 
@@ -62,6 +63,7 @@ impl Connection {
             timeout,
             trace,
             remarks: None,
+            omissions: None,
             farewells,
         })
     }
@@ -75,10 +77,11 @@ impl Connection {
         &self.subscriptions.wire
     }
 
-    /// Names the receiver of sentences that explain a long wait, or what a failure has left behind.
+    /// Names the receiver of sentences that explain a long wait, or what a failure has left behind, and that of
+    /// sentences about data that a result lacks.
     #[must_use]
-    pub fn with_remarks(self, remarks: TraceSink) -> Self {
-        Self { remarks: Some(remarks), ..self }
+    pub fn with_remarks(self, remarks: TraceSink, omissions: fn(&str)) -> Self {
+        Self { remarks: Some(remarks), omissions: Some(omissions), ..self }
     }
 
     /// Names the receiver of a sentence for each new reason why a lost connection is refused, and for its return after that.
@@ -94,6 +97,12 @@ impl Connection {
     pub(crate) fn remark(&self, text: &str) {
         if let Some(remarks) = &self.remarks {
             remarks(text);
+        }
+    }
+
+    pub(crate) fn report_omission(&self, text: &str) {
+        if let Some(omissions) = self.omissions {
+            omissions(text);
         }
     }
 

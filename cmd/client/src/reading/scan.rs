@@ -222,9 +222,8 @@ impl Scan {
         if self.tracks_subjects() {
             return Err(error);
         }
-        let text =
-            format!("warning: {error}; subjects that were written after sequence {} may be missing", self.position);
-        self.jetstream.connection().remark(&text);
+        let text = format!("{error}; subjects that were written after sequence {} may be missing", self.position);
+        self.jetstream.connection().report_omission(&text);
         Ok(Phase::Done)
     }
 

@@ -6,10 +6,11 @@ use std::time::Duration;
 use client::{JetStream, SnapshotOptions};
 use cmd_base::argument;
 use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::incomplete;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns, View};
 use cmd_base::quantity;
-use cmd_store::backup::{data_file, is_file_name, warn};
+use cmd_store::backup::{Warning, data_file, is_file_name, warn};
 use serde::Serialize;
 use store_inspect::backup::BackupSummary;
 
@@ -60,8 +61,8 @@ pub struct AccountArgs {
     /// Accepted for compatibility: the command never prompts
     #[arg(short, long, hide = true)]
     force: bool,
-    /// Fail if a stream was skipped
-    #[arg(short = 'w', long)]
+    /// Accepted for compatibility: the command always fails if a stream was skipped
+    #[arg(short = 'w', long, hide = true)]
     critical_warnings: bool,
     #[command(flatten)]
     how: HowArgs,
@@ -110,7 +111,7 @@ pub(crate) struct Taken {
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub(super) warnings: Vec<String>,
+    pub(super) warnings: Vec<Warning>,
 }
 
 /// Takes the backups that are named.
@@ -126,12 +127,12 @@ pub(super) async fn create(args: &CreateArgs, invocation: &mut Invocation) -> Re
         _ if !args.contexts.is_empty() => {
             Err(CommandError::usage("--contexts backs up all streams; name only the directory"))
         }
-        [] if args.all => all(target, &[], false, &args.how, invocation).await,
+        [] if args.all => all(target, &[], &args.how, invocation).await,
         [] => Err(CommandError::usage("name a stream, followed by the directory to write")
             .hint("back up all streams with --all")),
         _ if args.all => Err(CommandError::usage("--all backs up all streams; name only the directory")),
         [stream] => one(stream, target, &args.how, invocation).await,
-        many => all(target, many, false, &args.how, invocation).await,
+        many => all(target, many, &args.how, invocation).await,
     }
 }
 
@@ -142,14 +143,14 @@ pub async fn stream(args: &StreamArgs, invocation: &mut Invocation) -> Result<()
 
 /// Takes the backups of all streams.
 pub async fn account(args: &AccountArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    all(&args.target, &[], args.critical_warnings, &args.how, invocation).await
+    all(&args.target, &[], &args.how, invocation).await
 }
 
 async fn one(name: &str, target: &Path, how: &HowArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
     let jetstream = invocation.jetstream().await?;
     if target.as_os_str() == "-" {
-        let warning = Download { jetstream: &jetstream, stream: name, options: how.options()? }.to_output().await?;
-        warn(invocation, name, warning.as_slice());
+        let warnings = Download { jetstream: &jetstream, stream: name, options: how.options()? }.to_output().await?;
+        warn(invocation, name, &warnings);
         return Ok(());
     }
     let target = if how.resume { &Target::within(target, name) } else { target };
@@ -157,13 +158,7 @@ async fn one(name: &str, target: &Path, how: &HowArgs, invocation: &mut Invocati
     Ok(invocation.output.show(&taken)?)
 }
 
-async fn all(
-    target: &Path,
-    names: &[String],
-    is_strict: bool,
-    how: &HowArgs,
-    invocation: &mut Invocation,
-) -> Result<(), CommandError> {
+async fn all(target: &Path, names: &[String], how: &HowArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
     let jetstream = invocation.jetstream().await?;
     let mut streams = jetstream.streams("").await?;
     if !names.is_empty() {
@@ -200,17 +195,13 @@ async fn all(
         super::listing::mark_deleted(target, |name| listed.contains(name))?;
     }
     rows.sort_by(|a, b| a.stream.cmp(&b.stream));
-    let left_out = streams.missing.len() + streams.offline.len();
-    for name in streams.missing.iter().chain(streams.offline.keys()) {
-        invocation.remark(&format!("Skipped the stream {name}, which does not respond"));
+    if names.is_empty() {
+        for name in streams.missing.iter().chain(streams.offline.keys()) {
+            incomplete::warn(&format!("skipped the stream {name}, which does not respond"));
+        }
     }
     invocation.output.show_list(&rows, blocks)?;
-    CommandError::of_many(failures, rows.len(), "no backup was written", "backups failed")?;
-    if is_strict && left_out > 0 {
-        let text = format!("{} skipped", quantity::counted(left_out as u64, "stream"));
-        return Err(CommandError::message(CommandErrorKind::Partial, text));
-    }
-    Ok(())
+    CommandError::of_many(failures, rows.len(), "no backup was written", "backups failed")
 }
 
 impl HowArgs {

@@ -5,13 +5,13 @@ use std::io::{self, Write};
 use std::ops::ControlFlow;
 use std::path::Path;
 
-use client::{JetStream, SnapshotHead, SnapshotOptions};
+use client::{JetStream, SnapshotHead, SnapshotOptions, removed_count};
 use cmd_base::error::CommandErrorKind::{Denied, Timeout, Unavailable};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::interrupt::interruptible;
 use cmd_base::progress::Progress;
 use cmd_store::backup::{
-    Checked, Expected, HEAD_FILE, StreamManifest, absence_warning, check, may_lack_keys, read_json, write_json,
+    Checked, Expected, HEAD_FILE, StreamManifest, Warning, absence_warning, check, may_lack_keys, read_json, write_json,
 };
 use jetstream_api::{StreamConfig, StreamInfo, StreamState, short_hash};
 use serde::Deserialize;
@@ -39,7 +39,7 @@ impl Download<'_> {
         target: &Target,
         is_last_attempt: bool,
         progress: &Progress,
-    ) -> Result<(BackupSummary, Vec<String>), CommandError> {
+    ) -> Result<(BackupSummary, Vec<Warning>), CommandError> {
         let failed = |error: io::Error| CommandError::unwritable(target.path(), &error);
         let (staged, data) = target.stage().map_err(failed)?;
         let created = clock::Clock::real().wall();
@@ -48,8 +48,8 @@ impl Download<'_> {
             write_json(&staged.path().join(HEAD_FILE), &json!({ "config": config, "state": state })).map_err(failed)?;
             self.check(staged.path()).await
         };
-        let mut checked = check_with(state).await?;
-        let mut obstacle = None;
+        let mut checked = check_with(state.clone()).await?;
+        let mut obstacle = self.damage_warning(&state, &checked.contents).await;
         if may_lack_keys(&checked.config, &checked.contents) {
             match complete(self.jetstream, self.stream, &data, checked.contents.clone()).await {
                 Ok(state) => checked = check_with(state).await?,
@@ -57,7 +57,8 @@ impl Download<'_> {
                 Err(error)
                     if error.kind() == Denied || (is_last_attempt && matches!(error.kind(), Unavailable | Timeout)) =>
                 {
-                    obstacle = Some(format!("the backup cannot be completed: {}", error.summary()));
+                    obstacle =
+                        Some(Warning::incomplete(format!("the backup cannot be completed: {}", error.summary())));
                 }
                 Err(error) => return Err(error),
             }
@@ -69,8 +70,8 @@ impl Download<'_> {
         Ok((checked.summary(), checked.warnings().into_iter().chain(obstacle).collect()))
     }
 
-    /// Writes a backup to standard output, and checks it on the way. Returns a warning if it lacks messages.
-    pub(super) async fn to_output(self) -> Result<Option<String>, CommandError> {
+    /// Writes a backup to standard output, and checks it on the way. Returns warnings if it lacks messages.
+    pub(super) async fn to_output(self) -> Result<Vec<Warning>, CommandError> {
         let (reader, mut copy) = io::pipe()?;
         let checking = tokio::task::spawn_blocking(move || {
             let mut contents = Contents::default();
@@ -88,7 +89,25 @@ impl Download<'_> {
         let head = self.jetstream.snapshot(self.stream, self.options, |_| {}, take).await?;
         io::stdout().flush()?;
         let checked = checking.await.map_err(io::Error::other)?;
-        Ok(absence_warning(&head.config, &checked.map_err(|error| CommandError::new(CommandErrorKind::Failed, error))?))
+        let contents = checked.map_err(|error| CommandError::new(CommandErrorKind::Failed, error))?;
+        let damage = self.damage_warning(&head.state, &contents).await;
+        Ok(absence_warning(&head.config, &contents).into_iter().chain(damage).collect())
+    }
+
+    /// Warns if a backup of one moment lacks messages, unless the stream shows that they may have been erased since `state`.
+    async fn damage_warning(self, state: &Value, contents: &Contents) -> Option<Warning> {
+        if contents.absent() == 0 || Sourcing::of_state(&contents.state).is_none() {
+            return None;
+        }
+        let before = StreamState::deserialize(state).unwrap_or_default();
+        let text = match self.jetstream.stream(self.stream).await {
+            Ok(now) if now.state.lost == before.lost && removed_count(&before, &now.state) >= contents.absent() => {
+                return None;
+            }
+            Ok(_) => "the server could not read the messages that the backup lacks".to_owned(),
+            Err(error) => format!("it is unknown whether the messages that the backup lacks were erased: {error}"),
+        };
+        Some(Warning::incomplete(text))
     }
 
     /// Returns the figures of an intact backup that has exactly what a new one would have.

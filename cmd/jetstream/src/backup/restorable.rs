@@ -12,7 +12,7 @@ use cmd_base::invocation::Invocation;
 use cmd_base::local_file::private_directory;
 use cmd_base::quantity;
 use cmd_store::backup::{
-    BucketRename, DATA_FILE, Expected, HEAD_FILE, check, data_file, read, read_json, to_older, write_json,
+    BucketRename, DATA_FILE, Expected, HEAD_FILE, Warning, check, data_file, read, read_json, to_older, write_json,
 };
 use jetstream_api::{StreamConfig, StreamSource, key_value};
 use serde::Deserialize;
@@ -29,7 +29,7 @@ pub(super) struct Restorable {
     pub(super) json: Value,
     pub(super) config: StreamConfig,
     pub(super) adaptation: Adaptation,
-    pub(super) warnings: Vec<String>,
+    pub(super) warnings: Vec<Warning>,
     /// See [`Survey::emptied`].
     pub(super) emptied: Vec<String>,
     /// See [`cmd_store::backup::installation::Stream::readers`].
@@ -75,10 +75,11 @@ impl Restorable {
             let pushing = checked.contents.consumers.iter().filter(|(_, it)| !BucketRename::keeps(it));
             let durable = pushing.filter(|(_, it)| it["config"]["durable_name"].is_string());
             let fate = if rename.is_some() { "is left out" } else { "delivers to the same subject as before" };
-            warnings.extend(durable.map(|(consumer, _)| format!("the push consumer {consumer} {fate}")));
-            warnings.extend(
-                (!sources.is_empty()).then(|| "its sources continue, unless you add --set sources=null".to_owned()),
-            );
+            warnings
+                .extend(durable.map(|(consumer, _)| Warning::remark(format!("the push consumer {consumer} {fate}"))));
+            if !sources.is_empty() {
+                warnings.push(Warning::remark("its sources continue, unless you add --set sources=null".to_owned()));
+            }
         }
         let mut emptied = survey.emptied(saved.as_ref().unwrap_or(&config).msgs_per_subject_max());
         let prefix = old_name.strip_prefix(key_value::STREAM_PREFIX).map(|bucket| format!("$KV.{bucket}."));
@@ -86,11 +87,11 @@ impl Restorable {
             *subject = prefix.as_ref().and_then(|prefix| subject.strip_prefix(prefix)).unwrap_or(subject).to_owned();
         }
         if !emptied.is_empty() {
-            warnings.push(format!(
+            warnings.push(Warning::incomplete(format!(
                 "--until leaves {} without a value, because the backup has only later ones: {}; -o json lists all",
                 quantity::counted(emptied.len() as u64, if prefix.is_some() { "key" } else { "subject" }),
                 quantity::one_line(&quantity::listed(&emptied)),
-            ));
+            )));
         }
         let readers = match expected {
             Expected::Listed(listed) if old_name == config.name => listed.readers.clone(),
@@ -111,14 +112,14 @@ impl Restorable {
     }
 
     /// Returns what the restore means for the streams of other accounts and domains that source this one.
-    pub(super) fn readers_warning(&self, jetstream: &JetStream) -> Option<String> {
+    pub(super) fn readers_warning(&self, jetstream: &JetStream) -> Option<Warning> {
         let readers = quantity::one_line(&Some(&self.readers).filter(|readers| !readers.is_empty())?.join(", "));
         Some(if jetstream.is_nats_rs() && self.adaptation.has_identity() {
-            format!(
+            Warning::remark(format!(
                 "these streams source it, and continue if all servers run nats-rs; otherwise they may store its messages again: {readers}"
-            )
+            ))
         } else {
-            format!("these streams source it, and will store its messages again: {readers}")
+            Warning::incomplete(format!("these streams source it, and will store its messages again: {readers}"))
         })
     }
 

@@ -118,7 +118,7 @@ pub(super) struct Put {
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    warnings: Vec<String>,
+    warnings: Vec<cmd_store::backup::Warning>,
     /// The keys and subjects that `--until` leaves without a value, although they may have had one.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     emptied: Vec<String>,

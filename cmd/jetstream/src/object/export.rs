@@ -9,6 +9,7 @@ use std::path::PathBuf;
 use client::ObjectStore;
 use cmd_base::change_report::ChangeReport;
 use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::incomplete;
 use cmd_base::invocation::Invocation;
 use cmd_base::local_file::{Access, LocalFile, private_directory};
 use cmd_base::quantity;
@@ -49,7 +50,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let mut bytes = 0_u64;
     for info in store.list().await? {
         if info.options.as_ref().is_some_and(|options| options.link.is_some()) {
-            invocation.remark(&format!("skipped {}, which is a link", cmd_base::output::escaped_line(&info.name)));
+            incomplete::warn(&format!("skipped {}, which is a link", info.name));
             continue;
         }
         let got = match get_file(&store, &info.name, &data.join((count + 1).to_string()), true, invocation).await? {

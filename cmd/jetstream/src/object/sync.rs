@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use client::{NewObject, ObjectStore, has_content};
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::incomplete;
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity::counted;
 use jetstream_api::object_store::ObjectInfo;
@@ -60,7 +61,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let mut files = Files::default();
     collect(&args.directory, "", 0, &mut files)?;
     for name in &files.skipped {
-        invocation.remark(&format!("skipped {name}, which is a link or a special file"));
+        incomplete::warn(&format!("skipped {name}, which is a link or a special file"));
     }
     let jetstream = invocation.jetstream().await?;
     let store = ObjectStore::open(&jetstream, &args.bucket).await?;

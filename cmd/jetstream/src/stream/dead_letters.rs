@@ -13,6 +13,7 @@ use client::switches::dead_letter_filter;
 use client::{HeaderMap, JetStream};
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::incomplete;
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity::counted;
 use cmd_base::shell;
@@ -108,7 +109,7 @@ impl DeadLetters {
         let mut missing: Vec<u64> = seqs.to_vec();
         missing.retain(|seq| self.copies.binary_search_by_key(seq, |(seq, _)| *seq).is_err());
         for seq in &missing {
-            invocation.remark(&format!("message {seq} is not a dead letter in {target}"));
+            incomplete::warn(&format!("message {seq} is not a dead letter in {target}"));
         }
         let place = to.map_or_else(|| format!("the stream {}", origin.name), |to| format!("the subject {to}"));
         let what = |count: usize| format!("{} from {target} to {place}", counted(count as u64, "dead letter"));

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use client::{JetStream, has_had};
 use clock::Timestamp;
 use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::incomplete;
 use cmd_base::invocation::Invocation;
 use cmd_base::progress::Progress;
 use cmd_base::quantity::counted;
@@ -112,7 +113,7 @@ async fn check_continues(
         invocation.remark("warning: the stream was restored or created again after the last message of the file");
     }
     if removed > last.seq {
-        invocation.remark(&format!("The stream no longer has the sequences {} to {removed}", last.seq + 1));
+        incomplete::warn(&format!("the stream no longer has the sequences {} to {removed}", last.seq + 1));
     }
     Ok(())
 }

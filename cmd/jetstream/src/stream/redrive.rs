@@ -6,6 +6,7 @@ use client::switches::dead_letter_filter;
 use client::{JetStream, ReadMethod, ReadOptions, Scan};
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::incomplete;
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity::counted;
 use cmd_base::shell;
@@ -84,7 +85,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         }
     }
     for seq in &gone {
-        invocation.remark(&format!("message {seq} does not exist"));
+        incomplete::warn(&format!("message {seq} does not exist"));
     }
     let what = format!("{} of the stream {}", counted(seqs.len() as u64, "message"), args.name);
     let mut duplicates = Vec::new();

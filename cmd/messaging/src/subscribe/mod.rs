@@ -12,6 +12,7 @@ use client::{Connection, JetStream, Message, NoticeKind};
 use cmd_base::argument;
 use cmd_base::consuming::acknowledge_message;
 use cmd_base::error::CommandError;
+use cmd_base::incomplete;
 use cmd_base::invocation::Invocation;
 use cmd_base::translate;
 use futures_util::StreamExt;
@@ -240,7 +241,7 @@ fn complain(notice: &client::Notice, invocation: &Invocation) -> Result<(), Comm
     match notice.kind {
         NoticeKind::Permissions => return CommandError::of_notice(notice).map_or(Ok(()), Err),
         NoticeKind::SlowConsumer => {
-            invocation.remark("warning: messages were lost because this client did not read them fast enough")
+            incomplete::warn("messages were lost because this client did not read them fast enough")
         }
         NoticeKind::Connected
         | NoticeKind::Disconnected

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use client::wire::{Event, Message, Wire};
 use cmd_base::error::CommandError;
+use cmd_base::incomplete;
 use cmd_base::quantity::counted;
 use jetstream_api::StreamConfig;
 use protocol::Word;
@@ -20,7 +21,7 @@ use super::wire;
 use crate::rules::mapping::{BothMappings, Mappings};
 use crate::rules::stream::forwarded_subjects;
 use crate::side::Side;
-use crate::task::{Task, warn};
+use crate::task::Task;
 
 /// What is held during the pause. Further publishers receive "no responders".
 const HELD_BYTES_MAX: usize = 64 << 20;
@@ -199,7 +200,7 @@ impl Ends {
             if self.misled.get().is_power_of_two() {
                 let subject = String::from_utf8_lossy(&message.subject);
                 let count = counted(self.misled.get(), "message");
-                warn(&format!(
+                incomplete::warn(&format!(
                     "a mapping could change {subject}, so it is not forwarded ({count} so far); move its publisher"
                 ));
             }

@@ -25,7 +25,7 @@ pub struct Args {
 
 /// Prints messages.
 pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let backup = args.partial.read(&args.backup, invocation)?;
+    let backup = args.partial.read(&args.backup)?;
     let mut left = args.selection.count_max();
     let mut printed = args.selection.selection();
     if !args.raw {

@@ -21,7 +21,7 @@ use store_inspect::runs::Runs;
 use store_inspect::shortfall::Shortfall;
 
 use super::directory::{HEAD_FILE, MANIFEST_FILE, StreamManifest, data_file, has_backup, is_file_name, read_json};
-use super::installation;
+use super::{Warning, installation};
 use crate::store::inspect_error;
 
 /// What a backup must have besides its messages.
@@ -105,14 +105,15 @@ impl Checked {
     }
 
     /// Describes what a restored stream would lack.
-    pub fn warnings(&self) -> Vec<String> {
+    pub fn warnings(&self) -> Vec<Warning> {
         let damage = self.of_data.iter().find(|found| found.severity == Severity::Error);
         let damage = damage.map(|found| format!("the saved file {} is damaged: {}", found.file, found.message));
         let mixed = self.is_of_another_run.then(|| {
             "it is from another run than the manifest, so messages that moved between streams can be missing".to_owned()
         });
         let salvaged = Salvaged::of_state(&self.contents.state).warning();
-        damage.into_iter().chain(salvaged).chain(absence_warning(&self.config, &self.contents)).chain(mixed).collect()
+        let losses = damage.into_iter().chain(mixed).map(Warning::incomplete);
+        losses.chain(salvaged).chain(absence_warning(&self.config, &self.contents)).collect()
     }
 
     /// Returns the figures of a backup that can be restored.
@@ -197,11 +198,13 @@ impl Salvaged {
         }
     }
 
-    pub(super) fn warning(&self) -> Option<String> {
-        if self.lost.is_empty() {
-            return self.is_damaged.then(|| "it was made from a damaged store, and may lack messages".to_owned());
-        }
-        Some(format!("it was made from a damaged store, and lacks {}", messages_text(&self.lost.to_vec())))
+    pub(super) fn warning(&self) -> Option<Warning> {
+        let lack = match (self.lost.is_empty(), self.is_damaged) {
+            (true, false) => return None,
+            (true, true) => "may lack messages".to_owned(),
+            (false, _) => format!("lacks {}", messages_text(&self.lost.to_vec())),
+        };
+        Some(Warning::incomplete(format!("it was made from a damaged store, and {lack}")))
     }
 }
 
@@ -216,16 +219,19 @@ pub fn may_lack_keys(config: &Value, contents: &Contents) -> bool {
 }
 
 /// Describes the messages that a backup lists but lacks, unless they have only expired or were consumed meanwhile.
-pub fn absence_warning(config: &Value, contents: &Contents) -> Option<String> {
+pub fn absence_warning(config: &Value, contents: &Contents) -> Option<Warning> {
     let messages = counted(contents.absent(), "message");
     if may_lack_keys(config, contents) {
-        return Some(format!(
+        return Some(Warning::incomplete(format!(
             "{messages} left the stream during the backup, so keys or objects that were updated meanwhile can be missing"
-        ));
+        )));
     }
     let is_of_one_moment = Sourcing::of_state(&contents.state).is_some();
-    (is_of_one_moment && contents.absent() > 0)
-        .then(|| format!("the backup lacks {messages}, erased during the backup or damaged on the server"))
+    if !is_of_one_moment || contents.absent() == 0 {
+        return None;
+    }
+    // An erased message is not missing. Only the stream can show which it was, so `backup create` asks it.
+    Some(Warning::remark(format!("the backup lacks {messages}, erased during the backup or damaged on the server")))
 }
 
 pub(super) fn fault(file: &Path, message: impl Into<String>) -> Finding {

@@ -93,7 +93,7 @@ type Source<'a> = dyn FnMut(&mut dyn FnMut(&Record<'_>) -> Result<(), ReadError>
 
 /// Writes a backup in the newer form.
 pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let backup = args.partial.read(&args.backup, invocation)?;
+    let backup = args.partial.read(&args.backup)?;
     let written = match args.to {
         Form::V1 => write_files(&args.target, &backup)?,
         Form::V2 => write_newer(&args.target, &backup)?,

@@ -10,6 +10,7 @@ mod rename;
 mod summary;
 mod to_store;
 mod validate;
+mod warning;
 
 use std::ops::ControlFlow;
 use std::path::Path;
@@ -17,6 +18,7 @@ use std::sync::Arc;
 
 use clap::Subcommand;
 use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::incomplete;
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity;
 use disk::RealDisk;
@@ -36,6 +38,7 @@ pub use self::directory::{
     read_json, write_json,
 };
 pub use self::rename::BucketRename;
+pub use self::warning::{Warning, warn};
 use crate::store::inspect_error;
 
 /// Offline backup subcommands.
@@ -48,7 +51,7 @@ pub enum Command {
     /// List backups with their dates and sizes
     #[command(visible_alias = "list")]
     Ls(summary::LsArgs),
-    /// Check that backups can be restored; exit status 4 if any is damaged or lacks files
+    /// Check that backups can be restored; exit status 4 if any is damaged or lacks files, 9 if one may lack data
     #[command(visible_alias = "check")]
     Validate(validate::Args),
     /// Print messages
@@ -78,21 +81,21 @@ pub fn run(command: Command, invocation: &mut Invocation) -> Result<(), CommandE
 /// What is done about damage.
 #[derive(Clone, Copy, Debug, clap::Args)]
 pub(super) struct PartialArgs {
-    /// Continue after damage, and omit damaged messages
+    /// Continue after damage, and omit damaged messages; exit status 9 if there are any
     #[arg(long)]
     partial: bool,
 }
 
 impl PartialArgs {
     /// Opens a backup, and says what is left out.
-    fn read(self, path: &Path, invocation: &Invocation) -> Result<Backup, CommandError> {
+    fn read(self, path: &Path) -> Result<Backup, CommandError> {
         if !self.partial {
             return read(path);
         }
         let backup = Backup::read_partial(Arc::new(RealDisk), path).map_err(inspect_error)?;
         let damage = store_inspect::backup::damage(&backup).map_err(inspect_error)?;
         if damage != BackupDamage::default() {
-            invocation.remark(&format!("Omitted: {}", damage_text(&damage)));
+            incomplete::warn(&format!("omitted: {}", damage_text(&damage)));
         }
         Ok(backup)
     }
@@ -142,11 +145,4 @@ fn known_config(backup: &Backup) -> Result<Value, CommandError> {
 /// It can't be read.
 pub fn read(path: &Path) -> Result<Backup, CommandError> {
     Backup::read(Arc::new(RealDisk), path).map_err(inspect_error)
-}
-
-/// Prints warnings about a stream or its backup.
-pub fn warn(invocation: &Invocation, about: &str, warnings: &[String]) {
-    for warning in warnings {
-        invocation.remark(&format!("warning: {about}: {warning}"));
-    }
 }

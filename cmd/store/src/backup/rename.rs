@@ -8,6 +8,8 @@ use jetstream_api::{key_value, object_store};
 use serde_json::Value;
 use store_backup::BackupItem;
 
+use super::Warning;
+
 /// The prefixes of the stream and of the subjects, for buckets and for object stores.
 const KINDS: [(&str, &str); 2] = [(key_value::STREAM_PREFIX, "$KV."), (object_store::STREAM_PREFIX, OBJECTS)];
 const OBJECTS: &str = "$O.";
@@ -31,10 +33,11 @@ impl BucketRename {
     }
 
     /// Returns a warning if the new name makes an ordinary stream of a bucket or an object store.
-    pub fn warning(old_stream: &str, new_stream: &str) -> Option<String> {
+    pub fn warning(old_stream: &str, new_stream: &str) -> Option<Warning> {
         let (prefix, _) =
             KINDS.into_iter().find(|(it, _)| old_stream.starts_with(it) && !new_stream.starts_with(it))?;
-        Some(format!("clients find a bucket only if its stream is named {prefix}{new_stream}, not {new_stream}"))
+        let text = format!("clients find a bucket only if its stream is named {prefix}{new_stream}, not {new_stream}");
+        Some(Warning::remark(text))
     }
 
     /// Returns the stream of the bucket or object store to which a subject belongs.

@@ -90,7 +90,7 @@ struct Placed {
 
 /// Restores into a directory.
 pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let backup = args.partial.read(&args.backup, invocation)?;
+    let backup = args.partial.read(&args.backup)?;
     let mut config = known_config(&backup)?;
     let old_name = config["name"].as_str().unwrap_or_default().to_owned();
     if let Some(name) = &args.rename {

@@ -92,7 +92,8 @@ fn of_stream(path: &Path, expected: &Expected, invocation: &Invocation) -> Resul
         [found] if found.kind == FindingKind::Backup => *found = with_losses(found.clone(), path),
         [] => {
             warn(invocation, &path.display().to_string(), &warnings);
-            findings.extend(warnings.into_iter().map(|text| Finding { severity: Severity::Note, ..fault(path, text) }));
+            findings
+                .extend(warnings.into_iter().map(|it| Finding { severity: Severity::Note, ..fault(path, it.text) }));
         }
         _ => {}
     }

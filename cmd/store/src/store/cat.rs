@@ -250,7 +250,7 @@ pub(super) fn export(args: &ExportArgs, invocation: &mut Invocation) -> Result<(
     if args.set_aside {
         return export_set_aside(args, invocation);
     }
-    let place = args.store.open_replayed(args.stream.as_slice(), invocation)?;
+    let place = args.store.open_whole(args.stream.as_slice(), invocation)?;
     let entry = place.stream(args.stream.as_ref())?;
     let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;
     let contents = StreamContents::load_readable(&reader).map_err(inspect_error)?;

@@ -131,7 +131,7 @@ pub(super) struct Difference {
 
 /// Compares streams; differences end with the status of findings.
 pub(super) fn diff(args: &DiffArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let place = args.store.open_replayed(&args.streams, invocation)?;
+    let place = args.store.open_whole(&args.streams, invocation)?;
     let other_dir = std::path::absolute(&args.other)?;
     let (root, scope) = StoreRoot::find(Arc::new(RealDisk), &other_dir).map_err(inspect_error)?;
     let other = Place { root, scope, keys: place.keys.clone() }.into_view(invocation);

@@ -7,6 +7,7 @@ use clock::{Clock, Timestamp};
 use cmd_base::AccountNames;
 use cmd_base::document::read_text;
 use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::incomplete;
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity;
 use disk::RealDisk;
@@ -116,6 +117,15 @@ impl StoreArgs {
     /// As [`StoreArgs::open`], for reading the named streams, or all. Replicas are as a start and their Raft logs leave them.
     pub(crate) fn open_replayed(&self, names: &[String], invocation: &Invocation) -> Result<Place, CommandError> {
         Ok(cluster::replay(&self.open(invocation)?, names, invocation)?.place)
+    }
+
+    /// As [`StoreArgs::open_replayed`], for a command whose result stands for all messages of the streams.
+    pub(crate) fn open_whole(&self, names: &[String], invocation: &Invocation) -> Result<Place, CommandError> {
+        let replayed = cluster::replay(&self.open(invocation)?, names, invocation)?;
+        if replayed.is_incomplete {
+            incomplete::warn("the result has only the messages in the files of that replica");
+        }
+        Ok(replayed.place)
     }
 }
 

@@ -250,7 +250,8 @@ fn dead_letters_wait_for_their_stream_and_return_once() {
     let first = js.value("stream get S --last-for s.a");
     assert_eq!(first["headers"].as_object().expect("headers").keys().filter(|it| it.contains("Nats-Dead")).count(), 0);
     assert!(first["headers"]["Trace"] == json!(["7"]) && !first.to_string().contains("Original-"), "{first}");
-    assert_eq!(js.value("stream redrive S C --seq 9,4 --to s.c --yes")["missing"], json!([4]));
+    let partial = js.line("stream redrive S C --seq 9,4 --to s.c --yes -o json");
+    assert_eq!((partial.status, &partial.json()["missing"]), (9, &json!([4])));
     assert_eq!(js.value("stream redrive S C")["sequences"], json!([]));
     assert_eq!(js.bodies(3), ["first", "second", "x"]);
 }

@@ -73,7 +73,7 @@ pub(in crate::backup) async fn create(
                     result,
                     messages,
                     consumers,
-                    notes: warnings,
+                    notes: warnings.into_iter().map(|warning| warning.text).collect(),
                     emptied: Vec::new(),
                 });
                 manifest.streams.push(Stream {

@@ -88,8 +88,8 @@ pub(in crate::backup) async fn restore(
         let mut row = row(logins[account], &manifest.streams[index], outcome);
         has_wrong_existing |= *exists && [DIFFERENT, FAILED].contains(&row.result);
         row.messages = backup.adaptation.survey.kept.msgs;
-        row.notes.extend_from_slice(&backup.warnings);
-        row.notes.extend(backup.readers_warning(&logins[account].jetstream));
+        row.notes.extend(backup.warnings.iter().map(|warning| warning.text.clone()));
+        row.notes.extend(backup.readers_warning(&logins[account].jetstream).map(|warning| warning.text));
         row.emptied.clone_from(&backup.emptied);
         rows.push(row);
     }

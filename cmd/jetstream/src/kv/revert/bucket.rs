@@ -7,6 +7,7 @@ use client::{JetStream, KeyValue, KeyValueScope};
 use clock::{Clock, Timestamp};
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::incomplete;
 use cmd_base::invocation::Invocation;
 use cmd_base::plan::{Plan, listed};
 use cmd_base::quantity::counted;
@@ -53,8 +54,8 @@ pub(super) async fn run(
         }
         written = write(&bucket, &mut changes.rows, invocation).await;
     }
-    if !has_writes && let Some(warning) = loss_warning(&changes) {
-        cmd_base::document::warn(&warning);
+    if let Some(warning) = loss_warning(&changes) {
+        incomplete::warn(&warning);
     }
 
     let mut report = summary(name, time, &changes, guard);
