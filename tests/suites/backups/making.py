@@ -1,11 +1,12 @@
 """What a backup has, if the stream changes while it is sent."""
 
 import json
+import subprocess
 
 from scene import NARROW_WINDOW, Scene
 
 from support.busy.connection import Request
-from support.programs import GO, OURS
+from support.programs import GO, OURS, program
 from support.relay import Relay
 from support.size import size
 
@@ -67,6 +68,22 @@ def the_tool_completes_a_bucket_of_nats_server(has_hot_key: bool) -> None:
             scene.ok("backup restore b")
             assert scene.connection.messages("KV_B") == live
             assert scene.take("KV_B", "C", 1) == [6]
+
+
+def the_tool_completes_a_piped_bucket_of_nats_server() -> None:
+    with Scene(GO) as scene:
+        scene.bucket("B")
+        scene.fill(KEYS, VALUE_BYTES)
+        scene.write_contexts(overwriting(scene))
+        command = [program("NATS_RS_BIN"), "--context", "app", "backup", "create", "KV_B", "-", *NARROW_WINDOW]
+        created = subprocess.run(command, env=scene.environment, capture_output=True, check=True)
+        assert not list((scene.work / "tmp").iterdir())
+        (scene.work / "piped").write_bytes(created.stdout)
+        (scene.work / "config.json").write_text(json.dumps(scene.api("STREAM.INFO.KV_B")["config"]))
+        live = scene.connection.messages("KV_B")
+        scene.replace_servers(OURS)
+        scene.ok("backup restore piped --config config.json")
+        assert max(live) > len(KEYS) and scene.connection.messages("KV_B") == live
 
 
 def a_completed_bucket_has_no_purged_or_discarded_value() -> None:
@@ -142,6 +159,7 @@ CASES = [
     *((two_nights_have_the_same_bytes_for_the_same_messages, side) for side in (OURS, GO)),
     *((a_backup_is_of_one_moment, *each) for each in SOME_MOMENTS + size([], MOMENTS, MOMENTS)),
     *((the_tool_completes_a_bucket_of_nats_server, each) for each in (False, True)),
+    (the_tool_completes_a_piped_bucket_of_nats_server,),
     (a_completed_bucket_has_no_purged_or_discarded_value,),
     (the_tool_completes_an_object_store_of_nats_server,),
     *((a_backup_that_cannot_be_completed_restores_but_fails, each) for each in (False, True)),

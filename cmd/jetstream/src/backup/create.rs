@@ -1,5 +1,7 @@
 //! `nats-rs backup create`, `stream backup` and `account backup`: backups over the network.
 
+use std::fs::File;
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -8,6 +10,7 @@ use cmd_base::argument;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::incomplete;
 use cmd_base::invocation::Invocation;
+use cmd_base::local_file::private_directory;
 use cmd_base::output::{Block, Columns, View};
 use cmd_base::quantity;
 use cmd_store::backup::{Warning, data_file, is_file_name, warn};
@@ -24,6 +27,7 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 /// The most that a later attempt has on the line. A server closes a connection that cannot take the window within 10 s.
 const RETRY_CHUNK_LEN: i64 = 32 << 10;
 const RETRY_WINDOW_LEN: i64 = 256 << 10;
+const OUTPUT_CHUNK_LEN: u64 = 128 << 10;
 
 /// Arguments of `backup create`.
 #[derive(Debug, clap::Args)]
@@ -149,13 +153,33 @@ pub async fn account(args: &AccountArgs, invocation: &mut Invocation) -> Result<
 async fn one(name: &str, target: &Path, how: &HowArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
     let jetstream = invocation.jetstream().await?;
     if target.as_os_str() == "-" {
-        let warnings = Download { jetstream: &jetstream, stream: name, options: how.options()? }.to_output().await?;
-        warn(invocation, name, &warnings);
-        return Ok(());
+        return piped(&jetstream, name, how, invocation).await;
     }
     let target = if how.resume { &Target::within(target, name) } else { target };
     let (taken, _) = how.take(&jetstream, name, target, invocation).await?;
     Ok(invocation.output.show(&taken)?)
+}
+
+/// Writes a backup to standard output.
+///
+/// One that may have to be completed goes through a temporary directory, because its first bytes count its messages. If there is
+/// no such directory, or the stream cannot be looked up, the backup is sent as it comes, and the command fails if it lacks keys.
+async fn piped(jetstream: &JetStream, name: &str, how: &HowArgs, invocation: &Invocation) -> Result<(), CommandError> {
+    if !jetstream.is_nats_rs()
+        && jetstream.stream(name).await.is_ok_and(|info| client::replaces_by_subject(&info.config))
+        && let Ok(scratch) = private_directory(&std::env::temp_dir())
+    {
+        how.take(jetstream, name, scratch.path(), invocation).await?;
+        let mut data = File::open(data_file(scratch.path()))?;
+        while io::copy(&mut (&mut data).take(OUTPUT_CHUNK_LEN), &mut io::stdout())? > 0 {
+            // A signal is noticed only between two chunks.
+            tokio::task::yield_now().await;
+        }
+        return Ok(io::Write::flush(&mut io::stdout())?);
+    }
+    let warnings = Download { jetstream, stream: name, options: how.options()? }.to_output().await?;
+    warn(invocation, name, &warnings);
+    Ok(())
 }
 
 async fn all(target: &Path, names: &[String], how: &HowArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
