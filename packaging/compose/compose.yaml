@@ -12,6 +12,8 @@ x-server: &server
   healthcheck:
     test: [CMD, nats-rs, health]
     interval: 10s
+    # A server with a large store takes long to start. The first success ends this period.
+    start_period: 24h
 
 services:
   n1:

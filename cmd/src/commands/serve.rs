@@ -41,7 +41,7 @@ JetStream:
   -sd, --store_dir DIRECTORY       Storage directory (default: a temporary one)
       --adopt                      Take over the store of a clustered nats-server; stop all of them first
       --balance_delay DURATION     Spread leaders after a server returns; 0: never (1m)
-      --recovery_wait DURATION     Accept clients after this time, recovered or not (5s)
+      --recovery_wait DURATION     Accept clients after this time, recovered or not (default: no limit)
       --scrub_interval DURATION    Verify the whole store once in this time; 0s: never (168h)
       --scrub_cpu PERCENT          Maximum CPU for verifying, in percent of one core (2)
 

@@ -51,7 +51,7 @@ impl Builder {
 
     /// Starts the server, and returns when clients can connect.
     ///
-    /// JetStream is ready by then, unless it is clustered or needs more than 5 seconds to recover its streams; see
+    /// JetStream is ready by then, however long it takes to recover its streams, unless it is clustered; see
     /// [`Server::wait_for_jetstream`]. The server logs to the `tracing` subscriber of the calling thread, in the span `nats`.
     ///
     /// # Errors

@@ -1,12 +1,14 @@
-//! Streams that take long to recover: clients are let in meanwhile, and JetStream says that it isn't ready.
+//! Streams that take long to recover: clients wait for them, unless `--recovery_wait` limits that.
 
 use std::fs::File;
+use std::net::TcpStream;
 use std::path::PathBuf;
+use std::thread;
 use std::time::Duration;
 
 use rustix::process::Signal;
 use serde_json::json;
-use support::{Implementation, Launch, Server, wait_until};
+use support::{Implementation, Launch, Server, http_get, wait_until};
 
 use crate::durable::client::Client;
 
@@ -64,6 +66,49 @@ fn start_recovering() -> (Server, Blocked) {
 }
 
 #[test]
+fn clients_wait_for_the_recovery_and_the_probes_show_its_progress() {
+    let config = "listen: 127.0.0.1:@PORT@, http: 127.0.0.1:@HTTP_PORT@, pid_file: \"@DIR@/pid\"
+        jetstream: { store_dir: \"@DIR@/js\" }";
+    let mut server =
+        Launch::new(Implementation::NatsRs).config(config).ready_patience(PATIENCE).start().expect("it starts");
+    let mut client = Client::connect(&server);
+    client.api("STREAM.CREATE.S", &json!({ "name": "S", "subjects": ["s"] }));
+    client.api("STREAM.CREATE.T", &json!({ "name": "T", "subjects": ["t"] }));
+    client.api("CONSUMER.CREATE.S.c", &json!({ "stream_name": "S", "config": { "name": "c", "durable_name": "c" } }));
+    server.stop().expect("it stops");
+    let pid_file = server.folder().join("pid");
+    std::fs::remove_file(&pid_file).expect("the server has written it");
+    let meta = server.folder().join("js/jetstream/$G/streams/S/obs/c/meta.inf");
+    let blocked = Blocked::new(meta, server.folder().join("pipe"));
+    let address = server.address();
+    let monitor = (address.ip(), server.http_port()).into();
+
+    let _pipe = thread::scope(|scope| {
+        let starting = scope.spawn(|| server.restart());
+        for path in ["/startupz", "/readyz"] {
+            let shows_progress = || {
+                let Ok(probe) = http_get(monitor, path) else { return Ok(None) };
+                let is_shown = probe.text().contains("JetStream is being recovered: 1 of 2 streams done");
+                Ok(is_shown.then_some(probe.status))
+            };
+            assert_eq!(wait_until("the progress", PATIENCE, shows_progress).expect("one stream is open"), 503);
+        }
+        // The passing of time is what is tested: 0.7.0 accepted clients after 5 s.
+        let connected = wait_until("a connection", Duration::from_secs(6), || Ok(TcpStream::connect(address).ok()));
+        assert!(connected.is_err(), "a client has connected during the recovery");
+        assert_eq!(http_get(monitor, "/livez").expect("monitoring responds").status, 200);
+        assert!(std::fs::read_to_string(&pid_file).expect("it exists").parse::<u32>().is_ok());
+        let pipe = blocked.restore();
+        starting.join().expect("no panic").expect("it starts");
+        pipe
+    });
+
+    let mut client = Client::connect(&server);
+    client.publish("s", "");
+    assert_eq!(client.api("STREAM.INFO.S", &json!({}))["state"]["messages"], 1);
+}
+
+#[test]
 fn clients_are_let_in_while_streams_are_being_recovered() {
     let (server, blocked) = start_recovering();
     let mut client = Client::connect(&server);
@@ -81,6 +126,13 @@ fn clients_are_let_in_while_streams_are_being_recovered() {
         .unwrap_or_else(|error| panic!("{error}: {}", server.log()));
     let found = client.api("STREAM.INFO.S", &json!({}));
     assert!(found["state"]["messages"].as_u64() >= Some(10), "{found}");
+}
+
+#[test]
+fn a_stop_does_not_wait_for_the_recovery() {
+    let (mut server, _blocked) = start_recovering();
+    assert!(server.stop().expect("it stops").success());
+    assert!(server.log().contains("Server Exiting"));
 }
 
 #[test]

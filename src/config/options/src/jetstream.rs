@@ -106,9 +106,6 @@ impl Default for ScrubOptions {
     }
 }
 
-/// How long clients wait for JetStream at a start, unless `--recovery_wait` says otherwise.
-const RECOVERY_WAIT: Duration = Duration::from_secs(5);
-
 /// `jetstream` of the server.
 #[derive(Clone, Debug, PartialEq)]
 pub struct JetStreamOptions {
@@ -127,8 +124,8 @@ pub struct JetStreamOptions {
     pub scrub: ScrubOptions,
     /// How long after the return of a server the leaders of streams are spread again; zero for never.
     pub balance_delay: Duration,
-    /// How long clients wait for JetStream at startup. After that they can connect while it continues to recover.
-    pub recovery_wait: Duration,
+    /// After this time, clients can connect while JetStream continues to recover; `None` for only after the recovery.
+    pub recovery_wait: Option<Duration>,
     /// Bytes in memory; `None` is chosen by the machine.
     pub memory_bytes_max: Option<u64>,
     /// Bytes on disk; `None` is chosen by the machine.
@@ -169,7 +166,7 @@ impl Default for JetStreamOptions {
             keep_deleted: Duration::ZERO,
             scrub: ScrubOptions::default(),
             balance_delay: Duration::from_secs(60),
-            recovery_wait: RECOVERY_WAIT,
+            recovery_wait: None,
             memory_bytes_max: None,
             store_bytes_max: None,
             domain: None,

@@ -4,12 +4,11 @@ use std::fs::{self, File};
 use std::io::Write;
 use std::net::TcpStream;
 use std::path::Path;
-use std::time::Duration;
 
 use nats_rs_embed::{Builder, Error, Server};
 use serde_json::json;
 
-use crate::support::{PATIENCE, Port, connect, create_stream, request, stream_info, wait_until};
+use crate::support::{Port, connect, create_stream, request, stream_info, wait_until};
 
 fn start_with_log(builder: Builder, log: &Path) -> Server {
     // With only one subscriber in the process, `tracing` lets the thread that first reaches an event decide whether that is enabled.
@@ -47,9 +46,9 @@ fn disk_hangs(monitor: &Port) -> bool {
 }
 
 #[tokio::test]
-async fn a_recovery_that_hangs_concerns_one_server_and_can_be_stopped() {
+async fn a_recovery_that_hangs_delays_the_start_of_one_server() {
     let directory = tempfile::tempdir().unwrap();
-    let [store, log, pipe, saved] = ["store", "log", "pipe", "saved"].map(|name| directory.path().join(name));
+    let [store, pipe, saved] = ["store", "pipe", "saved"].map(|name| directory.path().join(name));
     let monitors = [Port::reserve(), Port::reserve()];
     let [builder, neighbour] =
         monitors.each_ref().map(|port| Server::builder().config(format!("http: {}", port.address)));
@@ -68,24 +67,18 @@ async fn a_recovery_that_hangs_concerns_one_server_and_can_be_stopped() {
     fs::rename(&meta, &saved).unwrap();
     fs::hard_link(&pipe, &meta).unwrap();
     let neighbour = neighbour.start().unwrap();
-    // If an assertion fails, a drop would wait for the pipe.
-    let server = std::mem::ManuallyDrop::new(start_with_log(builder.clone(), &log));
+    let starting = std::thread::spawn(move || builder.start());
+    wait_until("the monitoring port", || TcpStream::connect(monitors[0].address).is_ok());
     wait_until("the disk to hang", || disk_hangs(&monitors[0]));
     assert!(!disk_hangs(&monitors[1]));
-    assert!(matches!(server.wait_for_jetstream(Duration::ZERO), Err(Error::JetStreamNotReady { .. })));
     neighbour.shutdown().unwrap();
 
-    let stopping = std::thread::spawn(move || std::mem::ManuallyDrop::into_inner(server).shutdown());
-    wait_until("the stop", || fs::read_to_string(&log).unwrap().contains("Server Exiting"));
-    assert!(matches!(builder.clone().start(), Err(Error::StoreInUse { .. })));
-    assert!(!stopping.is_finished());
+    assert!(matches!(Server::builder().jetstream(&store).start(), Err(Error::StoreInUse { .. })));
+    assert!(!starting.is_finished());
     fs::rename(&saved, &meta).unwrap();
     let _writer = File::options().read(true).write(true).open(&pipe).unwrap();
-    stopping.join().unwrap().unwrap();
-    assert!(!fs::read_to_string(&log).unwrap().contains("Starting restore"), "no stream is opened after the stop");
 
-    let server = builder.start().unwrap();
-    server.wait_for_jetstream(PATIENCE).unwrap();
+    let server = starting.join().unwrap().unwrap();
     let client = connect(&server).await;
     for name in ["A", "B"] {
         assert_eq!(stream_info(&client, name).await["state"]["messages"], 1);

@@ -17,6 +17,7 @@ use crate::journal_flusher::JournalFlusher;
 use crate::leftovers::deleted::DeletedStreams;
 use crate::leftovers::erasures::Erasures;
 use crate::pool::Pool;
+use crate::recovery_progress::RecoveryProgress;
 use crate::settings::{Queues, Settings};
 use crate::stream_owner::StreamOwner;
 use crate::thread_plan::PoolPlan;
@@ -70,6 +71,7 @@ pub(crate) struct JetStreamContext {
     pub(crate) erasures: Erasures,
     /// Held while the files of a stream that was set aside are changed.
     pub(crate) set_aside: parking_lot::Mutex<()>,
+    pub(crate) recovery_progress: RecoveryProgress,
     /// Whether streams were recovered at the start.
     is_recovered: AtomicBool,
     is_stopping: AtomicBool,
@@ -106,6 +108,7 @@ impl JetStreamContext {
             deleted: DeletedStreams::default(),
             erasures: Erasures::default(),
             set_aside: Default::default(),
+            recovery_progress: RecoveryProgress::default(),
             is_recovered: AtomicBool::new(false),
             is_stopping: AtomicBool::new(false),
             membership,

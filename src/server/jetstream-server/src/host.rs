@@ -127,6 +127,14 @@ impl JetStream {
         self.context.is_recovered()
     }
 
+    /// Returns how many streams the recovery has handled; `None` before it has found any, and after its end.
+    pub fn recovery_progress(&self) -> Option<String> {
+        if self.is_recovered() {
+            return None;
+        }
+        self.context.recovery_progress.describe()
+    }
+
     /// Returns the cluster; `None` on a single server.
     pub(crate) fn cluster(&self) -> Option<&Arc<Cluster>> {
         self.api.cluster()

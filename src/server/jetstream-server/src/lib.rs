@@ -40,6 +40,7 @@ mod pool;
 mod quota;
 mod receivers;
 mod recover;
+mod recovery_progress;
 mod report;
 mod reservation;
 mod restored;

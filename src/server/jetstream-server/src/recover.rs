@@ -42,6 +42,7 @@ pub(super) fn recover(context: &Arc<JetStreamContext>, accounts: &[Arc<JsAccount
         }
         account.set_missing(missing);
     }
+    context.recovery_progress.record_found(found.len());
     for_each_stream(context, RECOVERY_BATCH, &found, |(account, stream), batch| {
         if context.is_stopping() {
             return;
@@ -52,6 +53,7 @@ pub(super) fn recover(context: &Arc<JetStreamContext>, accounts: &[Arc<JsAccount
             keep_offline(account, &stream.name, OfflineStream { config: None, reason });
             batch.recover();
         }
+        context.recovery_progress.record_done();
     });
 }
 

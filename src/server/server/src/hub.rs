@@ -215,7 +215,10 @@ impl Hub {
         Ok(doors)
     }
 
-    /// Starts JetStream and waits for its streams, but not for longer than `recovery_wait`.
+    /// Starts JetStream and waits until it has recovered its files, or for `recovery_wait` if that is set.
+    ///
+    /// A stream that is not open has no subscription, so the server would drop what a client publishes to it. The recovery
+    /// must never wait for another server: the ports for those open only after it.
     fn start_jetstream(&mut self) -> Result<(), StartError> {
         let commands = self.commands.clone();
         // A hub that is gone needs to know no more.
@@ -225,7 +228,9 @@ impl Hub {
         let Some(recovery) = self.jetstream.start_aside(&self.jetstream_options(), published, clock, ended)? else {
             return Ok(());
         };
-        let wait = self.options.jetstream.recovery_wait;
+        // Init scripts and reloaders need the process ID during a long recovery too. This server has the store by now.
+        self.write_pid_file();
+        let wait = self.options.jetstream.recovery_wait.unwrap_or(Duration::MAX);
         if let Some(outcome) = recovery.wait(wait) {
             return Ok(outcome?);
         }
@@ -449,15 +454,18 @@ impl Hub {
         self.jetstream.follow_removal(|| self.jetstream_options(), &self.shared.published, &self.shared.clock);
     }
 
-    /// Tells launchers who and where the server is. A file that can't be written is no reason not to serve.
-    pub(crate) fn write_process_files(&mut self) {
-        let process = &self.options.process;
-        if let Some(path) = &process.pid_file
+    fn write_pid_file(&self) {
+        if let Some(path) = &self.options.process.pid_file
             && let Err(error) = process_files::write_pid(path)
         {
             tracing::error!("Could not write pidfile: {path}: {error}");
         }
-        if let Some(folder) = &process.ports_file_dir {
+    }
+
+    /// Tells launchers who and where the server is. A file that can't be written is no reason not to serve.
+    pub(crate) fn write_process_files(&mut self) {
+        self.write_pid_file();
+        if let Some(folder) = &self.options.process.ports_file_dir {
             let [nats, websocket] =
                 [ClientPort::Standard, ClientPort::Websocket].map(|port| self.client_ports.urls(port, &self.options));
             let [cluster, leafnodes] =

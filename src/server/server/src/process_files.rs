@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 /// The name that launchers look for, whatever the program is called.
 const PROGRAM: &str = "nats-server";
 
-/// Finds out whether the process id can be written, which is done only when signals are listened to.
+/// Finds out whether the process id can be written, which is done only when the server has its ports and its store.
 pub(crate) fn check_pid_file(path: &str) -> io::Result<()> {
     std::fs::File::options().append(true).create(true).open(path).map(|_| ())
 }

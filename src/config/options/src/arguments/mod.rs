@@ -324,7 +324,7 @@ const SETTINGS: &[Flag<Options>] = &[
     flag(&["sd", "store_dir"], Set::Text(|o, directory| o.jetstream.store_dir = text(directory))),
     flag(&["balance_delay"], Set::Duration(|o, delay| o.jetstream.balance_delay = delay)),
     flag(&["scrub_interval"], Set::Duration(|o, interval| o.jetstream.scrub.interval = interval)),
-    flag(&["recovery_wait"], Set::Duration(|o, wait| o.jetstream.recovery_wait = wait)),
+    flag(&["recovery_wait"], Set::Duration(|o, wait| o.jetstream.recovery_wait = Some(wait))),
     flag(&["scrub_cpu"], Set::Percent(|o, percent| o.jetstream.scrub.cpu_percent = percent)),
     flag(
         &["max_metrics_series"],

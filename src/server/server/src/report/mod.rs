@@ -221,19 +221,29 @@ impl Reports {
         health
     }
 
-    /// Whether clients were let in before all streams were recovered.
+    /// Whether JetStream has yet to recover some of its streams.
     fn is_recovering(&self) -> bool {
         self.jetstream.get().is_some_and(|jetstream| !jetstream.is_recovered())
     }
 
     /// Whether recovery is done.
     pub(crate) fn startupz(&self) -> Probe {
-        Probe::startupz(&self.probe_source(Vec::new()))
+        self.with_progress(Probe::startupz(&self.probe_source(Vec::new())))
     }
 
     /// Whether the server is ready for clients.
     pub(crate) fn readyz(&self) -> Probe {
-        Probe::readyz(&self.probe_source(self.asset_faults()))
+        self.with_progress(Probe::readyz(&self.probe_source(self.asset_faults())))
+    }
+
+    /// Adds to a probe that fails during the recovery how far that is.
+    fn with_progress(&self, mut probe: Probe) -> Probe {
+        if !probe.error.is_empty()
+            && let Some(progress) = self.jetstream.get().and_then(|jetstream| jetstream.recovery_progress())
+        {
+            probe.error = format!("{}: {progress}", probe.error);
+        }
+        probe
     }
 
     fn asset_faults(&self) -> Vec<String> {
