@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use cmd_base::error::CommandError;
-use options::{Invocation, Loaded, LoggingOptions, ServeArguments, Warning};
+use options::{Invocation, Loaded, LoggingOptions, Options, ServeArguments, Warning};
 use server::{ConfigSource, Server, Start};
 
 use crate::server_log;
@@ -277,8 +277,22 @@ fn check_reload(old: &ServeArguments, new: &ServeArguments) -> Result<ExitCode, 
 fn load(arguments: &ServeArguments) -> Result<Loaded, String> {
     let source = arguments.config_file.as_ref().map_or(ConfigSource::Defaults, |file| ConfigSource::File(file.into()));
     server::load_config(&source, |loaded| {
-        arguments.overrides.apply(&mut loaded.options).map_err(|conflict| conflict.to_string())
+        arguments.overrides.apply(&mut loaded.options).map_err(|conflict| conflict.to_string())?;
+        apply_default_store_dir(&mut loaded.options);
+        Ok(())
     })
+}
+
+/// Replaces the temporary store by the directory that the systemd unit names, whose `/tmp` does not outlast a restart.
+///
+/// The unit cannot pass `--store_dir`, because that would override the configuration.
+fn apply_default_store_dir(options: &mut Options) {
+    if options.jetstream.is_enabled
+        && options.jetstream.has_temporary_store()
+        && let Ok(directory) = std::env::var("NATS_RS_DEFAULT_STORE_DIR")
+    {
+        options.jetstream.store_dir = Some(directory);
+    }
 }
 
 fn print(text: &str) {

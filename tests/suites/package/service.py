@@ -179,3 +179,16 @@ for config, name, is_lame_duck in (
     server = start(0).await_log("Server is ready")
     server.send_signal(getattr(signal, name))
     check(("Entering lame duck mode" in server.expect_exit()) == is_lame_duck, f"{name} has the wrong effect with {config}")
+
+# The service gets a new /tmp at each start.
+(work / "0.conf").write_text("port: 4230, jetstream {}")
+shutil.rmtree(work / "0-StateDirectory")
+server = start(0).await_log("Server is ready")
+tool("stream add DEFAULT --subjects default")
+tool("pub -J default kept")
+server.send_signal(getattr(signal, unit["KillSignal"][0]))
+check("Temporary storage directory" not in server.expect_exit(), "the server takes the state directory for a temporary one")
+server = start(0).await_log("Server is ready")
+check("kept" in tool("stream get DEFAULT 1"), "a restart deletes the default store")
+server.send_signal(getattr(signal, unit["KillSignal"][0]))
+server.expect_exit()
