@@ -63,7 +63,8 @@ impl SingleFlags {
     pub(crate) fn check(&self, root: &Command, matches: &ArgMatches) -> Result<(), clap::Error> {
         let (path, command, matches) = effects::called(root, matches);
         for flag in command.get_arguments() {
-            if !self.0.iter().any(|(of, id)| *of == path && id == flag.get_id()) {
+            // A flag of a noun applies to its verbs too.
+            if !self.0.iter().any(|(of, id)| path.starts_with(of) && id == flag.get_id()) {
                 continue;
             }
             let occurrences = matches.get_raw_occurrences(flag.get_id().as_str()).into_iter().flatten();
@@ -141,10 +142,11 @@ mod tests {
         for line in [
             "x stream purge S --subject a --subject b",
             "x s purge S --keep 1 --keep=2",
-            "x stream rm S --account A --account B",
+            "x consumer pause S C 1h --account A --account B",
             "x stream add S --config a.json --config b.json",
             "x stream export S --since 1h --since 2h",
             "x backup restore b --rename A --rename B",
+            "x server report cpu --archive a --archive b",
             "x migrate finish --state a --state b",
         ] {
             assert_eq!(error_of(line), Some(ErrorKind::ArgumentConflict), "{line}");

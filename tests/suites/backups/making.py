@@ -42,6 +42,23 @@ def a_backup_is_of_one_moment(server_count: int, config: dict[str, str], options
         assert scene.take("KV_B", "C", 1) == [6]
 
 
+def a_backup_without_a_damaged_message_fails() -> None:
+    with Scene() as scene:
+        # The limit makes the blocks small.
+        scene.stream("S", max_bytes=120_000)
+        scene.fill(["S"] * 100, 1000)
+        server = scene.members[0]
+        server.stop()
+        scene.start_servers()
+        # The start has emptied the cache, and reads no block in the middle.
+        [block] = server.directory.glob("store/**/streams/S/msgs/2.blk")
+        with block.open("r+b") as file:
+            file.seek(500)
+            file.write(b"damage")
+        scene.fails("backup create S b", 9, "could not read")
+        assert scene.json("backup info b")["messages"] == 99
+
+
 def overwriting(scene: Scene) -> Relay:
     relay = scene.relay()
     relay.after(lambda: scene.fill(KEYS[:3] + KEYS[-20:], 1), received=50_000)
@@ -160,6 +177,7 @@ CASES = [
     *((a_backup_is_of_one_moment, *each) for each in SOME_MOMENTS + size([], MOMENTS, MOMENTS)),
     *((the_tool_completes_a_bucket_of_nats_server, each) for each in (False, True)),
     (the_tool_completes_a_piped_bucket_of_nats_server,),
+    (a_backup_without_a_damaged_message_fails,),
     (a_completed_bucket_has_no_purged_or_discarded_value,),
     (the_tool_completes_an_object_store_of_nats_server,),
     *((a_backup_that_cannot_be_completed_restores_but_fails, each) for each in (False, True)),

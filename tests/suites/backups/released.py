@@ -21,9 +21,11 @@ from support.programs import ROOT
 def restores_whole(site: BusySite, stream: str, truth: Json) -> None:
     assert len(truth["messages"]) < truth["announced"]
     for command in ["validate"], ["restore", "--dry-run"], ["restore"]:
-        run = site.check("backup", *command, stream, changes=[f"app/{stream}"] if command == ["restore"] else [])
+        changes = [f"app/{stream}"] if command == ["restore"] else []
+        run = site.check("backup", *command, stream, changes=changes, may_fail=True, admission="can be missing")
         # A queue or a log only lacks what had left it anyway.
-        assert ("missing" in run.stderr) == stream.startswith(("KV_", "OBJ_")), str(run)
+        expected = (9, True) if stream.startswith(("KV_", "OBJ_")) else (0, False)
+        assert (run.status, "missing" in run.stderr) == expected, str(run)
 
     connection = site.app.connection
     messages = [

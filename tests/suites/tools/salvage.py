@@ -167,8 +167,8 @@ class Row:
         self.run("store", "diff", store, store, "ORDERS")
         self.run("store", "du", store)
         self.run("store", "to-backup", store, "ORDERS", beside / "backup")
-        self.run("backup", "validate", beside / "backup", status=0)
-        self.run("backup", "to-store", beside / "backup", beside / "store", status=0)
+        self.run("backup", "validate", beside / "backup", status=9 if self.lost or self.status else 0)
+        self.run("backup", "to-store", beside / "backup", beside / "store", status=9 if self.lost or self.status else 0)
         saved = self.run("backup", "cat", beside / "backup", "-o", "jsonl", status=0, names_losses=False)
         assert sequences_in(saved.stdout) == readable
 

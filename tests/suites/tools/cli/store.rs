@@ -452,8 +452,8 @@ fn a_damaged_backup_ends_validation_with_the_status_of_findings() {
         tool.run("backup info {}", &[name]).fails(1, "backup.s2");
         // It is one chunk with everything in it, of which no part can be vouched for unless it is only cut.
         let left = tool.run("backup cat {} --partial --raw", &[name]);
-        assert!(left.stderr.contains("Omitted: messages "), "{left:?}");
-        assert_eq!(left.succeeds().is_empty(), !is_cut);
+        left.fails(9, "omitted: messages ");
+        assert_eq!(left.stdout.is_empty(), !is_cut);
     }
     tool.run("backup validate {}", &["/nowhere/at/all"]).fails(3, "No such file");
 }

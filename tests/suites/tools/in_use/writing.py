@@ -53,7 +53,7 @@ def objects_that_are_skipped_or_written_meanwhile_stay(site: ToolSite) -> None:
     for name in "linked", "sub":
         (site.work / "tree" / name).symlink_to(f"../{name}")
     relay = site.when(lambda _: put_empty_object(site, "TREE", "rewritten"), sent=b"PUB $O.TREE.M.", nth=2)
-    assert "skipped linked" in site.expect("object sync tree TREE --prune --yes", "app/OBJ_TREE", through=relay).stderr
+    assert "skipped linked" in site.expect("object sync tree TREE --prune --yes", "app/OBJ_TREE", [9], relay).stderr
     assert site.entries("OBJ_TREE").keys() == {"plain", "linked", "sub/below", "rewritten"}
 
     site.prepare("object export TREE exported", "object add REFILLED")
