@@ -2,6 +2,7 @@
 
 import json
 import subprocess
+import time
 
 from scene import NARROW_WINDOW, Scene
 
@@ -9,6 +10,7 @@ from support.busy.connection import Request
 from support.programs import GO, OURS, program
 from support.relay import Relay
 from support.size import size
+from support.wait import wait_until
 
 KEYS = [f"$KV.B.k{number}" for number in range(400)]
 # Together, more than a block, and more than nats-server compresses ahead.
@@ -45,12 +47,14 @@ def a_backup_is_of_one_moment(server_count: int, config: dict[str, str], options
 def a_backup_without_a_damaged_message_fails() -> None:
     with Scene() as scene:
         # The limit makes the blocks small.
-        scene.stream("S", max_bytes=120_000)
+        scene.stream("S", max_bytes=120_000, duplicate_window=100_000_000)
         scene.fill(["S"] * 100, 1000)
         server = scene.members[0]
         server.stop()
+        # A start reads the blocks within the duplicate window, and the server would repair the file from its memory.
+        stopped = time.monotonic()
+        wait_until("the window has passed", lambda: time.monotonic() - stopped > 0.2)
         scene.start_servers()
-        # The start has emptied the cache, and reads no block in the middle.
         [block] = server.directory.glob("store/**/streams/S/msgs/2.blk")
         with block.open("r+b") as file:
             file.seek(500)
@@ -150,7 +154,9 @@ def a_backup_that_cannot_be_completed_restores_but_fails(is_piped: bool) -> None
         if not is_piped:
             assert "can be missing" in json.loads(runs[0].stdout)["warnings"][0]
             scene.replace_servers(OURS)
-            runs += [scene.run("backup", *words, "b") for words in (["validate"], ["restore", "--dry-run"], ["restore"])]
+            runs += [
+                scene.run("backup", *words, "b") for words in (["validate"], ["restore", "--dry-run"], ["restore"])
+            ]
             assert scene.state("KV_B")["messages"] == len(KEYS) - 20
         for run in runs:
             assert run.status == 9, run.stderr

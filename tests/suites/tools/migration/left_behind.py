@@ -1,6 +1,6 @@
 """Lets an application that has not moved store and create things on the source, before the migration is finished.
 
-    left_behind.py PROGRAM SOURCE TARGET
+left_behind.py PROGRAM SOURCE TARGET
 """
 
 import asyncio
@@ -8,7 +8,7 @@ import sys
 
 sys.dont_write_bytecode = True
 
-from sides import PATIENCE, SECOND, Side, Tool, run, until  # noqa: E402
+from sides import PATIENCE, SECOND, Side, Tool, Workspace, run, until
 
 # The stream MARKED also adds messages by itself.
 CONFIGS = {
@@ -19,7 +19,7 @@ CONFIGS = {
 }
 
 
-async def main(workspace):
+async def main(workspace: Workspace) -> None:
     old, new = Side(sys.argv[2], "old", workspace), Side(sys.argv[3], "new", workspace)
     await asyncio.gather(old.connect(), new.connect())
     tool = Tool(workspace)
@@ -34,7 +34,7 @@ async def main(workspace):
     await old.api("STREAM.CREATE.LATE", {"name": "LATE"})
     await old.api("CONSUMER.CREATE.QUIET.late", {"stream_name": "QUIET", "config": {"durable_name": "late"}})
 
-    async def is_sourced():
+    async def is_sourced() -> int:
         return (await old.state("ALL"))["messages"]
 
     await until("ALL has the order", is_sourced)
