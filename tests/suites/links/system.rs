@@ -4,8 +4,8 @@ use rustix::process::Signal;
 use serde_json::Value;
 
 use crate::links::client::{Client, json_of, sync, sync_all};
-use crate::links::config::{ACCOUNTS, KINDS, Kind, hub, remote, spoke};
-use crate::links::network::{MIXES, eventually, in_mixes, run, wide_mixes};
+use crate::links::config::{ACCOUNTS, KINDS, Kind, cluster, gateway, hub, remote, spoke};
+use crate::links::network::{MIXES, Node, OURS, eventually, in_mixes, items, run, wide_mixes};
 
 /// Sends a request and returns the names of the first `count` servers that respond, sorted.
 #[track_caller]
@@ -129,7 +129,7 @@ fn leafnodes_cause_connect_and_disconnect_events() {
 #[test]
 fn the_connection_limit_of_an_account_covers_all_servers() {
     run(MIXES, &[Kind::Route, Kind::Gateway], |network, kind| {
-        let [a, b] = network.pair_with(kind, &ACCOUNTS.replace("ONE {", "ONE { limits { max_connections: 2 },"));
+        let [a, b] = network.pair_with(kind, &limited_accounts(2));
         let system = [a.client("sys"), b.client("sys")];
         let reports = system[1].subscribe("$SYS.ACCOUNT.ONE.SERVER.CONNS");
         sync_all(&system);
@@ -146,6 +146,75 @@ fn the_connection_limit_of_an_account_covers_all_servers() {
         eventually("errors", rejection, || b.try_client("one").err().unwrap_or_default());
         drop(second);
         eventually("a client is accepted", true, || b.try_client("one").is_ok());
+    });
+}
+
+/// Returns [`ACCOUNTS`] with a limit of clients for the account ONE.
+fn limited_accounts(clients_max: u64) -> String {
+    ACCOUNTS.replace("ONE {", &format!("ONE {{ limits {{ max_connections: {clients_max} }},"))
+}
+
+/// Waits until a server counts this many clients of the account ONE, on all servers together.
+#[track_caller]
+fn await_count(node: &Node<'_>, count: u64) {
+    let system = node.client("sys");
+    let subject = format!("$SYS.REQ.SERVER.{}.EXPVARZ", node.id());
+    eventually(&format!("the clients that {} counts", node.name), count, || {
+        let response = json_of(&system.request(&subject, r#"{"inventory":true}"#));
+        let limits = items(&response["data"]["inventory"]["limits"]);
+        limits
+            .iter()
+            .find(|limit| limit["setting"] == "max_connections")
+            .map_or(Value::Null, |limit| limit["used"].clone())
+    });
+}
+
+#[test]
+fn the_clients_of_a_crashed_server_stop_counting_in_all_clusters() {
+    run(OURS, &[()], |network, ()| {
+        let accounts = limited_accounts(3);
+        let east = [accounts.as_str(), &gateway("EAST", &[("WEST", "W")], "")];
+        let west = network.start("W", &[&accounts, &gateway("WEST", &[("EAST", "A")], "")]);
+        let [a, mut b] = network.cluster("EAST", ["A", "B"], &east);
+        sync_all(&[a.client("sys"), b.client("sys"), west.client("sys")]);
+        let _clients = [a.client("one"), west.client("one"), b.client("one")];
+        await_count(&a, 3);
+        await_count(&west, 3);
+        b.kill();
+        await_count(&a, 2);
+        await_count(&west, 2);
+        a.client("one").flush();
+    });
+}
+
+#[test]
+fn a_server_reports_a_crash_to_those_that_do_not_notice_it() {
+    // nats-server keeps counting the clients of a crashed server, as does a server without a connection to it.
+    run(&["ours,ours,go"], &[()], |network, ()| {
+        let [a, mut b, c] = network.cluster("C", ["A", "B", "C"], &[&limited_accounts(3)]);
+        sync_all(&[a.client("sys"), b.client("sys"), c.client("sys")]);
+        let _clients = [a.client("one"), c.client("one"), b.client("one")];
+        await_count(&a, 3);
+        b.kill();
+        eventually("a client is accepted", true, || c.try_client("one").is_ok());
+    });
+}
+
+#[test]
+fn the_clients_of_a_server_that_was_cut_off_count_again() {
+    run(OURS, &[()], |network, ()| {
+        let accounts = limited_accounts(2);
+        let proxy = network.proxy("PA.route", "A.route");
+        let a = network.start("A", &[&accounts, &cluster("C", &[], "advertise: \"<PA.route>\"")]);
+        let b = network.start("B", &[&accounts, &cluster("C", &["PA"], "")]);
+        sync_all(&[a.client("sys"), b.client("sys")]);
+        let _clients = [a.client("one"), b.client("one")];
+        await_count(&a, 2);
+        proxy.block();
+        await_count(&a, 1);
+        proxy.heal();
+        await_count(&a, 2);
+        await_count(&b, 2);
     });
 }
 

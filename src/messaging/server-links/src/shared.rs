@@ -1,6 +1,6 @@
 //! What all connections to other servers share: the topology, and the table of these connections.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -59,7 +59,8 @@ struct Entry {
 }
 
 impl Peering {
-    /// A server that knows no other yet. It calls `wake` when [`Self::poll_dials`] or [`Self::facts`] may have changed.
+    /// A server that knows no other yet. It calls `wake` when [`Self::poll_dials`], [`Self::facts`] or
+    /// [`Self::linked_servers`] may have changed.
     pub fn new(
         settings: PeerSettings,
         accounts: Arc<AccountDirectory>,
@@ -165,6 +166,13 @@ impl Peering {
         records
     }
 
+    /// The IDs of the servers with which this one has a route or a gateway connection.
+    pub fn linked_servers(&self) -> BTreeSet<String> {
+        let state = self.state.lock();
+        let records = state.connections.values().filter_map(|entry| entry.record.as_ref());
+        records.filter(|record| !record.peer.kind.is_leafnode()).map(|record| record.info.server_id.clone()).collect()
+    }
+
     /// Whether a problem should be logged. Servers retry every second, and mostly fail for the same reason.
     pub fn is_new_problem(&self, problem: &str, now: Moment) -> bool {
         let mut problems = self.problems.lock();
@@ -204,6 +212,7 @@ impl Peering {
 
     pub(crate) fn set_record(&self, id: ConnectionId, record: Option<PeerRecord>) {
         self.state.lock().connections.entry(id).and_modify(|entry| entry.record = record);
+        (self.wake)();
     }
 
     /// Takes a closed connection out of the table.

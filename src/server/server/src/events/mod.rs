@@ -14,6 +14,7 @@ mod other_servers;
 mod queue;
 mod service;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -29,6 +30,7 @@ use server_core::{
     publish_internal,
 };
 use service::{peer_events, services};
+use tokio::sync::watch;
 
 use crate::records::feature_flags;
 
@@ -62,6 +64,8 @@ pub(crate) struct Events {
     queue: Arc<RequestQueue>,
     installed: Mutex<Installed>,
     pub(crate) other_servers: Mutex<other_servers::OtherServers>,
+    /// The IDs of the servers with a route or gateway connection to this one, for the system thread.
+    pub(crate) linked_servers: watch::Sender<BTreeSet<String>>,
 }
 
 impl Events {
@@ -74,6 +78,7 @@ impl Events {
             queue,
             installed: Mutex::default(),
             other_servers: Mutex::default(),
+            linked_servers: watch::Sender::default(),
         };
         (events, requests)
     }
@@ -86,6 +91,13 @@ impl Events {
     /// Whether one of the other servers that this one hears of has JetStream.
     pub(crate) fn knows_jetstream_server(&self) -> bool {
         self.other_servers.lock().have_jetstream()
+    }
+
+    /// Wakes the system thread if the servers differ from those of the last call.
+    pub(crate) fn set_linked_servers(&self, linked: BTreeSet<String>) {
+        if *self.linked_servers.borrow() != linked {
+            self.linked_servers.send_replace(linked);
+        }
     }
 
     /// Requests to the system account that wait.

@@ -32,7 +32,41 @@ struct OtherServer {
     seen: Moment,
     heartbeats: u64,
     clock_samples: u32,
+    contact: Contact,
+    /// The server block of its latest report of connections.
+    reported_as: ServerInfo,
     accounts: BTreeMap<String, Counted>,
+}
+
+/// Whether the connections of a server count.
+///
+/// | From | Event | To |
+/// |---|---|---|
+/// | any | its last route or gateway connection closes | `Lost` |
+/// | `Lost` | it has such a connection again | `Reconnected` |
+/// | any | its heartbeat arrives | `Normal` |
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Contact {
+    #[default]
+    Normal,
+    /// Its reports are ignored: those that still wait in the queue are from before the loss.
+    Lost,
+    /// Its reports count again. Its subscriptions may not have arrived yet.
+    Reconnected,
+}
+
+/// The connections of a server that was lost. They count until this is dropped.
+#[derive(Debug)]
+pub(super) struct LostServer {
+    pub(super) server: ServerInfo,
+    accounts: BTreeMap<String, Counted>,
+}
+
+impl LostServer {
+    pub(super) fn accounts_in_use(&self) -> impl Iterator<Item = &str> {
+        let in_use = self.accounts.iter().filter(|(_, counted)| counted.clients > 0 || counted.leafnodes > 0);
+        in_use.map(|(name, _)| name.as_str())
+    }
 }
 
 /// Connections on another server, which count in their account for as long as this exists.
@@ -101,6 +135,7 @@ impl OtherServers {
                 info.name
             );
         }
+        server.contact = Contact::Normal;
         server.heartbeats += 1;
         server.heartbeats == 1
     }
@@ -111,7 +146,13 @@ impl OtherServers {
         account: &Arc<AccountState>,
         now: Moment,
     ) {
+        if self.0.get(&event.server.id).is_some_and(|server| server.contact == Contact::Lost) {
+            return;
+        }
         let Some(server) = self.seen(&event.server, now) else { return };
+        if event.server.sequence >= server.reported_as.sequence {
+            server.reported_as.clone_from(&event.server);
+        }
         let counted = server.accounts.entry(event.stat.account.clone()).or_insert_with(|| Counted {
             account: Arc::clone(account),
             clients: 0,
@@ -136,6 +177,25 @@ impl OtherServers {
             server.has_stopped = true;
             server.accounts.clear();
         }
+    }
+
+    /// Notes that the last route or gateway connection with a server has closed; `None` if it has never reported.
+    pub(super) fn record_loss(&mut self, id: &str) -> Option<LostServer> {
+        let server = self.0.get_mut(id)?;
+        server.contact = Contact::Lost;
+        Some(LostServer { server: server.reported_as.clone(), accounts: std::mem::take(&mut server.accounts) })
+    }
+
+    /// Notes that a server has a route or gateway connection; `true` if it was lost.
+    pub(crate) fn record_link(&mut self, id: &str) -> bool {
+        let Some(server) = self.0.get_mut(id).filter(|server| server.contact == Contact::Lost) else { return false };
+        server.contact = Contact::Reconnected;
+        true
+    }
+
+    /// Whether a server was lost since its last heartbeat.
+    pub(crate) fn was_lost(&self, id: &str) -> bool {
+        self.0.get(id).is_some_and(|server| server.contact != Contact::Normal)
     }
 
     /// Forgets the reports that have not been repeated.
@@ -175,6 +235,26 @@ mod tests {
         let info = ServerInfo { id: "1".into(), jetstream: true, ..ServerInfo::default() };
         servers.record_shutdown(&info, now.mono);
         assert_eq!((servers.record_heartbeat(&info, now), servers.len(), servers.have_jetstream()), (false, 0, false));
+    }
+
+    #[test]
+    fn the_reports_of_a_lost_server_count_only_after_its_return() {
+        let mut servers = OtherServers::default();
+        let account = crate::accounts::Accounts::default().get_or_create(&account::AccountName::new("A"));
+        let counted = || account.counters.remote_connections.load(Ordering::Relaxed);
+        let mut report = AccountConnectionsEvent::default();
+        report.server.id = "1".into();
+        report.stat.connections = 2;
+        servers.record_connections(&report, &account, Moment::default());
+        assert_eq!(counted(), 2);
+
+        drop(servers.record_loss("1"));
+        servers.record_connections(&report, &account, Moment::default());
+        assert_eq!(counted(), 0, "a report that was in the queue");
+
+        assert!(servers.record_link("1"));
+        servers.record_connections(&report, &account, Moment::default());
+        assert_eq!(counted(), 2);
     }
 
     #[test]

@@ -27,6 +27,7 @@ pub(crate) async fn follow_topology(shared: Arc<Shared>, threads: Arc<[NetworkTh
                 connection.send(ConnectionCommand::SendInfo);
             }
         }
+        shared.events.set_linked_servers(shared.peering.linked_servers());
         let (dials, next) = shared.peering.poll_dials(shared.clock.mono());
         let replication_host = shared.published.replication_host.lock().clone();
         if let Some(host) = replication_host {

@@ -7,6 +7,7 @@ mod statsz_timer;
 mod subscribers;
 mod user_info;
 
+use std::collections::BTreeSet;
 use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -55,6 +56,9 @@ pub(crate) struct SystemTask {
     batch: Batch,
     statsz: StatszTimer,
     counts: OpenCounts,
+    link_changes: watch::Receiver<BTreeSet<String>>,
+    /// The value of `link_changes` that was handled last.
+    linked_servers: BTreeSet<String>,
     unfinished: JoinSet<Completion>,
     /// What the request that is being answered counts for in its queue. If it waits for another thread, it takes that along.
     share: Option<server_core::Share>,
@@ -63,6 +67,9 @@ pub(crate) struct SystemTask {
 impl SystemTask {
     pub(crate) fn new(shared: Arc<Shared>, reports: Arc<Reports>, commands: mpsc::Sender<HubCommand>) -> Self {
         let statsz = StatszTimer::new(shared.clock.mono());
+        let mut link_changes = shared.events.linked_servers.subscribe();
+        // A server may have connected before this thread started.
+        link_changes.mark_changed();
         Self {
             shared,
             reports,
@@ -70,6 +77,8 @@ impl SystemTask {
             batch: Batch::new(SYSTEM_BATCH, Rng::from_system()),
             statsz,
             counts: OpenCounts::default(),
+            link_changes,
+            linked_servers: BTreeSet::new(),
             unfinished: JoinSet::new(),
             share: None,
         }
@@ -116,6 +125,10 @@ impl SystemTask {
                 if let Ok(complete) = finished {
                     complete(self);
                 }
+            }
+            Ok(()) = self.link_changes.changed() => {
+                self.batch.begin(self.shared.clock.now());
+                self.follow_links();
             }
             () = tokio::time::sleep_until(due) => {
                 self.batch.begin(self.shared.clock.now());

@@ -44,6 +44,10 @@ impl SystemTask {
         match event {
             PeerEvent::Heartbeat => {
                 let Heartbeat { server } = serde_json::from_slice(&message.payload)?;
+                if servers.lock().was_lost(&server.id) {
+                    // It has lost this server too, and has dropped these connections, also on other servers.
+                    shared.events.report_all_account_connections(&mut self.batch, &shared.published);
+                }
                 if server.id != view.info.server_id && servers.lock().record_heartbeat(&server, self.batch.now) {
                     self.record_server(Change::ServerJoined, &server);
                     self.greet_server(&server.id);
@@ -77,6 +81,22 @@ impl SystemTask {
             ),
         }
         Ok(())
+    }
+
+    /// Handles the servers that have lost their last route or gateway connection to this one, or got their first.
+    pub(super) fn follow_links(&mut self) {
+        let linked = self.link_changes.borrow_and_update().clone();
+        let Shared { published, events, .. } = &*self.shared;
+        for id in self.linked_servers.difference(&linked) {
+            events.drop_lost_server(&mut self.batch, published, id);
+        }
+        for id in linked.difference(&self.linked_servers) {
+            if events.other_servers.lock().record_link(id) {
+                // It responds to the heartbeat with its connections.
+                self.statsz.hurry(self.batch.now.mono);
+            }
+        }
+        self.linked_servers = linked;
     }
 
     fn record_server(&self, change: Change, server: &ServerInfo) {
