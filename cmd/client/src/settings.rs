@@ -22,7 +22,7 @@ pub struct ConnectionSettings {
     pub echo: bool,
     /// Where requests and answers are shown, if at all.
     pub trace: Option<TraceSink>,
-    /// What is told to the server when something that was begun there is given up, such as the consumer of a reader. Whoever
-    /// ends the process waits for it.
+    /// The requests that remove what a command has left on the server, such as the consumer of a reader. The process waits
+    /// for them before it ends.
     pub farewells: TaskTracker,
 }

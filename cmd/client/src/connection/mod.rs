@@ -136,7 +136,7 @@ impl Connection {
         self.timeout
     }
 
-    /// Sees to it that the server is told something although whoever begins this can't wait for it.
+    /// Sends a last request whose caller cannot wait for it, such as a `drop`.
     pub(crate) fn bid_farewell(&self, telling: impl Future<Output = ()> + Send + 'static) {
         // Without a runtime the connection is gone, too.
         if let Ok(runtime) = tokio::runtime::Handle::try_current() {
@@ -152,7 +152,7 @@ impl Connection {
         self.farewells.spawn(requests).await.unwrap_or(Err(Error::ConnectionLost))
     }
 
-    /// Takes the oldest complaint that nobody has seen.
+    /// Takes the oldest notice that was not taken yet.
     pub fn take_notice(&self) -> Option<Notice> {
         self.wire().notices().take()
     }

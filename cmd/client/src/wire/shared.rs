@@ -1,4 +1,4 @@
-//! [`Shared`]: what the users of a wire and its task both see. Nobody holds its two locks at once.
+//! [`Shared`]: what the users of a wire and its task both see. No thread holds both of its locks.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
@@ -75,7 +75,7 @@ impl Shared {
     pub(super) fn begin(&self, link: &Link) {
         let mut state = self.state();
         state.is_connected = true;
-        // Nobody waits for the `PONG` of the handshake.
+        // No caller waits for the `PONG` of the handshake.
         state.pings = VecDeque::from([oneshot::channel().0]);
         state.greeting = link.greeting.clone();
         state.update = None;
