@@ -107,8 +107,9 @@ fn a_cache_that_returns_drops_a_deleted_account() -> Result<()> {
     let full = start(OURS, &operator.config(&(seed + FULL), &jwts))?;
     delete(&operator, &full, &[&a])?;
     let cache = start(OURS, &operator.config(&(joining + "resolver { type: cache, dir: \"@DIR@/jwt\" }"), &jwts))?;
-    eventually("the deletion", || Ok(!has(&cache, &a)))?;
-    assert_eq!(login(&cache, &a)?, REJECTED);
+    // The cache removes the file first, and publishes the change to its connections afterwards.
+    eventually("the deletion", || Ok(!has(&cache, &a) && login(&cache, &a)? == REJECTED))?;
+    assert_eq!((login(&cache, &a)?.as_str(), has(&cache, &a)), (REJECTED, false));
     Ok(())
 }
 
