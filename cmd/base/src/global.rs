@@ -149,6 +149,7 @@ pub(crate) struct ServerArgs {
     #[arg(long, global = true, value_name = "PREFIX", hide_short_help = true)]
     pub(crate) inbox_prefix: Option<String>,
     /// Connect through a SOCKS5 proxy: socks5://[USER:PASSWORD@]HOST[:PORT]
+    #[allow(rustdoc::broken_intra_doc_links, reason = "the comment is a help text")]
     #[arg(
         long,
         global = true,

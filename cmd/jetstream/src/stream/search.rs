@@ -22,6 +22,7 @@ pub struct Args {
     #[arg(long, conflicts_with = "field")]
     headers: bool,
     /// Match a value in JSON bodies instead, given as .items[0].id or /items/0/id
+    #[allow(rustdoc::broken_intra_doc_links, reason = "the comment is a help text")]
     #[arg(long, value_name = "PATH", value_parser = pointer)]
     field: Option<String>,
     /// Invert the match
