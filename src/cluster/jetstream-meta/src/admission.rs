@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use jetstream_api::owner::keep_owner;
 use jetstream_api::request::StreamConfigRequest;
 use jetstream_api::{
     AccountLimits, ApiError, ErrorCode, ServerLimits, StorageType, StreamConfig, StreamContext, check_stream,
@@ -101,6 +102,7 @@ impl Admission<'_> {
         self.streams.check_online(name)?;
         if let Some(existing) = self.streams.find(name) {
             copy_level(&mut config.metadata, &existing.metadata);
+            keep_owner(&mut config.metadata, &existing.metadata);
             config.set_first_created(existing.first_created());
             return if config == *existing { Ok(Admitted::Exists) } else { Err(ErrorCode::StreamNameExist.error()) };
         }
@@ -130,6 +132,7 @@ impl Admission<'_> {
         })?;
         self.streams.check_online(name)?;
         let old = self.streams.find(name).ok_or_else(|| ErrorCode::StreamNotFound.error())?;
+        keep_owner(&mut config.metadata, &old.metadata);
         set_stream_level(&mut config);
         let mut config = self.with_context(&config, is_pedantic, |context| {
             check_stream_update(old, &config, self.is_single(), context)

@@ -30,6 +30,7 @@ pub mod leftovers;
 mod metadata;
 mod names;
 pub mod object_store;
+pub mod owner;
 pub mod pending;
 pub mod plan;
 mod pub_ack;

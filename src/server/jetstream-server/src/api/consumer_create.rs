@@ -7,6 +7,7 @@ use clock::Rng;
 use jetstream::{Consumer, Counted, Stream, StreamContext};
 use jetstream_api::advisory::Action;
 use jetstream_api::api_subjects::ConsumerCreateSubject;
+use jetstream_api::owner::keep_owner;
 use jetstream_api::request::{ConsumerAction, CreateConsumerRequest};
 use jetstream_api::response::ConsumerCreated;
 use jetstream_api::switches;
@@ -218,6 +219,9 @@ impl Adding<'_> {
                 config.opt_start_seq = there.opt_start_seq;
                 config.opt_start_time = there.opt_start_time;
             }
+        }
+        if let Some(existing) = core.consumer(name_of(&config)) {
+            keep_owner(&mut config.metadata, &existing.config().metadata);
         }
         set_consumer_level(&mut config);
         let (server, account) = self.limits;
