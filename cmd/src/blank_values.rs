@@ -61,7 +61,7 @@ pub(crate) fn check(root: &Command, matches: &ArgMatches) -> Result<bool, clap::
 /// Scripts run these at each start, with optional flags such as `--js-domain "$DOMAIN"`.
 fn is_declaration(path: &str, matches: &ArgMatches) -> bool {
     match path {
-        "apply" => !matches.get_flag("prune"),
+        "apply" => !matches.get_flag("prune") && !matches.get_flag("exact"),
         "object get" | "object put" => true,
         _ => path.ends_with(" add") || path.ends_with(" edit"),
     }

@@ -211,6 +211,11 @@ fn a_bucket_is_reverted_to_an_earlier_time_on_both_servers() {
 }
 
 #[test]
+fn an_exported_configuration_changes_no_setting_on_both_servers() {
+    succeed(&mut script("suites/tools/round_trip.py"));
+}
+
+#[test]
 fn mqtt_works_as_on_nats_server() {
     // On nats-server, the cases only check themselves.
     let sides: &[&str] = if test_size::is_long() { &[] } else { &["--side", "nats-rs"] };

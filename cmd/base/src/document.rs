@@ -113,9 +113,11 @@ pub(crate) fn yaml(text: &str) -> Result<Value, String> {
         budget: serde_saphyr::budget! { max_nodes: VALUES_MAX, max_events: VALUES_MAX },
     };
     let value: Value = serde_saphyr::from_str_with_options(text, options).map_err(|error| {
-        let problem = error.without_snippet().to_string();
+        // The default text advises programmers, for example to set an option of the parser.
+        let problem = error.without_snippet().render_with_formatter(&serde_saphyr::UserMessageFormatter);
         match problem.lines().next().unwrap_or_default() {
-            first if first.starts_with("multiple YAML documents") => "only one document can be in a file".to_owned(),
+            first if first.starts_with("only single YAML document") => "only one document can be in a file".to_owned(),
+            first if first.contains("too large or too complex") => "it is too large, or nested too deeply".to_owned(),
             first => first.to_owned(),
         }
     })?;
@@ -190,6 +192,15 @@ streams:
     fn json_is_read_with_the_slips_of_hands() {
         assert_eq!(parse("{\"a\": [1, null]}"), Ok(json!({"a": [1, null]})));
         assert_eq!(parse("{'a': [1, 2,],}"), Ok(json!({"a": [1, 2]})));
+    }
+
+    #[test]
+    fn no_mistake_names_an_option_of_the_parser() {
+        let deep = "- ".repeat(5_000);
+        for text in ["a: 1\na: 2", "a: &x {b: 1, b: 2}\nc: *x", "a: !!binary /w==", "a: !degrees 1", "a: .inf", &deep] {
+            let problem = parse(text).expect_err(text);
+            assert!(!["Option", "Policy", "_", "{"].iter().any(|word| problem.contains(word)), "{problem}");
+        }
     }
 
     #[test]

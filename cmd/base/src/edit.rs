@@ -165,6 +165,10 @@ pub struct Change {
 }
 
 impl Change {
+    pub fn setting(&self) -> &str {
+        &self.setting
+    }
+
     /// Name, old and new value, for people: `max_age: 7d → 12h`.
     pub fn to_text(&self) -> String {
         format!("{}: {} → {}", self.setting, self.text_of(&self.old), self.text_of(&self.new))

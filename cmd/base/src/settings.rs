@@ -298,6 +298,25 @@ pub fn to_text(name: &str, value: &Value) -> String {
     }
 }
 
+/// Replaces the nanoseconds in a document of the API with text such as `30d`, which [`to_api_form`] reads back exactly.
+pub fn write_durations(document: &mut Value) {
+    fn write(span: &mut Value) {
+        if let Some(spans) = span.as_array_mut() {
+            spans.iter_mut().for_each(write);
+        } else if let Some(duration) = span.as_i64().and_then(|nanos| Nanos::new(nanos).positive()) {
+            *span = clock::plain_duration(duration).into();
+        }
+    }
+    document.as_array_mut().into_iter().flatten().for_each(write_durations);
+    for (name, value) in document.as_object_mut().into_iter().flatten() {
+        match setting(name) {
+            Some((_, Form::Span)) => write(value),
+            Some((_, Form::Block)) => write_durations(value),
+            Some(_) | None => {}
+        }
+    }
+}
+
 /// The configuration in what `info` prints of a stream or consumer; any other document is one itself.
 pub fn configuration_of(mut document: Value) -> Value {
     let config = document.as_object_mut().and_then(|fields| {

@@ -6,6 +6,7 @@ use std::time::Duration;
 use cmd_base::argument::{self, WordList, all_words, pair, size_limit, span, storage};
 use cmd_base::error::CommandError;
 use cmd_base::words::one_of;
+use jetstream_api::owner::OWNER_KEY;
 use jetstream_api::{Nanos, Placement, StorageType, StoreCompression, StreamConfig};
 
 /// Settings of a bucket.
@@ -95,7 +96,7 @@ impl BucketFlags {
             config.compression = if is_compressed { StoreCompression::S2 } else { StoreCompression::None };
         }
         if !self.metadata.is_empty() {
-            config.metadata.retain(|key, _| key.starts_with("_nats."));
+            config.metadata.retain(|key, _| key.starts_with("_nats.") || key == OWNER_KEY);
             config.metadata.extend(self.notes());
         }
     }

@@ -18,6 +18,7 @@ mod service;
 mod slips;
 mod streams;
 mod switches;
+mod teams;
 mod terminal;
 mod text;
 mod top;

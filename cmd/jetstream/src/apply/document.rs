@@ -14,15 +14,15 @@ use jetstream_api::{Nanos, StorageType};
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
-use super::wrong_file;
+use super::files::Files;
 
 /// What one or several files describe.
 #[derive(Debug, Default)]
 pub(super) struct Document {
     /// Streams, also those of buckets, each with the settings that are named.
     pub(super) streams: Vec<WantedStream>,
-    /// Whether no list has a value in one of the files. That is an emptied file, not the wish to have nothing, which `[]` says.
-    pub(super) is_blank: bool,
+    /// An empty directory, or a file in which no list has a value. That is an accident, not the wish to have nothing, which `[]` says.
+    blank: Option<PathBuf>,
 }
 
 /// A stream that shall be there.
@@ -30,6 +30,8 @@ pub(super) struct Document {
 pub(super) struct WantedStream {
     /// `stream`, `kv` or `object-store`.
     pub(super) kind: &'static str,
+    /// Where it is in its file, such as `entry 2 of streams`.
+    place: String,
     /// Its settings, by their names in the API.
     pub(super) settings: Map<String, Value>,
     /// The settings that make a new stream a bucket. Unless they are named, an existing one keeps its own.
@@ -81,7 +83,7 @@ impl WantedStream {
 }
 
 impl Document {
-    /// Reads files as one document.
+    /// Reads files and directories as one document.
     ///
     /// # Errors
     /// One cannot be read or is not valid, or a name is defined twice.
@@ -89,30 +91,49 @@ impl Document {
         interruptible(move || Self::read_all(&paths)).await
     }
 
+    /// Fails if `--prune` would probably delete something by accident.
+    pub(super) fn check_prunable(&self) -> Result<(), CommandError> {
+        let Some(path) = &self.blank else { return Ok(()) };
+        let text = format!("{} describes nothing, so --prune would delete everything that it had", path.display());
+        Err(CommandError::usage(text).hint("if that is what you want, apply a file with \"streams: []\" in its place"))
+    }
+
     fn read_all(paths: &[PathBuf]) -> Result<Self, CommandError> {
-        let mut all = Self::default();
+        let files = Files::find(paths)?;
+        let mut all = Self { streams: Vec::new(), blank: files.empty_directory };
         let mut places = BTreeMap::new();
-        for path in paths {
+        for path in &files.paths {
             let one = Self::read_one(path)?;
-            for name in one.streams.iter().map(WantedStream::name) {
-                if let Some(first) = places.insert(name.to_owned(), path) {
-                    let text = format!("{name} is defined twice, in {} and in {}", first.display(), path.display());
-                    return Err(CommandError::usage(text));
+            for stream in &one.streams {
+                let place = format!("{} ({})", path.display(), stream.place);
+                if let Some(first) = places.insert(stream.name().to_owned(), place.clone()) {
+                    return Err(CommandError::usage(format!(
+                        "{} is defined twice, in {first} and in {place}",
+                        stream.name()
+                    )));
                 }
             }
             all.streams.extend(one.streams);
-            all.is_blank |= one.is_blank;
+            all.blank = all.blank.or(one.blank);
         }
         Ok(all)
     }
 
     fn read_one(path: &Path) -> Result<Self, CommandError> {
         let text = document::read_text(path)?;
-        let read = document::parse(&text).and_then(|mut value| Self::of(&mut value));
-        read.map_err(|problem| wrong_file(path, problem))
+        let read = document::parse(&text).and_then(|mut value| Self::of(&mut value, path));
+        read.map_err(|problem| {
+            let error = if text.contains("apiVersion") && text.contains("jetstream.nats.io/") {
+                document::wrong_file(path, "it is a manifest for NACK, the JetStream controller for Kubernetes")
+                    .hint("give it to 'kubectl apply'")
+            } else {
+                document::wrong_file(path, problem)
+            };
+            error.hint("create a file with 'nats-rs export-config'")
+        })
     }
 
-    fn of(value: &mut Value) -> Result<Self, String> {
+    fn of(value: &mut Value, path: &Path) -> Result<Self, String> {
         settings::to_api_form(value)?;
         let Value::Object(mut top) = value.take() else {
             return Err("it must contain the lists \"streams\", \"kv\" or \"object_stores\"".to_owned());
@@ -124,8 +145,8 @@ impl Document {
             return Err(format!("{other:?} does not belong here; put it into an entry of \"streams\" or \"kv\""));
         }
         let is_blank = streams.is_none() && kv.is_none() && object_stores.is_none();
-        let mut document = Self { streams: Vec::new(), is_blank };
-        for mut settings in streams.unwrap_or_default() {
+        let mut document = Self { streams: Vec::new(), blank: is_blank.then(|| path.to_owned()) };
+        for (number, mut settings) in (1..).zip(streams.unwrap_or_default()) {
             let consumers = match settings.remove("consumers") {
                 // A key without a value says nothing, so that no consumer is deleted for it.
                 None | Some(Value::Null) => None,
@@ -136,19 +157,27 @@ impl Document {
                 return Err("a stream has no name".to_owned());
             }
             check_fields::<jetstream_api::StreamConfig>(&settings, "StreamConfig", name)?;
-            for consumer in consumers.iter().flatten() {
+            let mut numbers = BTreeMap::new();
+            for (second, consumer) in (1..).zip(consumers.iter().flatten()) {
                 check_fields::<jetstream_api::ConsumerConfig>(consumer, "ConsumerConfig", name)?;
                 if consumer_name(consumer).is_empty() {
                     return Err(format!("a consumer of {name} has no name"));
                 }
+                let consumer = consumer_name(consumer);
+                if let Some(first) = numbers.insert(consumer, second) {
+                    return Err(format!(
+                        "{name} > {consumer} is defined twice, in entries {first} and {second} of consumers"
+                    ));
+                }
             }
-            document.streams.push(WantedStream { kind: "stream", settings, defaults: Map::new(), consumers });
+            let place = format!("entry {number} of streams");
+            document.streams.push(WantedStream { kind: "stream", place, settings, defaults: Map::new(), consumers });
         }
-        for bucket in kv.unwrap_or_default() {
-            document.streams.push(key_value(bucket)?);
+        for (number, bucket) in (1..).zip(kv.unwrap_or_default()) {
+            document.streams.push(key_value(bucket, format!("entry {number} of kv"))?);
         }
-        for bucket in object_stores.unwrap_or_default() {
-            document.streams.push(object_store(bucket)?);
+        for (number, bucket) in (1..).zip(object_stores.unwrap_or_default()) {
+            document.streams.push(object_store(bucket, format!("entry {number} of object_stores"))?);
         }
         Ok(document)
     }
@@ -194,7 +223,7 @@ fn span(nanos: Option<i64>) -> Option<Duration> {
     nanos.and_then(|nanos| Nanos::new(nanos).positive())
 }
 
-fn key_value(fields: Map<String, Value>) -> Result<WantedStream, String> {
+fn key_value(fields: Map<String, Value>, place: String) -> Result<WantedStream, String> {
     let (name, bucket) = bucket_of(&fields)?;
     let config = BucketConfig {
         description: bucket.description,
@@ -209,10 +238,10 @@ fn key_value(fields: Map<String, Value>) -> Result<WantedStream, String> {
         metadata: bucket.metadata,
         ..BucketConfig::default()
     };
-    wanted("kv", &config.to_stream(&name).map_err(|error| error.to_string())?, &fields)
+    wanted("kv", place, &config.to_stream(&name).map_err(|error| error.to_string())?, &fields)
 }
 
-fn object_store(mut fields: Map<String, Value>) -> Result<WantedStream, String> {
+fn object_store(mut fields: Map<String, Value>, place: String) -> Result<WantedStream, String> {
     let (name, bucket) = bucket_of(&fields)?;
     for other in ["history", "marker_ttl", "max_value_size"] {
         if fields.remove(other).is_some() {
@@ -229,12 +258,13 @@ fn object_store(mut fields: Map<String, Value>) -> Result<WantedStream, String> 
         metadata: bucket.metadata,
         ..ObjectStoreConfig::default()
     };
-    wanted("object-store", &config.to_stream(&name), &fields)
+    wanted("object-store", place, &config.to_stream(&name), &fields)
 }
 
 /// Takes the stream of a bucket, and the `fields` that the file has for it.
 fn wanted(
     kind: &'static str,
+    place: String,
     config: &jetstream_api::StreamConfig,
     fields: &Map<String, Value>,
 ) -> Result<WantedStream, String> {
@@ -244,7 +274,7 @@ fn wanted(
     let named = STREAM_SETTINGS.iter().filter(|(field, _)| fields.contains_key(*field)).flat_map(|(_, names)| *names);
     // Empty settings are not serialised, and null resets them.
     let settings = named.map(|name| ((*name).to_owned(), defaults.get(*name).cloned().unwrap_or_default())).collect();
-    Ok(WantedStream { kind, settings, defaults, consumers: None })
+    Ok(WantedStream { kind, place, settings, defaults, consumers: None })
 }
 
 #[cfg(test)]
@@ -257,7 +287,7 @@ mod tests {
     fn spans_are_texts_or_nanoseconds() {
         let mut value = json!({"streams": [{"name": "S", "max_age": "1h", "consumers": [{"name": "C", "backoff": ["1s", 5_000_000]}]}],
             "kv": [{"bucket": "B", "ttl": "1m", "history": 3}]});
-        let document = Document::of(&mut value).expect("valid");
+        let document = Document::of(&mut value, Path::new("f")).expect("valid");
         assert_eq!(document.streams[0].settings["max_age"], 3_600_000_000_000_i64);
         let consumers = document.streams[0].consumers.as_ref().expect("named");
         assert_eq!(consumers[0]["backoff"], json!([1_000_000_000, 5_000_000]));
@@ -271,10 +301,11 @@ mod tests {
             json!({"streams": [{"subjects": ["a"]}]}),
             json!({"streams": [{"name": "S", "max_ages": 1}]}),
             json!({"streams": [{"name": "S", "consumers": [{"ack_policy": "none"}]}]}),
+            json!({"streams": [{"name": "S", "consumers": [{"name": "C"}, {"durable_name": "C"}]}]}),
             json!({"kv": [{"bucket": "a b"}]}),
             json!({"streams": [{"name": "S", "max_age": "soon"}]}),
         ] {
-            assert!(Document::of(&mut wrong.clone()).is_err(), "{}", wrong.take());
+            assert!(Document::of(&mut wrong.clone(), Path::new("f")).is_err(), "{}", wrong.take());
         }
     }
 }

@@ -1,13 +1,13 @@
 //! `nats-rs export-config`.
 
-use client::{Error, JetStream, Listed};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, View};
-use jetstream_api::{ConsumerInfo, ErrorCode};
+use cmd_base::output::{Block, OutputFormat, View};
+use jetstream_api::ConsumerConfig;
 use serde_json::{Map, Value, json};
 
-use super::plan::is_declarable;
+use super::defaults::{ConsumerDefaults, completed_stream, new_consumer, new_stream, over};
+use super::planner::{all_consumers, is_declarable};
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -17,6 +17,9 @@ pub struct Args {
     /// Omit consumers
     #[arg(long)]
     no_consumers: bool,
+    /// Omit the settings that have their defaults
+    #[arg(long)]
+    brief: bool,
     /// Accepted for compatibility: buckets and object stores are always included
     #[arg(short, long, hide = true)]
     all: bool,
@@ -55,6 +58,7 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
         }
     }
     streams.sort_by(|a, b| a.config.name.cmp(&b.config.name));
+    let account = if args.brief { Some(jetstream.account_info().await?) } else { None };
     let mut described = Vec::new();
     for mut info in streams {
         let name = info.config.name.clone();
@@ -64,7 +68,11 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
         // Mirrors that became streams of their own may still have it, and no stream can be made so.
         info.config.mirror_direct &= info.config.mirror.is_some();
         let mut fields = described_fields(&info.config)?;
+        if args.brief {
+            omit_defaults(&mut fields, |fields| Ok(completed_stream(&over(&new_stream(), fields, "StreamConfig")?)))?;
+        }
         if !args.no_consumers {
+            let brief = account.as_ref().map(|account| ConsumerDefaults { stream: &info.config, account });
             let mut consumers = Vec::new();
             let present = match all_consumers(&jetstream, &name).await {
                 // It was deleted meanwhile.
@@ -73,7 +81,7 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
             };
             for consumer in present {
                 if let Some(config) = consumer.config.filter(is_declarable) {
-                    consumers.push(Value::Object(described_fields(&config)?));
+                    consumers.push(Value::Object(described_consumer(&config, brief)?));
                 }
             }
             if !consumers.is_empty() {
@@ -82,19 +90,45 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
         }
         described.push(Value::Object(fields));
     }
-    Ok(invocation.output.show(&Described(json!({"streams": described})))?)
+    let mut document = json!({"streams": described});
+    if matches!(invocation.output.format(), OutputFormat::Table | OutputFormat::Yaml) {
+        cmd_base::settings::write_durations(&mut document);
+    }
+    Ok(invocation.output.show(&Described(document))?)
 }
 
-/// Returns all consumers of a stream, or fails if one does not respond. A cluster also lists those as missing that end meanwhile.
-async fn all_consumers(jetstream: &JetStream, stream: &str) -> Result<Vec<ConsumerInfo>, Error> {
-    let Listed { mut items, missing, offline } = jetstream.consumers(stream).await?;
-    for name in missing.iter().filter(|name| !offline.contains_key(*name)).chain(offline.keys()) {
-        match jetstream.consumer(stream, name).await {
-            Err(Error::Api { error }) if error.is(ErrorCode::ConsumerNotFound) => {}
-            info => items.push(info?),
+/// Removes each setting without which `completed` gives the same configuration.
+///
+/// Some defaults depend on other settings, as that of `duplicate_window` on `max_age`. So each is tried with those that remain.
+fn omit_defaults<T: PartialEq>(
+    fields: &mut Map<String, Value>,
+    completed: impl Fn(&Map<String, Value>) -> Result<T, CommandError>,
+) -> Result<(), CommandError> {
+    let whole = completed(fields)?;
+    // Files need the name, and people look for the subjects.
+    let names: Vec<String> =
+        fields.keys().filter(|name| !["name", "subjects"].contains(&name.as_str())).cloned().collect();
+    for name in names {
+        let mut fewer = fields.clone();
+        fewer.remove(&name);
+        if completed(&fewer)? == whole {
+            *fields = fewer;
         }
     }
-    Ok(items)
+    Ok(())
+}
+
+fn described_consumer(
+    config: &ConsumerConfig,
+    brief: Option<ConsumerDefaults<'_>>,
+) -> Result<Map<String, Value>, CommandError> {
+    let mut fields = described_fields(config)?;
+    if let Some(defaults) = brief {
+        fields.insert("name".to_owned(), config.durable_name.clone().into());
+        let new = ConsumerConfig { durable_name: config.durable_name.clone(), ..new_consumer() };
+        omit_defaults(&mut fields, |fields| Ok(defaults.completed(&over(&new, fields, "ConsumerConfig")?)))?;
+    }
+    Ok(fields)
 }
 
 /// The settings without what the server notes itself.

@@ -1,8 +1,12 @@
 //! `nats-rs apply|diff|export-config`: streams, consumers, buckets and object stores as a file describes them.
 
+mod defaults;
 mod document;
 mod export;
-mod plan;
+mod files;
+mod ownership;
+mod planner;
+mod step;
 
 use std::path::PathBuf;
 
@@ -16,16 +20,16 @@ use serde::Serialize;
 
 use self::document::Document;
 pub use self::export::{Args as ExportArgs, run as export};
-use self::plan::{Action, Step};
+use self::planner::{Plan, Planner};
+use self::step::{Action, Step};
 
 /// Arguments of `apply`.
 #[derive(Debug, clap::Args)]
 pub struct Args {
     #[command(flatten)]
     file: FileArgument,
-    /// Delete the streams, buckets and object stores that the file omits, and the omitted consumers of its streams
-    #[arg(long)]
-    prune: bool,
+    #[command(flatten)]
+    rules: Rules,
     /// Only print the differences; exit status 4 if there are any
     #[arg(long)]
     dry_run: bool,
@@ -36,25 +40,48 @@ pub struct Args {
 pub struct DiffArgs {
     #[command(flatten)]
     file: FileArgument,
-    /// Also report what apply --prune would delete
-    #[arg(long)]
-    prune: bool,
+    #[command(flatten)]
+    rules: Rules,
 }
 
 #[derive(Debug, clap::Args)]
-#[group(required = true, multiple = false)]
+#[group(required = true, multiple = true)]
 struct FileArgument {
-    /// YAML or JSON file; -: standard input. Settings that it omits stay unchanged
+    /// YAML or JSON files, or directories with such files; -: standard input
     #[arg(value_name = "FILE")]
-    path: Option<PathBuf>,
-    /// The same as FILE; can be repeated, and all files count
+    path: Vec<PathBuf>,
+    /// The same as FILE; can be repeated
     #[arg(short, long, value_name = "FILE")]
     file: Vec<PathBuf>,
 }
 
+/// What happens to the settings and assets that the files omit.
+#[derive(Debug, clap::Args)]
+struct Rules {
+    /// Delete the streams, buckets and object stores that the files omit, and the omitted consumers of their streams
+    #[arg(long)]
+    prune: bool,
+    /// Reset the settings that the files omit, except replicas and placement; by default they stay unchanged
+    #[arg(long)]
+    exact: bool,
+    /// Team that owns what the files describe; --prune deletes only its assets, and one of another team is an error
+    #[arg(long, value_name = "TEAM", value_parser = ownership::team)]
+    owner: Option<String>,
+}
+
 impl FileArgument {
-    fn paths(&self) -> Vec<PathBuf> {
-        self.path.iter().chain(&self.file).cloned().collect()
+    /// Reads all files, and compares them with the account.
+    async fn plan(&self, rules: &Rules, invocation: &Invocation) -> Result<(Plan, JetStream), CommandError> {
+        let document = Document::read(self.path.iter().chain(&self.file).cloned().collect()).await?;
+        if rules.prune {
+            document.check_prunable()?;
+        }
+        let jetstream = invocation.jetstream().await?;
+        let plan = Planner::plan(&document, &jetstream, rules).await?;
+        for sentence in &plan.kept {
+            invocation.remark(sentence);
+        }
+        Ok((plan, jetstream))
     }
 }
 
@@ -70,12 +97,13 @@ struct Outcome {
 
 /// Makes everything as the file says; doing it again changes nothing.
 pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let document = Document::read(args.file.paths()).await?;
-    let jetstream = invocation.jetstream().await?;
-    let steps = plan::plan(&document, &jetstream, args.prune).await?;
-    plan::check_supported(&steps, &jetstream).await?;
+    let (Plan { steps, mistake, .. }, jetstream) = args.file.plan(&args.rules, invocation).await?;
+    step::check_supported(&steps, &jetstream).await?;
     if args.dry_run {
         return dry_run(steps, &jetstream, invocation).await;
+    }
+    if let Some(mistake) = mistake {
+        return Err(CommandError::usage(mistake).hint("nothing was changed"));
     }
     let changes = blocks(steps.iter().filter(|step| step.action != Action::Unchanged).map(Row::planned), "Changes");
     let deletions = steps.iter().filter(|step| step.action == Action::Delete).count();
@@ -117,9 +145,7 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
 
 /// Shows what `apply` would do.
 pub async fn diff(args: &DiffArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let document = Document::read(args.file.paths()).await?;
-    let jetstream = invocation.jetstream().await?;
-    let steps = plan::plan(&document, &jetstream, args.prune).await?;
+    let (Plan { steps, .. }, _) = args.file.plan(&args.rules, invocation).await?;
     let outcomes: Vec<Outcome> = steps.into_iter().map(|step| Outcome { step, is_done: false, error: None }).collect();
     show_plan(&outcomes, invocation)?;
     status_of(&outcomes)
@@ -180,7 +206,7 @@ impl<'a> Row<'a> {
 fn blocks<'a>(rows: impl Iterator<Item = Row<'a>>, title: &str) -> Vec<Block> {
     let rows: Vec<Row> = rows.collect();
     if rows.is_empty() {
-        return vec![Block::sentence("The file is empty, and so is the account")];
+        return vec![Block::sentence("No changes")];
     }
     let table = Columns::of(&rows)
         .text("Kind", |row| row.step.kind)
@@ -192,9 +218,4 @@ fn blocks<'a>(rows: impl Iterator<Item = Row<'a>>, title: &str) -> Vec<Block> {
         })
         .titled(title);
     vec![table]
-}
-
-/// A file could not be used.
-fn wrong_file(path: &std::path::Path, what: impl std::fmt::Display) -> CommandError {
-    cmd_base::document::wrong_file(path, what).hint("create a file with 'nats-rs export-config'")
 }

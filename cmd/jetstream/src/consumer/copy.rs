@@ -2,6 +2,7 @@
 
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
+use jetstream_api::owner::OWNER_KEY;
 use jetstream_api::request::ConsumerAction;
 
 use super::config_flags::ConfigFlags;
@@ -33,8 +34,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         config.durable_name.clone_from(&args.destination);
     }
     config.name.clone_from(&args.destination);
-    // What the server notes about its own consumer is not copied.
-    config.metadata.retain(|key, _| !key.starts_with("_nats."));
+    // What the server notes about its own consumer is not copied. Nor is the owner, whose `apply --prune` would delete the copy.
+    config.metadata.retain(|key, _| !key.starts_with("_nats.") && key != OWNER_KEY);
     args.flags.apply(&mut config)?;
     args.target.check(&config)?;
     let info = jetstream.create_consumer(&args.stream, &config, ConsumerAction::Create).await?;

@@ -8,6 +8,7 @@ use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity::counted;
 use jetstream_api::ConsumerConfig;
+use jetstream_api::owner::keep_owner;
 use jetstream_api::request::ConsumerAction;
 use jetstream_api::switches::{ACTIVE_KEY, name_removed, resolve};
 
@@ -54,6 +55,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     args.flags.apply(&mut wanted)?;
     let old_metadata = old.metadata.clone();
     resolve(&mut wanted.metadata, &old_metadata);
+    keep_owner(&mut wanted.metadata, &old_metadata);
     args.target.check(&wanted)?;
     if switches::dying(&info) > 0 && !has_dead_letters(&wanted) {
         let waiting = counted(switches::dying(&info), "waiting dead letter");

@@ -4,6 +4,7 @@ use cmd_base::edit::{Edit, EditFlags, read_config};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use jetstream_api::StreamConfig;
+use jetstream_api::owner::keep_owner;
 
 use super::config_flags::{ConfigFlags, FileFlag};
 use super::info::StreamView;
@@ -33,6 +34,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         None => info.config.clone(),
     };
     args.flags.apply(&mut wanted)?;
+    keep_owner(&mut wanted.metadata, &info.config.metadata);
     let edit = Edit {
         name: format!("the stream {}", args.name),
         old: info.config.clone(),

@@ -4,6 +4,7 @@ use client::JetStream;
 use cmd_base::error::CommandError;
 use cmd_base::quantity::bytes;
 use cmd_base::shell;
+use jetstream_api::owner::OWNER_KEY;
 use jetstream_api::{
     AccountLimits, RetentionPolicy, ServerLimits, StorageType, StreamConfig, StreamContext, StreamInfo, StreamSource,
     check_stream,
@@ -27,6 +28,10 @@ pub(super) fn of_copy(
         |config: &StreamConfig| config.retention == RetentionPolicy::Interest && has_messages && !has_consumers;
     let mut config = StreamConfig { name: args.destination.clone(), sources, ..original.clone() };
     config.metadata.retain(|key, _| !key.starts_with("_nats."));
+    // The owner's `apply --prune` would delete a stream of another name.
+    if config.name != original.name {
+        config.metadata.remove(OWNER_KEY);
+    }
     if is_beside {
         config.subjects.clear();
     }
