@@ -134,9 +134,62 @@ impl KeyValue {
     /// again until the timeout of a request has passed.
     ///
     /// # Errors
-    /// [`Error::KeyExists`], [`Error::Key`], and as of [`JetStream::publish`].
+    /// [`Error::KeyExists`], [`Error::Key`], [`Error::Setting`] if the server would raise the TTL, and as of [`JetStream::publish`].
     pub async fn create(&self, key: &str, value: Bytes, ttl: Option<Duration>) -> Result<u64, Error> {
+        if let Some(ttl) = ttl {
+            self.check_not_raised(ttl)?;
+        }
         self.write_new(new_key(key)?, operation_headers(Operation::Put, ttl), value).await
+    }
+
+    /// Stores a value that expires, with `revision` only after that one. It erases the history of the key, because the
+    /// previous value would otherwise become the last one again.
+    ///
+    /// # Errors
+    /// [`Error::Setting`] if the bucket would not keep to this TTL, and as of [`KeyValue::update`].
+    pub async fn renew(&self, key: &str, value: Bytes, revision: Option<u64>, ttl: Duration) -> Result<u64, Error> {
+        let config = &self.info.config;
+        if config.mirror.is_some() {
+            return Err(Error::setting("ttl", "this bucket is a mirror; write to its origin, whose settings apply"));
+        }
+        // Servers before 2.11 would store the value forever.
+        if !config.allow_msg_ttl {
+            return Err(Error::setting("ttl", "the bucket does not allow TTLs; edit it with --marker-ttl"));
+        }
+        self.check_not_raised(ttl)?;
+        let mut headers = operation_headers(Operation::Put, Some(ttl));
+        if self.keeps_history() {
+            headers.insert(ROLLUP, "sub");
+        }
+        match revision {
+            Some(revision) => self.write_behind(existing_key(key)?, revision, headers, value).await,
+            None => self.write(new_key(key)?, Some(headers), value).await,
+        }
+    }
+
+    /// Whether a key can have more than one revision.
+    pub fn keeps_history(&self) -> bool {
+        self.info.config.max_msgs_per_subject != 1
+    }
+
+    /// Whether servers raise this TTL to that of the markers, which they do without an error.
+    pub fn raises(&self, ttl: Duration) -> bool {
+        self.keeps_history() && ttl.as_secs() < self.marker_ttl().as_secs()
+    }
+
+    fn marker_ttl(&self) -> Duration {
+        self.info.config.subject_delete_marker_ttl.to_duration()
+    }
+
+    fn check_not_raised(&self, ttl: Duration) -> Result<(), Error> {
+        if !self.raises(ttl) {
+            return Ok(());
+        }
+        let least = clock::plain_duration(self.marker_ttl());
+        let reason = format!(
+            "the server would raise it to {least}, the marker TTL of this bucket with a history; use at least that"
+        );
+        Err(Error::setting("ttl", reason))
     }
 
     async fn write_new(&self, key: &str, headers: HeaderMap, value: Bytes) -> Result<u64, Error> {

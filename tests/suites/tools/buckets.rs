@@ -2,11 +2,37 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::Duration;
 
 use serde_json::json;
 
 use crate::scripts::{script, succeed};
 use crate::tools::run::jetstream::JetStream;
+
+#[test]
+fn a_renewed_key_expires_without_its_older_values() {
+    let servers = [JetStream::start(), JetStream::start_ours()];
+    for js in &servers {
+        js.json(&["kv", "add", "PLAIN"]);
+        js.run(&["kv", "put", "PLAIN", "k", "v", "--ttl", "1s"]).fails(2, "--marker-ttl");
+        js.json(&["kv", "add", "B", "--history", "5", "--marker-ttl", "1h"]);
+        for words in [&["put", "B", "k", "v"][..], &["create", "B", "k", "v"], &["update", "B", "k", "v", "0"]] {
+            js.run(&[&["kv"], words, &["--ttl", "1s"]].concat()).fails(2, "would raise it to 1h");
+        }
+        // Without markers, nothing else hides the older value.
+        js.json(&["stream", "edit", "KV_B", "--subject-del-markers-ttl", "0", "--yes"]);
+        js.json(&["kv", "put", "B", "put", "old"]);
+        js.json(&["kv", "put", "B", "update", "old"]);
+        assert_eq!(js.run(&["kv", "update", "B", "update", "new", "1", "--ttl", "1s"]).status, 8);
+        assert_eq!(js.json(&["kv", "update", "B", "update", "new", "2", "--ttl", "1s"])["history_erased"], true);
+        let put = js.run(&["kv", "put", "B", "put", "new", "--ttl", "1s"]);
+        assert!(put.status == 0 && put.stderr.contains("Erased the history"), "{put:?}");
+    }
+    for js in &servers {
+        let look = || Ok((js.json(&["stream", "info", "KV_B"])["state"]["messages"] == 0).then_some(()));
+        support::wait_until("both keys have expired", Duration::from_secs(30), look).expect("no older value stays");
+    }
+}
 
 #[test]
 fn keys_are_stored_changed_followed_and_deleted() {

@@ -30,6 +30,6 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let jetstream = invocation.jetstream().await?;
     let revision = KeyValue::open(&jetstream, &args.bucket).await?.create(&args.key, value, args.ttl).await?;
     let text = args.value.clone().unwrap_or_default();
-    let stored = Stored { bucket: args.bucket.clone(), key: args.key.clone(), revision, text };
+    let stored = Stored { bucket: args.bucket.clone(), key: args.key.clone(), revision, history_erased: false, text };
     Ok(invocation.output.show(&stored)?)
 }

@@ -20,6 +20,7 @@ mod put;
 mod revert;
 mod settings;
 mod sync;
+mod ttl;
 mod update;
 mod value;
 mod watch;

@@ -6,7 +6,6 @@ use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity::{counted, listed};
 use cmd_base::shell;
-use jetstream_api::StreamConfig;
 use jetstream_api::headers::{MessageTtl, parse_ttl};
 use jetstream_api::key_value::Operation;
 
@@ -69,7 +68,7 @@ async fn plan(from: &KeyValue, to: &KeyValue, is_pruning: bool) -> Result<Plan, 
         if entry.operation != Operation::Put {
             continue;
         }
-        prolonged += u64::from(from.info().config.allow_msg_ttl && lives_longer(&entry, &to.info().config));
+        prolonged += u64::from(from.info().config.allow_msg_ttl && lives_longer(&entry, to));
         entry.ttl = copied_ttl(&entry, from, to)?;
         let wanted = KeyState::of(&entry);
         let old = present.remove(&entry.key);
@@ -97,11 +96,12 @@ async fn plan(from: &KeyValue, to: &KeyValue, is_pruning: bool) -> Result<Plan, 
 }
 
 /// Whether a bucket keeps an entry for longer than its TTL. With a history, servers raise a TTL to that of the markers.
-fn lives_longer(entry: &KeyValueEntry, bucket: &StreamConfig) -> bool {
+fn lives_longer(entry: &KeyValueEntry, bucket: &KeyValue) -> bool {
     let Some(Ok(MessageTtl::After(ttl))) = entry.ttl.as_deref().map(parse_ttl) else { return false };
-    match bucket.allow_msg_ttl {
-        true => bucket.max_msgs_per_subject != 1 && ttl < bucket.subject_delete_marker_ttl.to_duration(),
-        false => ttl < bucket.max_age.to_duration(),
+    let config = &bucket.info().config;
+    match config.allow_msg_ttl {
+        true => bucket.raises(ttl),
+        false => ttl < config.max_age.to_duration(),
     }
 }
 

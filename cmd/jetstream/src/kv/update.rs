@@ -5,6 +5,7 @@ use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 
 use super::put::Stored;
+use super::ttl::TtlFlag;
 use super::value::value;
 
 /// Arguments of the command.
@@ -18,6 +19,8 @@ pub struct Args {
     value: String,
     /// Expected revision of the key; 0: the key must not exist
     revision: u64,
+    #[command(flatten)]
+    ttl: TtlFlag,
 }
 
 /// Stores a value behind another.
@@ -27,7 +30,13 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let value = value(given, invocation.personality()).await?;
     let jetstream = invocation.jetstream().await?;
     let bucket = KeyValue::open(&jetstream, &args.bucket).await?;
-    let revision = bucket.update(&args.key, value, args.revision).await?;
-    let stored = Stored { bucket: args.bucket.clone(), key: args.key.clone(), revision, text: args.value.clone() };
+    let (revision, history_erased) = args.ttl.store(&bucket, &args.key, value, Some(args.revision), invocation).await?;
+    let stored = Stored {
+        bucket: args.bucket.clone(),
+        key: args.key.clone(),
+        revision,
+        history_erased,
+        text: args.value.clone(),
+    };
     Ok(invocation.output.show(&stored)?)
 }
