@@ -13,13 +13,14 @@ use client::next_from;
 use client::switches;
 use clock::Timestamp;
 use cmd_base::error::CommandError;
+use cmd_base::incomplete;
 use jetstream_api::request::MsgGetRequest;
 use jetstream_api::{ConsumerConfig, ConsumerInfo, DeliverPolicy, StoredMessage, StreamInfo};
 
 use crate::rules::consumer::{self, Position, StartByTime};
 use crate::rules::state::SavedStream;
 use crate::side::Side;
-use crate::task::{for_all, persist, warn};
+use crate::task::{for_all, persist};
 
 /// A search stops after about this many requests, because publishers wait. The consumer then starts earlier than it did.
 const REQUESTS_MAX: usize = 2048;
@@ -50,7 +51,7 @@ pub(crate) async fn create_at(
             return Ok(());
         }
     }
-    warn(&format!(
+    incomplete::warn(&format!(
         "the consumer {stream} > {name} may receive older messages too: its server may lag behind the stream"
     ));
     Ok(())

@@ -113,7 +113,7 @@ def a_damaged_manifest_does_not_block_the_restore_of_an_account() -> None:
         scene.ok("backup create --contexts app b")
         scene.delete("ORDERS")
         (scene.work / "b/nats-rs-installation.json").write_text("{")
-        assert "Without the manifest" in scene.ok("backup restore --all b/app").stderr
+        scene.fails("backup restore --all b/app", 9, "without the manifest")
         assert scene.texts("ORDERS") == ["1"]
 
 

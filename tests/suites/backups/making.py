@@ -61,6 +61,37 @@ def a_backup_without_a_damaged_message_fails() -> None:
             file.write(b"damage")
         scene.fails("backup create S b", 9, "could not read")
         assert scene.json("backup info b")["messages"] == 99
+        scene.delete("S")
+        for line in "validate b", "convert b converted", "to-store b store --server-stopped", "restore b":
+            scene.fails(f"backup {line}", 9, "lacks 1 message, damaged")
+
+
+def a_renamed_copy_fails_if_it_pushes_to_the_subscribers_of_the_original() -> None:
+    with Scene() as scene:
+        scene.stream("S")
+        scene.api(
+            "CONSUMER.CREATE.S.C", {"stream_name": "S", "config": {"durable_name": "C", "deliver_subject": "service"}}
+        )
+        scene.ok("backup stream S b")
+        scene.fails("backup restore stream b --rename T --set subjects=T --dry-run", 9, "get its messages too")
+        scene.delete("S")
+        scene.ok("backup restore stream b --rename T")
+
+
+def a_backup_of_an_account_fails_without_an_offline_stream() -> None:
+    with Scene() as scene:
+        scene.stream("S")
+        scene.stream("OFFLINE")
+        server = scene.members[0]
+        server.stop()
+        # The server keeps a second copy of the configuration.
+        for meta in server.directory.glob("store/**/streams/OFFLINE/*meta*"):
+            meta.write_text("damage")
+        scene.start_servers()
+        scene.fails("backup account b", 9, "skipped the stream OFFLINE")
+        scene.delete("S")
+        scene.ok("backup restore account b")
+        assert scene.texts("S") == []
 
 
 def overwriting(scene: Scene) -> Relay:
@@ -184,6 +215,8 @@ CASES = [
     *((the_tool_completes_a_bucket_of_nats_server, each) for each in (False, True)),
     (the_tool_completes_a_piped_bucket_of_nats_server,),
     (a_backup_without_a_damaged_message_fails,),
+    (a_renamed_copy_fails_if_it_pushes_to_the_subscribers_of_the_original,),
+    (a_backup_of_an_account_fails_without_an_offline_stream,),
     (a_completed_bucket_has_no_purged_or_discarded_value,),
     (the_tool_completes_an_object_store_of_nats_server,),
     *((a_backup_that_cannot_be_completed_restores_but_fails, each) for each in (False, True)),

@@ -73,11 +73,24 @@ fn finding_of_journal(store_dir: &Path) -> Value {
 
 #[test]
 fn a_journal_that_cannot_be_read_is_a_finding() {
-    let store = after_power_failure();
+    let store = with_journal(None, &["in the block"]);
     let journal = store.path().join(JOURNAL_DIRECTORY);
     std::fs::remove_dir_all(&journal).expect("the disk works");
     std::os::unix::fs::symlink(&journal, &journal).expect("the disk works");
     assert_eq!(finding_of_journal(store.path())["effect"], "the server does not start");
+    let copies = tempfile::tempdir().expect("a temporary folder");
+    let [snapshot, backup] = ["snapshot", "backup"].map(|name| copies.path().join(name).display().to_string());
+    for (command, more, status) in [
+        ("ls", &[][..], 0),
+        ("cat", &["S"], 9),
+        ("hash", &[], 9),
+        ("export", &["S", "--to-file", "-"], 9),
+        ("snapshot", &[snapshot.as_str()], 9),
+        ("to-backup", &["S", backup.as_str()], 9),
+    ] {
+        let run = tool(command, store.path(), more);
+        assert_eq!(run.status.code(), Some(status), "{command}: {run:?}");
+    }
 }
 
 #[test]

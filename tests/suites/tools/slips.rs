@@ -196,3 +196,25 @@ fn a_resumed_export_that_has_missed_messages_continues_and_fails() {
     js.run(&export).fails(9, "no longer has the sequences 2 to 3");
     assert_eq!(std::fs::read_to_string(&file).expect("it exists").lines().count(), 2);
 }
+
+#[test]
+fn commands_that_skip_links_or_absent_messages_do_the_rest_and_fail() {
+    let js = JetStream::start_ours();
+    let folder = tempfile::tempdir().expect("a folder");
+    let [files, exported] = ["files", "exported"].map(|name| folder.path().join(name).display().to_string());
+    std::fs::create_dir(&files).expect("created");
+    std::fs::write(format!("{files}/file"), "bytes").expect("written");
+    std::os::unix::fs::symlink("file", format!("{files}/link")).expect("linked");
+    js.json(&["object", "add", "O"]);
+    js.run(&["object", "sync", &files, "O", "--yes", "--quiet"]).fails(9, "skipped link");
+    assert_eq!(js.json(&["object", "ls", "O", "--names"]), json!(["file"]));
+    // The subject has the name "link" in Base64.
+    let link = json!({"name": "link", "bucket": "O", "options": {"link": {"bucket": "O", "name": "file"}}});
+    js.run(&["pub", "$O.O.M.bGluaw==", &link.to_string(), "--jetstream", "--no-templates"]).succeeds();
+    js.run(&["object", "export", "O", &exported, "--quiet"]).fails(9, "skipped link");
+
+    js.json(&["stream", "add", "S", "--subjects", "s"]);
+    js.publish("s", "x", "1");
+    js.run(&["stream", "redrive", "S", "--seq", "1,7", "--yes", "--quiet"]).fails(9, "message 7 does not exist");
+    assert_eq!(js.json(&["stream", "info", "S"])["state"]["messages"], 2);
+}

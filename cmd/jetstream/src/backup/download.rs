@@ -49,7 +49,8 @@ impl Download<'_> {
             self.check(staged.path()).await
         };
         let mut checked = check_with(state.clone()).await?;
-        let mut obstacle = self.damage_warning(&state, &checked.contents).await;
+        let (erased, mut obstacle) = self.count_erased(&state, &checked.contents).await;
+        checked.erased = erased;
         if may_lack_keys(&checked.config, &checked.contents) {
             match complete(self.jetstream, self.stream, &data, checked.contents.clone()).await {
                 Ok(state) => checked = check_with(state).await?,
@@ -65,7 +66,9 @@ impl Download<'_> {
         }
         let directory = staged.path().to_owned();
         let summary = checked.summary();
-        interruptible(move || Ok(StreamManifest::write(&directory, created, summary))).await?.map_err(failed)?;
+        interruptible(move || Ok(StreamManifest::write(&directory, created, summary, erased)))
+            .await?
+            .map_err(failed)?;
         target.replace(&staged).map_err(failed)?;
         Ok((checked.summary(), checked.warnings().into_iter().chain(obstacle).collect()))
     }
@@ -90,24 +93,25 @@ impl Download<'_> {
         io::stdout().flush()?;
         let checked = checking.await.map_err(io::Error::other)?;
         let contents = checked.map_err(|error| CommandError::new(CommandErrorKind::Failed, error))?;
-        let damage = self.damage_warning(&head.state, &contents).await;
-        Ok(absence_warning(&head.config, &contents).into_iter().chain(damage).collect())
+        let (erased, damage) = self.count_erased(&head.state, &contents).await;
+        Ok(absence_warning(&head.config, &contents, erased).into_iter().chain(damage).collect())
     }
 
-    /// Warns if a backup of one moment lacks messages, unless the stream shows that they may have been erased since `state`.
-    async fn damage_warning(self, state: &Value, contents: &Contents) -> Option<Warning> {
+    /// Counts the messages that a backup of one moment lacks, if the stream shows that they may have been erased since `state`.
+    /// Otherwise it returns a warning.
+    async fn count_erased(self, state: &Value, contents: &Contents) -> (u64, Option<Warning>) {
         if contents.absent() == 0 || Sourcing::of_state(&contents.state).is_none() {
-            return None;
+            return (0, None);
         }
         let before = StreamState::deserialize(state).unwrap_or_default();
         let text = match self.jetstream.stream(self.stream).await {
             Ok(now) if now.state.lost == before.lost && removed_count(&before, &now.state) >= contents.absent() => {
-                return None;
+                return (contents.absent(), None);
             }
             Ok(_) => "the server could not read the messages that the backup lacks".to_owned(),
             Err(error) => format!("it is unknown whether the messages that the backup lacks were erased: {error}"),
         };
-        Some(Warning::incomplete(text))
+        (0, Some(Warning::incomplete(text)))
     }
 
     /// Returns the figures of an intact backup that has exactly what a new one would have.

@@ -7,6 +7,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::incomplete;
 use cmd_store::backup::installation::{self, Manifest};
 use cmd_store::backup::{Expected, entries_of, has_backup};
 
@@ -15,18 +16,17 @@ use cmd_store::backup::{Expected, entries_of, has_backup};
 const DELETED_FILE: &str = "nats-rs-deleted";
 
 /// Returns the backups of an account, each with what it must have; `None` for a deleted stream.
-pub(super) fn backups_in(
-    directory: &Path,
-    invocation: &cmd_base::invocation::Invocation,
-) -> Result<Vec<(PathBuf, Option<Expected>)>, CommandError> {
+pub(super) fn backups_in(directory: &Path) -> Result<Vec<(PathBuf, Option<Expected>)>, CommandError> {
     let mut paths = entries_of(directory)?;
     paths.retain(|path| has_backup(path));
     let absolute = std::fs::canonicalize(directory).map_err(|error| CommandError::unreadable(directory, &error))?;
     let root = absolute.parent().filter(|root| root.join(installation::FILE).exists());
     let manifest = root.and_then(|root| {
         let warn = |error: &CommandError| {
-            invocation
-                .remark(&format!("Without the manifest, deleted streams may be restored too: {}", error.summary()));
+            let cause = error.summary();
+            incomplete::warn(&format!(
+                "without the manifest, streams can be missing, and deleted ones return: {cause}"
+            ));
         };
         Manifest::read(root).inspect_err(warn).ok()
     });

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use client::{JetStream, MESSAGE_BACKUP, SnapshotHead};
 use cmd_base::error::CommandError;
+use cmd_base::incomplete;
 use cmd_base::interrupt::interruptible;
 use cmd_base::invocation::Invocation;
 use cmd_base::local_file::private_directory;
@@ -14,6 +15,7 @@ use cmd_base::quantity;
 use cmd_store::backup::{
     BucketRename, DATA_FILE, Expected, HEAD_FILE, Warning, check, data_file, read, read_json, to_older, write_json,
 };
+use jetstream_api::owner::OWNER_KEY;
 use jetstream_api::{StreamConfig, StreamSource, key_value};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -34,6 +36,8 @@ pub(super) struct Restorable {
     pub(super) emptied: Vec<String>,
     /// See [`cmd_store::backup::installation::Stream::readers`].
     readers: Vec<String>,
+    /// The former name of a renamed stream whose push consumers keep their subjects.
+    pushes_like: Option<String>,
     consumer_metadata: BTreeMap<String, BTreeMap<String, String>>,
 }
 
@@ -66,6 +70,13 @@ impl Restorable {
         if let Some(rename) = &rename {
             rename.change_config(&mut json);
         }
+        // The owner's `apply --prune` would delete a stream of another name.
+        if old_name != name
+            && let Some(metadata) = json.get_mut("metadata").and_then(Value::as_object_mut)
+        {
+            metadata.remove(OWNER_KEY);
+        }
+        let mut pushes_like = None;
         let mut warnings = checked.warnings();
         warnings.extend(BucketRename::warning(&old_name, &name));
         // What is not understood here is left to the server.
@@ -75,8 +86,10 @@ impl Restorable {
             let pushing = checked.contents.consumers.iter().filter(|(_, it)| !BucketRename::keeps(it));
             let durable = pushing.filter(|(_, it)| it["config"]["durable_name"].is_string());
             let fate = if rename.is_some() { "is left out" } else { "delivers to the same subject as before" };
-            warnings
-                .extend(durable.map(|(consumer, _)| Warning::remark(format!("the push consumer {consumer} {fate}"))));
+            for (consumer, _) in durable {
+                warnings.push(Warning::remark(format!("the push consumer {consumer} {fate}")));
+                pushes_like = rename.is_none().then(|| old_name.clone());
+            }
             if !sources.is_empty() {
                 warnings.push(Warning::remark("its sources continue, unless you add --set sources=null".to_owned()));
             }
@@ -103,7 +116,7 @@ impl Restorable {
         let metadata = |consumer: &Value| BTreeMap::deserialize(&consumer["config"]["metadata"]).unwrap_or_default();
         let consumer_metadata =
             checked.contents.consumers.iter().map(|(name, it)| (name.clone(), metadata(it))).collect();
-        Ok(Self { path, json, config, adaptation, warnings, emptied, readers, consumer_metadata })
+        Ok(Self { path, json, config, adaptation, warnings, emptied, readers, pushes_like, consumer_metadata })
     }
 
     /// When the backup began, if it has a manifest.
@@ -135,6 +148,13 @@ impl Restorable {
         }
         cmd_store::backup::warn(invocation, name, &self.warnings);
         cmd_store::backup::warn(invocation, name, self.readers_warning(&jetstream).as_slice());
+        if let Some(original) = &self.pushes_like
+            && !jetstream.stream(original).await.is_err_and(|error| error.is_unknown_stream())
+        {
+            incomplete::warn(&format!(
+                "{name}: the subscribers of the push consumers of {original} get its messages too"
+            ));
+        }
         // Servers reject fields that they do not know in a request.
         let mut state = self.adaptation.state();
         if let Some(fields) = state.as_object_mut() {

@@ -157,7 +157,7 @@ async fn all(
     edits: &EditArgs,
     invocation: &mut Invocation,
 ) -> Result<(), CommandError> {
-    let backups = listing::backups_in(directory, invocation)?;
+    let backups = listing::backups_in(directory)?;
     if backups.is_empty() {
         let text = format!("{} contains no backups", directory.display());
         return Err(CommandError::message(CommandErrorKind::NotFound, text));

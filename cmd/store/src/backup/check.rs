@@ -41,6 +41,8 @@ pub struct Checked {
     /// The saved configuration; null if there is none.
     pub config: Value,
     pub contents: Contents,
+    /// How many of the messages that it lacks are known to have been erased.
+    pub erased: u64,
     /// Files that are missing, or differ from a manifest.
     pub(super) of_manifests: Vec<Finding>,
     pub(super) of_data: Vec<Finding>,
@@ -58,6 +60,7 @@ pub fn check(path: &Path, expected: &Expected, observe: &mut dyn FnMut(BackupIte
         format: BackupFormat::V2,
         config: Value::Null,
         contents: Contents::default(),
+        erased: StreamManifest::erased_in(path),
         of_manifests: compare_with_manifest(path),
         of_data: Vec::new(),
         of_config: None,
@@ -113,7 +116,7 @@ impl Checked {
         });
         let salvaged = Salvaged::of_state(&self.contents.state).warning();
         let losses = damage.into_iter().chain(mixed).map(Warning::incomplete);
-        losses.chain(salvaged).chain(absence_warning(&self.config, &self.contents)).collect()
+        losses.chain(salvaged).chain(absence_warning(&self.config, &self.contents, self.erased)).collect()
     }
 
     /// Returns the figures of a backup that can be restored.
@@ -219,7 +222,7 @@ pub fn may_lack_keys(config: &Value, contents: &Contents) -> bool {
 }
 
 /// Describes the messages that a backup lists but lacks, unless they have only expired or were consumed meanwhile.
-pub fn absence_warning(config: &Value, contents: &Contents) -> Option<Warning> {
+pub fn absence_warning(config: &Value, contents: &Contents, erased: u64) -> Option<Warning> {
     let messages = counted(contents.absent(), "message");
     if may_lack_keys(config, contents) {
         return Some(Warning::incomplete(format!(
@@ -230,8 +233,10 @@ pub fn absence_warning(config: &Value, contents: &Contents) -> Option<Warning> {
     if !is_of_one_moment || contents.absent() == 0 {
         return None;
     }
-    // An erased message is not missing. Only the stream can show which it was, so `backup create` asks it.
-    Some(Warning::remark(format!("the backup lacks {messages}, erased during the backup or damaged on the server")))
+    if contents.absent() <= erased {
+        return Some(Warning::remark(format!("the backup lacks {messages}, erased during the backup")));
+    }
+    Some(Warning::incomplete(format!("the backup lacks {messages}, damaged on the server or erased during the backup")))
 }
 
 pub(super) fn fault(file: &Path, message: impl Into<String>) -> Finding {

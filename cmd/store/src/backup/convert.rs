@@ -98,7 +98,12 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
         Form::V1 => write_files(&args.target, &backup)?,
         Form::V2 => write_newer(&args.target, &backup)?,
     };
-    super::warn(invocation, &args.backup.display().to_string(), Salvaged::of_backup(&backup).warning().as_slice());
+    let warnings = if backup.is_partial() || backup.files().is_some() {
+        Vec::from_iter(Salvaged::of_backup(&backup).warning())
+    } else {
+        super::check(&args.backup, &super::Expected::Messages, &mut |_| {})?.warnings()
+    };
+    super::warn(invocation, &args.backup.display().to_string(), &warnings);
     invocation.output.show(&written)?;
     super::check_complete(&backup, &Selection::default())
 }
@@ -130,8 +135,9 @@ fn of_backup(backup: &Backup, give: &mut dyn FnMut(&Record<'_>) -> Result<(), Re
 
 /// Writes a backup of a stream on disk.
 pub fn to_backup(args: &ToBackupArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let names = std::slice::from_ref(&args.stream);
     let Replayed { place, is_incomplete } =
-        replay(&args.store.open(invocation)?, std::slice::from_ref(&args.stream), invocation)?;
+        replay(&args.store.find()?.into_view_of(names, invocation), names, invocation)?;
     let entry = place.stream(Some(&args.stream))?;
     let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;
     let contents = StreamContents::load_readable(&reader).map_err(inspect_error)?;

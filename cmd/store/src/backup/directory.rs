@@ -35,6 +35,9 @@ pub struct StreamManifest {
     pub(super) files: Vec<ListedFile>,
     /// What the check of the new backup has found. Releases before 0.5.0 do not write it.
     pub summary: Option<BackupSummary>,
+    /// How many messages were erased during the backup. Only the live stream shows that these are not lost by damage.
+    #[serde(skip_serializing_if = "jetstream_api::json::is_empty")]
+    erased: u64,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -47,19 +50,24 @@ pub(super) struct ListedFile {
 
 impl StreamManifest {
     /// Hashes the files in a directory, and writes its manifest.
-    pub fn write(directory: &Path, created: Timestamp, summary: BackupSummary) -> io::Result<()> {
+    pub fn write(directory: &Path, created: Timestamp, summary: BackupSummary, erased: u64) -> io::Result<()> {
         let mut files = Vec::new();
         for path in [data_file(directory), directory.join(HEAD_FILE)] {
             let file = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
             files.push(ListedFile { file, bytes: path.metadata()?.len(), sha256: sha256_of(&mut File::open(path)?)? });
         }
-        let manifest = Self { schema_version: 1, created: created.to_string(), files, summary: Some(summary) };
+        let manifest = Self { schema_version: 1, created: created.to_string(), files, summary: Some(summary), erased };
         write_json(&directory.join(MANIFEST_FILE), &manifest)
     }
 
     /// When the backup began.
     pub fn created(&self) -> Option<Timestamp> {
         Timestamp::parse(&self.created)
+    }
+
+    /// Returns how many of the messages that a backup lacks are known to have been erased.
+    pub(super) fn erased_in(backup: &Path) -> u64 {
+        Self::read(backup).ok().flatten().map_or(0, |manifest| manifest.erased)
     }
 
     /// Reads the manifest of a backup; `None` if it has none, or is named by its data file.

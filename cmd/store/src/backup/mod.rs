@@ -78,6 +78,14 @@ pub fn run(command: Command, invocation: &mut Invocation) -> Result<(), CommandE
     }
 }
 
+/// Flags of the official tool, for commands that show no progress here.
+#[derive(Clone, Copy, Debug, clap::Args)]
+struct IgnoredProgressFlags {
+    /// Accepted for compatibility: the command shows no progress
+    #[arg(long, alias = "no-progress", hide = true)]
+    progress: bool,
+}
+
 /// What is done about damage.
 #[derive(Clone, Copy, Debug, clap::Args)]
 pub(super) struct PartialArgs {

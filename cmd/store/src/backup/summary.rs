@@ -1,5 +1,7 @@
 //! `nats-rs backup info|ls`.
 
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;
 
@@ -11,10 +13,12 @@ use cmd_base::output::{Block, Columns, Fields, View};
 use cmd_base::quantity;
 use serde::Serialize;
 use serde_json::Value;
-use store_inspect::backup::{BackupFormat, BackupSummary};
+use store_inspect::InspectError;
+use store_inspect::backup::{Backup, BackupFormat, BackupSummary};
+use store_inspect::messages::Selection;
 
 use super::directory::{MANIFEST_FILE, StreamManifest, data_file, entries_of, has_backup};
-use super::{installation, read};
+use super::{IgnoredProgressFlags, installation, read};
 use crate::store::inspect_error;
 
 /// How deep `ls` searches: enough for YEAR/MONTH/DAY/ACCOUNT/STREAM.
@@ -25,6 +29,11 @@ pub(super) const DEPTH_MAX: u32 = 5;
 pub struct InfoArgs {
     /// Backup: its file, or the directory with stream.tar.s2
     backup: PathBuf,
+    /// Also list the subjects, with their numbers of messages
+    #[arg(long)]
+    subjects: bool,
+    #[command(flatten)]
+    progress: IgnoredProgressFlags,
 }
 
 /// Arguments of `ls`.
@@ -46,6 +55,8 @@ struct Row {
     summary: Option<BackupSummary>,
     #[serde(skip_serializing_if = "Option::is_none")]
     config: Option<Value>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    subjects: Option<BTreeMap<String, u64>>,
     /// Why it cannot be read.
     #[serde(skip_serializing_if = "Option::is_none")]
     error: Option<String>,
@@ -65,7 +76,17 @@ pub(super) fn info(args: &InfoArgs, invocation: &mut Invocation) -> Result<(), C
     }
     let backup = read(&args.backup)?;
     let summary = Some(backup.summary().map_err(inspect_error)?);
-    Ok(invocation.output.show(&Row { summary, config: backup.config(), ..Row::unread(&args.backup) })?)
+    let subjects = if args.subjects { Some(subjects_of(&backup).map_err(inspect_error)?) } else { None };
+    Ok(invocation.output.show(&Row { summary, config: backup.config(), subjects, ..Row::unread(&args.backup) })?)
+}
+
+fn subjects_of(backup: &Backup) -> Result<BTreeMap<String, u64>, InspectError> {
+    let mut subjects = BTreeMap::new();
+    let counted: Result<(), InspectError> = backup.for_each(&Selection::default(), |found| {
+        *subjects.entry(String::from_utf8_lossy(found.record.subject).into_owned()).or_default() += 1;
+        Ok(ControlFlow::Continue(()))
+    });
+    counted.map(|()| subjects)
 }
 
 impl View for Row {
@@ -86,7 +107,14 @@ impl View for Row {
         for (name, value) in self.config.as_ref().and_then(Value::as_object).into_iter().flatten() {
             fields = fields.row(name, value.as_str().map_or_else(|| value.to_string(), time_text));
         }
-        vec![Block::Fields(fields)]
+        let mut blocks = vec![Block::Fields(fields)];
+        if let Some(subjects) = &self.subjects {
+            let rows: Vec<_> = subjects.iter().collect();
+            blocks.push(
+                Columns::of(&rows).text("Subject", |row| row.0).count("Messages", |row| *row.1).titled("Subjects"),
+            );
+        }
+        blocks
     }
 }
 
@@ -172,6 +200,7 @@ impl Row {
             bytes,
             summary: manifest.summary.filter(|_| is_unchanged),
             config: None,
+            subjects: None,
             error: None,
         }
     }

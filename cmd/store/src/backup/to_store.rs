@@ -19,7 +19,7 @@ use store_inspect::store_error;
 use subject::overlap::filters_overlap;
 
 use super::check::Salvaged;
-use super::{BucketRename, PartialArgs, absence_warning, known_config, warn};
+use super::{BucketRename, PartialArgs, StreamManifest, absence_warning, known_config, warn};
 use crate::store::{KEYS, KeyArgs, hold_dir, inspect_error, now};
 
 /// The account of servers that have none configured.
@@ -148,7 +148,8 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
         };
         let staged = directory.stage(&account, &name);
         let restored = staged.and_then(|staged| restore.prepare_in(staged, &mut items)?.place()).map_err(failed)?;
-        warn(invocation, &name, absence_warning(&config, &contents).filter(|_| !backup.is_partial()).as_slice());
+        let absence = absence_warning(&config, &contents, StreamManifest::erased_in(&args.backup));
+        warn(invocation, &name, absence.filter(|_| !backup.is_partial()).as_slice());
         placed.messages = restored.msgs;
         placed.last_seq = restored.last_seq;
         placed.consumers = restored.consumers;

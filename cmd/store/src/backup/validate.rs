@@ -14,7 +14,7 @@ use super::check::{Expected, check, fault};
 use super::directory::entries_of;
 use super::installation::{self, Manifest};
 use super::summary::{DEPTH_MAX, backups_at};
-use super::warn;
+use super::{IgnoredProgressFlags, warn};
 use crate::store::{FindingsView, fail_on_findings};
 
 /// Arguments of `validate`.
@@ -23,6 +23,8 @@ pub struct Args {
     /// Backups, or a directory that contains backups
     #[arg(required = true)]
     backups: Vec<PathBuf>,
+    #[command(flatten)]
+    progress: IgnoredProgressFlags,
 }
 
 /// Looks for what would make a restore fail.

@@ -8,6 +8,7 @@ use clock::Timestamp;
 use cmd_base::argument::{self, WordList};
 use cmd_base::audience::time_text;
 use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::incomplete;
 use cmd_base::invocation::Invocation;
 use cmd_base::local_file::{Access, LocalFile};
 use cmd_base::message::BodyRecord;
@@ -184,7 +185,7 @@ impl From<ReadError> for CommandError {
 
 /// Prints messages.
 pub(super) fn cat(args: &CatArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let place = args.store.open_replayed(args.stream.as_slice(), invocation)?;
+    let place = args.store.open_whole(args.stream.as_slice(), invocation)?;
     let entry = place.stream(args.stream.as_ref())?;
     let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;
     let contents = StreamContents::load_readable(&reader).map_err(inspect_error)?;
@@ -264,7 +265,7 @@ pub(super) fn export(args: &ExportArgs, invocation: &mut Invocation) -> Result<(
 
 fn export_set_aside(args: &ExportArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
     let mut place = args.store.find()?;
-    place.root = journal::with_set_aside(place.root, invocation);
+    place.root = journal::with_set_aside(place.root);
     let entry = place.stream(args.stream.as_ref())?;
     let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;
     let Some(records) = SetAsideRecords::read(&reader).map_err(inspect_error)? else {
@@ -277,9 +278,7 @@ fn export_set_aside(args: &ExportArgs, invocation: &mut Invocation) -> Result<()
         Ok(count) => {
             invocation.remark(&format!("Skipped {} that the stream has.", quantity::counted(count, "message")))
         }
-        Err(error) => {
-            invocation.remark(&format!("warning: cannot check whether the stream has these messages: {error}"))
-        }
+        Err(error) => incomplete::warn(&format!("cannot check whether the stream has these messages: {error}")),
     }
     write_export(args, messages.len() as u64, invocation, |write| {
         for found in messages {

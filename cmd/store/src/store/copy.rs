@@ -48,7 +48,7 @@ struct FileRow {
 
 /// Copies the whole store.
 pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let place = args.store.open(invocation)?;
+    let place = args.store.find()?.into_view_of(&[], invocation);
     let target = std::path::absolute(&args.target)?;
     let is_taken = RealDisk.list(&target).is_ok_and(|entries| !entries.is_empty());
     if is_taken || target.starts_with(&place.root.store_dir) {

@@ -24,7 +24,6 @@ use store_inspect::stream::StreamReader;
 
 use super::place::{Place, StoreArgs, inspect_error};
 use super::shortfalls::Shortfalls;
-use crate::cluster::replay;
 
 /// Arguments of `hash`.
 #[derive(Debug, clap::Args)]
@@ -50,7 +49,7 @@ struct HashRow {
 
 /// Hashes streams.
 pub(super) fn hash(args: &HashArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let place = args.store.open_replayed(&args.streams, invocation)?;
+    let place = args.store.open_whole(&args.streams, invocation)?;
     let mut rows = Vec::new();
     let mut shortfalls = Shortfalls::default();
     let progress = invocation.progress(true);
@@ -134,8 +133,7 @@ pub(super) fn diff(args: &DiffArgs, invocation: &mut Invocation) -> Result<(), C
     let place = args.store.open_whole(&args.streams, invocation)?;
     let other_dir = std::path::absolute(&args.other)?;
     let (root, scope) = StoreRoot::find(Arc::new(RealDisk), &other_dir).map_err(inspect_error)?;
-    let other = Place { root, scope, keys: place.keys.clone() }.into_view(invocation);
-    let other = replay(&other, &args.streams, invocation)?.place;
+    let other = Place { root, scope, keys: place.keys.clone() }.into_whole(&args.streams, invocation)?;
     let ours = by_name(place.streams(&args.streams)?);
     let theirs: BTreeMap<(String, String), StreamEntry> = match args.streams.as_slice() {
         [] => by_name(other.streams(&[])?),

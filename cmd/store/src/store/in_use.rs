@@ -1,7 +1,7 @@
 //! Rejects a store that another process has open.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use cmd_base::error::{CommandError, CommandErrorKind};
@@ -46,9 +46,14 @@ fn journal(root: &StoreRoot) -> Arc<CreationJournal> {
     CreationJournal::new(Arc::clone(&root.disk), &root.paths())
 }
 
-/// Warns of streams and consumers that a crash has left only in the server's journal.
+/// Returns the directories of the streams and consumers that a crash has left only in the server's journal.
+pub(super) fn unfinished(root: &StoreRoot) -> Vec<PathBuf> {
+    journal(root).unfinished().unwrap_or_default()
+}
+
+/// Warns of those.
 pub(super) fn warn_of_unfinished(root: &StoreRoot, invocation: &Invocation) {
-    for dir in journal(root).unfinished().unwrap_or_default() {
+    for dir in unfinished(root) {
         invocation.remark(&format!(
             "warning: {} was created just before a crash and is incomplete; start 'nats-rs serve' once to complete it",
             root.relative(&dir)

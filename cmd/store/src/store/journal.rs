@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::{quantity, shell};
+use cmd_base::{incomplete, quantity, shell};
 use disk::RealDisk;
 use store::{JOURNAL_DIRECTORY, JournalError, MessageJournal, SetAside, StorePaths};
 use store_inspect::finding::{Finding, FindingKind, FindingPlace, Severity};
@@ -59,13 +59,13 @@ pub(super) fn replayed_view(root: StoreRoot, invocation: &Invocation) -> (StoreR
 }
 
 /// Returns the store with the files that the next replay would set aside. A running server has replayed its journal already.
-pub(super) fn with_set_aside(root: StoreRoot, invocation: &Invocation) -> StoreRoot {
+pub(super) fn with_set_aside(root: StoreRoot) -> StoreRoot {
     if !in_use::survey(&root).holders.is_empty() {
         return root;
     }
     let view = Arc::new(Overlay::default());
     if let Err(error) = MessageJournal::open(view.clone(), &root.paths()) {
-        invocation.remark(&format!("warning: {error}"));
+        incomplete::warn(&error.to_string());
     }
     StoreRoot { disk: view, ..root }
 }

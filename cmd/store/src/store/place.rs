@@ -1,5 +1,6 @@
 //! Which store, account, stream and key a command is about.
 
+use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -121,15 +122,50 @@ impl StoreArgs {
 
     /// As [`StoreArgs::open_replayed`], for a command whose result stands for all messages of the streams.
     pub(crate) fn open_whole(&self, names: &[String], invocation: &Invocation) -> Result<Place, CommandError> {
-        let replayed = cluster::replay(&self.open(invocation)?, names, invocation)?;
+        self.find()?.into_whole(names, invocation)
+    }
+}
+
+impl Place {
+    /// See [`StoreArgs::open_whole`].
+    pub(super) fn into_whole(self, names: &[String], invocation: &Invocation) -> Result<Self, CommandError> {
+        let replayed = cluster::replay(&self.into_view_of(names, invocation), names, invocation)?;
         if replayed.is_incomplete {
             incomplete::warn("the result has only the messages in the files of that replica");
         }
         Ok(replayed.place)
     }
-}
 
-impl Place {
+    /// As [`Place::into_view`], for a command that copies or compares the named streams, or all. Its result is incomplete if one
+    /// of them lacks what a journal has.
+    pub(crate) fn into_view_of(self, names: &[String], invocation: &Invocation) -> Self {
+        let (view, findings) = self.into_view_and_findings(invocation);
+        for Finding { account, stream, message, effect, .. } in findings {
+            let text = format!("{}; {effect}", quantity::one_line(&message));
+            // A finding without a stream is about the whole journal.
+            if stream.is_empty() || view.selects(names, &account, &stream) {
+                incomplete::warn(&text);
+            } else {
+                invocation.remark(&format!("warning: {text}"));
+            }
+        }
+        let is_selected = |dir: &PathBuf| {
+            // The path continues with ACCOUNT/streams/STREAM.
+            let mut parts = dir.strip_prefix(&view.root.jetstream).unwrap_or(dir).iter().map(OsStr::to_string_lossy);
+            view.selects(names, &parts.next().unwrap_or_default(), &parts.nth(1).unwrap_or_default())
+        };
+        if in_use::unfinished(&view.root).iter().any(is_selected) && !view.is_in_use() {
+            incomplete::warn("the result lacks the settings of what was created just before the crash");
+        }
+        view
+    }
+
+    fn selects(&self, names: &[String], account: &str, stream: &str) -> bool {
+        let names = if names.is_empty() { self.scope.stream.as_slice() } else { names };
+        self.scope.account.as_ref().is_none_or(|selected| selected == account)
+            && (names.is_empty() || names.iter().any(|name| name == stream))
+    }
+
     /// Returns the store for reading, and warns if a server has it open. Its blocks have what only the journal has, so it must not be
     /// changed.
     pub(super) fn into_view(self, invocation: &Invocation) -> Self {

@@ -142,6 +142,11 @@ fn a_replica_without_its_log_is_not_taken_for_complete() {
     assert!(listed.status == 0 && listed.stderr.contains("LOG may lack"), "{listed:?}");
     store.run("store to-backup DIR LOG {}", &[text(&store.tool.folder().join("backup"))]).fails(4, "only the Raft log");
     store.run("store export DIR LOG --to-file {}", &[text(&store.tool.folder().join("log"))]).fails(9, "LOG may lack");
+    store.run("store cat DIR LOG", &[]).fails(9, "LOG may lack");
+    store.run("store hash DIR LOG", &[]).fails(9, "LOG may lack");
+    let whole = Store::unpack("rs-cluster-killed", "s1");
+    let compared = whole.run("store diff DIR {} LOG", &[text(&store.dir)]);
+    assert!(compared.status != 0 && compared.stderr.contains("only the messages in the files"), "{compared:?}");
     fs::remove_file(store.dir.join("nats-rs/meta/mark")).expect("it exists");
     assert_eq!(store.json("raft snapshot show DIR LOG")["state"]["last_seq"], 10);
 }

@@ -38,6 +38,9 @@ async def main(workspace: Workspace) -> None:
         return (await old.state("ALL"))["messages"]
 
     await until("ALL has the order", is_sourced)
+    assert "lifted the fence of ORDERS, and the target lacks" in await tool.run(
+        "cutover", "--forward-for", "1ms", status=9
+    )
     for flags in (), ("--delete-source",):
         output = await tool.run("finish", *flags, status=8)
         for text in "ORDERS has stored", "MARKED has stored", "LATE is new", "QUIET > late is new":

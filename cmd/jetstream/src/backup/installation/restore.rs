@@ -105,7 +105,7 @@ fn check_unlisted(root: &Path, manifest: &Manifest, invocation: &Invocation) -> 
     for directory in manifest.accounts.iter().map(|account| root.join(&account.directory)).filter(|it| it.is_dir()) {
         for path in entries_of(&directory)?.iter().filter(|path| !listed.contains(*path) && has_backup(path)) {
             if is_empty {
-                listing::check_any_is_current(&directory, &listing::backups_in(&directory, invocation)?)?;
+                listing::check_any_is_current(&directory, &listing::backups_in(&directory)?)?;
             }
             invocation.remark(&format!("Skipping {}: it is not part of the last backup", path.display()));
         }
