@@ -61,7 +61,7 @@ pub(crate) fn is(flag: &Arg, word: &str) -> bool {
 }
 
 /// Whether the next word is the flag's value.
-fn takes_next(flag: &Arg, word: &str) -> bool {
+pub(crate) fn takes_next(flag: &Arg, word: &str) -> bool {
     flag.get_action().takes_values() && !flag.is_require_equals_set() && !word.contains('=')
 }
 

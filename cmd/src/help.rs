@@ -19,7 +19,7 @@ const TOPICS: [(&str, &[&str]); 8] = [
 ];
 
 /// Commands of the official tool, each with the command that help and docs show instead.
-const DUPLICATES: [(&[&str], &str); 8] = [
+const DUPLICATES: [(&[&str], &str); 9] = [
     (&["stream", "backup"], "backup create"),
     (&["stream", "restore"], "backup restore"),
     (&["account", "backup"], "backup create --all"),
@@ -28,6 +28,7 @@ const DUPLICATES: [(&[&str], &str); 8] = [
     (&["server", "cluster", "peer-remove"], "meta peer-remove"),
     (&["server", "cluster", "evacuate"], "meta evacuate"),
     (&["server", "cluster", "cancel-move"], "meta cancel-move"),
+    (&["server", "cluster", "rescue"], "meta rescue"),
 ];
 
 /// Removes the duplicates from lists of commands. They still run, and their own help names the other command.

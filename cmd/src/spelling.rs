@@ -2,6 +2,7 @@
 //!
 //! `--output` is a form of output here; there it names a file to write, and `stream report -o` is an order. `wait --timeout` is meant for
 //! all of the waiting. `help` and `version` are words there. Called as the official tool, these words mean what they mean there.
+//! `backup stream` and `backup restore stream` have a word where ours have a directory.
 
 use std::ffi::OsString;
 
@@ -22,7 +23,7 @@ const FILES: [(&[&str], &[&str], &str); 5] = [
 
 /// Rewrites the arguments of the program. `root` is [`cli::definition`](crate::cli::definition).
 pub(crate) fn translate(arguments: Vec<OsString>, root: &clap::Command) -> Vec<OsString> {
-    let mut arguments = previous_context(arguments);
+    let mut arguments = backup_verbs(previous_context(arguments), root);
     let names = arguments.split_off(flags_end(&arguments));
     [translate_flags(arguments, root), names].concat()
 }
@@ -91,6 +92,39 @@ fn previous_context(mut arguments: Vec<OsString>) -> Vec<OsString> {
         .position(|words| (words[0] == "context" || words[0] == "ctx") && words[1] == "--" && words[2] == "-");
     if let Some(place) = place {
         arguments.remove(place + 1);
+    }
+    arguments
+}
+
+/// Translates `backup stream|account` and `backup restore stream|account`, as the official tool calls them since 0.5.
+fn backup_verbs(mut arguments: Vec<OsString>, root: &clap::Command) -> Vec<OsString> {
+    let Some(noun) = command_place(&arguments, root).filter(|place| arguments[*place] == "backup") else {
+        return arguments;
+    };
+    let Some(restore) = root.find_subcommand("backup").and_then(|backup| backup.find_subcommand("restore")) else {
+        return arguments;
+    };
+    // The words after the noun that are neither flags nor their values.
+    let mut operands = Vec::new();
+    let mut words = arguments.iter().map(|word| word.to_str().unwrap_or_default()).enumerate().skip(noun + 1);
+    while let Some((place, word)) = words.next() {
+        if word == "--" {
+            operands.extend(words.by_ref());
+        } else if !word.starts_with('-') || word == "-" {
+            operands.push((place, word));
+        } else {
+            let flag = root.get_arguments().chain(restore.get_arguments()).find(|flag| early_flags::is(flag, word));
+            if flag.is_some_and(|flag| early_flags::takes_next(flag, word)) {
+                words.next();
+            }
+        }
+    }
+    // Without a further word, `stream` or `account` is the directory of the backup.
+    match operands[..] {
+        [(place, "stream" | "account"), ..] => arguments.swap(noun, place),
+        [(_, "restore"), (place, "stream"), _, ..] => drop(arguments.remove(place)),
+        [(_, "restore"), (place, "account"), _, ..] => arguments[place] = "--all".into(),
+        _ => {}
     }
     arguments
 }
@@ -173,9 +207,29 @@ mod tests {
         }
     }
 
+    #[test]
+    fn the_backup_commands_of_the_official_tool_become_ours() {
+        for (official, ours) in [
+            ("x -s u backup stream S d --check", "x -s u stream backup S d --check"),
+            ("x backup account d -f", "x account backup d -f"),
+            ("x backup restore stream --replicas 3 d", "x backup restore --replicas 3 d"),
+            ("x backup restore stream -- -d", "x backup restore -- -d"),
+            ("x backup -s u restore account stream", "x backup -s u restore --all stream"),
+        ] {
+            assert_eq!(translated(official), ours);
+        }
+        for line in
+            ["x backup restore stream --replicas 3", "x backup restore --rename account d", "x pub backup stream"]
+        {
+            assert_eq!(translated(line), line);
+        }
+    }
+
     /// The command that words lead to, by its name or another one.
     fn find<'a>(root: &'a clap::Command, words: &str) -> Option<&'a clap::Command> {
-        words.split(' ').try_fold(root, |command, word| command.find_subcommand(word))
+        let line = backup_verbs(format!("x {words} OPERAND").split(' ').map(OsString::from).collect(), root);
+        let mut names = line[1..line.len() - 1].iter().filter(|word| *word != "--all");
+        names.try_fold(root, |command, word| command.find_subcommand(word))
     }
 
     fn has_flag(command: &clap::Command, flag: &str) -> bool {

@@ -84,14 +84,18 @@ fn add_delivery(table: &mut Table<ConsumerConfig>) {
     let policies = one_of(&["explicit", "all", "none", "flow_control"], ack_policy);
     table.one(flag("ack", "POLICY", policies, help), |it, policy| it.ack_policy = policy);
     let help = "Redeliver messages not acknowledged within this time";
-    table.one(span("wait", help).with(|flag| flag.visible_alias("ack-wait")), |it, span| it.ack_wait = span);
+    let wait = flag("wait", "DURATION", ack_wait, help).or_unlimited().with(|flag| flag.visible_alias("ack-wait"));
+    table.one(wait, |it, span| it.ack_wait = span.unwrap_or(it.ack_wait));
     let policies = one_of(&["instant", "original"], replay_policy);
     table.one(flag("replay", "POLICY", policies, "Replay policy: instant or original"), |it, policy| {
         it.replay_policy = policy;
     });
     let help = "Percentage of acknowledgements to sample for metrics";
-    table.one(flag("sample", "PERCENT", value_parser!(u8).range(0..=100), help), |it, percent| {
-        it.sample_freq = format!("{percent}%");
+    table.one(flag("sample", "PERCENT", value_parser!(i8).range(-1..=100), help).or_unlimited(), |it, percent| {
+        // The official tool shows -1 as the default, which leaves the setting as it is.
+        if percent >= 0 {
+            it.sample_freq = format!("{percent}%");
+        }
     });
     let help = "Maximum number of deliveries per message";
     table.one(count("max-deliver", help).or_unlimited(), |it, max| it.max_deliver = max);
@@ -307,6 +311,11 @@ fn start(text: &str) -> Result<Start, String> {
     argument::past(text).map(Start::Time).map_err(wrong)
 }
 
+/// The official tool shows `-1s` as the default, which leaves the setting as it is.
+fn ack_wait(text: &str) -> Result<Option<Nanos>, String> {
+    if text == "-1s" { Ok(None) } else { argument::span(text).map(Some) }
+}
+
 fn ack_policy(text: &str) -> Result<AckPolicy, String> {
     argument::word(AckPolicy::ALL, AckPolicy::as_str, text)
 }
@@ -350,6 +359,16 @@ mod tests {
         let words = ["--metadata=nats-rs.dead_letter=term", "--metadata=_nats.rs.active=x", "--dead-letter=none"];
         assert_eq!(config(&words).metadata, [(DEAD_LETTER_KEY.to_owned(), NONE.to_owned())].into());
         assert!(["", "3,2", "1 2", "key"].iter().all(|text| order_by(text).is_err()) && dead_letter("nak").is_err());
+    }
+
+    #[test]
+    fn the_defaults_of_the_official_tool_change_nothing() {
+        let old = config(&["--wait=1m", "--sample=5"]);
+        for words in [&["x", "--wait=-1s", "--sample=-1"][..], &["x", "--wait", "-1s", "--sample", "-1"]] {
+            let mut new = old.clone();
+            Line::try_parse_from(words).expect("valid").flags.apply(&mut new).expect("valid");
+            assert_eq!(new, old);
+        }
     }
 
     #[test]

@@ -26,10 +26,6 @@ pub enum Command {
     /// The commands that `server cluster` has, too.
     #[command(flatten)]
     Change(Change),
-    /// Continue a meta group that has lost its quorum for good, with the servers that remain
-    ///
-    /// Changes to streams that only the missing servers know are lost. Start these servers instead if their disks still exist.
-    Rescue(recovery::Args),
     /// Bootstrap a new cluster without the servers that it still waits for
     #[command(visible_alias = "begin")]
     Bootstrap(recovery::Args),
@@ -53,6 +49,10 @@ pub enum Change {
     Evacuate(membership::Args),
     /// Cancel the move of a stream of any account
     CancelMove(membership::CancelArgs),
+    /// Continue a meta group that has lost its quorum for good, with the servers that remain
+    ///
+    /// Changes to streams that only the missing servers know are lost. Start these servers instead if their disks still exist.
+    Rescue(recovery::Args),
 }
 
 /// Runs one of them.
@@ -62,7 +62,6 @@ pub async fn run(command: &Command, invocation: &mut Invocation) -> Result<(), C
         Command::Peers => info::peers(invocation).await,
         Command::Assignments(args) => assignments::run(args, invocation).await,
         Command::Change(command) => change(command, invocation).await,
-        Command::Rescue(args) => recovery::rescue(args, invocation).await,
         Command::Upgrade(args) => upgrade::run(args, invocation).await,
         Command::Bootstrap(args) => recovery::bootstrap(args, invocation).await,
     }
@@ -74,5 +73,6 @@ pub(crate) async fn change(command: &Change, invocation: &mut Invocation) -> Res
         Change::PeerRemove(args) => membership::remove(args, invocation).await,
         Change::Evacuate(args) => membership::evacuate(args, invocation).await,
         Change::CancelMove(args) => membership::cancel_move(args, invocation).await,
+        Change::Rescue(args) => recovery::rescue(args, invocation).await,
     }
 }
