@@ -87,7 +87,7 @@ def a_backup_of_an_account_fails_without_an_offline_stream() -> None:
         # The server keeps a second copy of the configuration.
         for meta in server.directory.glob("store/**/streams/OFFLINE/*meta*"):
             meta.write_text("damage")
-        scene.start_servers()
+        server.start()
         scene.fails("backup account b", 9, "skipped the stream OFFLINE")
         scene.delete("S")
         scene.ok("backup restore account b")
