@@ -6,7 +6,7 @@ use cmd_base::findings::wrapped;
 /// The topics with their commands.
 const TOPICS: [(&str, &[&str]); 8] = [
     ("Run a server", &["serve", "signal", "health", "config"]),
-    ("Find a problem", &["doctor", "top", "events", "trace", "errors", "audit"]),
+    ("Find a problem", &["doctor", "top", "events", "flows", "trace", "errors", "audit"]),
     ("Send and receive messages", &["pub", "sub", "req", "reply", "service", "wait"]),
     (
         "Use JetStream",

@@ -16,6 +16,7 @@ mod connecting;
 mod connection;
 mod counter;
 mod delivery;
+mod distinct;
 mod error;
 mod js;
 mod jwt;

@@ -149,6 +149,7 @@ pub fn run(
         | Work::Wildcards { .. }
         | Work::Requests { .. }
         | Work::Paced { .. }
+        | Work::Distinct(_)
         | Work::Churn { .. }
         | Work::Connect { .. }
         | Work::IdleConnections { .. }
@@ -182,6 +183,7 @@ fn perform(
         }
         Work::Deliver(delivery) => delivery.run(round),
         Work::Wildcards { unique_subjects, messages } => wildcards::run(round, unique_subjects, messages),
+        Work::Distinct(ids) => crate::distinct::run(round, ids),
         Work::Requests { requesters, messages } => requests::run(round, requesters, messages, Inboxes::Same),
         Work::Paced { messages, per_second } => paced::run(round, messages, per_second),
         Work::Churn { pairs } => churn::run(round, pairs),

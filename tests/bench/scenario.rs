@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use crate::delivery::{Delivery, Routing};
+use crate::distinct::Ids;
 use crate::js::{
     self, ApiTask, CrowdTask, Ending, JsWork, Publish, Recovery, Reopening, ReplicatedTask, Storage, Subjects, Sync,
     Task,
@@ -44,6 +45,8 @@ pub enum Work {
         /// Publishes in all.
         messages: u64,
     },
+    /// One publisher with a million subjects.
+    Distinct(Ids),
     /// Requesters with one request out each, and one responder.
     Requests {
         /// Connections that request.
@@ -190,6 +193,8 @@ fn others() -> Vec<Scenario> {
     vec![
         plain("wild100k.hot", Work::Wildcards { unique_subjects: false, messages: 800_000 }, cpu(0.4)),
         plain("wild100k.unique", Work::Wildcards { unique_subjects: true, messages: 400_000 }, cpu(0.1)),
+        plain("subj1M.pub", Work::Distinct(Ids::Numbers), cpu(0.35)),
+        plain("subj1M.1to1", Work::Distinct(Ids::Uuids), cpu(0.35)),
         plain("rr.1", Work::Requests { requesters: 1, messages: 60_000 }, answer(0.45)),
         plain("rr.50", Work::Requests { requesters: 50, messages: 300_000 }, answer(0.45)),
         plain("rate.20k", Work::Paced { messages: 60_000, per_second: 20_000 }, answer(0.25)),

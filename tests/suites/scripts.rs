@@ -176,6 +176,11 @@ fn servers_remember_what_has_happened() {
 }
 
 #[test]
+fn servers_know_who_talks_to_whom() {
+    succeed(&mut script("suites/tools/flows.py"));
+}
+
+#[test]
 fn our_own_features_respect_permissions() {
     succeed(&mut script("suites/permissions/features.py"));
 }

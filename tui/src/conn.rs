@@ -130,6 +130,8 @@ pub enum Update {
     HiddenServers(ServersSample),
     /// A diagnosis.
     Findings(Findings),
+    /// The flows of each login, or why it has none.
+    Flows(Vec<Result<client::flows::Flows, String>>),
 }
 
 /// The answers that a sample is made of.

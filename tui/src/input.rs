@@ -58,6 +58,8 @@ pub enum Action {
     Problems,
     /// Show or hide the advisories.
     Advisories,
+    /// Show the flows.
+    Flows,
     /// Show or hide messages of the selected stream or consumer.
     Messages,
     /// Ask whether to pause the selected consumer.
@@ -88,7 +90,7 @@ pub enum Motion {
 }
 
 /// All keys with what they do, in the order of the help screen.
-pub(crate) const BINDINGS: [(&str, &str); 21] = [
+pub(crate) const BINDINGS: [(&str, &str); 22] = [
     ("q, Ctrl-C", "quit"),
     ("?, h", "this help"),
     ("1-6, Tab", "overview, conns, streams, consumers, servers, Raft; next"),
@@ -98,6 +100,7 @@ pub(crate) const BINDINGS: [(&str, &str); 21] = [
     ("m", "messages of the selected stream or consumer"),
     ("!", "all problems, with their causes and next steps"),
     ("a", "recent advisories"),
+    ("w", "flows: who publishes to which subjects, and who receives them"),
     ("Esc", "close a panel, clear the filter, return to the streams"),
     ("P, R", "pause or resume the selected consumer, after a question"),
     ("L", "let the leader of the row step down, after a question"),
@@ -136,6 +139,7 @@ fn letter_action(letter: char) -> Option<Action> {
         'i' => Action::Detail,
         '!' => Action::Problems,
         'a' => Action::Advisories,
+        'w' => Action::Flows,
         'm' => Action::Messages,
         'P' => Action::PauseConsumer,
         'R' => Action::ResumeConsumer,

@@ -18,6 +18,7 @@ mod error;
 mod findings;
 #[cfg(test)]
 mod fixture;
+mod flows;
 mod format;
 mod http;
 mod input;

@@ -111,6 +111,7 @@ struct Inbox {
     requests: mpsc::Sender<Request>,
     queries: watch::Sender<Query>,
     lookups: mpsc::Sender<String>,
+    shows_flows: watch::Sender<bool>,
 }
 
 async fn show(
@@ -161,6 +162,7 @@ impl Inbox {
     /// Passes on what the state asks for: another query, a change or a preview, names of hosts.
     fn send_requests(&self, app: &mut App) {
         self.queries.send_if_modified(|query| std::mem::replace(query, app.query()) != app.query());
+        self.shows_flows.send_if_modified(|shows| std::mem::replace(shows, app.shows_flows()) != app.shows_flows());
         if let Some(request) = app.poll_request() {
             // There is room: the request before has its response.
             let _ = self.requests.try_send(request);
@@ -192,13 +194,15 @@ fn start(
     std::thread::Builder::new().name("keys".to_owned()).spawn(move || read_keys(&event_sender, &reader_done))?;
     let mut tasks = JoinSet::new();
     tasks.spawn(crate::advisories::watch(logins.clone(), advisory_sender));
+    let shows_flows = watch::Sender::new(false);
+    tasks.spawn(crate::flows::watch(logins.clone(), shows_flows.subscribe(), result_sender.clone()));
     tasks.spawn(crate::requests::serve(logins, request_receiver, response_sender));
     tasks.spawn(crate::findings::watch(source.clone(), result_sender.clone()));
     tasks.spawn(collect_hidden(source.clone(), clock.clone(), interval, queries.subscribe(), result_sender.clone()));
     tasks.spawn(collect(source, clock, interval, query_receiver, result_sender));
     tasks.spawn(dns::resolve(lookup_receiver, host_sender));
     Ok((
-        Inbox { events, results, hosts, advisories, responses, requests, queries, lookups },
+        Inbox { events, results, hosts, advisories, responses, requests, queries, lookups, shows_flows },
         Background { tasks, is_done },
     ))
 }

@@ -18,6 +18,7 @@ pub mod document;
 pub mod edit;
 mod editor;
 pub mod error;
+pub mod event_readers;
 pub mod findings;
 pub mod global;
 pub mod graph;

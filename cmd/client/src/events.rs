@@ -1,6 +1,6 @@
 //! [`Events`]: what servers remember of the last day. Each responds for itself, and their rows are merged here.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use clock::Timestamp;
@@ -75,34 +75,7 @@ impl Events {
         options: &EventsOptions,
         patience: Duration,
     ) -> Result<Option<Self>, Error> {
-        if !JetStream::new(connection.clone(), &Default::default()).is_nats_rs() {
-            return Ok(None);
-        }
-        let subject = ACCOUNT_PING_EVENTS;
-        let waits = Waits { first: patience, linked: patience, newcomers: Duration::ZERO };
-        // A server behind a leafnode connection may respond first, and does not name the one that this client is connected to.
-        let own = connection.server_info().server_name;
-        let others_of = |report: &EventsReport| Others {
-            linked: report.linked.iter().chain([&own]).cloned().collect(),
-            members: report.members.clone(),
-            count: 0,
-        };
-        let request = payload(options, &Default::default())?;
-        let Roll { answers, mut silent, .. } = match Roll::call(connection, subject, request, waits, others_of).await {
-            Err(Error::NoResponders { .. }) => return Ok(None),
-            roll => roll?,
-        };
-        let mut reports = Vec::new();
-        for answer in answers {
-            match answer.report {
-                Ok(report) => reports.push((answer.server, report)),
-                // A server that refuses the request counts as silent.
-                Err(_) => silent.extend([answer.server.name]),
-            }
-        }
-        if reports.is_empty() {
-            return Err(Error::RequestTimeout { subject: subject.to_owned(), timeout: patience });
-        }
+        let Some((reports, silent)) = ask_for_reports(connection, options, patience).await? else { return Ok(None) };
         Ok(Some(Self { silent: silent.into_iter().collect(), ..Self::merge(reports) }))
     }
 
@@ -163,6 +136,46 @@ impl Events {
         };
         Some(latest.sentence() + &doubt)
     }
+}
+
+/// The reports of the servers that have responded, and the names of those that have not.
+type Reports = (Vec<(ServerInfo, EventsReport)>, BTreeSet<String>);
+
+/// See [`Events::ask`].
+pub(crate) async fn ask_for_reports(
+    connection: &Connection,
+    options: &EventsOptions,
+    patience: Duration,
+) -> Result<Option<Reports>, Error> {
+    if !JetStream::new(connection.clone(), &Default::default()).is_nats_rs() {
+        return Ok(None);
+    }
+    let subject = ACCOUNT_PING_EVENTS;
+    let waits = Waits { first: patience, linked: patience, newcomers: Duration::ZERO };
+    // A server behind a leafnode connection may respond first, and does not name the one that this client is connected to.
+    let own = connection.server_info().server_name;
+    let others_of = |report: &EventsReport| Others {
+        linked: report.linked.iter().chain([&own]).cloned().collect(),
+        members: report.members.clone(),
+        count: 0,
+    };
+    let request = payload(options, &Default::default())?;
+    let Roll { answers, mut silent, .. } = match Roll::call(connection, subject, request, waits, others_of).await {
+        Err(Error::NoResponders { .. }) => return Ok(None),
+        roll => roll?,
+    };
+    let mut reports = Vec::new();
+    for answer in answers {
+        match answer.report {
+            Ok(report) => reports.push((answer.server, report)),
+            // A server that refuses the request counts as silent.
+            Err(_) => silent.extend([answer.server.name]),
+        }
+    }
+    if reports.is_empty() {
+        return Err(Error::RequestTimeout { subject: subject.to_owned(), timeout: patience });
+    }
+    Ok(Some((reports, silent)))
 }
 
 impl Event {

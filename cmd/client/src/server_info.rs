@@ -25,6 +25,9 @@ pub struct ServerInfo {
     pub domain: Option<String>,
     #[serde(rename = "ldm")]
     pub is_lame_duck: bool,
+    /// Whether the user is in the system account. Servers say so shortly after the login, and old ones never.
+    #[serde(rename = "acc_is_sys")]
+    pub is_of_system: bool,
     pub connect_urls: Option<Vec<String>>,
     pub leafnode_urls: Option<Vec<String>>,
 }

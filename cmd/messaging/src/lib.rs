@@ -2,6 +2,7 @@
 
 pub mod bench;
 pub mod events;
+pub mod flows;
 pub mod latency;
 pub mod publish;
 pub mod reply;
@@ -10,6 +11,7 @@ pub mod rtt;
 pub mod service;
 pub mod subscribe;
 pub mod trace;
+mod trace_accounts;
 mod trace_consumers;
 pub mod traffic;
 pub mod wait;

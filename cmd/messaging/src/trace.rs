@@ -1,6 +1,6 @@
 //! `nats-rs trace`: the path of a message through servers, accounts and streams, to their consumers.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
@@ -57,6 +57,9 @@ struct Trace {
     /// The streams that store it, with their consumers.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     streams: Vec<Storing>,
+    /// The other accounts in which it would have a subscriber, if it has none and the user is in the system account.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    other_accounts: BTreeSet<String>,
     #[serde(skip)]
     has_times: bool,
     #[serde(skip)]
@@ -82,7 +85,16 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
     })?;
     let mut egress = BTreeMap::new();
     count_egress(&report, &mut egress);
+    let mut other_accounts = BTreeSet::new();
+    if egress.is_empty() && connection.server_info().is_of_system {
+        let own = report.ingress().map_or("", |ingress| &ingress.account);
+        match crate::trace_accounts::with_subscribers(&connection, &args.subject, own).await {
+            Ok(accounts) => other_accounts = accounts,
+            Err(error) => invocation.remark(&format!("Other accounts were not searched for subscribers: {error}")),
+        }
+    }
     let trace = Trace {
+        other_accounts,
         subject: args.subject.clone(),
         delivered: if ends_at_import(&report) { None } else { Some(args.deliver && !egress.is_empty()) },
         complete,
@@ -237,6 +249,10 @@ impl View for Trace {
         if !self.egress.is_empty() {
             let counts: Vec<String> = self.egress.iter().map(|(kind, count)| format!("{kind}: {count}")).collect();
             blocks.push(Block::sentence(format!("Egress Count: {}", counts.join(", "))));
+        }
+        if !self.other_accounts.is_empty() {
+            let names = cmd_base::quantity::listed(&self.other_accounts);
+            blocks.push(Block::sentence(format!("The subject has subscribers in other accounts: {names}")));
         }
         if self.egress.get("JetStream").is_some_and(|count| *count > 1) {
             blocks.push(Block::sentence("WARNING: the message was received by more than one stream"));

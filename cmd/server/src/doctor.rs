@@ -104,6 +104,7 @@ impl Examination {
                 now.add_events(&events);
                 let mut diagnosis = diagnose(&now, Some(&earlier));
                 diagnosis.add_changes(&now, &events);
+                diagnosis.add_clients(&now, jetstream.connection()).await;
                 // A nats-server is silent, although it is connected.
                 let names = events.servers.into_iter().map(|server| server.name);
                 diagnosis.expect_addresses(&addresses, &names.chain(events.silent).collect::<Vec<_>>());

@@ -16,7 +16,9 @@ use clap::Subcommand;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_jetstream::{account, apply, backup, consumer, counter, errors, kv, object, schema, stream};
-use cmd_messaging::{bench, events, latency, publish, reply, request, rtt, service, subscribe, trace, traffic, wait};
+use cmd_messaging::{
+    bench, events, flows, latency, publish, reply, request, rtt, service, subscribe, trace, traffic, wait,
+};
 use cmd_server::{audit, doctor, meta, raft, server};
 use cmd_store::store;
 
@@ -56,6 +58,8 @@ pub(crate) enum Command {
     /// Show what has happened, or live advisories
     #[command(visible_aliases = ["event", "e"])]
     Events(Box<events::Args>),
+    /// Show who publishes to which subjects, and who receives them
+    Flows(flows::Args),
     /// Show message rates by type
     Traffic(traffic::Args),
     /// Wait until a server, a responder or a message is available
@@ -171,6 +175,7 @@ pub(crate) async fn run(command: Command, invocation: &mut Invocation) -> Result
         Command::Bench(command) => bench::run(command, invocation).await,
         Command::Trace(args) => trace::run(&args, invocation).await,
         Command::Events(args) => events::run(&args, invocation).await,
+        Command::Flows(args) => flows::run(&args, invocation).await,
         Command::Traffic(args) => traffic::run(&args, invocation).await,
         Command::Wait(command) => wait::run(command, invocation).await,
         Command::Errors(command) => errors::run(command, invocation),

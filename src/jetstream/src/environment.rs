@@ -103,6 +103,11 @@ pub trait Environment {
     /// Counts a batch that is over.
     fn close_batch(&self, _kind: BatchKind) {}
 
+    /// Who has sent a pull request with this reply subject and these headers, if this server knows.
+    fn client_of(&self, _inbox: &[u8], _headers: &[u8]) -> Option<crate::ClientOrigin> {
+        None
+    }
+
     /// Counts something that the stream rejects, drops or repeats.
     fn record(&self, _occurrence: crate::Occurrence<'_>) {}
 

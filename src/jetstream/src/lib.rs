@@ -36,8 +36,8 @@ mod step_pace;
 mod stream;
 
 pub use consumer::{
-    Consumer, ConsumerParts, Delivered, Departure, HOLD_PULLS, Lifetime, Pause, REDELIVER_ALL, RESUME_PULLS, Upstream,
-    ack_route, consumer_store_config, is_discarded, switches_info,
+    ClientList, ClientOrigin, Consumer, ConsumerParts, Delivered, Departure, HOLD_PULLS, Lifetime, Pause,
+    REDELIVER_ALL, RESUME_PULLS, Upstream, ack_route, consumer_store_config, is_discarded, switches_info,
 };
 pub use environment::{BatchKind, Environment, Footprint, InterestWatch, PublishLimits, StreamContext};
 pub use id_pages::{IdEntry, IdPages};

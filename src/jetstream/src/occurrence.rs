@@ -55,6 +55,11 @@ pub enum Occurrence<'a> {
         consumer: &'a str,
         seq: u64,
     },
+    /// A client has terminated a message that was not acknowledged yet.
+    Terminated {
+        consumer: &'a str,
+        seq: u64,
+    },
 }
 
 /// How the subject and payload of a duplicate compare with those of the stored message.

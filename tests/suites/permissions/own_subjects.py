@@ -42,6 +42,11 @@ class Row:
     body: Json | None = None
 
 
+FLOWS = {
+    "account": "A",
+    "stream": "SECRETS",
+    "flows": {"rows": {"subject": ">"}, "patterns": [{"account": "A", "subject": "$DLQ.>"}], "consumer": "lab"},
+}
 REQUESTS = [
     Row("ApiRequest::DeletedStreams", "$JS.API.STREAM.DELETED", "owner", "ERASED"),
     Row("StreamVerb::Undelete", "$JS.API.STREAM.UNDELETE.ERASED", "owner", "stream_create_response"),
@@ -60,6 +65,8 @@ REQUESTS = [
     Row("OrphanVerb::Remove", "$JS.API.SERVER.ORPHAN.REMOVE", "admin", "_response", {"server": "C1", "dir": "none"}),
     Row("Service::Events", "$SYS.REQ.ACCOUNT.PING.EVENTS", "owner", "employee-17", {"account": "A"}),
     Row("Service::Events", "$SYS.REQ.ACCOUNT.A.EVENTS", "admin", "no_responders"),
+    Row("EventsOptions::flows", "$SYS.REQ.ACCOUNT.PING.EVENTS", "owner", "DEAD", FLOWS),
+    Row("EventsOptions::flows", "$SYS.REQ.ACCOUNT.A.EVENTS", "admin", '"flows"', FLOWS),
     Row("VarzOptions::symptoms", "$SYS.REQ.SERVER.{id}.VARZ", "admin", "no_responders", {"symptoms": True}),
     Row("ExpvarzOptions::metrics", "$SYS.REQ.SERVER.{id}.EXPVARZ", "admin", "natsrs_", {"metrics": True}),
     Row("ExpvarzOptions::config", "$SYS.REQ.SERVER.{id}.EXPVARZ", "admin", "store_dir", {"config": True}),
@@ -138,7 +145,7 @@ SHARED_FIRST_TOKENS = {"$GR", "$JS", "$JSC", "$KV", "$LDS", "$MQTT", "$NRG", "$O
 
 
 def each_has_a_row() -> None:
-    own = {"ForAccount"}
+    own = {"ForAccount", "EventsOptions::flows"}
     for path, name, shared in SHARED:
         [body] = re.findall(rf"(?:enum|struct) {name}(?:<'a>)? {{\n(.*?)\n}}", (ROOT / path).read_text(), re.DOTALL)
         entries = set(re.findall(r"^    (?:pub )?(\w+)", body, re.MULTILINE))

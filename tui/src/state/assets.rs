@@ -154,6 +154,7 @@ const fn state_of(cause: Cause) -> Option<&'static str> {
         Cause::SwitchIgnored => "metadata",
         Cause::LosesMessages => "loses msgs",
         Cause::LateAcks => "late acks",
+        Cause::Terminates => "terminates",
         Cause::GaveUp | Cause::StoredDeadLetters => "gave up",
         Cause::NoQuorum
         | Cause::Paused

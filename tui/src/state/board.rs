@@ -74,6 +74,8 @@ pub(crate) struct Board {
     /// The newest diagnosis, which is made separately, too.
     pub(crate) findings: Option<Findings>,
     pub(crate) advisories: Advisories,
+    /// They are requested only while their page is open.
+    pub(crate) flows: Option<super::flows::FlowsSample>,
     /// When the newest sample arrived.
     pub(crate) taken: Option<Moment>,
     /// When a sample first came from another run of the server than the one before.

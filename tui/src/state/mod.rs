@@ -6,6 +6,7 @@ pub(crate) mod assets;
 pub(crate) mod board;
 pub(crate) mod connection;
 pub(crate) mod filter;
+pub(crate) mod flows;
 pub(crate) mod list;
 pub(crate) mod page;
 pub(crate) mod prompt;

@@ -1,8 +1,9 @@
-//! The pages that fill the screen and scroll: the help, and all problems.
+//! The pages that fill the screen and scroll: the help, all problems, and the flows.
 //!
 //! They are broken into rows here, since their length decides how far they scroll.
 
 use super::app::Screen;
+use super::flows::{self, FlowsSample};
 use crate::columns::Names;
 use crate::format::wrap;
 use crate::input::BINDINGS;
@@ -14,6 +15,7 @@ const KEYS_COLUMNS: usize = 18;
 pub(crate) enum Page {
     Help,
     Problems,
+    Flows,
 }
 
 /// One row of a page.
@@ -56,4 +58,15 @@ pub(crate) fn problem_rows(warnings: &[Warning], columns: u16) -> Vec<PageRow> {
         rows.extend(details.iter().flat_map(|detail| entry("     ", detail, None, columns)));
     }
     rows
+}
+
+/// The flows under their heading.
+pub(crate) fn flow_rows(sample: Option<&FlowsSample>, columns: u16) -> Vec<PageRow> {
+    let Some(sample) = sample else { return entry(" ", "waiting for the first response", None, columns) };
+    let lines = flows::lines(sample, usize::from(columns).saturating_sub(1)).into_iter().enumerate();
+    let row = |(index, text): (usize, String)| match index {
+        0 => PageRow { lead: String::new(), text: format!(" {text}"), severity: None },
+        _ => PageRow { lead: " ".to_owned(), text, severity: None },
+    };
+    lines.map(row).collect()
 }

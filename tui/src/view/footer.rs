@@ -33,7 +33,7 @@ fn keys_line(app: &App, width: u16, theme: Theme) -> Line<'static> {
         Screen::Raft => (&["i graphs"], &["L step down"]),
     };
     let changes = changes.iter().filter(|_| !app.steering().is_read_only());
-    let others = ["/ filter", "o sort", "! problems", "a advisories", "1-6 view", "p freeze"]
+    let others = ["/ filter", "o sort", "! problems", "a advisories", "1-6 view", "p freeze", "w flows"]
         .iter()
         .filter(|it| !views.contains(it));
     let mut line = Line::default();

@@ -18,6 +18,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme, p
     let height = usize::from(body.height);
     let title = match page {
         Page::Help => "Keys".to_owned(),
+        Page::Flows => "Flows of the last minute".to_owned(),
         Page::Problems if rows.is_empty() => format!("Problems: {}", problems_note(app)),
         Page::Problems => format!("Problems: {}", app.warnings().len()),
     };

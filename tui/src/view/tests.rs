@@ -225,6 +225,31 @@ fn a_frozen_screen_says_so() {
 }
 
 #[test]
+fn the_flows_are_listed_by_rate_and_cannot_steer_the_terminal() {
+    use client::flows::{Flow, Flows};
+    use monitor_api::{FlowOutcome, FlowReceiver, Party};
+    let mut app = app(&Options::default());
+    press(&mut app, "w");
+    assert!(app.shows_flows() && text(&app, 80, 6).contains("waiting"));
+    let mut flows = Flows::default();
+    for (from, subject, rate) in [("old\u{1b}[2J", "orders.legacy", 0.2), ("shop", "orders.new.*", 340.0)] {
+        let mut flow = Flow { rate, ..Flow::default() };
+        flow.row.from = Party::client(from, "app");
+        flow.row.to.subject = subject.to_owned();
+        flow.row.messages = (rate * 60.0) as u64;
+        if from == "shop" {
+            flow.receivers.push(FlowReceiver { party: Party::client("pricing", "app"), connections: 3 });
+        } else {
+            flow.row.outcome = FlowOutcome::NoSubscriber;
+        }
+        flows.flows.push(flow);
+    }
+    flows.silent.insert("n3".to_owned());
+    app.handle_update(Update::Flows(vec![Ok(flows)]));
+    insta::assert_snapshot!("flows", text(&app, 90, 7));
+}
+
+#[test]
 fn the_help_screen() {
     let mut app = app(&Options::default());
     press(&mut app, "?");

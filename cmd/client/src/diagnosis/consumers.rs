@@ -72,6 +72,8 @@ pub enum Cause {
     Repeats,
     /// Messages have exceeded `max_deliver`, without dead letters.
     GaveUp,
+    /// Its clients terminate most messages, without dead letters.
+    Terminates,
     /// Messages have become dead letters.
     StoredDeadLetters,
     /// Its messages arrive faster than its clients take them.
@@ -95,6 +97,7 @@ impl Cause {
                 | Self::LateAcks
                 | Self::Repeats
                 | Self::GaveUp
+                | Self::Terminates
                 | Self::StoredDeadLetters
                 | Self::KeepsChanging
                 | Self::Recreated
@@ -461,6 +464,10 @@ fn past_troubles(
                 let next = Command::new(["stream", "info"]).name(name).option("--account", now.account_to_name(stream));
                 Some(finding.because([format!("they are in the stream {name}, which has {messages}")]).run(next))
             }
+            None if reason.cause == Cause::Terminates => {
+                let next = Command::new(["consumer", "clients"]).name(&stream.info.config.name).name(&info.name);
+                Some(finding.run(next.option("--account", now.account_to_name(stream))))
+            }
             None => Some(finding.run(why(now, stream, info))),
         }
     };
@@ -630,6 +637,7 @@ fn stuck(now: &Observation, stream: &LedStream, info: &ConsumerInfo, before: Opt
         | Cause::LateAcks
         | Cause::Repeats
         | Cause::GaveUp
+        | Cause::Terminates
         | Cause::StoredDeadLetters
         | Cause::FallsBehind
         | Cause::KeepsChanging

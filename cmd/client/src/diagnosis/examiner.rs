@@ -198,6 +198,7 @@ impl Examiner {
         {
             diagnosis.add_changes(&now, &events);
         }
+        diagnosis.add_clients(&now, connection).await;
         self.earlier = Some(now);
         Ok(Some(diagnosis))
     }

@@ -56,6 +56,7 @@ pub(super) fn troubles(
         let text = format!("has stored {}, {when}", counted(history.dead_letters.count, "dead letter"));
         troubles.push((severity, Reason::new(Cause::StoredDeadLetters, text, DEAD_LETTER_ADVICE)));
     }
+    troubles.extend(super::terminations::find(history, now));
     troubles.extend(super::backlog::falls_behind(stream, info, earlier, now));
     if let Some((severity, when)) = recent(history.reverts, now).filter(|_| history.reverts.count >= REPETITIONS_MIN) {
         let text = format!(

@@ -35,6 +35,7 @@ mod stopping;
 mod storage;
 mod streams;
 mod symptoms;
+mod terminations;
 #[cfg(test)]
 mod tests;
 

@@ -156,6 +156,8 @@ async fn read(
                         shared.notices.add(NoticeKind::LameDuck, "lame duck mode detected");
                     }
                     let mut state = shared.state();
+                    // Only the `INFO` that follows the login has this.
+                    state.greeting.is_of_system |= info.is_of_system;
                     // An `INFO` without addresses does not withdraw those of an earlier one.
                     let earlier_urls = state.update.take().and_then(|earlier| earlier.connect_urls);
                     state.update = Some(ServerInfo { connect_urls: info.connect_urls.or(earlier_urls), ..info });

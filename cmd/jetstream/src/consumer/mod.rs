@@ -1,6 +1,7 @@
 //! `nats-rs consumer`: consumers of any server with JetStream.
 
 mod add;
+mod clients;
 mod cluster;
 mod config_flags;
 mod copy;
@@ -68,6 +69,8 @@ pub enum Command {
     Why(why::Args),
     /// List the unacknowledged messages, with age and delivery count
     Pending(pending::Args),
+    /// List the clients of a consumer, with their deliveries and acknowledgements
+    Clients(clients::Args),
     /// Pause a consumer
     Pause(pause::Args),
     /// Resume a consumer
@@ -87,6 +90,6 @@ pub async fn run(command: Command, invocation: &mut Invocation) -> Result<(), Co
         Add => add::run, Edit => edit::run, Copy => copy::run, Ls => ls::run, Report => report::run,
         Find => find::run, Info => info::run, Rm => rm::run, Next => next::run, Sub => sub::run, Graph => graph::run,
         Lag => lag::run, Pause => pause::run, Resume => resume::run, Unpin => unpin::run, Cluster => cluster::run,
-        Reset => reset::run, Why => why::run, Pending => pending::run,
+        Reset => reset::run, Why => why::run, Pending => pending::run, Clients => clients::run,
     })
 }

@@ -3,11 +3,11 @@
 use client::{Event, Events, ServerSource};
 use clock::{Clock, Timestamp};
 use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::event_readers::{check_own_account, request_error};
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns, View};
 use cmd_base::quantity::{counted, date, listed};
 use monitor_api::EventsOptions;
-use monitor_api::server_subject::ACCOUNT_PING_EVENTS;
 use regex::Regex;
 use serde::Serialize;
 
@@ -56,27 +56,13 @@ pub(super) async fn run(
     if selection.account.is_some() {
         options.account = invocation.find_account(&source, selection.account.as_deref()).await?.unwrap_or_default();
     }
-    let asked = Events::ask(&connection, &options, connection.timeout()).await.map_err(|error| {
-        let is_denied = matches!(error, client::Error::PermissionDenied { .. });
-        let error = CommandError::from(error);
-        if is_denied {
-            error.hint(format!("add {ACCOUNT_PING_EVENTS} to the subjects that the user may publish to; no role and no \">\" includes it"))
-        } else {
-            error
-        }
-    });
+    let asked = Events::ask(&connection, &options, connection.timeout()).await.map_err(request_error);
     let mut events = asked?.ok_or_else(not_kept)?;
     if events.is_of_system {
         // The table then has the names of the accounts instead of their keys.
         invocation.find_account(&source, None).await?;
-    } else if let Some(name) = &selection.account
-        && !connection.user_info().await?.is_some_and(|user| [user.account, user.account_name].contains(name))
-    {
-        let error = CommandError::message(
-            CommandErrorKind::Denied,
-            "only the system account reads the events of other accounts",
-        );
-        return Err(error.hint("omit --account for those of your own"));
+    } else {
+        check_own_account(&connection, selection.account.as_ref(), "events").await?;
     }
     if let Some(filter) = shared.filter {
         let json = |event: &Event| serde_json::to_string(event).unwrap_or_default();

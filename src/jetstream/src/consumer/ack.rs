@@ -76,6 +76,9 @@ impl Consumer {
         if matches!(kind, Some(AckKind::Ack | AckKind::Next(_))) {
             self.history.record_ack_time(ack, &*self.store, &self.settings, &self.clock, now);
         }
+        if let Some(kind) = &kind {
+            self.clients.record_ack(kind, ack.consumer_seq, context.now.wall);
+        }
         match kind {
             // Only the target's proof ends a dying message. Ending it here could remove it from the stream before its
             // copy is stored.
@@ -96,7 +99,7 @@ impl Consumer {
                 self.sample(ack, now, upstream, context);
                 self.acknowledge(ack.stream_seq, ack.consumer_seq, now, upstream);
                 self.count_pending(upstream);
-                self.handle_pull(reply, request, context);
+                self.handle_pull(reply, b"", request, context);
             }
             Some(AckKind::Nak(delay)) => {
                 self.refuse(ack, delay, now, upstream, context);
@@ -107,6 +110,11 @@ impl Consumer {
                 answer_now(reply, context);
             }
             Some(AckKind::Term(reason)) => {
+                if self.store.state().pending.contains_key(&ack.stream_seq) {
+                    self.clients.record_terminated(context.now.wall);
+                    let consumer = &self.config.name;
+                    context.environment.record(crate::Occurrence::Terminated { consumer, seq: ack.stream_seq });
+                }
                 let acked = match self.begin_dying(ack.stream_seq, Cause::Term(reason)) {
                     Some(noted) => self.note(noted),
                     None => self.acknowledge(ack.stream_seq, ack.consumer_seq, now, upstream),

@@ -226,6 +226,7 @@ impl Consumer {
         let pending = self.num_pending().saturating_sub(u64::from(count == 1));
         let state = self.store.state();
         let consumer_seq = state.delivered.consumer_seq + 1;
+        let ack_floor = state.ack_floor.consumer_seq;
         self.renderer.render_ack_subject(message, count, consumer_seq, pending);
         let size = self.renderer.size_of(message, self.settings.is_headers_only);
         if !self.pacing.is_due(message, size, now, self.settings.replays_original) {
@@ -255,8 +256,15 @@ impl Consumer {
             "a pull consumer delivers only on request"
         );
         let to = match self.pulls.waiting().front() {
-            Some(request) if self.settings.is_pull => &request.reply,
-            Some(_) | None => self.config.deliver_subject.as_bytes(),
+            Some(request) if self.settings.is_pull => {
+                let ack_floor = self.settings.expects_acks().then_some(ack_floor);
+                self.clients.record_pulled(request.client, consumer_seq, ack_floor);
+                &request.reply
+            }
+            Some(_) | None => {
+                self.clients.record_pushed();
+                self.config.deliver_subject.as_bytes()
+            }
         };
         let pin_id = (self.settings.priority == PriorityPolicy::PinnedClient).then(|| self.pulls.pin().id());
         self.renderer.send(to, message, self.settings.is_headers_only, pin_id, context.outputs);

@@ -1,11 +1,13 @@
 //! What a consumer reports.
 
+use jetstream_api::clients::ClientCounts;
 use jetstream_api::history::ConsumerHistory;
 use jetstream_api::pending::PendingMessage;
 use jetstream_api::{ConsumerInfo, Nanos, SequenceInfo};
 use store::{Searched, StoredMessage};
 
 use super::Consumer;
+use super::clients::ClientOrigin;
 use super::push::is_bound;
 use super::stored_state::deliveries;
 use super::switches::INFO_STEPS;
@@ -97,6 +99,7 @@ impl Consumer {
         let has_backlog = self.num_pending() > 0;
         let state = self.store.state();
         let mut history = self.history.report(state, has_backlog, &self.redelivery, &self.settings, &self.clock, now);
+        self.clients.add_to_history(&mut history);
         if has_backlog {
             let next_seq = state.delivered.stream_seq.max(self.skipped_to()).saturating_add(1);
             // One step bounds the work. The store reports a failed read.
@@ -111,5 +114,27 @@ impl Consumer {
             }
         }
         history
+    }
+}
+
+/// The last few clients of a consumer.
+#[derive(Debug)]
+pub struct ClientList(pub Vec<(ClientOrigin, ClientCounts)>);
+
+impl ClientList {
+    /// It visits all pull requests that wait.
+    pub fn of(consumer: &Consumer) -> Self {
+        let Consumer { clients, settings, pulls, push, activity, clock, config, .. } = consumer;
+        if settings.is_pull {
+            return Self(clients.of_pulls(pulls.waiting().clients()));
+        }
+        let mut counts = clients.of_subscribers();
+        if let Some(at) = activity.last_delivered() {
+            counts.last_seen = counts.last_seen.max(clock.to_wall(at));
+        }
+        if counts == ClientCounts::default() && !push.is_active() {
+            return Self(Vec::new());
+        }
+        Self(vec![(ClientOrigin::Inbox(config.deliver_subject.as_bytes().into()), counts)])
     }
 }

@@ -4,7 +4,7 @@
 //! each call ([`Upstream`]); what is to be sent goes into the turn's outputs.
 //!
 //! Each feature is a struct with private state that does not know the consumer: [`Cursor`], [`Pulls`], [`Push`], [`Pacing`],
-//! [`PauseTimer`], [`Redelivery`], [`Activity`], [`History`], [`Renderer`], [`AckReplies`], [`KeyOrder`], [`Uncommitted`] and
+//! [`PauseTimer`], [`Redelivery`], [`Activity`], [`History`], [`Clients`], [`Renderer`], [`AckReplies`], [`KeyOrder`], [`Uncommitted`] and
 //! [`DeadLetters`]. The methods of the consumer connect them, with a file for each kind of input: `delivery`, `ack`, `requests`,
 //! `timer`, `update` and `info`. `switches` has the steps that order by key and dead letters add.
 //!
@@ -15,6 +15,7 @@ mod ack;
 mod ack_replies;
 mod activity;
 mod advisory;
+mod clients;
 mod consumer_clock;
 mod dead_letters;
 mod delivery;
@@ -58,6 +59,7 @@ use store_format::consumer::ConsumerState;
 use ack_replies::AckReplies;
 use activity::Activity;
 use advisory::Advisories;
+use clients::Clients;
 use consumer_clock::ConsumerClock;
 use dead_letters::DeadLetters;
 use history::History;
@@ -77,8 +79,10 @@ use crate::mistake::Mistake;
 
 pub use ack::{HOLD_PULLS, REDELIVER_ALL, RESUME_PULLS};
 pub use activity::Lifetime;
+pub use clients::ClientOrigin;
 pub(crate) use dead_letters::CopyResponse;
 pub use delivery::Delivered;
+pub use info::ClientList;
 #[cfg(test)]
 pub(crate) use key_order::SEARCHES;
 pub use pause::Pause;
@@ -118,6 +122,7 @@ pub struct Consumer {
     replies: AckReplies,
     activity: Activity,
     pub(crate) history: History,
+    clients: Clients,
     clock: ConsumerClock,
     renderer: Renderer,
     /// A message to load into.
@@ -173,6 +178,7 @@ impl Consumer {
             pacing: Pacing::new(&config, now, upstream),
             activity: Activity::new(&settings, now, context.rng),
             history: History::new(upstream.store.state().last_seq, now),
+            clients: Clients::default(),
             renderer: Renderer::new(&upstream.address(&config.name, context)),
             config,
             settings,

@@ -8,6 +8,7 @@ use jetstream_api::pull::decode_next;
 use jetstream_api::request::NextRequest;
 use jetstream_api::{ConsumerConfig, Nanos, PriorityPolicy};
 
+use super::clients::ClientId;
 use super::consumer_clock::earliest;
 use super::history::History;
 use super::priority_group::Pin;
@@ -167,7 +168,7 @@ impl Pulls {
     /// There is no room: the status to refuse it with. An empty one is not sent.
     pub(super) fn add(
         &mut self,
-        reply: &[u8],
+        (client, reply): (ClientId, &[u8]),
         request: NextRequest,
         has_group: bool,
         config: &ConsumerConfig,
@@ -183,6 +184,7 @@ impl Pulls {
         }
         let heartbeat = request.idle_heartbeat.to_duration();
         let waiting = Request {
+            client,
             reply: reply.into(),
             batch: request.batch,
             delivered: 0,

@@ -7,6 +7,7 @@ use jetstream_api::{ApiError, Nanos, check_consumer_unpin};
 
 use super::Consumer;
 use super::advisory::Advisories;
+use super::clients::ClientId;
 use super::status::{self, Heartbeat};
 use super::upstream::Upstream;
 use super::waiting::Rest;
@@ -19,13 +20,14 @@ impl Consumer {
     /// Takes a request for messages: it waits, or it is refused with a status. [`Consumer::deliver`] serves it.
     ///
     /// Source: ADR-13, pull subscribe internals; ADR-42, priority groups.
-    pub fn handle_pull(&mut self, reply: &[u8], body: &[u8], context: &mut StreamContext<'_>) {
+    pub fn handle_pull(&mut self, reply: &[u8], headers: &[u8], body: &[u8], context: &mut StreamContext<'_>) {
         let now = self.read_time(context);
         if reply.is_empty() {
             return;
         }
         self.history.record_pull(now);
-        if let Err(status) = self.take_pull(reply, body, now, context)
+        let client = self.clients.record_pull(reply, headers, context.now.wall, context.environment);
+        if let Err(status) = self.take_pull((client, reply), body, now, context)
             && !status.is_empty()
         {
             status::plain(context.outputs, reply, &status);
@@ -49,7 +51,7 @@ impl Consumer {
     /// The status to refuse it with; an empty one is not sent.
     fn take_pull(
         &mut self,
-        reply: &[u8],
+        from: (ClientId, &[u8]),
         body: &[u8],
         now: Moment,
         context: &mut StreamContext<'_>,
@@ -66,7 +68,7 @@ impl Consumer {
         if request.no_wait && !self.cursor.is_counting() {
             self.check_no_wait(&request, now, context)?;
         }
-        self.pulls.add(reply, request, has_group, &self.config, now, context)?;
+        self.pulls.add(from, request, has_group, &self.config, now, context)?;
         self.activity.record_used(now);
         Ok(())
     }

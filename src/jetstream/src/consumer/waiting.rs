@@ -6,6 +6,8 @@ use std::time::Duration;
 use clock::Moment;
 use jetstream_api::PriorityPolicy;
 
+use super::clients::ClientId;
+
 /// What a request of a priority group says.
 #[derive(Debug, Default)]
 pub(super) struct GroupRequest {
@@ -22,6 +24,7 @@ pub(super) struct GroupRequest {
 /// A pull request.
 #[derive(Debug)]
 pub(super) struct Request {
+    pub(super) client: ClientId,
     pub(super) reply: Box<[u8]>,
     /// How many messages are still wanted; at least one is sent, whatever was asked for.
     pub(super) batch: i64,
@@ -99,6 +102,11 @@ impl Waiting {
     pub(super) fn wanted(&self) -> u64 {
         let wanted = self.queue.iter().map(|request| u64::try_from(request.batch).unwrap_or(0));
         wanted.fold(0, u64::saturating_add)
+    }
+
+    /// Returns the client of each request.
+    pub(super) fn clients(&self) -> impl Iterator<Item = ClientId> {
+        self.queue.iter().map(|request| request.client)
     }
 
     /// Whether requests wait that go when there is nothing.
@@ -215,6 +223,7 @@ mod tests {
     fn request(name: &str, batch: i64, priority: i64) -> Request {
         let group = Some(Box::new(GroupRequest { priority, ..GroupRequest::default() }));
         Request {
+            client: ClientId::default(),
             reply: name.as_bytes().into(),
             batch,
             delivered: 0,

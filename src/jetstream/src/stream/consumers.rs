@@ -36,7 +36,7 @@ fn take_pull_request(consumer: &mut Consumer, input: &Input<'_>, context: &mut S
         context.environment.record(refused);
         reader::PULL_REFUSAL
     } else {
-        return consumer.handle_pull(input.reply, input.payload, context);
+        return consumer.handle_pull(input.reply, input.headers, input.payload, context);
     };
     if !input.reply.is_empty() {
         send_status(input.reply, status, context);

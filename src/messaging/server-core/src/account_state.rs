@@ -86,7 +86,7 @@ impl Congestion {
 }
 
 /// Whether a subscription is that of a receiver, unlike `>` or `_INBOX.>`.
-fn is_meant(filter: &str) -> bool {
+pub(crate) fn is_meant(filter: &str) -> bool {
     !filter.split('.').take(2).any(|token| token == ">") && !filter.starts_with("*.")
 }
 

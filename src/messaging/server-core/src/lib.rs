@@ -20,6 +20,7 @@ mod connection;
 mod content_encoding;
 mod deliver;
 mod event_source;
+mod flows;
 mod frames;
 mod imports;
 mod interest;
@@ -55,6 +56,7 @@ pub use connection::{
 pub use content_encoding::encode_json;
 pub use deliver::{Message, Publisher, deliver};
 pub use event_source::EventSource;
+pub use flows::Flows;
 pub use frames::{
     FrameReceiver, HubState, HubStateCell, LeafnodeCarrier, Neighbours, ReplicationHost, ReplicationSender,
 };

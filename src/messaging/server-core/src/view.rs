@@ -210,6 +210,7 @@ pub struct Published {
     /// Counters of the whole server.
     pub counters: ServerCounters,
     pub symptoms: Arc<crate::Symptoms>,
+    pub flows: Arc<crate::Flows>,
     pub memory: Arc<MemoryBudget>,
     /// What events begin with.
     pub event_source: Arc<EventSource>,
@@ -229,6 +230,7 @@ impl Published {
             is_drained: AtomicBool::new(false),
             counters: ServerCounters::default(),
             symptoms: Arc::new(crate::Symptoms::new(memory.limit())),
+            flows: Arc::new(crate::Flows::new(memory.limit())),
             memory,
             event_source: Arc::default(),
             replication_host: parking_lot::Mutex::default(),

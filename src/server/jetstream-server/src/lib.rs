@@ -24,6 +24,7 @@ mod api;
 mod assets;
 mod banner;
 mod cluster;
+mod consumer_clients;
 mod consumer_infos;
 mod consumer_replicas;
 mod consumer_subjects;
@@ -60,6 +61,7 @@ mod turns;
 mod usage;
 
 pub use host::{JetStream, JetStreamError};
+pub use jetstream::ClientOrigin;
 pub use memory_limit::MemoryLimit;
 pub use raft_node::NodeError;
 pub use scrubber::ScrubCounts;

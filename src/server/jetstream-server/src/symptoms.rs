@@ -62,6 +62,9 @@ pub(crate) fn record_of_stream(
         Occurrence::Exhausted { consumer, seq } => {
             of_consumer(Symptom::DeliveriesExhausted, consumer, &|| format!(", message {seq}"));
         }
+        Occurrence::Terminated { consumer, seq } => {
+            of_consumer(Symptom::Terminated, consumer, &|| format!(", message {seq}"));
+        }
     }
 }
 

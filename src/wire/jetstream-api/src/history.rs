@@ -32,6 +32,12 @@ pub struct ConsumerHistory {
     pub given_up: Tally,
     /// The `max_deliver` at the last of `given_up`, if it has changed since.
     pub given_up_at: i64,
+    /// Messages that clients have terminated.
+    pub terminated: Tally,
+    /// The last few messages that clients have acknowledged or terminated; 0 before the first termination.
+    pub recently_ended: u64,
+    /// The terminated ones among those.
+    pub recently_terminated: u64,
     /// Dead letters whose copies were stored.
     pub dead_letters: Tally,
     /// The messages that wait for the delay of a NAK. They are only counted at `max_ack_pending`.

@@ -14,6 +14,7 @@ pub mod advisory;
 mod api_error;
 mod api_level;
 pub mod api_subjects;
+pub mod clients;
 mod consumer_check;
 mod consumer_config;
 mod consumer_request;

@@ -17,6 +17,7 @@ mod connz;
 mod endpoint;
 mod error;
 mod expvarz;
+mod flows;
 mod gatewayz;
 mod healthz;
 mod index_page;
@@ -59,6 +60,10 @@ pub use connz::{
 pub use endpoint::{BodyKind, Endpoint, NOT_FOUND, REFUSAL_CONTENT_TYPE, straight_path};
 pub use error::{Error, NumberFault};
 pub use expvarz::{Expvarz, ExpvarzOptions, Profilez, ProfilezOptions};
+pub use flows::{
+    AccountPattern, ConsumerClient, FlowOutcome, FlowReceiver, FlowRow, FlowSelection, FlowsOptions, FlowsReport,
+    InboxSubscribers, Party, PartyKind, is_inbox, is_variable,
+};
 pub use gatewayz::{AccountGateway, Gatewayz, GatewayzOptions, RemoteGateway};
 pub use go_json::{OrderedJson, to_compact_json, to_pretty_json, to_wide_json};
 pub use healthz::{

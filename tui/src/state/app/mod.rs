@@ -192,6 +192,7 @@ impl App {
     pub fn handle_update(&mut self, update: Update) {
         match update {
             Update::Findings(findings) => self.handle_findings(findings),
+            Update::Flows(sample) => self.live.flows = Some(sample),
             Update::Servers(sample) => self.handle_servers(sample),
             Update::HiddenServers(sample) => self.handle_hidden_servers(sample),
             Update::Server(sample, _) | Update::HiddenServer(sample)
@@ -317,7 +318,9 @@ impl App {
         }
         match (self.overlay, input::action_for(key)) {
             (Overlay::Page { page, first }, Some(Action::Move(motion))) => self.scroll(page, first, motion),
-            (Overlay::Page { page: Page::Help, .. }, Some(Action::Problems)) => self.perform(Action::Problems),
+            (Overlay::Page { page: Page::Help, .. }, Some(action @ (Action::Problems | Action::Flows))) => {
+                self.perform(action);
+            }
             (Overlay::Page { .. }, action) if !matches!(action, Some(Action::Quit | Action::Interrupt)) => {
                 self.overlay = Overlay::None;
             }
@@ -340,7 +343,12 @@ impl App {
         match page {
             Page::Help => page::help_rows(columns),
             Page::Problems => page::problem_rows(&self.warnings(), columns),
+            Page::Flows => page::flow_rows(self.board().flows.as_ref(), columns),
         }
+    }
+
+    pub(crate) const fn shows_flows(&self) -> bool {
+        matches!(self.overlay, Overlay::Page { page: Page::Flows, .. })
     }
 
     /// Addresses whose names are wanted and were not handed out before; at most `max`.
@@ -477,6 +485,10 @@ impl App {
             }
             Action::Help => self.overlay = Overlay::Page { page: Page::Help, first: 0 },
             Action::Problems => self.overlay = Overlay::Page { page: Page::Problems, first: 0 },
+            Action::Flows => {
+                self.live.flows = None;
+                self.overlay = Overlay::Page { page: Page::Flows, first: 0 };
+            }
             Action::NextScreen if self.link.is_one_account && self.screen == Screen::Consumers => {
                 self.leave_for(Screen::Streams)
             }

@@ -228,7 +228,7 @@ impl Bench {
     pub(super) fn pull(&mut self, reply: &str, body: &str) {
         call!(self, |consumer, upstream, context| {
             consumer.count_pending(upstream);
-            consumer.handle_pull(reply.as_bytes(), body.as_bytes(), context);
+            consumer.handle_pull(reply.as_bytes(), b"", body.as_bytes(), context);
         });
         self.deliver();
     }

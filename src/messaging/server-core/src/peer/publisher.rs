@@ -5,8 +5,9 @@ use std::sync::atomic::Ordering;
 
 use account::mqtt_subjects::{RESERVED, topic_of};
 use account::{AccountView, Mapped, PeerRules, Permissions};
+use clock::Moment;
 use monitor_api::message_trace::{TRACE_DESTINATION, TRACE_ORIGIN_ACCOUNT, TraceIngress};
-use monitor_api::{Symptom, shown_subject};
+use monitor_api::{FlowOutcome, Party, PartyKind, Symptom, shown_subject};
 use protocol::{PeerMessage, Word, queue_names};
 use subject::Shard;
 
@@ -17,9 +18,10 @@ use super::{Ingress, Peer, PeerKind, response_mark, stored_subject, tried_mark};
 use crate::account_state::AccountState;
 use crate::batch::{Batch, MessageCount};
 use crate::deliver::{Message, Publisher, deliver};
+use crate::flows::{Counting, FlowCounter};
 use crate::imports::{REPLY_PREFIX, send_answer, with_true_info};
 use crate::internal::show_received;
-use crate::match_cache::{Known, MatchCache};
+use crate::match_cache::{Known, MatchCache, outcome_of};
 use crate::reader_request::ReaderRequest;
 use crate::run::{Receivers, Run, deliver_run};
 use crate::trace::{Trace, TraceHeaders, connection_kind, is_destination, may_ask};
@@ -55,9 +57,25 @@ pub struct PeerPublisher {
 
 impl PeerPublisher {
     /// A publisher with an empty match cache.
-    pub fn new(account: Arc<AccountState>, view: &ServerView) -> Self {
+    pub fn new(account: Arc<AccountState>, context: &PeerContext<'_>, now: Moment) -> Self {
+        let PeerContext { peer, published, view, .. } = *context;
+        // The tools may be unable to ask the other side of a leafnode connection. The heartbeats of servers are no flows.
+        let counter = (peer.kind.is_leafnode() && !view.is_system_account(&account)).then(|| {
+            let publisher = Party::named(PartyKind::Leafnode, &peer.traits.name);
+            FlowCounter::new(&published.flows, &account.name, publisher, now)
+        });
         let config = view.accounts.get(&account.name).map(|entry| Arc::clone(&entry.view));
-        Self { account, config, cache: MatchCache::new(), received: MessageCount::default() }
+        Self { account, config, cache: MatchCache::new(counter), received: MessageCount::default() }
+    }
+
+    /// When [`Self::handle_deadline`] is due.
+    pub fn next_deadline(&self) -> Option<Moment> {
+        self.cache.deadline()
+    }
+
+    /// Adds its counts to the flows of the server, if it is time.
+    pub fn handle_deadline(&mut self, now: Moment) {
+        self.cache.handle_deadline(now);
     }
 
     pub fn account(&self) -> &Arc<AccountState> {
@@ -82,11 +100,12 @@ impl PeerPublisher {
         let is_plain =
             sent.reply.is_empty() && sent.origin.is_empty() && sent.queues.is_empty() && sent.header_length.is_none();
         if is_plain
-            && let Some(known) = self.cache.find(sent.subject, &self.account.interest)
-            && known.allowed
-            && !known.is_mapped
-            && Run::takes(&message, &known.receivers.matches)
+            && let Some(entry) = self.cache.find(sent.subject, &self.account.interest)
+            && entry.may_join_run
+            && Run::takes(&message, &entry.known.receivers.matches)
         {
+            entry.count(true);
+            let known = &entry.known;
             if !batch.run.is_empty() && !batch.run.continues(&known.receivers) {
                 finish_run(batch, context, &self.account);
             }
@@ -104,6 +123,7 @@ impl PeerPublisher {
             return;
         }
         finish_run(batch, context, &self.account);
+        self.cache.record_read(batch.now.mono);
         let connection = &context.peer.connection;
         let server = &context.published.counters;
         connection.record_activity(batch.now.wall);
@@ -125,8 +145,12 @@ impl PeerPublisher {
         let peer = context.peer;
         let (queues, is_marked) = response_mark::split(sent.queues);
         let (queues, tried) = if peer.traits.has_tried_mark { tried_mark::split(queues) } else { (queues, &[][..]) };
-        if peer.kind != PeerKind::Route && !admit(batch, context, &self.account, sent.subject)? {
-            return Ok(());
+        if peer.kind != PeerKind::Route {
+            let admitted = admit(batch, context, &self.account, sent.subject);
+            if admitted != Ok(true) {
+                self.cache.count(Counting::AsRouted, sent.subject, FlowOutcome::Denied);
+                return admitted.map(drop);
+            }
         }
         let mut unmarked = None;
         let mut message = stored_subject::split(message, &mut unmarked);
@@ -186,10 +210,17 @@ impl PeerPublisher {
         if let Some((body, header_length)) = &rewritten {
             message = Message { body, header_length: Some(*header_length), ..message };
         }
-        if mapped != Mapped::Dropped {
+        let counting = match &mapped {
+            _ if trace.as_ref().is_some_and(Trace::is_only) => Counting::Off,
+            Mapped::To(_) => Counting::As(sent.subject),
+            Mapped::Unchanged | Mapped::Dropped => Counting::AsRouted,
+        };
+        if mapped == Mapped::Dropped {
+            self.cache.count(counting, sent.subject, FlowOutcome::MappingDropped);
+        } else {
             show_received(&self.account, &message);
             let is_mapped = || mappings.is_some_and(|mappings| mappings.concern(message.subject));
-            deliver_cached(batch, context, &mut self.cache, &from, &message, is_mapped);
+            deliver_cached(batch, context, &mut self.cache, &from, &message, counting, is_mapped);
         }
         if let Some(trace) = trace {
             trace.publish(batch, context.published, context.view);
@@ -282,6 +313,7 @@ fn deliver_cached(
     cache: &mut MatchCache,
     from: &Publisher<'_>,
     message: &Message<'_>,
+    counting: Counting<'_>,
     is_mapped: impl FnOnce() -> bool,
 ) {
     let subject = message.subject;
@@ -290,23 +322,32 @@ fn deliver_cached(
         gateway_reply::forward(batch, from, message);
         return;
     }
-    if let Some(known) = cache.find(subject, interest) {
-        deliver(batch, from, message, &known.receivers.matches);
+    if let Some(entry) = cache.find(subject, interest) {
+        let is_delivered = deliver(batch, from, message, &entry.known.receivers.matches);
+        if matches!(counting, Counting::AsRouted) {
+            entry.count(is_delivered);
+        } else {
+            let outcome = outcome_of(is_delivered, &entry.known.receivers.matches);
+            cache.count(counting, subject, outcome);
+        }
         return;
     }
     let shard = Shard::of(subject);
     let generation = interest.generation(shard);
     let mut matches = std::mem::take(&mut batch.matches);
     interest.matches(subject, &mut matches);
-    deliver(batch, from, message, &matches);
-    if subject.starts_with(REPLY_PREFIX) {
-        if !from.ingress.is_some_and(Ingress::is_passed_on) {
-            send_answer(batch, from, message);
-        }
-    } else if context.view.settings.has_match_cache && cache.comes_again(subject) {
+    let mut is_delivered = deliver(batch, from, message, &matches);
+    let is_answer = subject.starts_with(REPLY_PREFIX);
+    if is_answer && !from.ingress.is_some_and(Ingress::is_passed_on) {
+        is_delivered |= send_answer(batch, from, message);
+    }
+    if context.peer.kind.is_leafnode() {
+        cache.count(counting, subject, outcome_of(is_delivered, &matches));
+    }
+    if !is_answer && context.view.settings.has_match_cache && cache.comes_again(subject) {
         let receivers = Receivers::new(Arc::new(std::mem::take(&mut matches)));
         let allowed = may_publish(context, subject) && !context.peer.guards(subject);
-        cache.insert(subject, Known { shard, generation, allowed, is_mapped: is_mapped(), receivers });
+        cache.insert(subject, Known { shard, generation, allowed, is_mapped: is_mapped(), receivers }, is_delivered);
     }
     matches.clear();
     batch.matches = matches;

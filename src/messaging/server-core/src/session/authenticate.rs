@@ -252,9 +252,8 @@ impl ClientSession {
         }
         self.connection.has_reply_permits.store(responses.is_some(), Ordering::Relaxed);
         self.identity.grant = Some(Box::new(grant));
-        if let Some(cache) = &mut self.cache {
-            cache.clear();
-        }
+        // Its entries depend on the permissions, and its counts belong to the earlier account and user.
+        self.cache = None;
     }
 
     /// The limits of the server, narrowed by those of the account.

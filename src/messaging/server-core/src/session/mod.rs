@@ -467,6 +467,11 @@ impl ClientSession {
         if read.messages > 0 || read.interest_changed {
             self.connection.record_activity(batch.now.wall);
         }
+        if read.messages > 0
+            && let Some(cache) = &mut self.cache
+        {
+            cache.record_read(batch.now.mono);
+        }
         let account = self.identity.account.as_ref().map(|account| &account.counters);
         batch.count_read(
             MessageCount { messages: read.messages, bytes: read.bytes },
@@ -481,6 +486,7 @@ impl ClientSession {
     /// Returns the subscriptions that there were, for monitoring.
     pub fn handle_closed(&mut self, batch: &mut Batch) -> Vec<SubscriptionRef> {
         self.phase = Phase::Closed;
+        self.cache = None;
         let subscriptions = self.remove_all_subscriptions(batch);
         self.throttle = Throttle::default();
         if std::mem::take(&mut self.identity.has_account_place)
@@ -493,7 +499,14 @@ impl ClientSession {
 
     /// When the session wants [`ClientSession::handle_deadline`], and why.
     pub fn next_deadline(&self) -> Option<(Moment, &'static str)> {
-        (self.phase != Phase::Closed).then(|| self.timers.next())
+        if self.phase == Phase::Closed {
+            return None;
+        }
+        let next = self.timers.next();
+        match self.cache.as_ref().and_then(|cache| cache.deadline()) {
+            Some(at) if at < next.0 => Some((at, "flows")),
+            Some(_) | None => Some(next),
+        }
     }
 }
 

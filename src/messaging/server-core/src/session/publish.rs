@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use account::Mapped;
+use monitor_api::FlowOutcome;
 use protocol::{ConnectOptions, Publish, ServerError, Word};
 
 use subject::Shard;
@@ -12,15 +13,16 @@ use crate::account_state::AccountState;
 use crate::batch::Batch;
 use crate::connection::Connection;
 use crate::deliver::{Message, Publisher, deliver};
+use crate::flows::{Counting, FlowCounter};
 use crate::imports::{REPLY_PREFIX, send_answer};
 use crate::interest::Matches;
 use crate::internal::OtherReceivers;
-use crate::match_cache::{Known, MatchCache};
+use crate::match_cache::{Known, MatchCache, outcome_of};
 use crate::peer::GATEWAY_REPLIES;
 use crate::reader_request::ReaderRequest;
 use crate::run::{Receivers, Run, deliver_run};
 use crate::trace::Trace;
-use crate::view::ServerView;
+use crate::view::{Published, ServerView};
 
 /// Replies to requests that crossed accounts, and what a server sends to itself, are no subjects for clients.
 const RESERVED_REPLIES: [&[u8]; 3] = [b"_R_.", b"$JS.ACK.", GATEWAY_REPLIES];
@@ -37,6 +39,13 @@ pub(super) fn log_violation(session: &mut ClientSession, subject: &[u8]) -> Serv
     ServerError::PublishViolation(subject)
 }
 
+/// Whether the match cache may have the subject of a message. A subject that it lacks is not looked up twice.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Cached {
+    Perhaps,
+    No,
+}
+
 impl ClientSession {
     #[inline]
     pub(super) fn handle_publish(&mut self, batch: &mut Batch, publish: &Publish<'_>, input: &[u8], end: usize) {
@@ -49,13 +58,16 @@ impl ClientSession {
         let Some(account) = self.identity.account.take() else { return };
         if self.may_ask_for_trace(publish) {
             self.publish_with_trace(batch, publish, &account, input);
-        } else if !self.gather(batch, publish, &account, input, end) {
-            self.publish_alone(batch, publish, &account, input, None);
+        } else if let Err(cached) = self.gather(batch, publish, &account, input, end) {
+            self.publish_alone(batch, publish, &account, input, cached, None);
         }
         self.identity.account = Some(account);
     }
 
     /// Adds the message to the run that is being gathered, where nothing speaks against it.
+    ///
+    /// # Errors
+    /// It must be published alone.
     #[inline]
     fn gather(
         &mut self,
@@ -64,24 +76,26 @@ impl ClientSession {
         account: &Arc<AccountState>,
         input: &[u8],
         end: usize,
-    ) -> bool {
+    ) -> Result<(), Cached> {
         if self.options.verbose || !publish.reply.is_empty() {
-            return false;
+            return Err(Cached::Perhaps);
         }
-        let Some(cache) = &mut self.cache else { return false };
-        let Some(known) = cache.find(publish.subject, &account.interest) else { return false };
+        let Some(cache) = &mut self.cache else { return Err(Cached::No) };
+        let Some(entry) = cache.find(publish.subject, &account.interest) else { return Err(Cached::No) };
         let message = Message::new(publish.subject, publish.reply, publish.header_length, publish.body);
-        if !known.allowed || known.is_mapped || !Run::takes(&message, &known.receivers.matches) {
-            return false;
+        if !entry.may_join_run || !Run::takes(&message, &entry.known.receivers.matches) {
+            return Err(Cached::Perhaps);
         }
+        entry.count(true);
+        let known = &entry.known;
         if known.receivers.matches.is_empty() {
-            return true;
+            return Ok(());
         }
         if !batch.run.is_empty() && !batch.run.continues(&known.receivers) {
             deliver_run(batch, &publisher(account, &self.connection, &self.options, &self.view, None), input);
         }
         batch.run.push(&message, &known.receivers, end - publish.body.len()..end);
-        true
+        Ok(())
     }
 
     /// Delivers the messages that were gathered from `input`.
@@ -101,6 +115,7 @@ impl ClientSession {
         publish: &Publish<'_>,
         account: &Arc<AccountState>,
         input: &[u8],
+        mut cached: Cached,
         trace: Option<&Trace>,
     ) {
         if !batch.run.is_empty() {
@@ -110,6 +125,8 @@ impl ClientSession {
             // As in `_INBOX`, and in the subjects for responses through imports and gateways.
             self.connection.counters.has_responded.store(true, std::sync::atomic::Ordering::Relaxed);
         }
+        let published: &[u8] = publish.subject;
+        let mut counting = if trace.is_some_and(Trace::is_only) { Counting::Off } else { Counting::AsRouted };
         let mut publish = *publish;
         let mapped = self.map_subject(batch, publish.subject, account);
         match &mapped {
@@ -117,19 +134,28 @@ impl ClientSession {
             Mapped::To(subject) => {
                 let Some(subject) = Word::required(subject) else { return };
                 publish.subject = subject;
+                cached = Cached::Perhaps;
+                if matches!(counting, Counting::AsRouted) {
+                    counting = Counting::As(published);
+                }
                 if let Some(trace) = trace {
                     trace.mapped(batch.now.wall, subject);
                 }
             }
-            Mapped::Dropped => return self.record_mapping_dropped(batch),
+            Mapped::Dropped => {
+                self.record_mapping_dropped(batch);
+                return self.create_cache(batch, account).count(counting, published, FlowOutcome::MappingDropped);
+            }
         }
         let publish = &publish;
         if self.publish_reserved(batch, publish, account, trace) {
-            return;
+            return self.create_cache(batch, account).count(counting, published, FlowOutcome::Denied);
         }
         let message = Message::new(publish.subject, publish.reply, publish.header_length, publish.body);
-        let delivered = self.publish_message(batch, account, &message, trace);
-        if delivered == Some(false) && !publish.reply.is_empty() {
+        let Some(is_delivered) = self.publish_message(batch, account, &message, cached, counting, trace) else {
+            return self.create_cache(batch, account).count(counting, published, FlowOutcome::Denied);
+        };
+        if !is_delivered && !publish.reply.is_empty() {
             self.record_no_responders(batch, account, publish.subject);
             if self.options.no_responders {
                 self.send_no_responders(batch, account, publish);
@@ -149,8 +175,8 @@ impl ClientSession {
     /// Whether the cache says that no mapping concerns a subject, which spares looking for one with each message.
     #[inline]
     fn is_known_unmapped(&mut self, subject: &[u8], account: &AccountState) -> bool {
-        let known = self.cache.as_mut().and_then(|cache| cache.find(subject, &account.interest));
-        known.is_some_and(|known| !known.is_mapped)
+        let entry = self.cache.as_mut().and_then(|cache| cache.find(subject, &account.interest));
+        entry.is_some_and(|entry| !entry.known.is_mapped)
     }
 
     /// Refuses subjects and replies that belong to servers.
@@ -192,31 +218,42 @@ impl ClientSession {
         batch: &mut Batch,
         account: &Arc<AccountState>,
         message: &Message<'_>,
+        cached: Cached,
+        counting: Counting<'_>,
         trace: Option<&Trace>,
     ) -> Option<bool> {
         let verbose = self.options.verbose;
-        self.create_cache(batch);
+        self.create_cache(batch, account);
         let from = publisher(account, &self.connection, &self.options, &self.view, trace);
-        if let Some(known) = self.cache.as_mut().and_then(|cache| cache.find(message.subject, &account.interest)) {
-            if known.allowed {
+        if cached == Cached::Perhaps
+            && let Some(entry) = self.cache.as_mut().and_then(|cache| cache.find(message.subject, &account.interest))
+        {
+            if entry.known.allowed {
                 if verbose {
                     batch.append_protocol(&self.connection, b"+OK\r\n");
                 }
-                return Some(deliver(batch, &from, message, &known.receivers.matches));
+                let is_delivered = deliver(batch, &from, message, &entry.known.receivers.matches);
+                if matches!(counting, Counting::AsRouted) {
+                    entry.count(is_delivered);
+                } else {
+                    let outcome = outcome_of(is_delivered, &entry.known.receivers.matches);
+                    self.create_cache(batch, account).count(counting, message.subject, outcome);
+                }
+                return Some(is_delivered);
             }
         } else if self.may_publish_uncached(message.subject) {
             if verbose {
                 self.send_ok(batch);
             }
-            return Some(self.publish_uncached(batch, account, message, trace));
+            return Some(self.publish_uncached(batch, account, message, counting, trace));
         }
         if self.spend_reply_permit(batch, message.subject) {
             if verbose {
                 self.send_ok(batch);
             }
-            return Some(self.publish_uncached(batch, account, message, trace));
+            return Some(self.publish_uncached(batch, account, message, counting, trace));
         }
-        self.publish_as_reader(batch, account, message, trace)
+        self.publish_as_reader(batch, account, message, counting, trace)
     }
 
     /// Delivers a message that the client may not publish as it is, if a reading role allows it with a mark.
@@ -228,6 +265,7 @@ impl ClientSession {
         batch: &mut Batch,
         account: &Arc<AccountState>,
         message: &Message<'_>,
+        counting: Counting<'_>,
         trace: Option<&Trace>,
     ) -> Option<bool> {
         let &Message { subject, reply, header_length, body, .. } = message;
@@ -242,7 +280,7 @@ impl ClientSession {
                     self.send_ok(batch);
                 }
                 let marked = Message { body: &body, header_length: Some(header_length), ..*message };
-                Some(self.publish_uncached(batch, account, &marked, trace))
+                Some(self.publish_uncached(batch, account, &marked, counting, trace))
             }
             Err(denied) => {
                 let subject = String::from_utf8_lossy(subject);
@@ -255,22 +293,37 @@ impl ClientSession {
         }
     }
 
+    /// Returns the match cache, which also has the counts for flows. The first message creates it.
     #[inline]
-    fn create_cache(&mut self, batch: &Batch) {
-        if self.cache.is_none() && self.view.settings.has_match_cache {
-            self.cache = Some(Box::new(MatchCache::new()));
+    pub(super) fn create_cache(&mut self, batch: &Batch, account: &AccountState) -> &mut MatchCache {
+        self.cache.get_or_insert_with(|| {
             self.timers.cache_created(batch.now.mono);
-        }
+            new_cache(&self.published, &self.connection, account, batch)
+        })
     }
 
     /// Delivers a message whose permission has been checked.
-    pub(super) fn deliver_permitted(&mut self, batch: &mut Batch, account: &Arc<AccountState>, message: &Message<'_>) {
-        self.create_cache(batch);
+    pub(super) fn deliver_permitted(
+        &mut self,
+        batch: &mut Batch,
+        account: &Arc<AccountState>,
+        message: &Message<'_>,
+        counting: Counting<'_>,
+    ) {
+        self.create_cache(batch, account);
         let from = publisher(account, &self.connection, &self.options, &self.view, None);
         match self.cache.as_mut().and_then(|cache| cache.find(message.subject, &account.interest)) {
-            Some(known) => deliver(batch, &from, message, &known.receivers.matches),
-            None => self.publish_uncached(batch, account, message, None),
-        };
+            Some(entry) => {
+                let matches = &entry.known.receivers.matches;
+                let outcome = outcome_of(deliver(batch, &from, message, matches), matches);
+                self.create_cache(batch, account).count(counting, message.subject, outcome);
+            }
+            None => _ = self.publish_uncached(batch, account, message, counting, None),
+        }
+        // It may have been received with an earlier read.
+        if let Some(cache) = &mut self.cache {
+            cache.record_read(batch.now.mono);
+        }
     }
 
     pub(super) fn may_publish_uncached(&self, subject: &[u8]) -> bool {
@@ -289,6 +342,7 @@ impl ClientSession {
         batch: &mut Batch,
         account: &Arc<AccountState>,
         message: &Message<'_>,
+        counting: Counting<'_>,
         trace: Option<&Trace>,
     ) -> bool {
         let from = publisher(account, &self.connection, &self.options, &self.view, trace);
@@ -299,16 +353,18 @@ impl ClientSession {
         account.interest.matches(message.subject, &mut matches);
         let allowed = self.may_publish_uncached(message.subject);
         let mut delivered = deliver(batch, &from, message, &matches);
-        if message.subject.starts_with(REPLY_PREFIX) {
+        let is_answer = message.subject.starts_with(REPLY_PREFIX);
+        if is_answer {
             delivered |= send_answer(batch, &from, message);
-        } else if let Some(cache) = &mut self.cache
-            && allowed
-            && cache.comes_again(message.subject)
-        {
-            let receivers = Receivers::new(Arc::new(std::mem::take(&mut matches)));
-            let mappings = self.identity.mappings.as_ref().map(|entry| entry.mappings());
-            let is_mapped = mappings.is_some_and(|mappings| mappings.concern(message.subject));
-            cache.insert(message.subject, Known { shard, generation, allowed, is_mapped, receivers });
+        }
+        if let Some(cache) = &mut self.cache {
+            cache.count(counting, message.subject, outcome_of(delivered, &matches));
+            if allowed && !is_answer && self.view.settings.has_match_cache && cache.comes_again(message.subject) {
+                let receivers = Receivers::new(Arc::new(std::mem::take(&mut matches)));
+                let mappings = self.identity.mappings.as_ref().map(|entry| entry.mappings());
+                let is_mapped = mappings.is_some_and(|mappings| mappings.concern(message.subject));
+                cache.insert(message.subject, Known { shard, generation, allowed, is_mapped, receivers }, delivered);
+            }
         }
         matches.clear();
         batch.matches = matches;
@@ -335,6 +391,12 @@ impl ClientSession {
             batch.append_protocol(&self.connection, &line);
         }
     }
+}
+
+#[cold]
+fn new_cache(published: &Published, connection: &Connection, account: &AccountState, batch: &Batch) -> Box<MatchCache> {
+    let counter = FlowCounter::new(&published.flows, &account.name, connection.party(), batch.now.mono);
+    Box::new(MatchCache::new(Some(counter)))
 }
 
 /// The session as it publishes; a function of its parts, so that others of them may be borrowed beside it.

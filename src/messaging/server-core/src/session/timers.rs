@@ -116,6 +116,9 @@ impl ClientSession {
         if self.timers.ping_at <= now {
             self.ping_due(batch, now);
         }
+        if let Some(cache) = &mut self.cache {
+            cache.handle_deadline(now);
+        }
         if self.timers.cache_check_at.is_some_and(|at| at <= now) {
             self.check_cache(now);
         }

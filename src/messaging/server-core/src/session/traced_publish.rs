@@ -5,7 +5,7 @@ use std::sync::Arc;
 use monitor_api::message_trace::{TRACE_DESTINATION, TRACE_ORIGIN_ACCOUNT, TraceConnectionKind, TraceIngress};
 use protocol::{Publish, ServerError};
 
-use super::publish::{RAFT_SUBJECTS, log_violation};
+use super::publish::{Cached, RAFT_SUBJECTS, log_violation};
 use super::{ClientSession, LogLine};
 use crate::account_state::AccountState;
 use crate::batch::Batch;
@@ -54,16 +54,16 @@ impl ClientSession {
         let (header, payload) = publish.body.split_at(publish.header_length.unwrap_or(0));
         let candidate = Candidate { subject: publish.subject, header, size: publish.size(), error: None };
         match self.begin_trace(batch, &candidate, account) {
-            Asked::Untraced => self.publish_alone(batch, publish, account, input, None),
+            Asked::Untraced => self.publish_alone(batch, publish, account, input, Cached::Perhaps, None),
             Asked::Dropped => {}
             Asked::Forbidden => {
                 let header = disable(header);
                 let body = [&header, payload].concat();
                 let publish = Publish { header_length: Some(header.len()), body: &body, ..*publish };
-                self.publish_alone(batch, &publish, account, input, None);
+                self.publish_alone(batch, &publish, account, input, Cached::Perhaps, None);
             }
             Asked::Traced(trace) => {
-                self.publish_alone(batch, publish, account, input, Some(&trace));
+                self.publish_alone(batch, publish, account, input, Cached::Perhaps, Some(&trace));
                 trace.publish(batch, &self.published, &self.view);
             }
         }

@@ -7,6 +7,7 @@ use account::{Grant, Login, Mapped, SubscribeVerdict};
 use clock::Now;
 use jwt::Claims;
 use jwt::claims::User;
+use monitor_api::FlowOutcome;
 use protocol::{Publish, ServerError, Word, WordBuf};
 
 use super::{ClientSession, Phase};
@@ -14,6 +15,7 @@ use crate::account_state::AccountState;
 use crate::batch::Batch;
 use crate::connection::Connection;
 use crate::deliver::Message;
+use crate::flows::Counting;
 use crate::view::Published;
 
 /// Where a message of the client may go.
@@ -101,6 +103,7 @@ impl ClientSession {
     /// Maps a subject and checks the permission for it, for a message that is stored before or instead of its delivery.
     pub fn admit(&mut self, batch: &mut Batch, subject: &Word, reply: &Word) -> Admission {
         let Some(account) = self.identity.account.take() else { return Admission::Denied };
+        let published = subject;
         let mapped = self.map_subject(batch, subject, &account);
         let subject = if let Mapped::To(subject) = &mapped { Word::new(subject).unwrap_or_default() } else { subject };
         let publish = as_publish(&Message::new(subject, reply, None, b""));
@@ -118,6 +121,11 @@ impl ClientSession {
             Mapped::Unchanged => Admission::Unchanged,
             Mapped::To(_) => Admission::Mapped(subject.to_owned()),
         };
+        if matches!(admission, Admission::Denied | Admission::Dropped) {
+            let outcome =
+                if admission == Admission::Denied { FlowOutcome::Denied } else { FlowOutcome::MappingDropped };
+            self.create_cache(batch, &account).count(Counting::AsRouted, published, outcome);
+        }
         self.identity.account = Some(account);
         admission
     }
@@ -128,10 +136,10 @@ impl ClientSession {
         may_respond || self.may_publish_uncached(subject)
     }
 
-    /// Delivers a message to the subject that [`Self::admit`] has returned. No run may wait.
-    pub fn publish_admitted(&mut self, batch: &mut Batch, message: &Message<'_>) {
+    /// Delivers a message to the subject that [`Self::admit`] has returned for `published`. No run may wait.
+    pub fn publish_admitted(&mut self, batch: &mut Batch, message: &Message<'_>, published: &[u8]) {
         let Some(account) = self.identity.account.take() else { return };
-        self.deliver_permitted(batch, &account, message);
+        self.deliver_permitted(batch, &account, message, Counting::As(published));
         self.identity.account = Some(account);
     }
 

@@ -7,7 +7,7 @@
 //!
 //! A new reason needs a row in `symptom/catalogue.rs` of `monitor-api`. Streams record it with `Environment::record`.
 
-mod rows;
+pub(crate) mod rows;
 mod sizes;
 
 use std::sync::Arc;

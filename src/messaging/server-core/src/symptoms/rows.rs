@@ -50,6 +50,16 @@ pub enum Reader<'a> {
     Account(&'a str),
 }
 
+impl<'a> Reader<'a> {
+    /// Returns the account that it reads if it asks for `requested`; `None` for all.
+    pub fn only_account(self, requested: &'a str) -> Option<&'a str> {
+        match self {
+            Self::Account(own) => Some(own),
+            Self::System => Some(requested).filter(|account| !account.is_empty()),
+        }
+    }
+}
+
 /// One or more occurrences at one time.
 #[derive(Clone, Copy)]
 pub(super) struct Entry<'a> {
@@ -148,10 +158,7 @@ impl Rows {
         now: Now,
     ) -> EventsReport {
         let within = options.within.positive().map_or(SPAN, |within| within.min(SPAN));
-        let only = match reader {
-            Reader::Account(account) => Some(account),
-            Reader::System => Some(options.account.as_str()).filter(|account| !account.is_empty()),
-        };
+        let only = reader.only_account(&options.account);
         let mut report = EventsReport { since: start.max(before(now, SPAN)), ..EventsReport::default() };
         for (account, rows) in self.accounts.read().iter().filter(|(name, _)| only.is_none_or(|it| it == &***name)) {
             let rows = rows.lock();
@@ -429,7 +436,7 @@ fn minute_of(now: Moment) -> u64 {
 }
 
 /// Returns the time of day that is `age` ago.
-pub(super) fn before(now: Now, age: Duration) -> Timestamp {
+pub(crate) fn before(now: Now, age: Duration) -> Timestamp {
     Timestamp::from_nanos(now.wall.nanos().saturating_sub(i64::try_from(age.as_nanos()).unwrap_or(i64::MAX)))
 }
 

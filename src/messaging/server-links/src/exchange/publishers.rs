@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use account::AccountName;
+use clock::Moment;
 use hashbrown::HashMap;
 use protocol::PeerMessage;
 use server_core::{AccountDirectory, AccountState, Batch, PeerContext, PeerPublisher, PublishDenied};
@@ -47,6 +48,17 @@ impl Publishers {
         }
     }
 
+    /// When [`Self::handle_deadline`] is due. Only a leafnode connection has one, and it has a single account.
+    pub(crate) fn next_deadline(&self) -> Option<Moment> {
+        self.current.as_ref()?.next_deadline()
+    }
+
+    pub(crate) fn handle_deadline(&mut self, now: Moment) {
+        if let Some(current) = &mut self.current {
+            current.handle_deadline(now);
+        }
+    }
+
     /// Drops the caches, which depend on the view and keep closed connections alive.
     pub(crate) fn clear(&mut self) {
         *self = Self::default();
@@ -69,7 +81,7 @@ impl Publishers {
         self.current = self.others.remove(name).or_else(|| {
             let known = bound.or_else(|| Some(&context.view.accounts.get(name)?.state));
             let account = known.cloned().or_else(|| directory.get_unloaded(name))?;
-            Some(Box::new(PeerPublisher::new(account, context.view)))
+            Some(Box::new(PeerPublisher::new(account, context, batch.now.mono)))
         });
     }
 }

@@ -521,6 +521,7 @@ impl PeerSession {
                 self.wire.probation.next_deadline(),
                 of_role,
                 self.wire.delayed_failure.as_ref().map(|(at, _)| *at),
+                self.wire.exchange.as_ref().and_then(|exchange| exchange.publishers.next_deadline()),
             ])
             .flatten()
             .min()
@@ -564,6 +565,7 @@ impl PeerSession {
             return self.fail(batch, failure);
         }
         let Some(exchange) = self.wire.exchange.as_mut().filter(|_| self.failure.is_none()) else { return };
+        exchange.publishers.handle_deadline(now);
         exchange.announcing.proceed(batch);
         if exchange.announcing.is_complete() {
             self.wire.connection.counters.announced_view.store(self.view_generation, Ordering::Release);

@@ -1,6 +1,7 @@
 //! What JetStream tells of itself: `/jsz`, its part of `/varz` and of the heartbeat, and whether it is well.
 
 mod batches;
+mod clients;
 mod cluster;
 mod health;
 mod latency;

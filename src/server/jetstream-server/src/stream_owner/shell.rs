@@ -542,6 +542,10 @@ impl Environment for StreamEnvironment<'_> {
         self.owner.account.state().has_receiver(subject)
     }
 
+    fn client_of(&self, inbox: &[u8], headers: &[u8]) -> Option<jetstream::ClientOrigin> {
+        crate::consumer_clients::client_of(self.owner.account.state(), inbox, headers)
+    }
+
     fn is_clustered(&self) -> bool {
         self.owner.context.is_clustered()
     }

@@ -205,6 +205,7 @@ impl Attached {
             }
         };
         let mapped = Publication { subject: &subject, ..*message };
+        let admitted = Message::new(&subject, live.reply, live.header_length, live.body);
         let is_stored = message.qos.is_acknowledged() || message.is_retained || sparkplug::is_birth(&subject);
         if is_stored && self.stored.requests.account.cannot_store(&subject) {
             client.log(LogLine::Error(format!(
@@ -215,7 +216,7 @@ impl Attached {
             client.connection().record(Symptom::PublishDenied, batch.now.mono, detail);
             self.publications.respond(receipt(Reason::NotAuthorized));
             if message.qos == Qos::AtMostOnce {
-                client.publish_admitted(batch, &Message::new(&subject, live.reply, live.header_length, live.body));
+                client.publish_admitted(batch, &admitted, live.subject);
             }
             return Ok(());
         }
@@ -225,9 +226,9 @@ impl Attached {
             // Stored first, so that a subscription that misses the live message finds the retained one.
             let line = self.publications.store(batch, &self.stored, &mapped, receipt(Reason::Success), None);
             if line.is_empty() {
-                client.publish_admitted(batch, &Message::new(&subject, live.reply, live.header_length, live.body));
+                client.publish_admitted(batch, &admitted, live.subject);
             } else {
-                publish_live(batch, client, &mapped, &line, live.reply);
+                publish_live(batch, client, &mapped, &line, live.reply, live.subject);
             }
         }
         Ok(())
@@ -319,7 +320,7 @@ impl Attached {
         };
         let line = self.publications.store(batch, &self.stored, &message, receipt, Some(released));
         let reply = self.reply_subject(batch, client, message.lines);
-        publish_live(batch, client, &message, &line, &reply);
+        publish_live(batch, client, &message, &line, &reply, message.subject);
         client.publish_counters(batch);
     }
 }
@@ -327,12 +328,19 @@ impl Attached {
 /// Delivers an admitted message, with the header line that [`Publications::store`] has returned for it.
 ///
 /// [`Publications::store`]: crate::stored::publications::Publications::store
-fn publish_live(batch: &mut Batch, client: &mut ClientSession, message: &Publication<'_>, line: &[u8], reply: &[u8]) {
+fn publish_live(
+    batch: &mut Batch,
+    client: &mut ClientSession,
+    message: &Publication<'_>,
+    line: &[u8],
+    reply: &[u8],
+    published: &[u8],
+) {
     let lines = [message.lines, line].concat();
     let mut body = Vec::new();
     let header_length = write_body(&Publication { lines: &lines, ..*message }, &mut body);
     if let Some(live) = Message::checked(message.subject, reply, Some(header_length), &body) {
-        client.publish_admitted(batch, &live);
+        client.publish_admitted(batch, &live, published);
     }
 }
 

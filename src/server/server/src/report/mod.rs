@@ -8,6 +8,7 @@ mod accountz;
 mod certificate;
 mod connz;
 mod events;
+mod flows;
 mod inventory;
 mod lanes;
 mod mappings;

@@ -139,6 +139,7 @@ impl SystemTask {
                 let shared = &self.shared;
                 shared.events.report_all_account_connections(&mut self.batch, &shared.published);
                 shared.published.symptoms.sweep_rows(self.batch.now.mono);
+                shared.published.flows.sweep(self.batch.now.mono);
                 self.reports.sample_sizes();
             }
         }
@@ -274,12 +275,20 @@ impl SystemTask {
         if is_imported && asking_account(message).as_deref() != Some(named) {
             return;
         }
-        self.report(message, |reports, mut options: EventsOptions| {
-            if message.subject != server_subject::ACCOUNT_PING_EVENTS {
-                named.clone_into(&mut options.account);
+        let is_for_all = message.subject == server_subject::ACCOUNT_PING_EVENTS;
+        let named = named.to_owned();
+        let make = move |reports: &Reports, mut options: EventsOptions| {
+            if !is_for_all {
+                options.account.clone_from(&named);
             }
-            Ok(Some(reports.events(if is_imported { Reader::Account(named) } else { Reader::System }, &options)))
-        });
+            let reader = if is_imported { Reader::Account(&named) } else { Reader::System };
+            reports.events_with_flows(reader, &options).map(Some)
+        };
+        if ServerRequestBody::<EventsOptions>::parse(&message.payload).is_ok_and(|body| body.options.flows.is_some()) {
+            self.report_aside(Endpoint::Subsz, message, make);
+        } else {
+            self.report(message, make);
+        }
     }
 
     /// Responds if the account has connections here. Servers ask when they load an account, whose JetStream requests follow.

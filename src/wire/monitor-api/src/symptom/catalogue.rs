@@ -342,6 +342,8 @@ catalogue! {
         "messages are delivered again", "";
     DeliveriesExhausted = "deliveries_exhausted", NEVER, NEVER, Consumers,
         "messages have had max_deliver deliveries", "";
+    Terminated = "terminated", NEVER, NEVER, Consumers,
+        "clients terminate messages, which are then not delivered again", "";
 
     // The JetStream API.
     ApiLimit = "api_limit", times(1), times(3), Account,

@@ -25,6 +25,9 @@ pub struct EventsOptions {
     pub routine: bool,
     /// Adds [`EventsReport::sizes`].
     pub sizes: bool,
+    /// Adds [`EventsReport::flows`].
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub flows: Option<crate::FlowsOptions>,
 }
 
 /// What one server remembers.
@@ -46,6 +49,9 @@ pub struct EventsReport {
     pub linked: Vec<String>,
     /// The other servers that it knows, which may be offline.
     pub members: Vec<String>,
+    /// Version 0.7.0 never has them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub flows: Option<crate::FlowsReport>,
 }
 
 impl EventsReport {
