@@ -157,6 +157,8 @@ pub(crate) async fn ask_for_reports(
     let others_of = |report: &EventsReport| Others {
         linked: report.linked.iter().chain([&own]).cloned().collect(),
         members: report.members.clone(),
+        // They have been silent for that long already.
+        unheard: if patience <= Events::ASIDE { report.unheard.clone() } else { Vec::new() },
         count: 0,
     };
     let request = payload(options, &Default::default())?;

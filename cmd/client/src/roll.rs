@@ -26,6 +26,8 @@ pub(crate) struct Others {
     pub(crate) linked: Vec<String>,
     /// The servers that it has heard of.
     pub(crate) members: Vec<String>,
+    /// Those of both that are not worth waiting for.
+    pub(crate) unheard: Vec<String>,
     /// The number of all servers, for a report that does not name them.
     pub(crate) count: u64,
 }
@@ -71,13 +73,14 @@ impl<T: DeserializeOwned> Roll<T> {
         let mut answers = Vec::new();
         let mut count = 0;
         // Servers and clusters, by name.
-        let [mut heard, mut linked, mut members] = [const { BTreeSet::<String>::new() }; 3];
+        let [mut heard, mut unheard, mut linked, mut members] = [const { BTreeSet::<String>::new() }; 4];
         while answers.len() < SERVERS_MAX {
+            let is_awaited = |name: &String| !heard.contains(name) && !unheard.contains(name);
             let wait = if answers.is_empty() {
                 waits.first
-            } else if !linked.is_subset(&heard) {
+            } else if linked.iter().any(is_awaited) {
                 waits.linked.saturating_sub(start.elapsed()).max(QUIET)
-            } else if !members.is_subset(&heard) || (answers.len() as u64) < count {
+            } else if members.iter().any(is_awaited) || (answers.len() as u64) < count {
                 QUIET
             } else {
                 waits.newcomers
@@ -93,6 +96,7 @@ impl<T: DeserializeOwned> Roll<T> {
             heard.extend([answer.server.name.clone(), answer.server.cluster.clone()]);
             linked.extend(others.linked);
             members.extend(others.members);
+            unheard.extend(others.unheard);
             count = others.count.max(count);
             answers.push(answer);
         }

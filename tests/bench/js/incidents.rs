@@ -1,4 +1,4 @@
-//! What large streams, many streams, and the stops of servers cost the clients of a cluster.
+//! What large streams, many streams, and the stops and pauses of servers cost the clients of a cluster.
 
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -6,7 +6,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
-use support::{Cluster, Error, Server};
+use support::{Cluster, Error, Passage, Server};
 
 use super::Storage;
 use super::load::{beside, burst, under_load};
@@ -27,6 +27,7 @@ const LONGEST_PING: &str = "most seconds for a PING";
 const READ_RATIO: &str = "bytes read at a start / bytes on disk";
 const FAILED: &str = "publishes that failed";
 const LOST: &str = "messages that are missing or stored twice";
+const PAUSE: &str = "most seconds without an acknowledgement";
 const STOP: &str = "seconds for a clean stop";
 
 /// The Go client's `Consume` asks again when it has missed two heartbeats of 15 s.
@@ -55,13 +56,33 @@ pub enum Incident {
     Keys,
     /// 1,000 streams get 20 messages a second each.
     BusyStreams,
+    /// Servers fall silent under 1,000 publishes a second, half of them without a reply subject.
+    Silence(Silence),
+}
+
+/// Which servers are silent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Silence {
+    /// The leader pauses for 2.5 s.
+    Leader,
+    /// All servers do.
+    All,
+    /// Proxies between the servers hold all bytes for 3.25 s, to which TCP's backoff stretches an outage of 2.5 s.
+    Outage,
+    /// The leader pauses for 12 s, so it is replaced.
+    LostLeader,
 }
 
 /// Returns the rows.
-pub fn rows() -> [(&'static str, Incident, Goal); 9] {
+pub fn rows() -> [(&'static str, Incident, Goal); 13] {
     let limits = |limits| Goal { limits, ..Goal::default() };
     let change = limits(&[(LEADER_CHANGE, 0.5), (LONGEST_WAIT, 0.05), (LONGEST_PING, 0.05)]);
+    let harmless = limits(&[(FAILED, 0.0), (LOST, 0.0)]);
     [
+        ("cl.pause.leader", Incident::Silence(Silence::Leader), harmless),
+        ("cl.pause.all", Incident::Silence(Silence::All), harmless),
+        ("cl.pause.outage", Incident::Silence(Silence::Outage), harmless),
+        ("cl.failover.silent", Incident::Silence(Silence::LostLeader), limits(&[(PAUSE, 4.5)])),
         ("cl.failover.worker", Incident::WorkerFailover, limits(&[(WORKER_WAIT, 1.0)])),
         ("cl.stepdown.consumers10000", Incident::LeaderChange, change),
         ("cl.erase1G", Incident::Erasure, limits(&[(LONGEST_WAIT, 0.05)])),
@@ -99,6 +120,7 @@ impl Scene<'_> {
             Incident::Start => self.start()?,
             Incident::Restarts => self.restart_in_turn()?,
             Incident::Stop { replicas } => self.stop(replicas)?,
+            Incident::Silence(silence) => self.fall_silent(silence)?,
             Incident::Keys => return self.restart_with_keys(),
             Incident::BusyStreams => return self.publish_to_all(),
         };
@@ -255,6 +277,43 @@ impl Scene<'_> {
             stored += self.cluster.wait_current(&format!("I{number}"))?["state"]["messages"].as_u64().unwrap_or(0);
         }
         Ok(vec![(FAILED, whole(failed)), (LOST, whole(sent.abs_diff(stored)))])
+    }
+
+    fn fall_silent(&mut self, silence: Silence) -> Result<Named, BenchError> {
+        let steady = Steady { per_second: 1000, subjects: 1, reply_period: 2 };
+        self.client.create_numbered_streams(steady.subjects)?;
+        self.cluster.wait_current("I0")?;
+        let leader = self.cluster.stream_leader("I0")?;
+        let address = self.cluster.server(self.cluster.other_than(leader)).address();
+        // It waits until that server has the interest of the stream.
+        Writer::new(vec![address]).write(["i.0".to_owned()])?;
+        let (paused, millis) = match silence {
+            Silence::Leader => (vec![leader], 2500),
+            Silence::All => (vec![0, 1, 2], 2500),
+            Silence::Outage => (Vec::new(), 3250),
+            Silence::LostLeader => (vec![leader], 12_000),
+        };
+        let publish = |is_done: &AtomicBool| steady.run(address, || is_done.load(Ordering::Relaxed));
+        let outcome = beside(publish, || {
+            thread::sleep(Duration::from_secs(1).mul_f64(self.scale.min(1.0)));
+            paused.iter().try_for_each(|index| self.cluster.pause(*index))?;
+            if silence == Silence::Outage {
+                for (from, to) in [(0, 1), (0, 2), (1, 0), (1, 2), (2, 0), (2, 1)] {
+                    self.cluster.set_passage(from, to, Passage::Held);
+                }
+            }
+            thread::sleep(Duration::from_millis(scaled(millis, self.scale)));
+            self.cluster.heal();
+            paused.iter().try_for_each(|index| self.cluster.resume(*index))?;
+            thread::sleep(Duration::from_secs(3).mul_f64(self.scale.min(1.0)));
+            Ok(())
+        })?;
+        let stored = self.cluster.wait_current("I0")?["state"]["messages"].as_u64().unwrap_or(0);
+        Ok(vec![
+            (FAILED, whole(outcome.failed)),
+            (LOST, whole((outcome.sent + 1).abs_diff(stored))),
+            (PAUSE, whole(outcome.longest_gap_nanos) / 1e9),
+        ])
     }
 
     fn stop(&mut self, replicas: u8) -> Result<Named, BenchError> {

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use support::{Cluster, Implementation, Server};
 
-use super::incidents::{self, Incident, Scene};
+use super::incidents::{self, Incident, Scene, Silence};
 use super::load::{burst, under_load};
 use super::setup::Client;
 use super::writer::Writer;
@@ -105,7 +105,10 @@ impl ReplicatedTask {
         let sync = if let Self::Plain(sync, _) = self { sync } else { Sync::Defaults };
         let disk = SlowDisk::of(sync)?;
         let preload = disk.preload();
-        let launch = Cluster::launch(implementation, 3).jetstream(sync.option(implementation));
+        let mut launch = Cluster::launch(implementation, 3).jetstream(sync.option(implementation));
+        if matches!(self, Self::Incident(Incident::Silence(Silence::Outage))) {
+            launch = launch.behind_proxies();
+        }
         let cluster = &mut launch.adjust(move |_, launch| preload(launch)).start()?;
         let servers = cluster.servers();
         let round = &Round { server: &servers[0], peers: &servers[1..], tls: None, websocket: None, number, scale };

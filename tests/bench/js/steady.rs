@@ -34,6 +34,8 @@ pub struct Outcome {
     pub failed: u64,
     /// How long each acknowledgement took.
     pub nanos: Vec<u64>,
+    /// The longest time between two of them.
+    pub longest_gap_nanos: u64,
 }
 
 impl Steady {
@@ -46,6 +48,7 @@ impl Steady {
         let nanos = || u64::try_from(start.elapsed().as_nanos()).unwrap_or(u64::MAX);
         let (mut outcome, mut requests, mut responses, mut sent_at) = (Outcome::default(), 0, 0, start);
         let mut unread = Vec::<u8>::new();
+        let mut acknowledged_at = 0;
         while !is_done() || (responses < requests && sent_at.elapsed() < TIMEOUT) {
             if !is_done() && sent_at.elapsed() >= TICK {
                 let (mut text, now) = (String::new(), nanos());
@@ -68,7 +71,14 @@ impl Steady {
             while let Some((response, after)) = Message::parse(rest) {
                 (responses, rest) = (responses + 1, after);
                 let began = response.subject.strip_prefix("_W.").and_then(|it| it.parse::<u64>().ok());
-                outcome.nanos.extend(began.filter(|_| is_pub_ack(&response.payload)).map(|began| nanos() - began));
+                if let Some(began) = began
+                    && is_pub_ack(&response.payload)
+                {
+                    let now = nanos();
+                    outcome.nanos.push(now - began);
+                    outcome.longest_gap_nanos = outcome.longest_gap_nanos.max(now - acknowledged_at);
+                    acknowledged_at = now;
+                }
             }
             unread = rest.to_vec();
         }

@@ -35,7 +35,7 @@ fn a_stream_continues_while_its_leader_hangs() {
     cluster.pause(leader).unwrap();
     let paused = Instant::now();
     while client.next(&elections).unwrap().json()["leader"] == Cluster::name(leader) {}
-    test_size::assert_in_time("the failover", paused.elapsed(), Duration::from_millis(1500));
+    test_size::assert_in_time("the failover", paused.elapsed(), Duration::from_millis(4500));
     let ack = retry("an acknowledgement", || {
         let ack = client.request("s", &[("Nats-Msg-Id", "2")], b"two")?.json();
         if ack["error"].is_null() { Ok(ack) } else { Err(ack.to_string().into()) }

@@ -19,6 +19,7 @@ mod life;
 mod links;
 mod load;
 mod monitoring;
+mod pauses;
 mod planned_changes;
 mod races;
 mod raft_log;

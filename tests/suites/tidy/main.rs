@@ -89,11 +89,11 @@ const METHOD_COUNTS: &[(&str, &[&str], usize)] = &[
     ("store", &["BlockStore", "FileStore", "MemoryStore"], 225),
     ("jetstream", &["Stream"], 183),
     ("jetstream", &["Consumer"], 107),
-    ("jetstream-server", &["StreamOwner"], 61),
+    ("jetstream-server", &["StreamOwner"], 62),
     ("server-core", &["ClientSession"], 133),
     ("client", &["JetStream"], 114),
     ("store", &["FileBacking"], 116),
-    ("server", &["Driver"], 106),
+    ("server", &["Driver"], 107),
 ];
 
 /// A type with more methods needs a row in [`METHOD_COUNTS`].

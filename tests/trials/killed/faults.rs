@@ -211,6 +211,7 @@ impl<'a> Faults<'a> {
             self.paused.insert(*server);
             self.cluster.pause(*server)?;
         }
+        self.prolong_silence();
         Ok(())
     }
 
@@ -224,6 +225,14 @@ impl<'a> Faults<'a> {
             _ => [Passage::Held; 2],
         };
         self.separate(minority, &others[bridges..], passages);
+        self.prolong_silence();
+    }
+
+    /// Lets half of the silences last so long that leaders may be replaced, unless the run is too short for that.
+    fn prolong_silence(&mut self) {
+        if self.period > Duration::from_secs(1) && self.random.chance(1, 2) {
+            thread::sleep(Duration::from_millis(3500));
+        }
     }
 
     fn separate(&self, some: &[usize], others: &[usize], [outward, inward]: [Passage; 2]) {

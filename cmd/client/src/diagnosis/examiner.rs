@@ -77,8 +77,8 @@ impl RollCall {
         let waits = Waits { first: connection.timeout(), linked: patience, newcomers: NEWCOMER_WAIT };
         let others_of = |stats: &ServerStats| Others {
             linked: linked_names(&stats.topology).map(str::to_owned).collect(),
-            members: Vec::new(),
             count: stats.topology.active_servers,
+            ..Others::default()
         };
         let roll = Roll::call(connection, &subject, Bytes::new(), waits, others_of).await?;
         let mut servers = Vec::new();

@@ -22,7 +22,7 @@ pub use memory::{
     resident_bytes, set_memory_limit,
 };
 pub use process::{Process, is_same_file, other_command_lines};
-pub use socket::{fix_receive_buffer, limit_unsent_bytes};
+pub use socket::{fix_receive_buffer, limit_retransmission_pause, limit_unsent_bytes, round_trip};
 pub use thread::{describe_threads, has_low_priority, lower_thread_priority};
 
 /// Whether the program is built for Linux with the GNU C library.

@@ -30,6 +30,8 @@ pub enum MetaOutput {
     },
     /// The meta leader has changed. This server is named only while it accepts requests.
     Leader(Option<ServerId>),
+    /// It is named for the first time in this term. After a silence of its quorum, it is only named again.
+    Elected,
     Response(RequestId, Result<Done, ApiError>),
     /// Send `META.UPGRADE` with this level to the meta leader. It needs no response: it is repeated until the metadata has the level.
     RequestUpgrade(Level),

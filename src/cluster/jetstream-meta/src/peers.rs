@@ -64,10 +64,10 @@ impl Peers {
         }
     }
 
-    /// Returns the lowest revision that a live server follows, apart from this one.
+    /// Returns the lowest revision that another server follows. No response waits for a silent one.
     pub(crate) fn applied_everywhere(&self, context: MetaContext<'_>) -> u64 {
         let counts = |(server, peer): &(&ServerId, &Peer)| {
-            **server != context.own() && peer.hello.is_current && context.is_live(**server)
+            **server != context.own() && peer.hello.is_current && context.servers.is_heard(**server, context.now.mono)
         };
         self.0.iter().filter(counts).map(|(_, peer)| peer.applied).min().unwrap_or(u64::MAX)
     }

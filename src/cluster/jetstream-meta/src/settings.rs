@@ -114,6 +114,6 @@ impl<'a> MetaContext<'a> {
     }
 
     pub(crate) fn is_live(&self, server: ServerId) -> bool {
-        self.servers.is_live(server, self.now.mono)
+        self.servers.is_live(server)
     }
 }

@@ -157,7 +157,7 @@ impl Replicated {
         if self.has_due_reads() {
             // After a refusal the replica does not serve, so the requests fail.
             let waiting = std::mem::take(&mut self.next_reads);
-            let read = self.replica.request_read(&servers, host.context().now.mono);
+            let read = self.replica.request_read();
             self.reading = read.ok().map(|read| Box::new((read, waiting)));
         }
         if let Some(hand_over) = &mut self.hand_over {

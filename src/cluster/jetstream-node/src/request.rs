@@ -19,7 +19,7 @@ use jetstream_api::api_subjects::{ApiRequest, ConsumerVerb};
 use jetstream_api::{ApiError, ErrorCode, Placement, StreamConfig, changes_consumer_limits, check_consumer_limits};
 use jetstream_meta::{Attempt, ClusterMetadata, Done, Request, StreamRecord};
 use jetstream_replica::can_replicate;
-use raft_group::{Refusal, ServerId, StreamId};
+use raft_group::{HEARD_MAX, Refusal, SILENCE_MAX, ServerId, StreamId};
 use serde::{Deserialize, Serialize};
 use store::StoreDirectory;
 
@@ -31,6 +31,10 @@ const HOPS_MAX: u8 = 4;
 
 /// How long a request waits for a leader. The official clients wait for 5 s.
 pub const HOLD_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The same if a server was silent meanwhile. A leader that hears no quorum rejects requests until that is offline, and needs
+/// a moment to notice the end of the silence.
+const SILENCE_TIMEOUT: Duration = SILENCE_MAX.saturating_sub(HEARD_MAX).saturating_add(Duration::from_millis(500));
 
 /// How long a request waits for an election or a new replica if it can also get its response without them.
 const ELECTION_TIMEOUT: Duration = Duration::from_secs(1);
@@ -68,6 +72,9 @@ pub struct RequestState {
     /// The stream whose name the meta group has reserved for this restore.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     reserved: Option<u64>,
+    /// Whether a server was silent while it waited.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    has_met_silence: bool,
 }
 
 /// What a server does with an update that the meta group has not made yet.
@@ -152,8 +159,13 @@ impl RequestState {
     }
 
     /// Returns the pause after which the request is routed again. `None` if it has waited too long: the caller gives up.
-    pub fn hold(&mut self) -> Option<Duration> {
-        let pause = (self.held < HOLD_TIMEOUT).then(|| pause_after(self.held))?;
+    pub fn hold(&mut self, has_silent_server: bool) -> Option<Duration> {
+        self.has_met_silence |= has_silent_server;
+        let timeout = if self.has_met_silence { SILENCE_TIMEOUT } else { HOLD_TIMEOUT };
+        if self.held >= timeout {
+            return None;
+        }
+        let pause = pause_after(self.held);
         self.held += pause;
         self.hops = 0;
         Some(pause)
@@ -389,12 +401,20 @@ mod tests {
             assert!(
                 state.is_repeated_after(&not_leading()) && !state.is_repeated_after(&ErrorCode::BadRequest.error())
             );
-            let waited: Duration = std::iter::from_fn(|| state.hold()).sum();
+            let waited: Duration = std::iter::from_fn(|| state.hold(false)).sum();
             assert!((HOLD_TIMEOUT..HOLD_TIMEOUT + pause_after(HOLD_TIMEOUT)).contains(&waited), "{waited:?}");
             assert_eq!(state.count_hop(), Some(1));
             state.give_up();
             assert_eq!((state.stage(), state.deleted_stream()), (last, (stage == deleted).then_some(StreamId(1))));
         }
         assert!(!RequestState::at(Stage::Overdue).is_repeated_after(&not_leading()));
+    }
+
+    #[test]
+    fn a_request_outlasts_a_silence_but_not_its_client() {
+        let mut state = RequestState::default();
+        let first = state.hold(true).expect("it has not waited yet");
+        let waited = first + std::iter::from_fn(|| state.hold(false)).sum();
+        assert!((Duration::from_secs(3)..Duration::from_secs(4)).contains(&waited), "{waited:?}");
     }
 }

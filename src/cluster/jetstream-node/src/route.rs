@@ -77,7 +77,7 @@ pub trait ClusterView {
     /// Returns this server.
     fn id(&self) -> ServerId;
 
-    /// Whether a server is this one, or is connected and responds.
+    /// Whether a server is this one, or is not offline.
     fn is_live(&self, server: ServerId) -> bool;
 
     /// Returns the leader of the meta group.

@@ -67,7 +67,9 @@ pub use health_monitor::{DiskSpace, HealthProblem};
 pub use host::{HostEffect, HostInput, Lane};
 pub use ids::{GroupId, Incarnation, LogIndex, LogPoint, PeerId, ReadId, ServerId, StreamId, Term};
 pub use latency::{LAG_BYTES_BOUNDS, LATENCY_BOUNDS, LagRecorder, LatencyCounts, LatencyRecorder};
-pub use liveness::{HEARTBEAT_INTERVAL, LeaderEligibility, Liveness, RaftContext, ServerChange};
+pub use liveness::{
+    HEARD_MAX, HEARTBEAT_INTERVAL, LeaderEligibility, Liveness, RaftContext, SILENCE_MAX, ServerChange,
+};
 pub use local_peer::{LocalPeer, Recovered, Store};
 pub use log::{Entry, LogChange, LogIdentity, LogRead, LogState, LogWrite, Payload, RaftLog, RaftSnapshot, StoredLog};
 pub use log_trust::{DataLossCause, LogTrust, Start, TrustRecord};

@@ -1,4 +1,13 @@
-//! Which servers are offline. Server heartbeats between servers replace the heartbeats of idle groups.
+//! Which servers are silent or offline. Server heartbeats between servers replace the heartbeats of idle groups.
+//!
+//! | A server is | while its silence is below | It decides |
+//! |---|---|---|
+//! | *heard* | [`HEARD_MAX`], in elapsed time | who may respond to clients, and who may succeed a leader |
+//! | *live* | [`SILENCE_MAX`], in the time that this process has run | who leads. A server that is not live is *offline* |
+//!
+//! A server that is live but not heard is *silent*. Virtual machines and networks pause for seconds in ordinary operation, and a
+//! leader that is replaced loses the messages that wait for it. So silence only makes messages and requests wait. Evidence that
+//! a server has ended makes it offline at once.
 
 use std::time::Duration;
 
@@ -11,8 +20,16 @@ use crate::message::ServerHeartbeat;
 /// How often a server sends a server heartbeat to each other server.
 pub const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(200);
 
-/// A server from which nothing has arrived for this long is offline.
-const SILENCE_MAX: Duration = Duration::from_secs(1);
+/// A server from which nothing has arrived for this long is silent.
+pub const HEARD_MAX: Duration = Duration::from_secs(1);
+
+/// After this long, it is offline. TCP retransmits after 0.2, 0.6, 1.4 and 3 s, so an outage of 2.5 s is a silence of over 3 s.
+/// The official clients wait for 5 s.
+pub const SILENCE_MAX: Duration = Duration::from_secs(4);
+
+/// A round of server heartbeats that takes longer counts only for this long. The rest was a pause of this process, and what
+/// the other servers have sent meanwhile is still unread.
+pub(crate) const ROUND_MAX: Duration = HEARTBEAT_INTERVAL.saturating_mul(2);
 
 /// What a server allows for each of many elections at once, and for all together.
 const ELECTION_COST: Duration = Duration::from_micros(400);
@@ -32,14 +49,18 @@ pub struct RaftContext<'a> {
 
 impl RaftContext<'_> {
     pub(crate) fn is_live(&self, server: ServerId) -> bool {
-        self.servers.is_live(server, self.now)
+        self.servers.is_live(server)
+    }
+
+    pub(crate) fn is_heard(&self, server: ServerId) -> bool {
+        self.servers.is_heard(server, self.now)
     }
 }
 
 /// An event about a server, for all local peers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ServerChange {
-    /// It is silent, or refuses connections.
+    /// It has been silent for too long, or refuses connections.
     Offline(ServerId),
     /// It has a new incarnation number.
     Restarted(ServerId),
@@ -55,6 +76,8 @@ pub struct Liveness {
     server: ServerId,
     incarnation: Incarnation,
     started: Moment,
+    /// Up to when the silences are counted.
+    counted: Moment,
     eligibility: LeaderEligibility,
     sync_latency: Duration,
     elections_end: Moment,
@@ -73,7 +96,9 @@ struct Other {
     has_written: bool,
     /// `None` while it is offline.
     heard: Option<Moment>,
-    /// When it was last heard before it last went offline.
+    /// How much of the time since then has counted towards [`SILENCE_MAX`].
+    silence: Duration,
+    /// When it was last heard before it last fell silent or went offline.
     lost: Option<Moment>,
     eligibility: LeaderEligibility,
     sync_latency: Duration,
@@ -112,6 +137,7 @@ impl Liveness {
             server,
             incarnation,
             started: now,
+            counted: now,
             eligibility: LeaderEligibility::default(),
             sync_latency: Duration::ZERO,
             elections_end: Moment::default(),
@@ -148,16 +174,30 @@ impl Liveness {
         self.others.iter().filter(|other| other.server < self.server).count()
     }
 
-    /// Whether `server` is this one, or was heard within the last second. A pause of this process counts as silence.
-    pub fn is_live(&self, server: ServerId, now: Moment) -> bool {
-        server == self.server
-            || self.other(server).and_then(|other| other.heard).is_some_and(|at| now < at + SILENCE_MAX)
+    /// Whether `server` is this one, or is not offline.
+    pub fn is_live(&self, server: ServerId) -> bool {
+        server == self.server || self.other(server).is_some_and(|other| other.heard.is_some())
     }
 
-    /// Returns when `server` was last heard before its latest absence, which may continue; `None` if it has had none.
+    /// Whether `server` is this one, or was heard within the last second. A pause of this process counts as silence.
+    pub fn is_heard(&self, server: ServerId, now: Moment) -> bool {
+        server == self.server || self.other(server).and_then(|other| other.heard).is_some_and(|at| now < at + HEARD_MAX)
+    }
+
+    /// Whether any server is live, but not heard.
+    pub fn has_silent_server(&self, now: Moment) -> bool {
+        self.others.iter().filter_map(|other| other.heard).any(|at| now >= at + HEARD_MAX)
+    }
+
+    /// Returns when the next server falls silent, unless something arrives from it.
+    pub fn next_silence(&self, now: Moment) -> Option<Moment> {
+        self.others.iter().filter_map(|other| other.heard).map(|at| at + HEARD_MAX).filter(|at| now < *at).min()
+    }
+
+    /// Returns when `server` was last heard before its latest silence or absence, which may continue; `None` if it has had none.
     pub fn last_lost(&self, server: ServerId, now: Moment) -> Option<Moment> {
         let other = self.other(server)?;
-        other.heard.filter(|at| now >= *at + SILENCE_MAX).or(other.lost)
+        other.heard.filter(|at| now >= *at + HEARD_MAX).or(other.lost)
     }
 
     /// Records the leader eligibility of this server, or of another one that has sent a server heartbeat.
@@ -197,7 +237,7 @@ impl Liveness {
         } else {
             self.other(server).map(|it| it.sync_latency).unwrap_or_default()
         };
-        if !self.is_live(server, now) {
+        if !self.is_heard(server, now) {
             return Duration::ZERO;
         }
         disk::sync_allowance(latency, SYNCS_OF_RESPONSE).min(DISK_ALLOWANCE_MAX)
@@ -224,8 +264,8 @@ impl Liveness {
     /// Whether groups may start: each of `expected` other servers has sent a server heartbeat, or has had a second to do so.
     ///
     /// Only their server heartbeats can show that this server's disk was restored from an image.
-    pub fn has_heard(&self, expected: usize, now: Moment) -> bool {
-        self.others.len() >= expected || now >= self.started + SILENCE_MAX
+    pub fn may_start_groups(&self, expected: usize, now: Moment) -> bool {
+        self.others.len() >= expected || now >= self.started + HEARD_MAX
     }
 
     /// Returns the server heartbeat for `to`, which has this `incarnation` according to the handshake of the
@@ -274,12 +314,12 @@ impl Liveness {
 
     /// Records that bytes have arrived, before their items are handled.
     pub fn handle_traffic(&mut self, from: ServerId, now: Moment) -> Option<ServerChange> {
-        let was_live = self.is_live(from, now);
+        let was_live = self.is_live(from);
+        let lost = self.last_lost(from, now);
         let other = self.other_mut(from)?;
-        if !was_live {
-            other.lose();
-        }
+        other.lost = lost;
         other.heard = Some(now);
+        other.silence = Duration::ZERO;
         (!was_live).then_some(ServerChange::Connected(from))
     }
 
@@ -288,16 +328,24 @@ impl Liveness {
         self.other_mut(server)?.lose().then_some(ServerChange::Offline(server))
     }
 
-    /// Returns the next server that has fallen silent. The caller repeats this until it returns `None`.
+    /// Returns the next server that has been silent for too long. The caller repeats this until it returns `None`, and does so
+    /// in each round of server heartbeats.
     pub fn handle_deadline(&mut self, now: Moment) -> Option<ServerChange> {
-        let other = self.others.iter_mut().find(|other| other.heard.is_some_and(|at| now >= at + SILENCE_MAX))?;
+        let counted = std::mem::replace(&mut self.counted, now);
+        for other in &mut self.others {
+            if let Some(heard) = other.heard {
+                other.silence += now.since(heard.max(counted)).min(ROUND_MAX);
+            }
+        }
+        let other = self.others.iter_mut().find(|other| other.heard.is_some() && other.silence >= SILENCE_MAX)?;
         other.lose();
         Some(ServerChange::Offline(other.server))
     }
 
-    /// Returns when the next server is offline, unless something arrives from it.
+    /// Returns when the next server is offline at the earliest, unless something arrives from it.
     pub fn next_deadline(&self) -> Option<Moment> {
-        self.others.iter().filter_map(|other| other.heard).min().map(|at| at + SILENCE_MAX)
+        let end_of = |other: &Other| Some(other.heard?.max(self.counted) + SILENCE_MAX.saturating_sub(other.silence));
+        self.others.iter().filter_map(end_of).min()
     }
 
     /// Forgets a server that was removed from the cluster.

@@ -100,7 +100,7 @@ impl LocalPeer {
     /// Resumes the stream's log if it is trusted and belongs to the current group. Otherwise bootstraps, joins or
     /// waits.
     ///
-    /// The caller waits for [`Liveness::has_heard`](crate::Liveness::has_heard) before it creates local peers.
+    /// The caller waits for [`Liveness::may_start_groups`](crate::Liveness::may_start_groups) before it creates local peers.
     #[must_use]
     pub fn new(
         settings: Arc<Settings>,

@@ -314,9 +314,14 @@ impl Node {
         self.liveness.load()
     }
 
-    /// Whether a server is this one, or was heard within the last second.
+    /// See [`Liveness::is_live`].
     pub fn is_live(&self, id: ServerId) -> bool {
-        self.liveness().is_live(id, self.clock.mono())
+        self.liveness().is_live(id)
+    }
+
+    /// See [`Liveness::is_heard`].
+    pub fn is_heard(&self, id: ServerId) -> bool {
+        self.liveness().is_heard(id, self.clock.mono())
     }
 
     /// Which logs are untrusted. The caller drops the guard before it performs effects.

@@ -179,6 +179,7 @@ impl ReplicationLink {
                 }
                 topology.confirm_replication(wire.connection.id, now);
             });
+            wire.peering.close_predecessors();
         }
         Ok(())
     }

@@ -197,6 +197,18 @@ impl Peering {
         }
     }
 
+    /// Closes the routes and gateway connections with earlier processes of servers that have restarted.
+    ///
+    /// After a power failure they still seem open, and at a new address no system resets them.
+    pub(crate) fn close_predecessors(&self) {
+        let state = self.state.lock();
+        for PeerRecord { peer, info, .. } in state.connections.values().filter_map(|entry| entry.record.as_ref()) {
+            if !peer.kind.is_leafnode() && state.topology.has_restarted(info) {
+                peer.connection.send(ConnectionCommand::Close(ClosedReason::StaleConnection));
+            }
+        }
+    }
+
     pub(crate) fn has_problem(&self, problem: &str, now: Moment) -> bool {
         is_recent(&self.problems.lock(), problem, now)
     }

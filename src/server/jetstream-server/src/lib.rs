@@ -63,6 +63,7 @@ mod usage;
 pub use host::{JetStream, JetStreamError};
 pub use jetstream::ClientOrigin;
 pub use memory_limit::MemoryLimit;
+pub use raft_group::HEARD_MAX;
 pub use raft_node::NodeError;
 pub use scrubber::ScrubCounts;
 pub use switch::{JetStreamSwitch, Recovery};

@@ -219,6 +219,7 @@ impl Driver {
 
     /// The life of an open connection; returns why it ends.
     async fn serve(&mut self) -> ClosedReason {
+        self.limit_retransmission_pause();
         loop {
             if let Some(reason) = self.handle_outputs().await {
                 return reason;
@@ -537,6 +538,8 @@ impl Driver {
         if self.write_deadline_passed() {
             return Some(ClosedReason::SlowConsumerWriteDeadline);
         }
+        // The round trip changes with the load of the line.
+        self.limit_retransmission_pause();
         self.with_batch(Session::handle_deadline);
         self.flush_now();
         None
@@ -662,17 +665,6 @@ impl Driver {
             LogLine::Error(text) => tracing::error!("{} - {text}", self.label()),
             LogLine::Debug(text) => tracing::debug!("{} - {text}", self.label()),
         }
-    }
-
-    /// Whether the same problem with the same server has been logged recently.
-    fn is_repeated(&self, text: &str) -> bool {
-        let Some(peer) = self.session.peer() else { return false };
-        let shared = &self.context.shared;
-        let server = peer.dial().map_or_else(|| self.connection.remote.ip().to_string(), |dial| dial.url.authority());
-        // Numbers, such as the time at which a certificate was checked, may differ each time.
-        let cause: String =
-            text.split(' ').filter(|word| word.parse::<u64>().is_err() && !word.starts_with('(')).collect();
-        !shared.peering.is_new_problem(&format!("{server} {} {cause}", peer.kind().name()), shared.clock.mono())
     }
 
     /// Who the client is, for the log.

@@ -85,6 +85,8 @@ pub struct Meta {
 struct Reported {
     cluster: Option<ClusterId>,
     leader: Option<ServerId>,
+    /// The leadership of the last [`MetaOutput::Elected`].
+    elected: Option<raft_group::Leadership>,
     is_current: bool,
     revision: Option<u64>,
     /// The leader to which a revision was reported.
@@ -102,7 +104,7 @@ impl fmt::Debug for Meta {
 impl Meta {
     /// Reads the snapshot and resumes the log. `logs` are those of [`StreamId::META`].
     ///
-    /// The caller waits for [`Liveness::has_heard`](raft_group::Liveness::has_heard) first.
+    /// The caller waits for [`Liveness::may_start_groups`](raft_group::Liveness::may_start_groups) first.
     ///
     /// # Errors
     /// The snapshot cannot be read, or needs another key or version. A damaged snapshot is no error: it is fetched again.
@@ -584,6 +586,15 @@ impl Meta {
         if std::mem::replace(&mut self.reported.leader, leader) != leader {
             self.outputs.push_back(MetaOutput::Leader(leader));
         }
+        if leader != Some(turn.own()) {
+            return;
+        }
+        let leadership = self.replica.group().and_then(raft_group::RaftGroup::leadership);
+        if std::mem::replace(&mut self.reported.elected, leadership) != leadership {
+            self.outputs.push_back(MetaOutput::Elected);
+        }
+        // No event tells that its quorum has fallen silent.
+        self.tick_due = self.tick_due.min(turn.servers.next_silence(turn.now.mono).unwrap_or(self.tick_due));
     }
 
     /// Whether this server leads and takes requests. A new cluster takes none before a majority of its servers vote.

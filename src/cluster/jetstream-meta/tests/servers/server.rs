@@ -225,7 +225,7 @@ impl Process {
             MetaOutput::WriteSnapshot(job) => self.meta.handle_snapshot_written(job.run()),
             MetaOutput::Removed { joins_again } => (self.is_removed, self.joins_again) = (true, joins_again),
             MetaOutput::Rescued { .. } => shared.rescues.push(own),
-            MetaOutput::Cluster(_) | MetaOutput::Leader(_) | MetaOutput::RequestUpgrade(_) => {}
+            MetaOutput::Cluster(_) | MetaOutput::Leader(_) | MetaOutput::Elected | MetaOutput::RequestUpgrade(_) => {}
         }
     }
 

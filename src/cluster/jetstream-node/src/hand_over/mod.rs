@@ -348,7 +348,7 @@ impl HandOver {
             return Some(Abort::OtherLeader);
         }
         let servers = host.servers();
-        if !replica.group().is_some_and(|group| group.membership().has_quorum(|it| servers.is_live(it.server, now))) {
+        if !replica.group().is_some_and(|group| group.membership().has_quorum(|it| servers.is_live(it.server))) {
             return Some(Abort::NoQuorum);
         }
         // An election can take many slow syncs, and no replica knows before its end who must respond.
@@ -380,13 +380,12 @@ impl HandOver {
     /// If it goes on without one, the copies of that server may name no leader, or one that has left, and no server takes them.
     /// So it gives up only on a server that is offline or silent, and on a slow hub.
     fn have_routes_confirmed(&self, replica: &StreamReplica, host: &mut impl Host) -> bool {
-        let now = host.context().now.mono;
         let mut open = host.unconfirmed_sharing();
         open.retain(|route| self.needs_pong(route));
         let servers = host.servers();
         let is_lost = |route: &Unconfirmed| {
             let silence_max = if route.is_hub { HUB_SILENCE_MAX } else { SILENCE_MAX };
-            route.silence >= silence_max || route.server.is_some_and(|server| !servers.is_live(server, now))
+            route.silence >= silence_max || route.server.is_some_and(|server| !servers.is_live(server))
         };
         if !open.iter().all(is_lost) {
             return false;

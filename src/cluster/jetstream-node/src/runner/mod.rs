@@ -277,7 +277,7 @@ impl StreamRunner {
             Role::Ended(_) => {}
         }
         if host.context().outputs.len_bytes() >= OUTPUT_BYTES_MAX {
-            if let Some(stream) = self.stream(host) {
+            if let Some(stream) = self.running_stream() {
                 forward_subscriptions(stream, host);
             }
             host.perform(Effect::Publish);
@@ -295,7 +295,7 @@ impl StreamRunner {
                 if !is_only && replicated.hand_over.as_mut().is_some_and(|it| it.pass_on(input, host)) {
                     return TraceResult::default();
                 }
-                match replicated.leader(host) {
+                match replicated.replica.running_leader() {
                     Some(leader) => return leader.stream().handle_traced(input, is_only, &mut host.context()),
                     None => not_leading(),
                 }
@@ -309,8 +309,8 @@ impl StreamRunner {
     }
 
     /// Notes that the deliver subject of a consumer has a new subscriber.
-    pub fn handle_interest(&mut self, consumer: &str, host: &mut impl Host) {
-        if let Some(stream) = self.stream(host) {
+    pub fn handle_interest(&mut self, consumer: &str) {
+        if let Some(stream) = self.running_stream() {
             stream.handle_interest(consumer);
         }
     }
@@ -379,6 +379,15 @@ impl StreamRunner {
             Role::Ended(_) => None,
         }
     }
+
+    /// Returns the stream also while its quorum is silent.
+    fn running_stream(&mut self) -> Option<&mut Stream> {
+        match &mut self.role {
+            Role::Standalone(standalone) => Some(&mut standalone.stream),
+            Role::Replicated(replicated) => Some(replicated.replica.running_leader()?.stream()),
+            Role::Ended(_) => None,
+        }
+    }
 }
 
 /// Requests. Those that return an `Option` give `None` if the stream has ended, or its replica does not serve as the leader.
@@ -409,7 +418,20 @@ impl StreamRunner {
         Some((acted, Receipt { generation: self.generation, is_replicated, has_interest_retention, awaited }))
     }
 
-    /// The same for a request that declares a consumer. Its response also waits for a creation that is under way.
+    /// Lets `act` finish what a request has begun. Unlike a new request, that cannot be repeated, so a silent quorum does not
+    /// prevent it.
+    pub fn follow_up<T>(
+        &mut self,
+        host: &mut impl Host,
+        act: impl FnOnce(&mut Stream, &mut StreamContext<'_>) -> T,
+    ) -> Option<T> {
+        if let Role::Standalone(standalone) = &mut self.role {
+            standalone.changing();
+        }
+        Some(act(self.running_stream()?, &mut host.context()))
+    }
+
+    /// As [`Self::change`] for a request that declares a consumer. Its response also waits for a creation that is under way.
     pub fn declare_consumer<T>(
         &mut self,
         name: &str,

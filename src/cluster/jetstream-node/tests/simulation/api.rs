@@ -78,7 +78,7 @@ impl ClusterView for View<'_> {
     }
 
     fn is_live(&self, server: ServerId) -> bool {
-        self.0.node.core.liveness().is_live(server, self.1)
+        self.0.node.core.liveness().is_live(server)
     }
 
     fn meta_leader(&self) -> Option<ServerId> {
@@ -238,7 +238,8 @@ impl World {
         if !call.state.was_held() {
             self.count("held requests");
         }
-        if let Some(pause) = call.state.hold() {
+        let View(process, now) = self.view(slot).0;
+        if let Some(pause) = call.state.hold(process.node.core.liveness().has_silent_server(now)) {
             return self.schedule_input(slot, self.servers[slot].delay(pause), Input::Route(call));
         }
         call.state.give_up();

@@ -10,6 +10,7 @@ use crate::consumers::BUSY;
 use crate::history::Condition;
 use crate::leader_changes::SILENT;
 use crate::owner::OwnerId;
+use crate::silence::REFUSED_GETS;
 use crate::trials::Trial;
 use crate::world::{MS, World};
 
@@ -187,7 +188,7 @@ impl World {
         messages
     }
 
-    fn get_directly(&mut self, record: &StreamRecord, key: u64) {
+    pub(crate) fn get_directly(&mut self, record: &StreamRecord, key: u64) {
         let (name, now) = (record.name(), self.now);
         let is_healthy = self.oracle.healthy_since.is_some_and(|since| now >= since + STALENESS_MAX);
         let floor = if is_healthy { self.history(record.id).floor_at(now - STALENESS_MAX) } else { 0 };
@@ -285,7 +286,7 @@ impl World {
                 match seq {
                     Some(seq) => history.record_stored(seq, history.number_of(body)),
                     None if headers.starts_with("NATS/1.0 404") => {}
-                    None => return,
+                    None => return self.count(REFUSED_GETS),
                 }
                 let process = self.servers[slot].process.as_mut().expect("the server runs");
                 let (served, found) = (process.served.entry(stream).or_default(), seq.unwrap_or(0));

@@ -44,9 +44,8 @@ impl World {
             }
             4 if self.cut_all_power() => "power failure of all",
             5 if is_running => {
-                let span = self.between(50 * MS, 2000 * MS);
-                self.process(slot).paused = Some(Vec::new());
-                self.schedule(span, Event::Resume(slot));
+                let span = self.between(50 * MS, 6000 * MS);
+                self.pause(slot, span);
                 "pause"
             }
             6 if is_running => {

@@ -258,14 +258,14 @@ impl World {
     }
 
     /// The message has no ID, so the history finds it if it is stored twice.
-    fn publish_once(&mut self, record: &StreamRecord, entry: usize) -> usize {
+    pub(crate) fn publish_once(&mut self, record: &StreamRecord, entry: usize) -> usize {
         let number = self.history(record.id).add_publish(record.id, 0, Condition::None);
         let message = ClientMessage { headers: String::new(), ..self.encode_publish(record, number, "p", "") };
         self.send_copies(record.id, (Some(entry), self.leaders_of(record.id)), &[message]);
         number
     }
 
-    fn expect_in_order(&mut self, stream: raft_group::StreamId, sent: &[usize], limit: u64) {
+    pub(crate) fn expect_in_order(&mut self, stream: raft_group::StreamId, sent: &[usize], limit: u64) {
         self.expect("all acknowledgements after a step-down", limit, |world| {
             sent.iter().find(|number| !world.history(stream).is_acknowledged(**number)).map(usize::to_string)
         });

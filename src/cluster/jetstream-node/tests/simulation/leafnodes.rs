@@ -82,9 +82,9 @@ impl World {
                 self.lose_hub(some, span);
                 "hub out of reach"
             }
-            // The meta leader takes a server for lost after 4 s.
+            // The meta leader takes a server for lost when it has been offline for 4 s.
             (5, _) if self.one_in(2) => {
-                let span = self.between(4 * SECOND, 7 * SECOND);
+                let span = self.between(4 * SECOND, 10 * SECOND);
                 self.lose_hub(some, span);
                 "hub out of reach for long"
             }

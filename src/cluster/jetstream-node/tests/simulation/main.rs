@@ -29,6 +29,7 @@ mod routes;
 mod scenario;
 mod server;
 mod shell;
+mod silence;
 mod trials;
 mod undeletion;
 mod world;
@@ -51,7 +52,7 @@ const TRIALS: u64 = Trial::ALL.len() as u64;
 const LEAFNODE_SEEDS: u64 = 2;
 
 /// What the seeds must reach often, or they prove little.
-const PATHS: [&str; 47] = [
+const PATHS: [&str; 52] = [
     "actions that wait for a stream",
     "adoptions",
     "all replicas of a memory stream restarted",
@@ -77,18 +78,23 @@ const PATHS: [&str; 47] = [
     "joint changes",
     "late effects",
     "linearizable reads",
+    "long silences amid faults",
     "move",
     "moves of the balancer",
     "new leaders with consumers of memory streams",
     "orphans",
+    "outages without a loss",
     "overdue requests",
     "paused routes",
+    "pauses of all without a loss",
+    "pauses of one without a loss",
     "planned changes without a loss",
     "reads of old entries",
     "relayed requests",
     "replicas deleted",
     "restores",
     "shared syncs",
+    "silent leaders replaced",
     "silent workers after a kill",
     "slow disks noticed",
     "slow routes",

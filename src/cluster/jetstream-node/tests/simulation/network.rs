@@ -80,6 +80,13 @@ impl World {
         if self.links[from][to].is_slow { self.between(MS, 150 * MS) } else { self.between(100, 2 * MS) }
     }
 
+    /// Lets nothing that is sent from now on arrive before `until`.
+    pub(crate) fn stall_link(&mut self, from: usize, to: usize, until: u64) {
+        for arrival in &mut self.links[from][to].last_arrival {
+            *arrival = until.max(*arrival);
+        }
+    }
+
     pub(crate) fn arrive(&mut self, from: usize, to: usize, connection: u64, frame: Frame) {
         let link = &mut self.links[from][to];
         if link.connection != connection {
@@ -177,7 +184,7 @@ impl World {
                     (self.links[slot][other].is_cut, self.links[other][slot].is_cut) = (true, true)
                 }
                 3 | 4 => {
-                    // The others know at once that it is gone; the server itself notices a second later.
+                    // The others know at once that it is gone; the server itself notices it seconds later.
                     self.disconnect(slot, other);
                     self.links[other][slot].is_cut = true;
                     if self.neighbours(slot).contains(&other) {

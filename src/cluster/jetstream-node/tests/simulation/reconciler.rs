@@ -199,7 +199,7 @@ impl World {
         let Process { reconciler: Driver { core, .. }, owners, node, .. } = self.process(slot);
         let announced = node.core.servers().map(|server| AnnouncedRevision {
             revision: node.revision_of(server.id),
-            is_live: node.core.liveness().is_live(server.id, now),
+            is_live: node.core.liveness().is_live(server.id),
             is_linked: server.is_linked,
         });
         let others: Vec<_> = announced.collect();

@@ -88,6 +88,13 @@ impl World {
         }
     }
 
+    /// Lets nothing be read before `until`.
+    pub(crate) fn stall_route(&mut self, from: usize, to: usize, until: u64) {
+        let route = &mut self.routes[from][to];
+        route.paused_until = route.paused_until.max(until);
+        self.schedule_input(to, until - self.now, Input::ReadRoute(from));
+    }
+
     /// Closes the routes of a server that has ended. Its next process begins with the interest of the others.
     pub(crate) fn close_routes(&mut self, slot: usize) {
         for other in self.slots().filter(|other| *other != slot) {

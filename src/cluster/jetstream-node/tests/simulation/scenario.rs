@@ -139,26 +139,12 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
     world.heal();
     let failover = world.one_in(4).then(|| world.fail_over()).flatten();
     world.examine();
-    if seed % 5 < 2 && world.change_leader(seed.is_multiple_of(5)).is_some() {
-        world.examine();
-    }
-    if seed % 10 == 5 && world.step_down_slowly().is_some() {
-        world.heal();
-        world.examine();
-    }
-    if seed % 10 == 6 && world.change_leader_on_slow_disks(seed % 20 == 6).is_some() {
-        world.heal();
-        world.examine();
-    }
-    if seed % 10 == 3 && world.step_down_for_slow_log().is_some() {
-        world.heal();
-        world.examine();
-    }
-    if seed % 10 >= 8 && profile.leafnodes == 0 && world.step_down_over_slow_routes(seed % 10 == 9).is_some() {
-        world.heal();
-        world.examine();
-    }
+    change_leaders(&mut world, seed);
     if seed % 10 == 4 && profile.trial.is_none() && profile.leafnodes == 0 && world.boot_with_wrong_clock().is_some() {
+        world.heal();
+        world.examine();
+    }
+    if seed % 10 == 7 && world.outlast_silence(seed / 10).is_some() {
         world.heal();
         world.examine();
     }
@@ -186,6 +172,29 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
         world.lose_memory();
     }
     Outcome { faults: world.faults, counts: world.counts, failover, trace: world.trace }
+}
+
+/// Lets some seeds change a leader of the healed cluster, each in its own way.
+fn change_leaders(world: &mut World, seed: u64) {
+    if seed % 5 < 2 && world.change_leader(seed.is_multiple_of(5)).is_some() {
+        world.examine();
+    }
+    if seed % 10 == 5 && world.step_down_slowly().is_some() {
+        world.heal();
+        world.examine();
+    }
+    if seed % 10 == 6 && world.change_leader_on_slow_disks(seed % 20 == 6).is_some() {
+        world.heal();
+        world.examine();
+    }
+    if seed % 10 == 3 && world.step_down_for_slow_log().is_some() {
+        world.heal();
+        world.examine();
+    }
+    if seed % 10 >= 8 && world.profile.leafnodes == 0 && world.step_down_over_slow_routes(seed % 10 == 9).is_some() {
+        world.heal();
+        world.examine();
+    }
 }
 
 impl World {
@@ -235,6 +244,7 @@ impl World {
         if self.profile.manages {
             self.schedule(0, Event::Manager);
         }
+        let mut may_prolong = self.one_in(2);
         while self.now < self.chaos.end {
             if self.chaos.contains(&self.now) {
                 self.inject_fault();
@@ -245,6 +255,10 @@ impl World {
             }
             let span = if self.one_in(12) { self.between(300 * MS, 1300 * MS) } else { self.between(0, 160 * MS) };
             self.run_for(span);
+            if may_prolong && self.has_silence() && self.one_in(3) {
+                may_prolong = false;
+                self.prolong_silence();
+            }
         }
     }
 

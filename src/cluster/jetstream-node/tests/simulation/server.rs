@@ -674,6 +674,7 @@ impl World {
                     self.delay_reconciler(slot);
                 }
                 MetaOutput::Leader(leader) => self.process(slot).meta_leader = leader,
+                MetaOutput::Elected => self.count("elections of meta leaders"),
                 MetaOutput::Response(id, response) => self.take_response(slot, id, response),
                 MetaOutput::WriteSnapshot(job) => {
                     let delay = self.disk_delay(slot);

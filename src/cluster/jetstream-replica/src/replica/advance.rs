@@ -2,7 +2,7 @@
 
 use clock::Moment;
 use jetstream::{Delivered, StreamContext};
-use raft_group::{HostEffect, Liveness, LogChange, LogPoint, LogRead, Output, Retention};
+use raft_group::{HostEffect, Liveness, LogChange, LogPoint, LogRead, Output, Refusal, Retention};
 use store::Position;
 
 use super::contents::Contents;
@@ -38,7 +38,7 @@ impl StreamReplica {
             Stage::Closed => return self.continue_standalone(context).map(|()| Delivered::Idle),
             Stage::Failing(_) | Stage::Failed(_) => return Ok(Delivered::Idle),
         }
-        let was_holding = self.group().is_some_and(raft_group::RaftGroup::is_holding);
+        let was_holding = self.lacks_quorum || self.group().is_some_and(raft_group::RaftGroup::is_holding);
         self.open_for_repair(context)?;
         let is_checking = self.review_last_copy(servers, context.now.mono)?;
         self.drain(servers, context)?;
@@ -50,6 +50,8 @@ impl StreamReplica {
         }
         let is_closing = self.review_ending();
         self.start_snapshot(context.now.mono)?;
+        let raft_context = raft_group::RaftContext { now: context.now.mono, servers };
+        self.lacks_quorum = self.group().is_some_and(|it| it.check_serving(raft_context) == Err(Refusal::NoQuorum));
         let delivered = self.lead(was_holding, context)?;
         let mut has_changed = self.drain(servers, context)?;
         self.review_lag(servers, context);
@@ -73,9 +75,9 @@ impl StreamReplica {
         if !group.is_handing_over() {
             leader.follow_spec(&self.spec, context)?;
         }
-        if was_holding {
+        if was_holding || self.lacks_quorum {
             // Acknowledgements have waited with the other messages. They go first, or a timer would redeliver their messages.
-            delivered = if group.is_holding() { Delivered::Idle } else { Delivered::More };
+            delivered = if group.is_holding() || self.lacks_quorum { Delivered::Idle } else { Delivered::More };
         } else if !is_finishing && !lacks_messages {
             delivered = match leader.run(context) {
                 // The timer that has found the damage runs again after the repair.
@@ -152,7 +154,7 @@ impl StreamReplica {
             Output::Apply(point, bytes) => self.apply(point, &bytes, context)?,
             Output::Serving(true) => self.begin_leading(context)?,
             Output::Serving(false) => {
-                let is_live = |member: &raft_group::Member| servers.is_live(member.server, context.now.mono);
+                let is_live = |member: &raft_group::Member| servers.is_live(member.server);
                 let has_quorum = self.group().is_none_or(|group| group.membership().has_quorum(is_live));
                 self.resign(has_quorum, context);
             }
@@ -338,10 +340,12 @@ impl StreamReplica {
             let is_handing_over = self.group().is_some_and(raft_group::RaftGroup::is_handing_over);
             self.follower_reads.handle_leading(is_handing_over, now);
         } else {
+            self.follower_reads.check_quorum(self.local_peer.as_ref().and_then(|it| it.group()), servers, now);
             let leader = self.group().and_then(|group| Some((group.leader()?, group.term())));
-            let leader = leader.filter(|(server, _)| *server != servers.server() && servers.is_live(*server, now));
+            let leader = leader.filter(|(server, _)| *server != servers.server() && servers.is_live(*server));
             self.outputs.extend(self.follower_reads.review(leader, index, servers, now));
         }
+        self.review_deferred_gets(servers, context);
         // A new leader may have replaced the entries that a direct get waits for.
         let is_behind = self.group().is_some_and(|group| group.entries_in_flight() > 0);
         self.follower_reads.answer_gets(self.contents.applied_mut(), if is_behind { index } else { u64::MAX }, context);
@@ -349,6 +353,21 @@ impl StreamReplica {
             self.contents.applied_mut().zip(self.local_peer.as_ref().and_then(|it| it.group()))
         {
             self.follower_reads.answer_quiet_keys(applied, group, context);
+        }
+    }
+
+    /// Takes the deferred direct gets once this replica may respond, and turns those away that have waited for too long.
+    fn review_deferred_gets(&mut self, servers: &Liveness, context: &mut StreamContext<'_>) {
+        let now = context.now.mono;
+        if self.follower_reads.has_deferred() {
+            let may_respond = self.leader(servers, now).is_some() || self.follower_reads.is_current();
+            while let Some(get) = self.follower_reads.take_deferred(may_respond, now) {
+                if may_respond {
+                    self.handle(&get.input(), context);
+                } else {
+                    super::turn_away(&get.input(), context);
+                }
+            }
         }
     }
 }

@@ -18,6 +18,9 @@
 //! | `0x81` | index, u64, little endian | the leader's response |
 //! | `0x82` | | a direct get waits for the commit |
 //!
+//! A server sends direct gets to its follower only while that shows that it is current. A follower notices a silence or its own
+//! pause only when it runs, so some gets arrive too late. It defers those until it is current again.
+//!
 //! The price is one more round trip for a read after a write. A read still misses an entry that has not reached the
 //! follower, for up to a second if the follower is cut off.
 
@@ -27,7 +30,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use clock::Moment;
 use jetstream::{Input, InputKind, LongGets, StreamContext};
-use raft_group::{HostEffect, Lane, Liveness, LogIndex, RaftGroup, ServerId, Term};
+use raft_group::{HostEffect, Lane, Liveness, LogIndex, RaftGroup, SILENCE_MAX, ServerId, Term};
 
 use super::ReplicaOutput;
 use super::changing_keys::ChangingKeys;
@@ -41,7 +44,9 @@ const REQUEST_COMMIT: u8 = 0x82;
 const LAG_MAX: Duration = Duration::from_secs(1);
 /// How often a follower that serves reads asks where the log ends. It has the rest of [`LAG_MAX`] to get there.
 const ASK_INTERVAL: Duration = Duration::from_millis(250);
-/// Bytes of the direct gets that wait. Further ones are answered at once.
+/// How often a follower looks whether a silent quorum is heard again.
+const SILENCE_POLL: Duration = Duration::from_millis(100);
+/// Bytes of the direct gets that wait, and of those that are deferred. Further ones are answered or turned away at once.
 const WAITING_BYTES_MAX: usize = 1 << 20;
 /// The goal of a follower that does not know where the log ends.
 const UNKNOWN: LogIndex = LogIndex::MAX;
@@ -50,6 +55,10 @@ const UNKNOWN: LogIndex = LogIndex::MAX;
 #[derive(Debug, Default)]
 pub(super) struct FollowerReads {
     is_current: bool,
+    /// Whether it does not hear a quorum. Its leader may be cut off with it, and may have a successor already.
+    lacks_quorum: bool,
+    /// When it looks again, while that quorum is live.
+    quorum_due: Option<Moment>,
     /// The leader that was asked.
     asked: Option<(ServerId, Term)>,
     /// When that was last done, and [`Liveness::last_lost`] of its server then.
@@ -64,6 +73,8 @@ pub(super) struct FollowerReads {
     goal: Option<(LogIndex, Moment)>,
     gets: VecDeque<WaitingGet>,
     waiting_bytes: usize,
+    deferred: VecDeque<WaitingGet>,
+    deferred_bytes: usize,
     /// How many of the last gets have arrived in this round.
     new_gets: usize,
     changing: Option<Box<ChangingKeys>>,
@@ -73,7 +84,7 @@ pub(super) struct FollowerReads {
 }
 
 #[derive(Debug)]
-struct WaitingGet {
+pub(super) struct WaitingGet {
     index: LogIndex,
     arrived: Moment,
     /// Subject, reply subject, headers, payload.
@@ -81,7 +92,11 @@ struct WaitingGet {
 }
 
 impl WaitingGet {
-    fn input(&self) -> Input<'_> {
+    fn new(input: &Input<'_>, index: LogIndex, arrived: Moment) -> Self {
+        Self { index, arrived, parts: [input.subject, input.reply, input.headers, input.payload].map(<[u8]>::to_vec) }
+    }
+
+    pub(super) fn input(&self) -> Input<'_> {
         let [subject, reply, headers, payload] = &self.parts;
         Input { kind: InputKind::DirectGet, subject, reply, headers, payload }
     }
@@ -102,13 +117,14 @@ fn control(to: ServerId, bytes: Bytes) -> ReplicaOutput {
 
 impl FollowerReads {
     pub(super) fn is_current(&self) -> bool {
-        self.is_current
+        self.is_current && !self.lacks_quorum
     }
 
     /// Records that this replica leads. It stays current afterwards only if it hands the leadership over: otherwise it cannot
     /// know for how long another server has led.
     pub(super) fn handle_leading(&mut self, is_handing_over: bool, now: Moment) {
         self.is_current = is_handing_over;
+        self.quorum_due = None;
         self.asked = None;
         self.goal = is_handing_over.then(|| (UNKNOWN, now + LAG_MAX));
     }
@@ -122,6 +138,16 @@ impl FollowerReads {
             self.forget_goal(heard + LAG_MAX);
         }
         self.is_current &= self.goal.is_none_or(|(_, until)| now < until);
+    }
+
+    /// Notices whether a quorum is heard. It is due with [`Self::check_leader`].
+    pub(super) fn check_quorum(&mut self, group: Option<&RaftGroup>, servers: &Liveness, now: Moment) {
+        self.quorum_due = None;
+        let Some(members) = group.map(RaftGroup::membership) else { return };
+        self.lacks_quorum = !members.has_quorum(|it| servers.is_heard(it.server, now));
+        if self.lacks_quorum && members.has_quorum(|it| servers.is_live(it.server)) {
+            self.quorum_due = Some(now + SILENCE_POLL);
+        }
     }
 
     /// Records that the end of the log is unknown. A follower that is current stays so no longer than it would have.
@@ -216,13 +242,34 @@ impl FollowerReads {
             applied.answer_direct_get(input, &mut self.long_gets, context);
             return None;
         };
-        let parts = [input.subject, input.reply, input.headers, input.payload].map(<[u8]>::to_vec);
-        let get = WaitingGet { index: last, arrived: context.now.mono, parts };
+        let get = WaitingGet::new(input, last, context.now.mono);
         self.waiting_bytes += get.len_bytes();
         self.gets.push_back(get);
         self.new_gets += 1;
         (std::mem::replace(&mut self.commit_requested, last) != last)
             .then(|| control(leader, Bytes::from_static(&[REQUEST_COMMIT])))
+    }
+
+    /// Whether a get may wait for the follower to become current.
+    pub(super) fn can_defer(&self) -> bool {
+        !self.is_current() && self.deferred_bytes < WAITING_BYTES_MAX
+    }
+
+    pub(super) fn defer(&mut self, input: &Input<'_>, now: Moment) {
+        let get = WaitingGet::new(input, UNKNOWN, now);
+        self.deferred_bytes += get.len_bytes();
+        self.deferred.push_back(get);
+    }
+
+    pub(super) fn has_deferred(&self) -> bool {
+        !self.deferred.is_empty()
+    }
+
+    /// Returns the oldest deferred get if the replica `may_respond`, or if a silent leader would have been replaced by now.
+    pub(super) fn take_deferred(&mut self, may_respond: bool, now: Moment) -> Option<WaitingGet> {
+        let get = self.deferred.pop_front_if(|get| may_respond || now >= get.arrived + SILENCE_MAX)?;
+        self.deferred_bytes -= get.len_bytes();
+        Some(get)
     }
 
     /// Responds to the gets of this round whose keys no entry in flight can change.
@@ -278,12 +325,15 @@ impl FollowerReads {
 
     pub(super) fn shrink(&mut self) {
         self.gets.shrink_to_fit();
+        self.deferred.shrink_to_fit();
         self.changing = None;
     }
 
     /// Returns when a review is due without an input.
     pub(super) fn next_deadline(&self) -> Option<Moment> {
         let lag = self.goal.filter(|_| self.is_current).map(|(_, until)| until);
-        lag.into_iter().chain(self.gets.front().map(|get| get.arrived + LAG_MAX)).chain(self.long_gets.deadline()).min()
+        let waiting = self.gets.front().map(|get| get.arrived + LAG_MAX);
+        let deferred = self.deferred.front().map(|get| get.arrived + SILENCE_MAX);
+        [lag, waiting, deferred, self.quorum_due, self.long_gets.deadline()].into_iter().flatten().min()
     }
 }

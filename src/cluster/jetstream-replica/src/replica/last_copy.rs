@@ -69,9 +69,7 @@ impl StreamReplica {
         }
         // A server that is away may never return, so only those that can help are waited for.
         let may_help = |member: &Member| {
-            member.server != servers.server()
-                && servers.is_live(member.server, now)
-                && !self.sync.has_drained(member.server)
+            member.server != servers.server() && servers.is_live(member.server) && !self.sync.has_drained(member.server)
         };
         let is_checked = match applied.store().missing() {
             Some(_) => !group.membership().members.iter().any(may_help),

@@ -133,6 +133,8 @@ pub struct StreamReplica {
     position: Position,
     /// Whether this server or a quorum lacks disk space, so that the leader rejects publishers.
     lacks_space: bool,
+    /// Whether it has led without hearing a quorum in the last step. Its stream then neither delivers nor runs timers.
+    lacks_quorum: bool,
     /// Exists while this replica is about to be the only one.
     last_copy: Option<Box<LastCopyCheck>>,
     last_rounds: Option<Box<last_rounds::LastRounds>>,
@@ -231,6 +233,7 @@ impl StreamReplica {
             maintenance,
             position: Position::default(),
             lacks_space: false,
+            lacks_quorum: false,
             last_copy: None,
             last_rounds: None,
             first_consumers: Box::default(),
@@ -320,12 +323,14 @@ impl StreamReplica {
         }
     }
 
-    /// Whether [`Self::handle`] may be called. If not, messages wait: too much is in flight, or the leadership is about to end.
+    /// Whether [`Self::handle`] may be called. If not, messages wait: too much is in flight, a quorum is silent, or the
+    /// leadership is about to end.
     ///
     /// The caller asks before each batch of messages.
     pub fn is_accepting(&mut self, servers: &Liveness, now: Moment) -> bool {
         if self.contents.leader().is_none() {
             self.follower_reads.check_leader(servers, now);
+            self.follower_reads.check_quorum(self.local_peer.as_ref().and_then(LocalPeer::group), servers, now);
             return true;
         }
         let context = raft_group::RaftContext { now, servers };
@@ -353,6 +358,9 @@ impl StreamReplica {
                 let group = self.local_peer.as_ref().and_then(LocalPeer::group);
                 let (is_behind, last) = group.map_or((false, 0), |it| (it.entries_in_flight() > 0, it.last_index()));
                 self.outputs.extend(self.follower_reads.handle_get(applied, input, is_behind, last, context));
+            }
+            Contents::Following(_) if input.kind == InputKind::DirectGet && self.follower_reads.can_defer() => {
+                self.follower_reads.defer(input, context.now.mono);
             }
             Contents::Empty
             | Contents::WithSnapshot(_)
@@ -384,8 +392,8 @@ impl StreamReplica {
     /// Returns when [`Self::advance`] is due without an input; `None` while the replica is idle.
     pub fn next_deadline(&mut self, now: Now) -> Option<Timestamp> {
         let local_peer = self.local_peer.as_ref()?;
-        let is_ending = self.is_ending() || self.lacks_messages();
-        let group = local_peer.group().filter(|group| !group.is_handing_over() && !group.is_holding() && !is_ending);
+        let is_paused = self.is_ending() || self.lacks_messages() || self.lacks_quorum;
+        let group = local_peer.group().filter(|group| !group.is_handing_over() && !group.is_holding() && !is_paused);
         let stream = self.contents.leader().zip(group).and_then(|(leader, group)| leader.next_deadline(group, now));
         let own = [
             local_peer.next_deadline(),
@@ -404,6 +412,11 @@ impl StreamReplica {
             .check_serving(raft_group::RaftContext { now, servers })
             .ok()?;
         self.contents.leader()
+    }
+
+    /// The same for the rest of something that it has begun, which a silence must not cut short.
+    pub fn running_leader(&mut self) -> Option<&mut StreamLeader> {
+        if self.stage == Stage::Running { self.contents.leader() } else { None }
     }
 
     /// Returns [`StreamLeader::offline_consumers`]; none on a follower.
@@ -435,8 +448,8 @@ impl StreamReplica {
     }
 
     /// Begins a linearizable read, which [`ReplicaOutput::ReadReady`] or [`ReplicaOutput::Resigned`] ends.
-    pub fn request_read(&mut self, servers: &Liveness, now: Moment) -> Result<ReadId, Refusal> {
-        self.group_mut().ok_or(Refusal::NotLeader)?.request_read(raft_group::RaftContext { now, servers })
+    pub fn request_read(&mut self) -> Result<ReadId, Refusal> {
+        self.group_mut().ok_or(Refusal::NotLeader)?.request_read()
     }
 
     /// Finishes what is in flight, then hands the leadership to the most up-to-date voter that qualifies. Returns its server.

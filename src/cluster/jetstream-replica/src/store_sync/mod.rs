@@ -328,7 +328,7 @@ impl Context<'_> {
     }
 
     fn is_live(&self, server: ServerId) -> bool {
-        self.turn.servers.is_live(server, self.turn.now)
+        self.turn.servers.is_live(server)
     }
 
     /// Whether the store follows from the log of the present peer.

@@ -16,9 +16,9 @@ fn serving() -> Trio {
     trio
 }
 
-/// Whether the last replica takes a direct get. Its response may wait for an entry.
+/// Whether the last replica responds to a direct get at once. No entry is in flight.
 fn serves(trio: &mut Trio) -> bool {
-    !trio.get(2, r#"{"seq":1}"#).starts_with("NATS/1.0 503")
+    trio.get(2, r#"{"seq":1}"#).contains("Nats-Sequence: 1\r\n")
 }
 
 #[test]

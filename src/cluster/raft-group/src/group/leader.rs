@@ -2,7 +2,7 @@
 //!
 //! A new leader serves once it has applied an entry of its own term, and the assignment has a membership of its group.
 //! Before that entry, it may not have applied everything that its predecessor acknowledged, and would assign the same
-//! sequences again. It steps down as soon as it cannot reach a quorum.
+//! sequences again. While it does not hear a quorum, it keeps its role, and messages wait. It steps down when that quorum is offline.
 
 use std::time::Duration;
 
@@ -139,10 +139,16 @@ impl RaftLeader {
         context.is_live(member.server) && !self.absent.contains(&member.peer)
     }
 
-    /// Whether the leader can still commit. One that is cut off may have a successor already. If it continued to deliver, two
+    /// Whether the leader may still be able to commit.
+    fn has_quorum(&self, driver: &Driver, context: RaftContext<'_>) -> bool {
+        driver.membership.has_quorum(|member| self.is_reachable(member, context))
+    }
+
+    /// Whether the leader may respond. One that is cut off may have a successor already. If it continued to deliver, two
     /// workers would get the same message, and the acknowledgement of one of them could never be stored.
-    pub(super) fn has_quorum(&self, driver: &Driver, context: RaftContext<'_>) -> bool {
-        Bug::ServesWithoutQuorum.is_on() || driver.membership.has_quorum(|member| self.is_reachable(member, context))
+    pub(super) fn hears_quorum(&self, driver: &Driver, context: RaftContext<'_>) -> bool {
+        let is_heard = |member: &Member| context.is_heard(member.server) && !self.absent.contains(&member.peer);
+        Bug::ServesWithoutQuorum.is_on() || driver.membership.has_quorum(is_heard)
     }
 
     pub(super) fn is_handing_over(&self) -> bool {
@@ -161,7 +167,7 @@ impl RaftLeader {
         reachable.filter_map(|member| Some((member, driver.node.raft.prs().get(member.peer.0)?)))
     }
 
-    /// Whether the group must be ticked: it waits for a commit, a read, a transfer, or a member that lags.
+    /// Whether the group must be ticked: it waits for a commit, a read, a transfer, a member that lags, or the end of a silence.
     pub(super) fn is_waiting(&self, driver: &Driver, context: RaftContext<'_>) -> bool {
         let committed = driver.committed();
         let last = driver.last();
@@ -169,11 +175,15 @@ impl RaftLeader {
             || driver.node.raft.pending_read_count() > 0
             || self.hand_over.is_some()
             || self.catch_up.is_holding()
+            || !self.hears_quorum(driver, context)
             || self.followers(driver, context).any(|(_, it)| it.matched < last || it.committed_index < committed)
     }
 
     /// Returns how long its first tick may yield to the elections of other groups: not at all if clients wait.
-    pub(super) fn patience(&self, driver: &Driver) -> Duration {
+    pub(super) fn patience(&self, driver: &Driver, context: RaftContext<'_>) -> Duration {
+        if !self.hears_quorum(driver, context) {
+            return Duration::ZERO;
+        }
         let is_busy = driver.committed() < driver.last() || driver.node.raft.pending_read_count() > 0;
         let has_clients = self.is_serving && (is_busy || self.hand_over.is_some() || self.catch_up.is_holding());
         if has_clients { Duration::ZERO } else { PATIENCE_MAX }
@@ -262,7 +272,7 @@ impl RaftLeader {
         }
     }
 
-    /// Chooses the most up-to-date of the voters that qualify, and stops accepting messages.
+    /// Chooses the most up-to-date of the voters that are heard and qualify, and stops accepting messages.
     pub(super) fn hand_over(
         &mut self,
         driver: &Driver,
@@ -272,7 +282,11 @@ impl RaftLeader {
         if self.hand_over.is_some() {
             return Err(Refusal::Transferring);
         }
-        let voters = self.followers(driver, context).filter(|(it, _)| it.role.is_new_voter() && qualifies(it.server));
+        if !self.hears_quorum(driver, context) {
+            return Err(Refusal::NoQuorum);
+        }
+        let heard = self.followers(driver, context).filter(|(it, _)| context.is_heard(it.server));
+        let voters = heard.filter(|(it, _)| it.role.is_new_voter() && qualifies(it.server));
         let (&successor, _) = voters.max_by_key(|(_, progress)| progress.matched).ok_or(Refusal::NoSuccessor)?;
         debug_assert!(successor.peer != driver.peer(), "the successor is another peer");
         self.hand_over = Some(Transfer {

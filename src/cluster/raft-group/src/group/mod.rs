@@ -105,7 +105,7 @@ pub struct MemberStatus {
     pub is_reachable: bool,
     /// On a leader: the last entry that it has acknowledged.
     pub matched: Option<LogIndex>,
-    /// On a leader: whether it has all committed entries. A voter may lack those of the last 0.2 s.
+    /// On a leader: whether it is heard, and has all committed entries. A voter may lack those of the last 0.2 s.
     pub is_current: bool,
     /// On a leader: how far it is behind, unless it is current.
     pub lag: Option<Lag>,
@@ -158,7 +158,7 @@ impl RaftGroup {
     /// # Errors
     /// [`Refusal::NotLeader`], [`Refusal::NoQuorum`].
     pub fn check_serving(&self, context: RaftContext<'_>) -> Result<(), Refusal> {
-        if self.serving()?.has_quorum(&self.driver, context) { Ok(()) } else { Err(Refusal::NoQuorum) }
+        if self.serving()?.hears_quorum(&self.driver, context) { Ok(()) } else { Err(Refusal::NoQuorum) }
     }
 
     /// Checks whether the caller may accept new messages, that is, assign sequences to them.
@@ -304,9 +304,9 @@ impl RaftGroup {
     /// read without their confirmation could then miss a message that the successor has acknowledged.
     ///
     /// # Errors
-    /// As [`Self::check_serving`], and [`Refusal::Busy`].
-    pub fn request_read(&mut self, context: RaftContext<'_>) -> Result<ReadId, Refusal> {
-        self.check_serving(context)?;
+    /// [`Refusal::NotLeader`], [`Refusal::Busy`]. A silent quorum only makes the read wait.
+    pub fn request_read(&mut self) -> Result<ReadId, Refusal> {
+        self.serving()?;
         if self.driver.node.raft.pending_read_count() + self.driver.confirmed_reads.len() >= READS_MAX {
             return Err(Refusal::Busy);
         }
@@ -325,7 +325,7 @@ impl RaftGroup {
     /// unless the successor may be campaigning, or only its own slow log is not written: then it resigns.
     ///
     /// # Errors
-    /// [`Refusal::NotLeader`], [`Refusal::Transferring`], [`Refusal::NoSuccessor`].
+    /// [`Refusal::NotLeader`], [`Refusal::Transferring`], [`Refusal::NoQuorum`], [`Refusal::NoSuccessor`].
     pub fn transfer_leadership(
         &mut self,
         context: RaftContext<'_>,
@@ -411,7 +411,7 @@ impl RaftGroup {
             member: *member,
             is_reachable: leader.map_or(context.is_live(member.server), |leader| leader.is_reachable(member, context)),
             matched: leader.and(driver.node.raft.prs().get(member.peer.0)).map(|progress| progress.matched),
-            is_current: leader.is_some_and(|leader| leader.is_current(driver, member)),
+            is_current: context.is_heard(member.server) && leader.is_some_and(|it| it.is_current(driver, member)),
             lag: leader.filter(|leader| !leader.is_current(driver, member)).and_then(|leader| {
                 Some(leader.timeline.lag(driver, driver.node.raft.prs().get(member.peer.0)?.matched, context.now))
             }),
@@ -774,7 +774,7 @@ impl RaftGroup {
             // Otherwise the silence while the group was idle could count as a lost quorum.
             driver.node.raft.election_elapsed = 0;
         }
-        let patience = self.leader.as_ref().map_or(Duration::MAX, |leader| leader.patience(driver));
+        let patience = self.leader.as_ref().map_or(Duration::MAX, |leader| leader.patience(driver, context));
         let due = context.now + election::elections_end(driver, context).since(context.now).min(patience).max(TICK);
         self.tick_due = Some(self.tick_due.map_or(due, |earlier| earlier.min(due)));
     }

@@ -265,11 +265,11 @@ impl<L: Link> NodeCore<L> {
         self.effects.extend([NodeEffect::StopGroups, NodeEffect::HeartbeatDue, NodeEffect::ServersChanged]);
     }
 
-    /// Judges this server's health, sends a server heartbeat to each server, and finds those that have fallen silent.
+    /// Judges this server's health, sends a server heartbeat to each server, and finds those that have been silent for too long.
     pub fn run_heartbeats(&mut self, context: NodeContext<'_>, measurements: Measurements<'_>) -> HeartbeatRound {
         let now = context.now.mono;
-        let live = self.others.values().filter(|other| self.liveness.is_live(other.state.id, now));
-        let members: Vec<_> = live.map(|other| &*other.state).filter(|state| !state.is_foreign).collect();
+        let heard = self.others.values().filter(|other| self.liveness.is_heard(other.state.id, now));
+        let members: Vec<_> = heard.map(|other| &*other.state).filter(|state| !state.is_foreign).collect();
         let review = self.health.review(context.now, measurements, &members);
 
         let stats = review.stats;
@@ -318,15 +318,14 @@ impl<L: Link> NodeCore<L> {
     fn review_start(&mut self, now: Moment) {
         let Some(expected) = self.expected else { return };
         let leafnodes = self.others.values().filter(|other| other.state.is_leafnode()).count();
-        if !self.is_recording_loss && self.liveness.has_heard(expected + leafnodes, now) {
+        if !self.is_recording_loss && self.liveness.may_start_groups(expected + leafnodes, now) {
             self.expected = None;
             self.effects.push(NodeEffect::Ready);
         }
     }
 
     fn review_clock(&mut self, now: Now) {
-        let voters =
-            self.others.values().filter(|it| it.state.votes_on_time() && self.liveness.is_live(it.state.id, now.mono));
+        let voters = self.others.values().filter(|it| it.state.votes_on_time() && self.liveness.is_live(it.state.id));
         let origins: Vec<_> = voters.map(|other| other.clock_origin).collect();
         let had_warning = self.clock_warning().is_some();
         self.clock.review(now, &origins);

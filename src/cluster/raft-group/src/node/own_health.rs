@@ -9,7 +9,7 @@ use crate::announced_leaders::Claims;
 use crate::bugs::Bug;
 use crate::greeting::ServerStats;
 use crate::health_monitor::{HealthMonitor, HealthProblem};
-use crate::liveness::HEARTBEAT_INTERVAL;
+use crate::liveness::{HEARTBEAT_INTERVAL, ROUND_MAX};
 
 /// How often the leaders on a server that avoids leadership try to hand over. While it drains, they try in each round.
 const STEP_DOWN_INTERVAL: Duration = Duration::from_secs(1);
@@ -106,6 +106,9 @@ pub(super) struct OwnHealth {
     step_down_due: Moment,
     /// Whether this server has announced that it leads nothing.
     has_withdrawn: bool,
+    last_round: Option<Moment>,
+    /// The first round after the last pause of this process.
+    resumed: Option<Moment>,
 }
 
 pub(super) struct Review {
@@ -115,9 +118,9 @@ pub(super) struct Review {
 }
 
 impl OwnHealth {
-    /// Compares this server with the live `members` of its JetStream cluster.
+    /// Compares this server with the `members` of its JetStream cluster that it hears.
     pub(super) fn review(&mut self, now: Now, measurements: Measurements<'_>, members: &[&ServerState]) -> Review {
-        let Measurements { writes, operation, is_drained, cluster } = measurements;
+        let Measurements { writes, operation, is_drained, cluster } = self.without_pause(measurements, now.mono);
         let hang = if operation > HANG_MIN { operation } else { Duration::ZERO };
         self.monitor.handle_own_sync(writes.sync);
         // Its successors are in its own cluster, so only their disks are a standard for its own.
@@ -152,6 +155,24 @@ impl OwnHealth {
             usage_changes: None,
         };
         Review { stats, steps_down, claims: self.review_claims(hang, members, steps_down) }
+    }
+
+    /// Limits the measurements to the time since the last pause of this process.
+    ///
+    /// A pause often catches a thread in a sync, which then seems to have taken as long. The server would give up its
+    /// leaderships for a disk that hangs, and lose the messages that have waited for it. This thread never waits for a disk, so a
+    /// late round shows a pause.
+    fn without_pause<'a>(&mut self, mut measurements: Measurements<'a>, now: Moment) -> Measurements<'a> {
+        if self.last_round.replace(now).is_some_and(|last| now.since(last) > ROUND_MAX) {
+            self.resumed = Some(now);
+        }
+        if let Some(resumed) = self.resumed {
+            let Measurements { writes, operation, .. } = &mut measurements;
+            for duration in [&mut writes.sync, &mut writes.longest_write, operation] {
+                *duration = now.since(resumed).min(*duration);
+            }
+        }
+        measurements
     }
 
     /// Decides whether to speak for leaders that cannot speak for themselves.

@@ -382,7 +382,7 @@ impl<L: Link> NodeCore<L> {
             self.effects.push(NodeEffect::Admit(Arc::clone(link)));
         }
         // If it is not live, its first server heartbeat has this effect.
-        if (has_new_link || was_foreign) && self.liveness.is_live(id, context.now.mono) {
+        if (has_new_link || was_foreign) && self.liveness.is_live(id) {
             self.report(context, ServerChange::Connected(id));
         }
     }

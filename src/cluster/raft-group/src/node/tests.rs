@@ -160,7 +160,15 @@ impl Server {
     }
 
     fn is_live(&self, id: u64) -> bool {
-        self.core.liveness().is_live(ServerId(id), self.now.mono)
+        self.core.liveness().is_live(ServerId(id))
+    }
+
+    fn is_heard(&self, id: u64) -> bool {
+        self.core.liveness().is_heard(ServerId(id), self.now.mono)
+    }
+
+    fn pause(&mut self, span: Duration) {
+        self.now = Now { wall: self.now.wall + span, mono: self.now.mono + span };
     }
 }
 
@@ -280,6 +288,10 @@ fn a_server_of_another_cluster_is_offline_and_gets_only_discovery() {
 fn a_server_is_offline_when_it_is_silent_refuses_connections_or_has_a_failed_log() {
     let (mut server, mut others) = Server::with_others();
     server.rounds(4, &others[1..], idle());
+    assert!(server.is_heard(2));
+    server.rounds(1, &others[1..], idle());
+    assert!(!server.is_heard(2));
+    server.rounds(14, &others[1..], idle());
     assert_eq!(server.take_effects(), "");
     server.rounds(1, &others[1..], idle());
     assert_eq!(server.take_effects(), "Offline((2))");
@@ -294,6 +306,30 @@ fn a_server_is_offline_when_it_is_silent_refuses_connections_or_has_a_failed_log
     others[0].stats.has_failed = true;
     server.rounds(2, &others[..1], idle());
     assert_eq!(server.take_effects(), "Connected((2)) Offline((2))");
+}
+
+#[test]
+fn a_pause_of_this_server_makes_no_other_one_offline() {
+    let (mut server, others) = Server::with_others();
+    server.rounds(1, &others, idle());
+    server.pause(Duration::from_secs(60));
+    server.rounds(3, &[], idle());
+    assert!(server.is_live(2) && !server.is_heard(2));
+    server.rounds(1, &others, idle());
+    assert!(server.is_heard(2));
+    assert_eq!(server.take_effects(), "", "no message was lost");
+}
+
+#[test]
+fn a_pause_within_a_sync_is_no_slow_disk() {
+    let (mut server, others) = Server::with_others();
+    server.rounds(1, &others, idle());
+    let pause = Duration::from_millis(2500);
+    server.pause(pause);
+    let writes = WriteLatencies { sync: pause, longest_write: pause };
+    assert_eq!(server.rounds(2, &others, Measurements { writes, operation: pause, ..idle() }), "..");
+    assert_eq!(server.core.health_problem(), None);
+    assert!(server.rounds(10, &others, hanging()).contains('w'), "a disk that continues to hang is noticed");
 }
 
 #[test]

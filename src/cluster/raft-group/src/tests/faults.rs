@@ -29,7 +29,7 @@ impl World {
             }
             3 if self.cut_all_power() => "power failure of all",
             4 => {
-                let span = self.between(50 * MS, 2000 * MS);
+                let span = self.between(50 * MS, 5000 * MS);
                 self.pause(slot, span);
                 "pause"
             }

@@ -68,6 +68,22 @@ fn a_leader_that_was_paused_serves_nobody() {
 }
 
 #[test]
+fn a_leader_waits_for_a_silent_quorum_and_resigns_when_it_is_offline() {
+    for (pause, keeps_role) in [(3500 * MS, true), (4500 * MS, false)] {
+        let mut world = idle_world(2);
+        let leader = world.leader().unwrap();
+        let elections = world.counts["election"];
+        (1..3).for_each(|offset| world.pause((leader + offset) % 3, pause));
+        world.run_for(1100 * MS);
+        assert_eq!(accepting(&mut world, leader), Err(Refusal::NoQuorum));
+        world.run_for(pause - 1150 * MS);
+        assert_eq!(world.servers[leader].is_serving(), keeps_role);
+        world.run_for(1000 * MS);
+        assert_eq!(world.counts["election"] == elections, keeps_role);
+    }
+}
+
+#[test]
 fn a_leader_with_too_much_in_flight_accepts_nothing_but_still_proposes() {
     let mut world = idle_world(3);
     let leader = world.leader().unwrap();

@@ -156,7 +156,7 @@ fn lose_leader(world: &mut World) -> Option<Duration> {
             world.run_for(10 * MS);
         }
         let before = world.oracle.acknowledged.len();
-        let limit = if kind == 1 { 1500 * MS } else { 500 * MS };
+        let limit = if kind == 1 { 4500 * MS } else { 500 * MS };
         if kind == 1 && world.one_in(2) {
             for other in (0..world.servers.len()).filter(|other| *other != leader) {
                 (world.links[leader][other].is_cut, world.links[other][leader].is_cut) = (true, true);

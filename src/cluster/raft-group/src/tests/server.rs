@@ -268,7 +268,7 @@ impl World {
             Input::Write => self.accept(slot),
             Input::Read => {
                 let length = self.oracle.acknowledged.len();
-                if let Some(Ok(read)) = self.with_group(slot, RaftGroup::request_read) {
+                if let Some(Ok(read)) = self.with_group(slot, |group, _| group.request_read()) {
                     self.process(slot)
                         .serving
                         .as_mut()
@@ -360,7 +360,7 @@ impl World {
     fn start_local_peer(&mut self, slot: usize) {
         let (now, others) = (self.servers[slot].clock(self.now), self.servers.len() - 1);
         let Server { files, process: Some(process), .. } = &mut self.servers[slot] else { return };
-        if process.local_peer.is_some() || !process.liveness.has_heard(others, now) {
+        if process.local_peer.is_some() || !process.liveness.may_start_groups(others, now) {
             return;
         }
         let Some(assignment) = self.assignment.clone() else { return };

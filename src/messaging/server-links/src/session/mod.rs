@@ -226,6 +226,18 @@ impl PeerSession {
         WritePolicy { deadline: port.write_deadline, retries_slow_writes: port.retries_slow_writes }
     }
 
+    /// How long TCP should wait at most before it retransmits, on a line with this round trip.
+    ///
+    /// Without a limit, a connection stays stuck after an outage for about as long again as that has lasted. The limit has a
+    /// price: if the receiver has dropped bytes for lack of room, Linux ends a connection that is silent for twice the limit.
+    /// So a connection with the messages of clients gets a higher one, with which it survives an outage of 2.5 s in that state too.
+    ///
+    /// Source: `tcp_rtx_probe0_timed_out` in `net/ipv4/tcp_timer.c` of Linux.
+    pub fn retransmission_pause_max(&self, round_trip: Duration) -> Duration {
+        let seconds = if matches!(self.role, Role::ReplicationLink(_)) { 1 } else { 3 };
+        Duration::from_secs(seconds).max(round_trip.saturating_mul(4))
+    }
+
     /// The next effect, in the order they must happen.
     pub fn poll_output(&mut self) -> Option<SessionOutput> {
         self.wire.outputs.pop_front()
@@ -295,7 +307,6 @@ impl PeerSession {
         if let Role::ReplicationLink(replication) = &mut self.role {
             replication.handle_traffic(&self.wire, batch);
         }
-        self.probe.handle_traffic(batch.now.mono);
         self.wire.connection.counters.reads.fetch_add(1, Ordering::Relaxed);
         if let Some(carrier) = self.role.carrier() {
             carrier.handle_traffic(batch);
@@ -484,7 +495,7 @@ impl PeerSession {
         wire.connection.traced.store(wire.view.settings.wire_trace.is_on, Ordering::Relaxed);
         self.login.renew_jwt(wire, batch.now)?;
         login::check_own(wire)?;
-        self.probe.begin_if_in_doubt(wire, batch.now.mono);
+        self.probe.begin_if_in_doubt(wire);
         if let Some(exchange) = &mut wire.exchange {
             exchange.publishers.clear();
         }
@@ -513,7 +524,7 @@ impl PeerSession {
         let of_role = match &self.role {
             Role::ReplicationLink(replication) => replication.next_deadline(),
             Role::Leafnode(leafnode) => leafnode.carrier.as_ref().map(Carrier::next_deadline),
-            Role::Route(_) | Role::Gateway(_) => self.probe.next_deadline(),
+            Role::Route(_) | Role::Gateway(_) => None,
         };
         [self.wire.timers.handshake_until, self.wire.timers.ping_at, announce_at, self.login.expires_at]
             .into_iter()
@@ -559,9 +570,6 @@ impl PeerSession {
             return self.settle(batch, handled);
         }
         if let Some(Err(failure)) = self.role.carrier().map(|carrier| carrier.handle_deadline(&self.wire, now)) {
-            return self.fail(batch, failure);
-        }
-        if let Err(failure) = self.probe.handle_deadline(&self.wire, now) {
             return self.fail(batch, failure);
         }
         let Some(exchange) = self.wire.exchange.as_mut().filter(|_| self.failure.is_none()) else { return };
@@ -629,7 +637,10 @@ impl PeerSession {
         wire.peering.change(|topology| topology.closed(wire.connection.id, delay, batch.now.mono));
         match self.role {
             Role::Route(_) => {}
-            Role::ReplicationLink(_) => return LogLine::Debug(format!("JetStream connection closed: {reason}")),
+            Role::ReplicationLink(_) => {
+                wire.peering.close_predecessors();
+                return LogLine::Debug(format!("JetStream connection closed: {reason}"));
+            }
             Role::Gateway(_) => Gateway::handle_closed(wire),
             Role::Leafnode(_) => Leafnode::handle_closed(wire),
         }

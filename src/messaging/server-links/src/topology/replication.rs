@@ -3,7 +3,7 @@
 //! Both servers solicit them, because only one may be able to reach the other, and because a server whose attempt fails
 //! knows at once that the other one is gone. If both succeed, the connection that the lower ID has solicited stays.
 //!
-//! Silence proves nothing before a second has passed, which is too long for a failover. The price of not waiting is
+//! Silence proves nothing for seconds, which is too long for a failover. The price of not waiting is
 //! that a server which cannot reach another one takes every closed connection for its end. That costs a pre-vote.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -50,6 +50,8 @@ pub(super) struct ReplicationLinks {
 #[derive(Debug)]
 struct ReplicationSender {
     connection: ConnectionId,
+    /// Unlike its ID, the name of the server stays the same after a restart.
+    name: String,
     /// Whether the server with the lower ID has solicited it.
     is_preferred: bool,
     /// Whether a frame has arrived.
@@ -94,6 +96,16 @@ impl Topology {
     /// Whether a server belongs to another JetStream cluster, so that it gets no routes.
     pub(crate) fn is_foreign(&self, server_id: &str) -> bool {
         self.replication.get(server_id, false).is_some_and(|link| link.is_foreign)
+    }
+
+    /// Whether the server of an INFO has lost its connection for frames, and JetStream has accepted another process of its name.
+    pub(crate) fn has_restarted(&self, info: &PeerInfo) -> bool {
+        if !self.shares_jetstream(info) || self.replication.get(&info.server_id, false).is_some() {
+            return false;
+        }
+        self.replication.links.iter().any(|((server_id, _), link)| {
+            link.is_confirmed && link.name == info.server_name && *server_id != info.server_id
+        })
     }
 
     /// Whether a reload has removed the routes to a server, so that it gets no frames either.
@@ -254,7 +266,8 @@ impl Topology {
         } else if !is_solicited && !info.gateway.is_empty() {
             self.name_gateway_server(&info.gateway_url, &info.server_id, true);
         }
-        let link = ReplicationSender { connection, is_preferred, is_confirmed: false, is_foreign: false };
+        let name = info.server_name.clone();
+        let link = ReplicationSender { connection, name, is_preferred, is_confirmed: false, is_foreign: false };
         if let Some(old) = self.replication.links.insert((info.server_id.clone(), is_bulk), link) {
             self.effects.push((old.connection, Effect::Close(ClosedReason::DuplicateRoute)));
         }

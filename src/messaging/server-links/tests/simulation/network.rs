@@ -189,10 +189,14 @@ impl Network {
         self.connections.iter_mut().flatten().for_each(|end| close(end, &mut self.batch));
     }
 
-    /// Refuses new connections, and lets the open ones wait for ever, as TCP does for a time after a partition.
+    /// Refuses new connections, and lets the open ones wait until [`Self::retransmit`], as TCP does for a time after a partition.
     pub(crate) fn partition(&mut self) {
         self.is_down = true;
         self.connections.iter_mut().flatten().for_each(|end| end.is_stuck = true);
+    }
+
+    pub(crate) fn retransmit(&mut self) {
+        self.connections.iter_mut().flatten().for_each(|end| end.is_stuck = false);
     }
 
     /// Stops a server. Its oldest connections close first, and its ports refuse new ones.

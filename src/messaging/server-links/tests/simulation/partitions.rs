@@ -50,32 +50,76 @@ fn connections(network: &Network) -> Vec<ConnectionId> {
     network.servers[0].peering.records().iter().map(|record| record.peer.connection.id).collect()
 }
 
-#[test]
-fn connections_that_are_stuck_are_replaced_once_their_server_is_reached_and_others_stay() {
-    let cluster = ["cluster { name: A, port: 10 }", "cluster { name: A, port: 11, routes: [\"nats://127.0.0.1:10\"] }"];
-    let gateways = [
+/// For routes and for gateways: the first server, the second one, and the second one at another address.
+const CONFIGS: [[&str; 3]; 2] = [
+    [
+        "cluster { name: A, port: 10 }",
+        "cluster { name: A, port: 11, routes: [\"nats://127.0.0.1:10\"] }",
+        "cluster { name: A, port: 12, routes: [\"nats://127.0.0.1:10\"] }",
+    ],
+    [
         "gateway { name: A, port: 20 }",
         "gateway { name: B, port: 21, gateways: [{ name: A, url: \"nats://127.0.0.1:20\" }] }",
-    ];
-    for (seed, configs) in seeds().zip([cluster, gateways].into_iter().cycle()) {
-        let mut network = Network::new(seed);
-        for (number, config) in configs.into_iter().enumerate() {
-            network.start(&format!("server_name: S{number}\njetstream {{}}\n{config}"));
-            *network.servers[number].published.replication_host.lock() = Some(Arc::new(Greeter));
-        }
-        network.send(0, "SUB news 1\r\n");
-        network.run(HEALING);
-        let before = connections(&network);
-        network.run(HEALING * 2);
-        assert_eq!(connections(&network), before, "seed {seed}");
+        "gateway { name: B, port: 22, gateways: [{ name: A, url: \"nats://127.0.0.1:20\" }] }",
+    ],
+];
 
+fn start(network: &mut Network, name: &str, config: &str) {
+    network.start(&format!("server_name: {name}\njetstream {{}}\n{config}"));
+    *network.servers[network.servers.len() - 1].published.replication_host.lock() = Some(Arc::new(Greeter));
+}
+
+/// Two servers, of which the first has a subscriber.
+fn pair(seed: u64, configs: [&str; 3]) -> Network {
+    let mut network = Network::new(seed);
+    start(&mut network, "S0", configs[0]);
+    start(&mut network, "S1", configs[1]);
+    network.send(0, "SUB news 1\r\n");
+    network.run(HEALING);
+    network
+}
+
+#[test]
+fn connections_that_are_stuck_are_in_doubt_and_keep_their_messages() {
+    let are_in_doubt = |network: &Network| {
+        let records = network.servers[0].peering.records();
+        records.iter().map(|record| record.peer.is_in_doubt()).collect::<Vec<_>>()
+    };
+    for (seed, configs) in seeds().zip(CONFIGS.into_iter().cycle()) {
+        let mut network = pair(seed, configs);
+        let before = connections(&network);
         network.partition();
-        network.run(Duration::from_secs(13));
-        assert_eq!(connections(&network), before, "nothing shows yet that new ones would work, seed {seed}");
-        network.is_down = false;
-        network.run(Duration::from_millis(3500));
         network.send(1, "PUB news 0\r\n\r\n");
+        network.run(Duration::from_secs(13));
+        network.is_down = false;
+        network.run(HEALING);
+        assert_eq!(are_in_doubt(&network), vec![true; before.len()], "seed {seed}");
+        network.retransmit();
         network.settle();
         assert_eq!(network.received(0).len(), 1, "seed {seed}");
+        assert_eq!(are_in_doubt(&network), vec![false; before.len()], "seed {seed}");
+        assert_eq!(connections(&network), before, "seed {seed}");
+    }
+}
+
+#[test]
+fn the_connections_of_a_server_that_has_restarted_at_another_address_are_closed() {
+    for (seed, configs) in seeds().zip(CONFIGS.into_iter().cycle()) {
+        // The old connections for frames end before or after the new ones are open.
+        for outage in [1, 13] {
+            let mut network = pair(seed, configs);
+            let before = connections(&network);
+            network.partition();
+            network.stop(1);
+            network.run(Duration::from_secs(outage));
+            assert_eq!(connections(&network), before, "seed {seed}");
+            network.is_down = false;
+            start(&mut network, "S1", configs[2]);
+            network.run(Duration::from_secs(13 - outage) + HEALING);
+            assert!(connections(&network).iter().all(|id| !before.contains(id)), "seed {seed}");
+            network.send(2, "PUB news 0\r\n\r\n");
+            network.settle();
+            assert_eq!(network.received(0).len(), 1, "seed {seed}");
+        }
     }
 }

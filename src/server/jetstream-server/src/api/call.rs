@@ -184,7 +184,7 @@ impl Api {
 
 /// Lets a consumer send messages, now that the response is on its way.
 fn release((owner, name): &Held, batch: &mut Batch) {
-    owner.with_stream(batch, |stream, turn| stream.with_consumer(name, turn, |consumer, _, _| consumer.release()));
+    owner.follow_up(batch, |stream, turn| stream.with_consumer(name, turn, |consumer, _, _| consumer.release()));
 }
 
 /// A request that gets its response after its handler has returned.

@@ -218,7 +218,7 @@ pub(super) fn delete(call: &mut Call<'_>, (stream, name): Names<'_>) -> Option<A
         }
         stream.discard_consumer(name)
     };
-    let created = owner.with_stream(call.batch, discard).flatten();
+    let created = owner.follow_up(call.batch, discard).flatten();
     let Some(created) = created else { return finish_deletion(call, owner, name, None) };
     let (deferred, name) = (call.defer(), name.to_owned());
     call.after_removals = Some(AfterRemovals(Box::new(move |batch| {

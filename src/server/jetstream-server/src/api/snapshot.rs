@@ -190,7 +190,7 @@ impl Backup {
         // Verifying goes round: the first end may be that of a round that others have begun.
         for _ in 0..2 {
             loop {
-                let step = self.owner.with_stream(batch, |stream, _| stream.scrub(CHECKED_BYTES_MAX));
+                let step = self.owner.follow_up(batch, |stream, _| stream.scrub(CHECKED_BYTES_MAX));
                 let step =
                     step.ok_or_else(ended)?.map_err(|error| failed(format!("snapshot check failed: {error}")))?;
                 if step.is_round_done {
@@ -198,7 +198,7 @@ impl Backup {
                 }
             }
         }
-        let lost = self.owner.with_stream(batch, |stream, _| stream.store().lost().seqs.len()).ok_or_else(ended)?;
+        let lost = self.owner.follow_up(batch, |stream, _| stream.store().lost().seqs.len()).ok_or_else(ended)?;
         let found = || failed(format!("snapshot check detected {lost} bad messages"));
         if lost == 0 { Ok(()) } else { Err(found()) }
     }

@@ -264,7 +264,7 @@ fn finish_purge(
     let context = call.api.context();
     let finish = move |result: Result<(), ApiError>, _: &mut Outputs| {
         context.requests.complete(move |_, batch| {
-            let count = stream.with_stream(batch, |stream, _| stream.purged_msgs(purged)).unwrap_or(purged.msgs);
+            let count = stream.follow_up(batch, |stream, _| stream.purged_msgs(purged)).unwrap_or(purged.msgs);
             // See `Receipt::is_awaited`: it is not repeated.
             deferred.send(batch, Answer { error: None, ..Answer::of(result.map(|()| body(count))) });
         });

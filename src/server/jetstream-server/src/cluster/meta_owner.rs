@@ -374,10 +374,8 @@ impl Driver {
             MetaOutput::Leader(leader) => {
                 cluster.meta.leader.store(leader.map(Arc::new));
                 log_leader(cluster, leader);
-                if cluster.is_meta_leader() {
-                    cluster.notify(|listener| listener.handle_meta_leading());
-                }
             }
+            MetaOutput::Elected => cluster.notify(|listener| listener.handle_meta_leading()),
             MetaOutput::Response(id, response) => self.waiting.remove(&id)?(response, batch),
             MetaOutput::RequestUpgrade(level) => cluster.notify(|listener| listener.request_upgrade(level, batch)),
             MetaOutput::WriteSnapshot(job) => return Some(job),

@@ -465,6 +465,15 @@ impl StreamOwner {
         self.change(batch, act).map(|(acted, _)| acted)
     }
 
+    /// See [`StreamRunner::follow_up`].
+    pub(crate) fn follow_up<T>(
+        &self,
+        batch: &mut Batch,
+        act: impl FnOnce(&mut Stream, &mut StreamContext<'_>) -> T,
+    ) -> Option<T> {
+        self.command(batch, |runner, shell| runner.follow_up(shell, act))?
+    }
+
     /// See [`StreamRunner::read`].
     pub(crate) fn read_stream<T>(&self, batch: &mut Batch, act: impl FnOnce(&Stream) -> T) -> Option<T> {
         self.query(batch, |runner, shell| runner.read(shell, act))?

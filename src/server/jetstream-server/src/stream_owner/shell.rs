@@ -258,7 +258,7 @@ impl<'a> Shell<'a> {
             self.workspace.outputs.send(reply, b"", b"NATS/1.0 429 Too Many Requests\r\n\r\n", &body);
         }
         for consumer in &taken.listened_to {
-            runner.handle_interest(consumer, self);
+            runner.handle_interest(consumer);
         }
         // A follower turns publishes away, unless it passes them on in a hand-over. Only those with a reply subject learn of that.
         // So does a stream that has ended with its server.

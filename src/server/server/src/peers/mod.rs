@@ -1,5 +1,6 @@
 //! The ports for other servers, and the task that connects to them.
 
+mod driver;
 mod ports;
 mod solicit;
 mod tunnel;

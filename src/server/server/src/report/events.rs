@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 
+use jetstream_server::HEARD_MAX;
 use monitor_api::{EventsOptions, EventsReport, SizeKind, SizeSamples};
 use server_core::Reader;
 
@@ -25,7 +26,12 @@ impl Reports {
         let cluster = (reader != Reader::System).then_some(view.info.cluster.as_str());
         let mut members = BTreeSet::from_iter(shared.events.other_servers.lock().names(cluster));
         let meta = self.jetstream_varz().and_then(|jetstream| jetstream.meta);
-        members.extend(meta.into_iter().flat_map(|meta| meta.replicas).map(|peer| peer.name));
+        for peer in meta.into_iter().flat_map(|meta| meta.replicas) {
+            if peer.active.to_duration() >= HEARD_MAX {
+                report.unheard.push(peer.name.clone());
+            }
+            members.insert(peer.name);
+        }
         report.members = members.into_iter().collect();
         report
     }

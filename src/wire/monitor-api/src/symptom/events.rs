@@ -52,6 +52,9 @@ pub struct EventsReport {
     /// Version 0.7.0 never has them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub flows: Option<crate::FlowsReport>,
+    /// Those of them from which JetStream has heard nothing for a second.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub unheard: Vec<String>,
 }
 
 impl EventsReport {

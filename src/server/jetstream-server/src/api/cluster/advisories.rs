@@ -38,7 +38,7 @@ pub(super) fn announce_leader(context: &ApiContext, owner: &Arc<StreamOwner>) {
     });
 }
 
-/// After a pause of this process, all other servers count as offline until it has read from them or connected again.
+/// After a long pause of this process, the other servers may count as offline until it has connected again.
 const LOST_QUORUM_DELAY: Duration = Duration::from_secs(3);
 
 /// Announces that this server cannot reach a quorum of a stream's replicas, if that is still so after a delay. Never waits.

@@ -71,11 +71,10 @@ pub(super) fn describe(
 
 fn peer_info(cluster: &Cluster, metadata: &ClusterMetadata, server: ServerId, group: Option<&GroupStatus>) -> PeerInfo {
     let record = metadata.server(server);
-    let is_live = cluster.is_live(server);
     let mut peer = PeerInfo {
         name: record.map_or_else(|| format!("unknown server {server}"), |record| record.info.name.clone()),
         peer: record.map(|record| record.peer_id()).unwrap_or_default(),
-        offline: !is_live,
+        offline: !cluster.is_live(server),
         active: cluster.node().silence(server).map_or(Nanos::ZERO, Nanos::from),
         ..PeerInfo::default()
     };
@@ -87,7 +86,7 @@ fn peer_info(cluster: &Cluster, metadata: &ClusterMetadata, server: ServerId, gr
     };
     let is_leader = group.leader == Some(server);
     peer.lag = status.matched.filter(|_| !is_leader).map_or(0, |matched| group.committed.saturating_sub(matched));
-    peer.current = is_live && (is_leader || (status.is_reachable && status.is_current));
+    peer.current = cluster.node().is_heard(server) && (is_leader || (status.is_reachable && status.is_current));
     peer
 }
 

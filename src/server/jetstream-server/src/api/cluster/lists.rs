@@ -22,7 +22,8 @@ pub(in crate::api) fn account_info(call: &mut Call<'_>, cluster: &Cluster) -> Re
     let account = Arc::clone(call.admit()?);
     let question = Question { account: account.name().to_owned(), wants_counts: true, ..Question::default() };
     let metadata = cluster.metadata();
-    let servers = metadata.servers().map(|server| server.id).filter(|server| cluster.is_live(*server));
+    // Many clients ask this when they connect, and only the counts would lack a silent server.
+    let servers = metadata.servers().map(|server| server.id).filter(|server| cluster.node().is_heard(*server));
     let questions = servers.map(|server| (server, question.clone())).collect();
     let deferred = call.defer();
     call.api.survey(cluster, call.batch, questions, move |findings, batch| {

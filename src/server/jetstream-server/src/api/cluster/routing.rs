@@ -144,7 +144,9 @@ pub(in crate::api) fn hold(
     message: &InternalDelivery<'_>,
     mut envelope: Envelope,
 ) {
-    if let Some(pause) = envelope.state.hold() {
+    let has_silent_server =
+        context.cluster().is_some_and(|it| it.node().liveness().has_silent_server(context.clock.mono()));
+    if let Some(pause) = envelope.state.hold(has_silent_server) {
         let account = account.cloned();
         let held = envelope.around(message);
         let bytes = held.subject.len() + held.reply.len() + held.headers.len() + held.payload.len();

@@ -11,7 +11,7 @@ use jetstream_api::response::INFOS_MAX;
 use jetstream_api::{StreamInfo, json};
 use jetstream_meta::take_over::InventoryMessage;
 use parking_lot::Mutex;
-use raft_group::{LinkKind, ServerId, StreamId};
+use raft_group::{LinkKind, SILENCE_MAX, ServerId, StreamId};
 use serde::{Deserialize, Serialize};
 use server_core::{Batch, Shares};
 
@@ -23,9 +23,6 @@ use crate::api::queue::Held;
 use crate::api::tasks::TaskKey;
 use crate::cluster::Cluster;
 use crate::leftovers::erasures::Erasure;
-
-/// How long a survey waits for a server.
-const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// What one server is asked about an account.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -126,7 +123,8 @@ impl std::fmt::Debug for Surveys {
 }
 
 impl Api {
-    /// Asks servers, this one included, and calls `finish` on an API thread when all have answered or the time is over.
+    /// Asks servers, this one included, and calls `finish` on an API thread when all have answered. It waits as long
+    /// as a server may be silent.
     pub(in crate::api) fn survey(
         &self,
         cluster: &Cluster,
@@ -138,7 +136,7 @@ impl Api {
         let account =
             questions.values().next().map_or_else(Shares::unknown_account, |it| AccountName::new(&it.account));
         let timeout =
-            self.requests().hold(Held::Task, &account, TIMEOUT, 0, move |api, batch| api.end_survey(number, batch));
+            self.requests().hold(Held::Task, &account, SILENCE_MAX, 0, move |api, batch| api.end_survey(number, batch));
         let awaited = questions.keys().copied().collect();
         let survey = Survey { awaited, findings: Findings::default(), finish: Box::new(finish), timeout };
         self.surveys().0.lock().insert(number, survey);
