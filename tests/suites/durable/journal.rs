@@ -75,7 +75,6 @@ fn finding_of_journal(store_dir: &Path) -> Value {
 fn a_journal_that_cannot_be_read_is_a_finding() {
     let store = with_journal(None, &["in the block"]);
     let journal = store.path().join(JOURNAL_DIRECTORY);
-    std::fs::remove_dir_all(&journal).expect("the disk works");
     std::os::unix::fs::symlink(&journal, &journal).expect("the disk works");
     assert_eq!(finding_of_journal(store.path())["effect"], "the server does not start");
     let copies = tempfile::tempdir().expect("a temporary folder");
