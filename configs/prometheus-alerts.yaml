@@ -1,4 +1,5 @@
-# Alert rules for /metrics of nats-rs. Add this file to rule_files in prometheus.yml.
+# Alert rules for /metrics of nats-rs, and the last one for 'nats-rs server check exporter'.
+# Add this file to rule_files in prometheus.yml.
 # The durations and thresholds are starting points. 'nats-rs doctor' names the cause of most alerts, and the label
 # 'runbook' a section of docs/runbooks.md. Patterns match the names of /metrics and of /metrics?prefix=nats, which the Helm
 # values request.
@@ -32,7 +33,7 @@ groups:
         labels: {severity: warning, runbook: a-replica-lags}
         annotations: {summary: "{{ $value }} replicas on {{ $labels.instance }} are not current"}
       - alert: NatsReplicaLags
-        expr: max by (job, peer) (natsrs_replica_lag_seconds) > 5
+        expr: max without (server_id, instance) (natsrs_replica_lag_seconds) > 5
         for: 5m
         labels: {severity: warning, runbook: a-replica-lags}
         annotations: {summary: "A replica on {{ $labels.peer }} is {{ $value }} s behind its leader"}
@@ -76,22 +77,35 @@ groups:
         for: 10m
         labels: {severity: warning, runbook: a-disk-fills}
         annotations: {summary: "{{ $labels.instance }} uses more than 90% of its max_file_store"}
+      - alert: NatsPublishesRejected
+        # The disk, the server or an account has no storage left.
+        expr: increase(natsrs_symptoms{reason="storage_exhausted"}[15m]) > 0
+        labels: {severity: critical, runbook: a-disk-fills}
+        annotations: {summary: "{{ $labels.instance }} rejects messages for lack of storage"}
+      - alert: NatsDiskNearlyFull
+        expr: natsrs_disk_free_bytes < natsrs_disk_total_bytes / 10 and natsrs_disk_free_bytes < 4 * 2^30
+        for: 5m
+        labels: {severity: warning, runbook: a-disk-fills}
+        annotations: {summary: "The disk of {{ $labels.instance }} has only {{ $value | humanize1024 }}B free"}
       - alert: NatsDiskFillsSoon
         expr: predict_linear(natsrs_disk_free_bytes[1h], 6 * 3600) < 0 and natsrs_disk_free_bytes < natsrs_disk_total_bytes / 2
         for: 15m
         labels: {severity: warning, runbook: a-disk-fills}
         annotations: {summary: "The disk of {{ $labels.instance }} will be full within 6 hours"}
       - alert: NatsConsumerStuck
-        # Only the leader knows the backlog. The maxima drop the labels that change with it.
+        # Only the leader knows the backlog. The maxima drop the labels that change with an election or a restart, and keep
+        # those of the target, so that a consumer of the same name in another installation does not count.
         expr: |
-          max by (account, stream_name, consumer_name) ({__name__=~"(jetstream|nats)_consumer_num_pending", is_consumer_leader="true"}) > 0
+          max without (server_id, meta_leader, is_meta_leader, stream_leader, is_stream_leader, consumer_leader, is_consumer_leader)
+            ({__name__=~"(jetstream|nats)_consumer_num_pending", is_consumer_leader="true"}) > 0
           and
-          max by (account, stream_name, consumer_name) (changes({__name__=~"(jetstream|nats)_consumer_ack_floor_stream_seq"}[10m])) == 0
+          max without (server_id, meta_leader, is_meta_leader, stream_leader, is_stream_leader, consumer_leader, is_consumer_leader)
+            (changes({__name__=~"(jetstream|nats)_consumer_ack_floor_stream_seq"}[10m])) == 0
         for: 10m
         labels: {severity: warning, runbook: a-consumer-is-stuck}
         annotations: {summary: "{{ $labels.stream_name }} > {{ $labels.consumer_name }} has a backlog and does not advance"}
       - alert: NatsDeadLettersWait
-        expr: max by (account, stream_name, consumer_name) (natsrs_consumer_dead_letters_waiting) > 0
+        expr: max without (meta_leader, is_meta_leader) (natsrs_consumer_dead_letters_waiting{is_stream_leader="true"}) > 0
         for: 5m
         labels: {severity: warning, runbook: a-consumer-is-stuck}
         annotations: {summary: "{{ $labels.stream_name }} > {{ $labels.consumer_name }} cannot store its dead letters"}
@@ -110,3 +124,11 @@ groups:
         expr: increase(natsrs_faults[10m]) > 0
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} had an internal fault; please report it, with the log"}
+      - alert: NatsFinding
+        # Any warning or critical finding of 'nats-rs doctor', with its own severity.
+        expr: natsrs_finding{severity!="notice"} > 0
+        for: 2m
+        annotations:
+          summary: >-
+            'nats-rs doctor' finds {{ $labels.rule }} {{ $labels.cause }}:
+            {{ $labels.server }} {{ $labels.account }} {{ $labels.stream }} {{ $labels.consumer }}

@@ -171,6 +171,18 @@ fn doctor_names_causes_and_spares_healthy_sites() {
 }
 
 #[test]
+fn each_shipped_alert_fires_in_its_outage() {
+    if has_programs(&["promtool"]) && has_namespaces() {
+        succeed(&mut script("suites/monitoring/alerts.py"));
+    }
+}
+
+#[test]
+fn the_tools_do_not_mislead() {
+    succeed(&mut script("suites/tools/answers.py"));
+}
+
+#[test]
 fn servers_remember_what_has_happened() {
     succeed(&mut script("suites/tools/events.py"));
 }

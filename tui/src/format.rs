@@ -5,6 +5,7 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
+pub(crate) use client::quantity::{span, uptime};
 use clock::Timestamp;
 use ratatui::text::Span;
 
@@ -63,21 +64,9 @@ pub(crate) fn round_trip(time: Duration) -> String {
 /// How long ago `time` was, by the server's clock.
 pub(crate) fn age(now: Option<Timestamp>, time: Option<Timestamp>) -> String {
     match (now, time) {
-        (Some(now), Some(time)) if now.since(time) < Duration::from_secs(1) => "0s".to_owned(),
-        (Some(now), Some(time)) => span(now.since(time)),
+        // Fractions would flicker.
+        (Some(now), Some(time)) => span(Duration::from_secs(now.since(time).as_secs())),
         (None, _) | (_, None) => String::new(),
-    }
-}
-
-/// A span in its two largest units: `850ms`, `12s`, `3m5s`, `4h2m`, `9d1h`.
-pub(crate) fn span(span: Duration) -> String {
-    let seconds = span.as_secs();
-    match seconds {
-        0 => format!("{}ms", span.as_millis()),
-        1..60 => format!("{seconds}s"),
-        60..3_600 => format!("{}m{}s", seconds / 60, seconds % 60),
-        3_600..86_400 => format!("{}h{}m", seconds / 3_600, seconds % 3_600 / 60),
-        _ => format!("{}d{}h", seconds / 86_400, seconds % 86_400 / 3_600),
     }
 }
 
@@ -154,14 +143,6 @@ mod tests {
         assert_eq!(count(1500, false), "1.5K");
         assert_eq!(count(2_000_000_000_000, false), "2.0T");
         assert_eq!(count(u64::MAX, false), "18446744.1T");
-    }
-
-    #[test]
-    fn spans_show_two_units() {
-        assert_eq!(span(Duration::from_millis(850)), "850ms");
-        assert_eq!(span(Duration::from_secs(185)), "3m5s");
-        assert_eq!(span(Duration::from_secs(4 * 3600 + 125)), "4h2m");
-        assert_eq!(span(Duration::from_secs(9 * 86400 + 3700)), "9d1h");
     }
 
     #[test]

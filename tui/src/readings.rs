@@ -50,10 +50,12 @@ impl From<ServerStats> for ServerLinks {
 }
 
 fn identity(varz: &Varz) -> Identity {
+    let program = &varz.implementation;
     Identity {
         id: varz.identity.server_id.clone(),
         name: varz.identity.server_name.clone(),
         version: varz.identity.version.clone(),
+        implementation: format!("{} {}", program.implementation, program.implementation_version).trim().to_owned(),
         cluster: varz.cluster.name.clone(),
         start: known(varz.process.start),
         now: known(varz.process.now),

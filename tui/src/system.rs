@@ -68,7 +68,9 @@ impl SystemSource {
         }
         matches!(
             asked,
-            Err(Error::Request { source: client::Error::NoResponders { .. } | client::Error::PermissionDenied { .. } })
+            Err(Error::Request {
+                source: client::Error::NoResponders { .. } | client::Error::PermissionDenied { is_inbox: false, .. }
+            })
         )
     }
 

@@ -4,13 +4,11 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use client::quantity::span;
+use client::quantity::{date, span};
 use clock::Timestamp;
 
 use crate::output::Output;
 use crate::personality::Personality;
-
-const NANOS_PER_SECOND: i64 = 1_000_000_000;
 
 static IS_PERSON: AtomicBool = AtomicBool::new(false);
 
@@ -25,21 +23,18 @@ pub fn is_person() -> bool {
     IS_PERSON.load(Ordering::Relaxed)
 }
 
-/// Returns a time as it is shown: for a person in whole seconds.
-pub fn time(time: Timestamp) -> Timestamp {
-    if !is_person() {
-        return time;
-    }
-    Timestamp::from_nanos(time.nanos().saturating_sub(time.nanos().rem_euclid(NANOS_PER_SECOND)))
+/// Returns a time as it is shown: for a person as a [`date`], for scripts in RFC 3339 with all digits.
+pub fn time(time: Timestamp) -> String {
+    if is_person() { date(Some(time)) } else { time.to_string() }
 }
 
 /// The same for the text of a time. Any other text stays as it is.
 pub fn time_text(text: &str) -> String {
     let parsed = is_person().then(|| Timestamp::parse(text)).flatten();
-    parsed.map_or_else(|| text.to_owned(), |parsed| time(parsed).to_string())
+    parsed.map_or_else(|| text.to_owned(), time)
 }
 
-/// A time with its distance from now: `2024-05-06T07:08:09Z (3m5s ago)`; `never` for none.
+/// A time with its distance from now: `2024-05-06 07:08:09Z (3m5s ago)`; `never` for none.
 pub fn moment(at: Option<Timestamp>) -> String {
     let Some(at) = at else { return "never".to_owned() };
     let now = clock::Clock::real().wall();
@@ -62,5 +57,6 @@ mod tests {
     fn a_moment_that_is_printed_can_be_read() {
         let time = Timestamp::parse("2024-05-06T07:08:09Z");
         assert_eq!(human_input::time(&moment(time)).ok(), time);
+        assert_eq!(human_input::time(&format!("{} (3m5s ago)", date(time))).ok(), time);
     }
 }

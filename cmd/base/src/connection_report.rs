@@ -180,7 +180,7 @@ fn columns(rows: &[ConnectionRow]) -> Columns<'_, ConnectionRow, Order> {
         .minor()
         .text("IP", |row| format!("{}:{}", row.connection.identity.ip, row.connection.identity.port))
         .text("Account", |row| &row.connection.access.account)
-        .text("Uptime", |row| &row.connection.activity.uptime)
+        .text("Uptime", |row| client::quantity::uptime(&row.connection.activity.uptime))
         .sorts_by(Order::Uptime, |a, b| a.connection.identity.start.cmp(&b.connection.identity.start))
         .minor()
         .count("In Msgs", |row| row.connection.activity.in_msgs)

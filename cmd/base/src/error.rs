@@ -520,6 +520,12 @@ fn classify(error: &client::Error) -> (CommandErrorKind, Option<&'static str>) {
         ),
         Error::NoResponders { .. } => (CommandErrorKind::NoResponders, None),
         Error::RequestTimeout { .. } => (CommandErrorKind::Timeout, Some("--timeout allows more time")),
+        Error::PermissionDenied { is_inbox: true, .. } => (
+            CommandErrorKind::Denied,
+            Some(
+                "the request was sent, but this user may not receive responses there; name its inbox with --inbox-prefix",
+            ),
+        ),
         Error::PermissionDenied { .. } => (CommandErrorKind::Denied, None),
         Error::BucketUnknown { .. } => (
             CommandErrorKind::NotFound,

@@ -7,7 +7,7 @@ use crate::error::{CommandError, CommandErrorKind};
 
 /// Adds the rule that a denied user lacks.
 pub fn request_error(error: client::Error) -> CommandError {
-    let is_denied = matches!(&error, client::Error::PermissionDenied { .. });
+    let is_denied = matches!(&error, client::Error::PermissionDenied { is_inbox: false, .. });
     let error = CommandError::from(error);
     if !is_denied {
         return error;

@@ -13,7 +13,7 @@ const SYSTEM_HINT: &str = "this needs a system account user (--user, --creds or 
 
 /// Whether the error of a request to `$SYS` means that the user is not one of the system account.
 pub const fn is_outside(error: &client::Error) -> bool {
-    matches!(error, client::Error::NoResponders { .. } | client::Error::PermissionDenied { .. })
+    matches!(error, client::Error::NoResponders { .. } | client::Error::PermissionDenied { is_inbox: false, .. })
 }
 
 /// Adds the usual reason to the error of a request to `$SYS`.

@@ -127,7 +127,9 @@ impl AckWindow {
         loop {
             let oldest = self.unanswered.values().next();
             let sent_bytes = oldest.map_or(0, |sent| sent.len);
-            let answer = match self.jetstream.connection().patiently(timeout, sent_bytes, self.acks.next()).await {
+            let connection = self.jetstream.connection();
+            let waiting = connection.patiently(timeout, sent_bytes, self.acks.next());
+            let answer = match connection.unless_denied(&self.inbox, waiting).await? {
                 Some(Some(answer)) => answer,
                 Some(None) => return Err(Error::ConnectionLost),
                 None => {

@@ -156,12 +156,31 @@ impl Dialer {
         }
     }
 
-    /// Logs in to one of the named servers, and returns its greeting.
-    pub(crate) async fn visit(&self, address: &ServerAddress) -> Result<ServerInfo, DialError> {
-        let Some(target) = self.named.iter().find(|target| target.address == *address) else {
+    /// Returns a dialer for only one of the named servers.
+    pub(crate) fn only(mut self, address: &ServerAddress) -> Result<Self, DialError> {
+        self.named.retain(|target| target.address == *address);
+        self.advertised.clear();
+        if self.named.is_empty() {
             return Err(std::io::Error::other("the context does not name this address").into());
+        }
+        Ok(self)
+    }
+
+    /// Returns the addresses that the last server has advertised, without the named ones.
+    pub(crate) fn advertised(&self) -> impl Iterator<Item = &ServerAddress> {
+        self.advertised.iter().map(|target| &target.address)
+    }
+
+    /// Opens a TCP connection and closes it. It sends no login, since the address may be that of another program.
+    pub(crate) async fn knock(&self, address: &ServerAddress) -> Result<(), DialError> {
+        let connect = async {
+            match &self.handshake.proxy {
+                Some(proxy) => drop(proxy.connect(address).await?),
+                None => drop(tokio::net::TcpStream::connect((address.host(), address.port())).await?),
+            }
+            Ok(())
         };
-        self.attempt(target, None).await.map(|(_, link)| link.greeting).map_err(|failure| failure.error)
+        timeout(self.handshake.timeout, connect).await.unwrap_or(Err(DialError::TimedOut))
     }
 
     /// Takes the addresses from an `INFO` of the last server.

@@ -100,7 +100,11 @@ pub enum Error {
     },
     /// The server refused what was asked.
     #[error("{text}")]
-    PermissionDenied { text: String },
+    PermissionDenied {
+        text: String,
+        /// Whether it has refused the subscription for the response, and not the request.
+        is_inbox: bool,
+    },
     /// A server refused a request over the system account.
     #[error("the server {server} rejected the request: {description}")]
     Refused { server: String, description: String },

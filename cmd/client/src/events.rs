@@ -15,6 +15,11 @@ use crate::quantity::{date, listed, one_line};
 use crate::roll::{Others, Roll, Waits};
 use crate::system::payload;
 
+/// The rows from one request to the next. The responses overlap, because rows come and go between them.
+const PAGE_STEP: usize = EventsReport::ROWS_MAX / 10 * 9;
+/// The memory of a server has room for fewer rows.
+const PAGES_MAX: usize = 32;
+
 /// What has happened, as far as the user may know it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Events {
@@ -75,8 +80,24 @@ impl Events {
         options: &EventsOptions,
         patience: Duration,
     ) -> Result<Option<Self>, Error> {
-        let Some((reports, silent)) = ask_for_reports(connection, options, patience).await? else { return Ok(None) };
-        Ok(Some(Self { silent: silent.into_iter().collect(), ..Self::merge(reports) }))
+        Ok(Page::ask(connection, options, patience).await?.map(Page::into_events))
+    }
+
+    /// As [`Events::ask`], with further requests for the rows that do not fit into one response.
+    pub async fn ask_all(
+        connection: &Connection,
+        options: &EventsOptions,
+        patience: Duration,
+    ) -> Result<Option<Self>, Error> {
+        let Some(mut all) = Page::ask(connection, options, patience).await? else { return Ok(None) };
+        let omitted = all.reports.iter().map(|(_, report)| report.omitted).max().unwrap_or(0);
+        let pages = usize::try_from(omitted).unwrap_or(usize::MAX).div_ceil(PAGE_STEP).min(PAGES_MAX);
+        for page in 1..=pages {
+            let options = EventsOptions { offset: page * PAGE_STEP, ..options.clone() };
+            let Some(later) = Page::ask(connection, &options, patience).await? else { break };
+            all.extend(later);
+        }
+        Ok(Some(all.into_events()))
     }
 
     fn merge(mut reports: Vec<(ServerInfo, EventsReport)>) -> Self {
@@ -85,6 +106,7 @@ impl Events {
         let mut merged = BTreeMap::<_, Event>::new();
         for (server, report) in reports {
             for row in report.rows {
+                let row = EventRow { mark: 0, ..row };
                 let [detail, requester] =
                     [&row.detail, &row.requester].map(|text| if row.is_change { text } else { "" });
                 let texts = [&*server.domain, &row.reason, &row.account, &row.stream, &row.consumer, &row.subject];
@@ -180,7 +202,45 @@ pub(crate) async fn ask_for_reports(
     Ok(Some((reports, silent)))
 }
 
+/// The responses to one or more requests.
+struct Page {
+    reports: Vec<(ServerInfo, EventsReport)>,
+    silent: BTreeSet<String>,
+}
+
+impl Page {
+    async fn ask(connection: &Connection, options: &EventsOptions, patience: Duration) -> Result<Option<Self>, Error> {
+        let asked = ask_for_reports(connection, options, patience).await?;
+        Ok(asked.map(|(reports, silent)| Self { reports, silent }))
+    }
+
+    /// Adds the rows that it lacks. What a server has not sent, because it is silent or ignores the offset, stays omitted.
+    fn extend(&mut self, later: Self) {
+        fn identity(row: &EventRow) -> (u64, [&str; 6]) {
+            (row.mark, [&row.reason, &row.account, &row.stream, &row.consumer, &row.subject, &row.client])
+        }
+        for (server, mut report) in later.reports {
+            let Some((_, known)) = self.reports.iter_mut().find(|(it, _)| it.id == server.id) else { continue };
+            let seen: BTreeSet<_> = known.rows.iter().map(identity).collect();
+            report.rows.retain(|row| !seen.contains(&identity(row)));
+            known.omitted = known.omitted.saturating_sub(report.rows.len() as u64);
+            known.rows.append(&mut report.rows);
+        }
+    }
+
+    fn into_events(self) -> Events {
+        Events { silent: self.silent.into_iter().collect(), ..Events::merge(self.reports) }
+    }
+}
+
 impl Event {
+    /// Whether both are about the same stream or consumer.
+    pub(crate) fn is_about_the_same(&self, other: &Self) -> bool {
+        let (own, row) = (&self.row, &other.row);
+        self.domain == other.domain
+            && (&own.account, &own.stream, &own.consumer) == (&row.account, &row.stream, &row.consumer)
+    }
+
     fn add(&mut self, server: &str, row: EventRow) {
         let own = &mut self.row;
         let is_seen_by_all = [Change::ServerJoined, Change::ServerLeft].iter().any(|it| it.reason() == row.reason);
@@ -235,7 +295,11 @@ impl Event {
     pub fn sentence(&self) -> String {
         let what = self.what();
         let (kind, action) = what.split_once(' ').unwrap_or(("", &what));
-        format!("{kind} {} was {action} at {}: {}", self.object(), date(Some(self.row.last)), self.detail())
+        let detail = self.detail();
+        // An undeletion is recorded as a creation.
+        let (action, detail) =
+            detail.strip_prefix("undeleted; ").map_or((action, &*detail), |rest| ("undeleted", rest));
+        format!("{kind} {} was {action} at {}: {detail}", self.object(), date(Some(self.row.last)))
     }
 }
 

@@ -49,6 +49,22 @@ struct State {
     /// Why the connection cannot be opened again, if a server has refused that since it was lost.
     refusal: Option<String>,
     refusal_sink: Option<TraceSink>,
+    /// The subject of the subscription that all requests share.
+    shared_inbox: Option<String>,
+    /// The server refuses that subscription once for each connection, but each later request must fail too.
+    shared_inbox_denial: Option<Notice>,
+}
+
+impl Notice {
+    fn denies_subscription_from(&self, start: &str) -> bool {
+        self.kind == NoticeKind::Permissions && self.text.contains(&format!("Subscription to \"{start}"))
+    }
+}
+
+impl State {
+    fn is_shared_inbox_denial(&self, notice: &Notice) -> bool {
+        self.shared_inbox.as_ref().is_some_and(|subject| notice.denies_subscription_from(subject))
+    }
 }
 
 impl Notices {
@@ -57,7 +73,13 @@ impl Notices {
         if state.queue.len() >= NOTICES_MAX {
             state.queue.pop_front();
         }
-        state.queue.push_back(Notice { kind, text: text.into() });
+        let notice = Notice { kind, text: text.into() };
+        if kind == NoticeKind::Disconnected {
+            state.shared_inbox_denial = None;
+        } else if state.is_shared_inbox_denial(&notice) {
+            state.shared_inbox_denial = Some(notice.clone());
+        }
+        state.queue.push_back(notice);
         drop(state);
         self.arrived.notify_waiters();
     }
@@ -78,6 +100,24 @@ impl Notices {
         let is_denial =
             |notice: &Notice| notice.kind == NoticeKind::Permissions && notice.text.contains(&format!("\"{subject}\""));
         queue.remove(queue.iter().position(is_denial)?)
+    }
+
+    /// Names the subscription that all requests share, before it is made.
+    pub(crate) fn watch_shared_inbox(&self, subject: &str) {
+        self.lock().shared_inbox = Some(subject.to_owned());
+    }
+
+    pub(crate) fn shared_inbox_denial(&self) -> Option<Notice> {
+        self.lock().shared_inbox_denial.clone()
+    }
+
+    /// Takes the oldest refusal of another inbox with this prefix.
+    pub(crate) fn take_inbox_denial(&self, prefix: &str) -> Option<Notice> {
+        let mut state = self.lock();
+        let start = format!("{prefix}.");
+        let is_denial = |it: &Notice| it.denies_subscription_from(&start) && !state.is_shared_inbox_denial(it);
+        let position = state.queue.iter().position(is_denial)?;
+        state.queue.remove(position)
     }
 
     /// Calls `take` now and after each new notice, until it returns one.

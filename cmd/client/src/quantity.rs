@@ -76,16 +76,23 @@ pub fn one_line(text: &str) -> String {
         .collect()
 }
 
-/// A span that was measured, with two units at most: `350µs`, `12.35ms`, `1.50s`, `3m5s`, `2d4h`. Settings are written by
+/// A span that was measured, with two units at most: `350µs`, `12.35ms`, `1.5s`, `42s`, `3m5s`, `2d4h`. Settings are written by
 /// [`clock::plain_duration`].
 pub fn span(value: Duration) -> String {
     let seconds = value.as_secs();
     match seconds {
+        0 if value.is_zero() => "0s".to_owned(),
         0 if value < Duration::from_millis(1) => format!("{}µs", value.as_micros()),
-        0 => format!("{:.2}ms", value.as_secs_f64() * 1000.0),
-        1..60 => format!("{:.2}s", value.as_secs_f64()),
+        0 if value < Duration::from_millis(100) => format!("{:.2}ms", value.as_secs_f64() * 1000.0),
+        0 => format!("{}ms", value.as_millis()),
+        1..10 if value.subsec_millis() >= 100 => format!("{seconds}.{}s", value.subsec_millis() / 100),
         _ => two_units(seconds),
     }
+}
+
+/// An uptime that a server has written, as a [`span`]. Any other text stays as it is.
+pub fn uptime(text: &str) -> String {
+    monitor_api::parse_uptime(text).map_or_else(|| text.to_owned(), span)
 }
 
 fn two_units(seconds: u64) -> String {
@@ -166,7 +173,9 @@ mod tests {
     fn spans_have_few_units() {
         assert_eq!(span(Duration::from_micros(350)), "350µs");
         assert_eq!(span(Duration::from_micros(12_345)), "12.35ms");
-        assert_eq!(span(Duration::from_millis(1_500)), "1.50s");
+        assert_eq!(span(Duration::from_millis(1_500)), "1.5s");
+        assert_eq!([850, 2_000, 42_700].map(|millis| span(Duration::from_millis(millis))), ["850ms", "2s", "42s"]);
+        assert_eq!(["1d2h3m4s", "0s", "soon"].map(uptime), ["1d2h", "0s", "soon"]);
         assert_eq!(span(Duration::from_secs(185)), "3m5s");
         assert_eq!(span(Duration::from_secs(180)), "3m");
         assert_eq!(span(Duration::from_secs(2 * 86_400 + 4 * 3_600 + 61)), "2d4h");

@@ -80,7 +80,11 @@ impl Subscriptions {
 
     /// Returns a reply subject for one request, and its response.
     pub(crate) async fn expect_response(&self) -> (String, Response<'_>) {
-        let subscribe = || async { self.wire.subscribe_as(INBOX_SID, &format!("{}.*", self.inbox), Word::EMPTY).await };
+        let subscribe = || async {
+            let subject = format!("{}.*", self.inbox);
+            self.wire.notices().watch_shared_inbox(&subject);
+            self.wire.subscribe_as(INBOX_SID, &subject, Word::EMPTY).await;
+        };
         self.inbox_subscribed.get_or_init(subscribe).await;
         let (sender, message) = oneshot::channel();
         let mut receivers = self.routes.lock();

@@ -3,7 +3,9 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use client::diagnosis::{Address, Diagnosis, Examiner, Ignored, Severity, diagnose, events_options, observe_account};
+use client::diagnosis::{
+    Address, Diagnosis, Examiner, Ignored, Severity, Unreachable, diagnose, events_options, observe_account,
+};
 use client::{Connection, Events, TlsFiles};
 use cmd_base::argument;
 use cmd_base::error::{CommandError, CommandErrorKind};
@@ -19,7 +21,7 @@ use tui::{HttpSource, observe_port};
 
 const LONG_ABOUT: &str = "Find what is wrong with servers, streams and consumers
 
-Queries all servers twice through the system account, and lists the problems, worst first, each with its evidence and the next command. It changes nothing. For any other user, it checks only the streams and consumers of that user's account, and reports the rest as not checked.
+Queries all servers twice through the system account, and lists the problems, worst first, each with its evidence and the next command. It changes nothing. For any other user, it checks only the streams and consumers of that user's account, and says so.
 
 With --http, it checks one server through its monitoring port, which needs no login. It does that by itself for a single server on this host that has the default ports and no users.
 
@@ -77,44 +79,69 @@ impl Examination {
         }
         let jetstream = invocation.jetstream().await?;
         let context = invocation.connection_settings()?.context;
-        let addresses = Address::visit_all(jetstream.connection(), context.servers()).await;
+        let (diagnosis, unreachable) = tokio::join!(
+            Box::pin(self.diagnose_login(&jetstream, context.servers())),
+            Unreachable::find(jetstream.connection())
+        );
+        let mut diagnosis = diagnosis?;
+        diagnosis.expect_reachable(&unreachable);
+        Ok(diagnosis)
+    }
+
+    /// `servers` are the addresses that the user has named.
+    async fn diagnose_login(&self, jetstream: &client::JetStream, servers: &str) -> Result<Diagnosis, CommandError> {
         let mut examined = Examiner::new(jetstream.connection().clone()).examine(self.interval).await;
         // A subscriber on `>` receives the requests for the servers, so they time out. The system account has no JetStream.
         if matches!(examined, Ok(None)) && jetstream.account_info().await.is_ok() {
             examined = Err(client::Error::NoResponders { subject: ServerRequest::Statsz.ping_subject() });
         }
-        let mut diagnosis = match examined {
-            Ok(diagnosis) => diagnosis.ok_or_else(no_answer)?,
+        let (mut diagnosis, reached) = match examined {
+            Ok(diagnosis) => {
+                let diagnosis = diagnosis.ok_or_else(no_answer)?;
+                let reached = diagnosis.servers.clone();
+                (diagnosis, Some(reached))
+            }
             Err(error) if is_outside(&error) => {
                 if let Some(port) = port_of_open_server(jetstream.connection()).await {
-                    return self.diagnose_port(&port, Some(&jetstream)).await;
+                    return self.diagnose_port(&port, Some(jetstream)).await;
                 }
-                let earlier = observe_account(&jetstream).await.map_err(|failure| {
-                    // Without a quorum, the account's own error is the more useful one.
-                    if failure.is_leaderless() { failure.into() } else { system_error(error) }
-                })?;
-                tokio::time::sleep(self.interval).await;
-                let mut now = observe_account(&jetstream).await?;
-                now.read_buckets(&jetstream).await;
-                // Many users may not ask, and the findings are right without it.
-                let asked = Events::ask(jetstream.connection(), &events_options(), Events::ASIDE).await;
-                let Some(events) = asked.ok().flatten().filter(|_| !client::is_imported(&jetstream)) else {
-                    return Ok(diagnose(&now, Some(&earlier)));
-                };
-                now.add_events(&events);
-                let mut diagnosis = diagnose(&now, Some(&earlier));
-                diagnosis.add_changes(&now, &events);
-                diagnosis.add_clients(&now, jetstream.connection()).await;
-                // A nats-server is silent, although it is connected.
-                let names = events.servers.into_iter().map(|server| server.name);
-                diagnosis.expect_addresses(&addresses, &names.chain(events.silent).collect::<Vec<_>>());
-                return Ok(diagnosis);
+                self.diagnose_account(jetstream, error).await?
             }
             Err(error) => return Err(error.into()),
         };
-        diagnosis.expect_addresses(&addresses, &diagnosis.servers.clone());
         diagnosis.expect_servers(self.expect.unwrap_or(0));
+        if let Some(reached) = reached {
+            diagnosis.expect_addresses(&Address::visit_all(jetstream.connection(), servers, &reached).await, &reached);
+        }
         Ok(diagnosis)
+    }
+
+    /// Also returns the servers that the connection leads to, if the user can learn them. `refusal` is that of the system account.
+    async fn diagnose_account(
+        &self,
+        jetstream: &client::JetStream,
+        refusal: client::Error,
+    ) -> Result<(Diagnosis, Option<Vec<String>>), CommandError> {
+        let earlier = observe_account(jetstream).await.map_err(|failure| {
+            // Without a quorum, the account's own error is the more useful one.
+            if failure.is_leaderless() { failure.into() } else { system_error(refusal) }
+        })?;
+        tokio::time::sleep(self.interval).await;
+        let mut now = observe_account(jetstream).await?;
+        now.read_buckets(jetstream).await;
+        // Many users may not ask, and the findings are right without it.
+        let asked = Events::ask(jetstream.connection(), &events_options(), Events::ASIDE).await;
+        let Some(events) = asked.ok().flatten().filter(|_| !client::is_imported(jetstream)) else {
+            return Ok((diagnose(&now, Some(&earlier)), None));
+        };
+        now.add_events(&events);
+        let mut diagnosis = diagnose(&now, Some(&earlier));
+        diagnosis.add_changes(&now, &events);
+        diagnosis.add_clients(&now, jetstream.connection()).await;
+        // A nats-server is silent, although it is connected.
+        let silent = events.silent.into_iter().filter(|name| !diagnosis.has_offline(name));
+        let reached = events.servers.into_iter().map(|server| server.name).chain(silent).collect();
+        Ok((diagnosis, Some(reached)))
     }
 
     /// `account` is that of the clients of a server without users.
@@ -137,7 +164,6 @@ impl Examination {
         if account.is_none() {
             diagnosis.client_url = now.client_port().map(|number| format!("nats://{}:{number}", port.host()));
         }
-        diagnosis.expect_whole_cluster(&now);
         diagnosis.expect_servers(self.expect.unwrap_or(0));
         Ok(diagnosis)
     }
@@ -169,7 +195,8 @@ pub(crate) fn coverage(diagnosis: &Diagnosis) -> String {
     let servers = counted(diagnosis.servers.len() as u64, "server");
     let streams = counted(diagnosis.streams as u64, "stream");
     let consumers = diagnosis.consumers as u64;
-    format!("{servers}, {streams} and {}", counted(consumers, "consumer"))
+    let assets = format!("{streams} and {}", counted(consumers, "consumer"));
+    if diagnosis.servers.is_empty() { assets } else { format!("{servers}, {assets}") }
 }
 
 #[derive(Serialize)]
@@ -189,6 +216,9 @@ impl View for Report {
             if !names.is_empty() {
                 text += &wrapped(label, &listed(names));
             }
+        }
+        if !diagnosis.not_checked.is_empty() {
+            text += &wrapped("", &format!("Only the system account can check {}.", diagnosis.not_checked));
         }
         if diagnosis.ignored > 0 {
             text += &format!("Ignored {}.\n", counted(diagnosis.ignored as u64, "finding"));

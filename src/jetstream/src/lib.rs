@@ -36,7 +36,7 @@ mod step_pace;
 mod stream;
 
 pub use consumer::{
-    ClientList, ClientOrigin, Consumer, ConsumerParts, Delivered, Departure, HOLD_PULLS, Lifetime, Pause,
+    ClientList, ClientOrigin, Consumer, ConsumerParts, Delivered, Departure, HOLD_PULLS, Lifetime, Lookup, Pause,
     REDELIVER_ALL, RESUME_PULLS, Upstream, ack_route, consumer_store_config, is_discarded, switches_info,
 };
 pub use environment::{BatchKind, Environment, Footprint, InterestWatch, PublishLimits, StreamContext};

@@ -21,11 +21,12 @@ fn names_the_causes(implementation: Implementation) {
         report["servers"] == json!(["N1", "N2", "N3"]) && has_finding(report, "consumer", "APP > S > c is paused")
     });
     until(&cluster, "app", "doctor --interval 1ms", 4, |report| {
-        has_finding(report, "consumer", "S > c is paused") && has_finding(report, "unread", "servers")
+        has_finding(report, "consumer", "S > c is paused")
+            && report["not_checked"] == "servers, disks and other accounts"
     });
     let line = format!("doctor --interval 1ms --http http://127.0.0.1:{}", cluster.server(0).http_port());
-    until(&cluster, "app", &line, 4, |report| {
-        report["servers"] == json!(["N1"]) && has_finding(report, "unread", "the other servers of the cluster")
+    until(&cluster, "app", &format!("{line} --expect 3"), 4, |report| {
+        report["servers"] == json!(["N1"]) && report["not_checked"] == "the other servers of the cluster"
     });
     for (user, account) in [("app", ""), ("sys", " --account APP")] {
         let line = format!("consumer why S c --interval 1ms{account}");

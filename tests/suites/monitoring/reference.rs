@@ -117,6 +117,7 @@ fn add_history(jsz: &mut monitor_api::Jsz) {
         for kind in ["removed_unread", "timeouts", "late_acks", "given_up", "dead_letters"] {
             value["nats_rs_history"][kind] = serde_json::json!({"count": 1, "last": value["ts"]});
         }
+        value["nats_rs_history"]["oldest_waiting"] = value["ts"].clone();
         *consumer = serde_json::from_str(&value.to_string()).unwrap();
     }
 }
@@ -163,6 +164,14 @@ fn add_rate_limited(metrics: &mut Metrics) {
     add_running(metrics, &server, "natsrs_rate_wait_seconds");
 }
 
+fn add_certificate(metrics: &mut Metrics) {
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/suites/tools/cli/certificates");
+    let tls = format!("tls {{ cert_file: \"{folder}/server.pem\", key_file: \"{folder}/server-key.pem\" }}");
+    let config = format!("http: 127.0.0.1:@HTTP_PORT@\n{tls}");
+    let server = Launch::new(Implementation::NatsRs).config(&config).start().unwrap();
+    add_running(metrics, &server, "natsrs_certificate_expiry_timestamp_seconds");
+}
+
 /// The start that a metric shares with the others of its section.
 fn prefix(name: &str) -> &str {
     let words = if name.starts_with("natsrs_") { 1 } else { 2 };
@@ -195,6 +204,7 @@ fn the_metrics_reference_is_current() {
     let mut metrics = Metrics::new();
     add_recorded(&mut metrics);
     add_rate_limited(&mut metrics);
+    add_certificate(&mut metrics);
     add_running(&mut metrics, &damaged_server(), "natsrs_stream_lost_messages");
     let cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
     add_running(&mut metrics, cluster.server(0), "natsrs_replica_lag_bytes");

@@ -26,6 +26,8 @@ fn selectors() -> Vec<Vec<String>> {
     }
     let words = queries.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
     let names = words.filter(|word| PREFIXES.iter().any(|prefix| word.starts_with(prefix)));
+    // That one comes from `server check exporter`.
+    let names = names.filter(|name| *name != "natsrs_finding");
     selectors.extend(names.map(|name| vec![name.to_owned()]));
     selectors
 }

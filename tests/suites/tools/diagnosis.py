@@ -96,7 +96,7 @@ def a_subscriber_on_all_subjects_does_not_hide_the_account() -> None:
     with Scene() as scene:
         scene.stream("S")
         scene.members[0].nats(**APP).subscribe(">")
-        scene.fails("doctor --timeout 3s", 4, "1 stream")
+        assert "1 stream" in scene.ok("doctor --timeout 3s").stdout
 
 
 def every_address_gets_the_login_of_the_first() -> None:

@@ -56,6 +56,7 @@ impl Listed for Row {
         Column::text("LANG", 7, |row| &row.connection.client.lang).filters_as(&["lang"]).searched(),
         Column::text("VERSION", 10, |row| &row.connection.client.version).filters_as(&["version"]),
         Column::text("UPTIME", 5, |row| &row.connection.uptime)
+            .shown_as(|_, row| crate::format::uptime(&row.connection.uptime))
             .sorts_by("uptime", |a, b| a.connection.start.cmp(&b.connection.start)),
         Column::computed("RTT", 9, |_, row| row.connection.rtt.map(round_trip).unwrap_or_default())
             .sorts_by("rtt", |a, b| b.connection.rtt.cmp(&a.connection.rtt)),

@@ -4,7 +4,7 @@ use std::cmp::Ordering;
 use std::time::Duration;
 
 use super::{Listed, Names, Value};
-use crate::format::round_trip;
+use crate::format::{round_trip, uptime};
 use crate::state::app::App;
 use crate::state::servers::{Latencies, ServerRow};
 
@@ -21,7 +21,9 @@ impl Listed for ServerRow {
             .filters_as(&["name", "server"])
             .searched(),
         Column::text("CLUSTER", 1, Self::cluster).sorts_as("cluster").filters_as(&["cluster"]).searched(),
-        Column::text("VERSION", 6, |row| &row.report.server.identity.version).filters_as(&["version"]).searched(),
+        Column::text("VERSION", 6, |row| row.report.server.identity.shown_version())
+            .filters_as(&["version"])
+            .searched(),
         Column::count("CONNS", 0, |row| row.report.server.load.connections).sorts_as("conns").filters_as(&["conns"]),
         Column::count("SUBS", 5, |row| row.report.server.load.subscriptions).sorts_as("subs").filters_as(&["subs"]),
         Column::figure("PEERS", 3, |_, row| {
@@ -40,7 +42,7 @@ impl Listed for ServerRow {
             .filters_as(&["cpu"]),
         Column::bytes("MEM", 2, |row| row.report.server.load.memory_bytes).sorts_as("mem").filters_as(&["mem"]),
         Column::integer("SLOW", 5, |row| row.report.server.load.slow_consumers).sorts_as("slow").filters_as(&["slow"]),
-        Column::figure("UPTIME", 7, |_, row| row.report.server.identity.uptime.clone())
+        Column::figure("UPTIME", 7, |_, row| uptime(&row.report.server.identity.uptime))
             .sorts_by("uptime", |a, b| a.report.server.identity.start.cmp(&b.report.server.identity.start)),
         Column::figure("RTT", 8, |_, row| round_trip(row.report.rtt))
             .sorts_by("rtt", |a, b| b.report.rtt.cmp(&a.report.rtt)),

@@ -31,6 +31,8 @@ pub struct Identity {
     pub name: String,
     /// The version it reports.
     pub version: String,
+    /// Such as `nats-rs 0.7.0`; empty for nats-server.
+    pub implementation: String,
     /// Name of its cluster, empty when alone.
     pub cluster: String,
     pub start: Option<Timestamp>,
@@ -42,6 +44,11 @@ pub struct Identity {
 }
 
 impl Identity {
+    /// Returns the version of its program. nats-rs reports that of a nats-server too, for clients.
+    pub(crate) fn shown_version(&self) -> &str {
+        if self.implementation.is_empty() { &self.version } else { &self.implementation }
+    }
+
     /// Whether `earlier` was the same run of the same server.
     pub fn is_same_run(&self, earlier: &Self) -> bool {
         self.id == earlier.id && self.start == earlier.start

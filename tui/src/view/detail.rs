@@ -114,7 +114,7 @@ fn lines(app: &App, row: &Row, theme: Theme) -> Vec<Line<'static>> {
             &[
                 ("start ", time(connection.start)),
                 ("last ", time(connection.last_activity)),
-                ("uptime ", text(&connection.uptime)),
+                ("uptime ", text(&crate::format::uptime(&connection.uptime))),
             ],
         ),
     ];

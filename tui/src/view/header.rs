@@ -133,6 +133,6 @@ pub(super) fn age(app: &App) -> String {
     match app.age() {
         None => "no data yet".to_owned(),
         Some(age) if age < Duration::from_secs(1) => "updated now".to_owned(),
-        Some(age) => format!("updated {} ago", span(age)),
+        Some(age) => format!("updated {} ago", span(Duration::from_secs(age.as_secs()))),
     }
 }

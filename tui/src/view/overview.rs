@@ -1,4 +1,4 @@
-//! The server as a whole: facts, traffic over time, problems, advisories, and the first connections.
+//! One server as a whole, and a line for each of the others: facts, problems, advisories, traffic, and the first connections.
 
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
@@ -8,7 +8,7 @@ use ratatui::widgets::{Block, Paragraph};
 
 use super::header::labelled;
 use super::{connections, draw_warnings, header, problems_note, warning_rows};
-use crate::format::{bytes, clean};
+use crate::format::{bytes, clean, count, shortened, uptime, whole, width};
 use crate::state::app::App;
 use crate::state::board::Board;
 use crate::state::server::Load;
@@ -19,17 +19,20 @@ const FACT_ROWS: u16 = 6;
 const TRAFFIC_ROWS: u16 = 6;
 const PROBLEM_ROWS_MAX: usize = 5;
 const ADVISORY_ROWS_MAX: usize = 5;
+const NAME_COLUMNS_MAX: usize = 16;
 const TABLE_ROWS_MIN: u16 = 4;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme) {
     let found = warning_rows(app, area.width.saturating_sub(2), PROBLEM_ROWS_MAX).max(1) as u16 + 2;
-    let [facts, problems, traffic] = heights(area.height, found);
-    let rest = area.height - facts - problems - traffic;
+    let server_lines = server_lines(app);
+    let [facts, problems, servers, traffic] = heights(area.height, found, server_lines.len());
+    let rest = area.height - facts - problems - servers - traffic;
     let advisories = app.board().advisories.iter().len().min(ADVISORY_ROWS_MAX) as u16;
     let advisories = if advisories > 0 && rest > 2 { rest.min(advisories + 2) } else { 0 };
     let list = if rest - advisories > TABLE_ROWS_MIN { rest - advisories } else { 0 };
-    let [facts, problems, advisories, traffic, list] = Layout::vertical([
+    let [facts, servers, problems, advisories, traffic, list] = Layout::vertical([
         Constraint::Length(facts),
+        Constraint::Length(servers),
         Constraint::Length(problems),
         Constraint::Length(advisories),
         Constraint::Length(traffic),
@@ -37,19 +40,58 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme) {
     ])
     .areas(area);
     draw_facts(frame, facts, app, theme);
+    draw_servers(frame, servers, server_lines, theme);
     draw_problems(frame, problems, app, theme);
     super::advisories::draw(frame, advisories, app, theme, 0);
     draw_traffic(frame, traffic, app, theme);
     draw_connections(frame, list, app, theme);
 }
 
-/// Rows of facts, problems and traffic: problems come first when room is short, then facts.
-fn heights(rows: u16, problems_wanted: u16) -> [u16; 3] {
+/// Rows of facts, problems, servers and traffic: problems come first when room is short, then facts, then servers.
+fn heights(rows: u16, problems_wanted: u16, server_count: usize) -> [u16; 4] {
     let problems = problems_wanted.min(rows);
     let facts = if rows - problems >= FACT_ROWS { FACT_ROWS } else { 0 };
     let rest = rows - problems - facts;
-    let traffic = if rest >= TRAFFIC_ROWS { TRAFFIC_ROWS } else { 0 };
-    [facts, problems, traffic]
+    let servers_wanted = u16::try_from(server_count + 2).unwrap_or(u16::MAX);
+    let servers = if server_count > 1 && rest > 2 { servers_wanted.min(rest) } else { 0 };
+    let traffic = if rest - servers >= TRAFFIC_ROWS { TRAFFIC_ROWS } else { 0 };
+    [facts, problems, servers, traffic]
+}
+
+/// Returns a line for each server, first for those that do not respond.
+fn server_lines(app: &App) -> Vec<String> {
+    let servers = &app.board().servers;
+    let mut rows: Vec<_> = servers.silent_names().into_iter().map(|name| (name, "no response".to_owned())).collect();
+    for row in servers.responding() {
+        let server = &row.report.server;
+        let facts = format!(
+            "{:13}  conns {:>5}  in/s {:>6}  CPU {:>3.0}%  mem {:>6}",
+            clean(server.identity.shown_version()),
+            count(server.load.connections, false),
+            count(whole(row.rates.unwrap_or_default().in_msgs), false),
+            server.load.cpu_percent,
+            bytes(server.load.memory_bytes, false),
+        );
+        rows.push((row.name(), facts));
+    }
+    let columns = rows.iter().map(|(name, _)| width(name)).max().unwrap_or(0).min(NAME_COLUMNS_MAX);
+    let line =
+        |(name, facts): (&str, String)| format!("{:columns$}  {facts}", shortened(clean(name).into_owned(), columns));
+    rows.into_iter().map(line).collect()
+}
+
+fn draw_servers(frame: &mut Frame<'_>, area: Rect, lines: Vec<String>, theme: Theme) {
+    if area.height == 0 {
+        return;
+    }
+    let room = usize::from(area.height - 2);
+    let title = if lines.len() > room {
+        format!(" {room} of {} servers; 5 lists all ", lines.len())
+    } else {
+        " Servers ".to_owned()
+    };
+    let block = Block::bordered().title(title).title_style(theme.title());
+    frame.render_widget(Paragraph::new(lines.into_iter().map(Line::from).collect::<Vec<_>>()).block(block), area);
 }
 
 fn draw_facts(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme) {
@@ -70,8 +112,8 @@ fn fact_lines(board: &Board, theme: Theme) -> Vec<Line<'static>> {
         labelled(
             theme,
             &[
-                ("version ", text(&identity.version)),
-                ("uptime ", text(&identity.uptime)),
+                ("version ", text(identity.shown_version())),
+                ("uptime ", text(&uptime(&identity.uptime))),
                 ("cluster ", text(&identity.cluster)),
                 ("JetStream ", yes_no(identity.has_jetstream)),
             ],
@@ -156,8 +198,8 @@ mod tests {
     #[test]
     fn panels_never_need_more_rows_than_there_are() {
         for rows in 0..100 {
-            for problems in 3..=7 {
-                let parts = heights(rows, problems);
+            for (problems, servers) in (3..=7).zip([0, 2, 3, 9, 1000]) {
+                let parts = heights(rows, problems, servers);
                 assert!(parts.iter().sum::<u16>() <= rows, "{rows} {problems} {parts:?}");
             }
         }
@@ -165,7 +207,7 @@ mod tests {
 
     #[test]
     fn a_usual_terminal_has_room_for_all_panels() {
-        assert!(heights(22, 3).iter().all(|rows| *rows > 0));
+        assert!(heights(22, 3, 5).iter().all(|rows| *rows > 0));
     }
 
     #[test]

@@ -9,7 +9,7 @@ use ratatui::text::Line;
 use super::assets::{draw_above_table, list_line};
 use super::header::labelled;
 use super::table::draw_page;
-use crate::format::{bytes, clean, count, whole};
+use crate::format::{bytes, clean, count, uptime, whole};
 use crate::state::app::App;
 use crate::state::servers::ServerRow;
 use crate::style::Theme;
@@ -39,8 +39,8 @@ pub(super) fn detail_lines(app: &App, row: &ServerRow, theme: Theme) -> Vec<Line
             theme,
             &[
                 ("cluster ", text(&identity.cluster)),
-                ("version ", text(&identity.version)),
-                ("uptime ", text(&identity.uptime)),
+                ("version ", text(identity.shown_version())),
+                ("uptime ", text(&uptime(&identity.uptime))),
             ],
         ),
         labelled(

@@ -38,6 +38,17 @@ fn overview_in_usual_sizes() {
 }
 
 #[test]
+fn the_overview_has_a_line_for_each_server_with_its_own_version() {
+    let mut app = app(&Options::default());
+    app.handle_update(Update::HiddenServers(servers(64)));
+    let mut fewer = servers(65);
+    fewer.reports.pop();
+    "nats-rs 0.8.0".clone_into(&mut fewer.reports[0].server.identity.implementation);
+    app.handle_update(Update::HiddenServers(fewer));
+    insta::assert_snapshot!("overview_of_a_cluster", text(&app, 80, 24));
+}
+
+#[test]
 fn overview_before_the_first_answer() {
     let empty = App::new(&Options::default(), "http://127.0.0.1:8222".to_owned()).expect("no filter");
     insta::assert_snapshot!("overview_empty", text(&empty, 80, 24));

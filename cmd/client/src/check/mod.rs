@@ -5,6 +5,8 @@
 //!
 //! Source: Monitoring Plugins Development Guidelines (states, performance data); Prometheus text exposition format.
 
+mod finding_series;
+
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -121,6 +123,8 @@ pub struct Check {
     oks: Vec<String>,
     #[serde(rename = "perf_data")]
     metrics: Vec<Metric>,
+    #[serde(skip)]
+    series: Vec<finding_series::FindingLabels>,
 }
 
 impl Check {
@@ -134,6 +138,7 @@ impl Check {
             criticals: Vec::new(),
             oks: Vec::new(),
             metrics: Vec::new(),
+            series: Vec::new(),
         }
     }
 
@@ -243,7 +248,7 @@ impl Check {
         let text = |(name, gauge): (String, Gauge)| {
             format!("# HELP {name} {}\n# TYPE {name} gauge\n{}", gauge.help, gauge.samples)
         };
-        gauges.into_iter().map(text).collect()
+        gauges.into_iter().map(text).collect::<String>() + &finding_series::text(checks)
     }
 }
 

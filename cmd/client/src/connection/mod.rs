@@ -17,7 +17,7 @@ use crate::dialer::{Dialer, Failure};
 use crate::error::{ConnectFailure, DialError, Error, LoginKind};
 use crate::headers::HeaderMap;
 use crate::message::{Message, StatusCode};
-use crate::notices::{Notice, NoticeKind, TraceSink};
+use crate::notices::{Notice, NoticeKind, Notices, TraceSink};
 use crate::secret::Lookup;
 use crate::server_info::ServerInfo;
 use crate::settings::ConnectionSettings;
@@ -71,6 +71,16 @@ impl Connection {
     /// Returns a dialer with the addresses and the login of this connection.
     pub(crate) fn dialer(&self) -> Dialer {
         Dialer::clone(&self.dialer)
+    }
+
+    /// Opens another connection with the same settings, through a dialer that [`Connection::dialer`] has returned.
+    pub(crate) async fn open_beside(&self, mut dialer: Dialer) -> Result<Self, DialError> {
+        let link = dialer
+            .dial(None)
+            .await
+            .map_err(|mut failures| failures.pop().map_or(DialError::TimedOut, |it| it.error))?;
+        let subscriptions = Arc::new(Subscriptions::over(dialer.clone(), link, self.new_inbox()));
+        Ok(Self { subscriptions, dialer: Arc::new(dialer), ..self.clone() })
     }
 
     pub(crate) fn wire(&self) -> &Wire {
@@ -236,7 +246,8 @@ impl Connection {
     async fn exchange(&self, subject: &str, headers: Option<HeaderMap>, payload: Bytes) -> Result<Message, Error> {
         let (reply, mut response) = self.subscriptions.expect_response().await;
         self.publish(subject, Some(&reply), headers, payload).await?;
-        let answer = self.unless_denied(subject, &mut response.message).await?.map_err(|_| Error::ConnectionLost)?;
+        let answer = self.unless_either_denied(subject, Notices::shared_inbox_denial, &mut response.message).await?;
+        let answer = answer.map_err(|_| Error::ConnectionLost)?;
         if answer.status == Some(StatusCode::NO_RESPONDERS) {
             return Err(Error::NoResponders { subject: subject.to_owned() });
         }
@@ -262,17 +273,29 @@ impl Connection {
         Ok(start.elapsed())
     }
 
-    /// Waits for an answer to what was sent to a subject, unless the server refuses that: then no answer will come.
+    /// Waits for an answer to what was sent to a subject, unless the server refuses that or a [`Connection::new_inbox`]: then no
+    /// answer will come.
     ///
     /// # Errors
     /// [`Error::PermissionDenied`].
     pub async fn unless_denied<T>(&self, subject: &str, answer: impl Future<Output = T>) -> Result<T, Error> {
+        self.unless_either_denied(subject, |notices| notices.take_inbox_denial(&self.inbox_prefix), answer).await
+    }
+
+    async fn unless_either_denied<T>(
+        &self,
+        subject: &str,
+        inbox_denial: impl Fn(&Notices) -> Option<Notice>,
+        answer: impl Future<Output = T>,
+    ) -> Result<T, Error> {
+        let notices = self.wire().notices();
         tokio::select! {
             biased;
             answer = answer => Ok(answer),
-            denial = self.wire().notices().wait(|notices| notices.take_denial(subject)) => {
-                Err(Error::PermissionDenied { text: denial.text })
+            denial = notices.wait(|notices| notices.take_denial(subject)) => {
+                Err(Error::PermissionDenied { text: denial.text, is_inbox: false })
             }
+            denial = notices.wait(inbox_denial) => Err(Error::PermissionDenied { text: denial.text, is_inbox: true }),
         }
     }
 
@@ -282,7 +305,7 @@ impl Connection {
     /// [`Error::PermissionDenied`].
     pub fn denied(&self, subject: &str) -> Result<(), Error> {
         match self.wire().notices().take_denial(subject) {
-            Some(denial) => Err(Error::PermissionDenied { text: denial.text }),
+            Some(denial) => Err(Error::PermissionDenied { text: denial.text, is_inbox: false }),
             None => Ok(()),
         }
     }

@@ -43,11 +43,13 @@ impl Diagnosis {
         self.findings.iter().any(may_have_change)
     }
 
-    /// Adds the latest change to the evidence of each finding about a stream or consumer. A creation explains nothing.
+    /// Adds the latest change to the evidence of each finding about a stream or consumer. A creation explains nothing,
+    /// unless it follows that change: the object of a deletion then exists again.
     pub fn add_changes(&mut self, now: &Observation, events: &Events) {
         let creations = [Change::StreamCreated.reason(), Change::ConsumerCreated.reason()];
         for finding in self.findings.iter_mut().filter(|finding| may_have_change(finding)) {
             let about = &finding.about;
+            let is_creation = |event: &Event| creations.contains(&event.row.reason.as_str());
             let is_related = |Event { row, .. }: &Event| {
                 let is_in_account = now.scope == Scope::OneAccount || now.account_name(&row.account) == about.account;
                 let is_of_object = if about.stream.is_empty() {
@@ -56,11 +58,13 @@ impl Diagnosis {
                 } else {
                     row.stream == about.stream && (row.consumer.is_empty() || row.consumer == about.consumer)
                 };
-                is_in_account && is_of_object && !creations.contains(&row.reason.as_str())
+                is_in_account && is_of_object
             };
-            let latest =
-                events.latest_change(is_related).map(|event| format!("the latest change: {}", event.sentence()));
-            finding.evidence.extend(latest);
+            let Some(change) = events.latest_change(|event| is_related(event) && !is_creation(event)) else { continue };
+            let creation = events.latest_change(|event| {
+                is_creation(event) && event.is_about_the_same(change) && event.row.last >= change.row.last
+            });
+            finding.evidence.push(format!("the latest change: {}", creation.unwrap_or(change).sentence()));
         }
     }
 }

@@ -569,12 +569,19 @@ fn without_clients(stream: &LedStream, info: &ConsumerInfo, idle: Duration) -> O
     if has_new_leader && is_pull && history.is_some_and(|it| it.pull_interval.is_zero()) && waited <= UNKNOWN_POLL_MAX {
         return by_idle_time(waited).map(|_| Severity::Notice);
     }
-    match last_pull.map(|(at, interval)| (stream.now.since(at), interval)) {
+    let severity = match last_pull.map(|(at, interval)| (stream.now.since(at), interval)) {
         Some((since, interval)) if since <= interval.saturating_mul(2) => None,
         // A worker that has just stopped looks like one between two polls.
         Some((since, _)) if since <= IDLE_MAX => by_idle_time(waited.min(since)),
         Some(_) | None => by_idle_time(waited),
+    };
+    // The worker of a new consumer has not shown its interval yet either.
+    let is_new = info.created.is_some_and(|created| stream.now.since(created) <= 2 * UNKNOWN_POLL_MAX);
+    if is_new && last_pull.is_some_and(|(at, interval)| interval.is_zero() && stream.now.since(at) <= UNKNOWN_POLL_MAX)
+    {
+        return severity.map(|_| Severity::Notice);
     }
+    severity
 }
 
 fn by_idle_time(idle: Duration) -> Option<Severity> {

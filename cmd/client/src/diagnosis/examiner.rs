@@ -98,6 +98,14 @@ impl RollCall {
         self.servers.iter().map(|server| &server.info)
     }
 
+    /// Returns the servers that report that they lead a meta group.
+    pub(super) fn meta_leaders(&self) -> impl Iterator<Item = &ServerInfo> {
+        self.servers.iter().filter_map(|server| {
+            let meta = server.topology.as_ref()?.jetstream.as_ref()?.meta.as_ref()?;
+            (meta.leader == server.info.name).then_some(&server.info)
+        })
+    }
+
     /// Returns the names of the servers that did not respond, although others have a route or a meta group with them.
     pub fn missing(&self) -> BTreeSet<&str> {
         let mut names: BTreeSet<&str> = BTreeSet::new();

@@ -342,9 +342,12 @@ fn followers_of_account(now: &Observation, earlier: Option<&Observation>, found:
         let Some(first) = streams.first() else { continue };
         let catching_up = "Stop no other server until they are current.";
         let (severity, rule, summary, advice) = match trouble {
-            MemberTrouble::Offline => {
-                (Severity::Critical, Rule::ServerOffline, format!("server {server} is offline"), "Start it.")
-            }
+            MemberTrouble::Offline => (
+                Severity::Critical,
+                Rule::ServerOffline,
+                format!("server {server} is offline"),
+                "Start it, or check its routes if it runs.",
+            ),
             MemberTrouble::Lagging => {
                 (Severity::Critical, Rule::Replica, format!("replicas on {server} are lagging"), catching_up)
             }

@@ -47,11 +47,6 @@ impl Growth {
     pub(super) fn per_second(self) -> f64 {
         self.least as f64 * 3.0 / self.span.as_secs_f64()
     }
-
-    /// Whether it would add a tenth within a quarter of an hour.
-    pub(super) fn is_fast(self) -> bool {
-        self.per_second() * 900.0 >= self.to as f64 / 10.0
-    }
 }
 
 /// Returns the sizes of one kind that keep growing, each with the name of its server.

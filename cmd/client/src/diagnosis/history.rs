@@ -5,14 +5,16 @@
 use std::time::Duration;
 
 use clock::{Timestamp, plain_duration};
-use jetstream_api::history::{ConsumerHistory, Tally};
+use jetstream_api::history::{ConsumerHistory, RemovingLimit, Tally};
 use jetstream_api::switches::DEAD_LETTER_KEY;
-use jetstream_api::{AckPolicy, ConsumerConfig, ConsumerInfo, DiscardPolicy, RetentionPolicy, StreamInfo};
+use jetstream_api::{
+    AckPolicy, ConsumerConfig, ConsumerInfo, DiscardPolicy, RetentionPolicy, StreamConfig, StreamInfo,
+};
 
 use super::Severity;
 use super::consumers::{Cause, Reason};
 use crate::health::{LIMIT_PERCENT, full_percent, percent};
-use crate::quantity::{bytes, count, counted, span};
+use crate::quantity::{bytes, count, counted, one_line, span};
 
 /// An event is a warning for this long, and then a notice.
 const WARNING_AGE_MAX: Duration = Duration::from_mins(5);
@@ -40,7 +42,7 @@ pub(super) fn troubles(
     if config.is_durable() || config.ack_policy != AckPolicy::None {
         troubles.extend(losses(stream, info, earlier, now));
     }
-    troubles.extend(late_acks(config, history, now).or_else(|| repetitions(info, earlier, config)));
+    troubles.extend(late_acks(config, history, now).or_else(|| repetitions(info, earlier)));
     if let Some((severity, when)) = recent(history.given_up, now) {
         let messages = counted(history.given_up.count, "message");
         let attempts = if history.given_up_at > 0 { history.given_up_at } else { config.max_deliver };
@@ -91,18 +93,32 @@ fn losses(
     earlier: Option<&ConsumerInfo>,
     now: Timestamp,
 ) -> Option<(Severity, Reason)> {
-    let (limit, is_reached) = removing_limit(stream, now)?;
-    let counted_loss = info.history.as_ref().and_then(|history| {
-        let (severity, when) = recent(history.removed_unread, now)?;
-        Some((severity, format!("{} before their delivery, {when}", counted(history.removed_unread.count, "message"))))
-    });
-    let (severity, what) = counted_loss.or_else(|| {
-        let skipped = skipped(stream, info, earlier, now).filter(|_| is_reached)?;
-        Some((Severity::Warning, format!("at least {} before their delivery", counted(skipped, "message"))))
+    let config = &stream.config;
+    // The consumers of a stream that keeps the latest values are meant to miss older ones.
+    if config.msgs_per_subject_max() == Some(1) || config.name.starts_with("KV_") || config.name.starts_with("OBJ_") {
+        return None;
+    }
+    let history = info.history.as_deref();
+    let (severity, what) = history.and_then(|history| blamed_loss(history, now)).or_else(|| {
+        // Other servers do not report which limit it was, and that may have changed since.
+        let reached = reached_limit(stream, now);
+        let counted_loss = history.filter(|_| reached.is_some() || has_only_limits(config)).and_then(|history| {
+            let (severity, when) = recent(history.removed_unread, now)?;
+            Some((
+                severity,
+                format!("{} before their delivery, {when}", counted(history.removed_unread.count, "message")),
+            ))
+        });
+        let (severity, what) = counted_loss.or_else(|| {
+            let skipped = skipped(stream, info, earlier, now).filter(|_| reached.is_some())?;
+            Some((Severity::Warning, format!("at least {} before their delivery", counted(skipped, "message"))))
+        })?;
+        let present = reached.map(|limit| format!("; the stream now has a {limit}")).unwrap_or_default();
+        Some((severity, format!("they have removed {what}{present}")))
     })?;
-    let text = format!("loses messages to the limits of its stream: {limit} has removed {what}");
-    let advice = if limit == EARLIER_SIZE_LIMIT {
-        "The stream is below its limit now. Unless you have raised it, the next burst can remove messages again."
+    let text = format!("loses messages to the limits of its stream: {what}");
+    let advice = if history.and_then(|it| it.removed_by.as_ref()).is_some_and(|limit| has_changed(limit, config)) {
+        "That limit has been changed since. If no further messages are lost, this finding ends by itself."
     } else {
         "Add workers or make them faster, or raise the limit with 'nats-rs stream edit'. With interest or work retention \
          and --discard new, a full stream rejects publishers instead."
@@ -110,36 +126,54 @@ fn losses(
     Some((severity, Reason::new(Cause::LosesMessages, text, advice)))
 }
 
-const EARLIER_SIZE_LIMIT: &str = "its size limit of that time";
+/// Describes a loss by the limit that the server has noted at that time.
+fn blamed_loss(history: &ConsumerHistory, now: Timestamp) -> Option<(Severity, String)> {
+    let RemovingLimit { setting, value, removed } = history.removed_by.as_ref()?;
+    let (severity, when) = recent(*removed, now)?;
+    let value = match setting.as_str() {
+        "max_age" => plain_duration(Duration::from_nanos(*value)),
+        "max_bytes" => bytes(*value),
+        _ => count(*value),
+    };
+    let messages = counted(removed.count, "message");
+    let mut text = format!("{} of {value} has removed {messages} before their delivery, {when}", one_line(setting));
+    if history.removed_unread.count > removed.count {
+        text += &format!("; it has lost {} in all", count(history.removed_unread.count));
+    }
+    Some((severity, text))
+}
 
-/// Returns the limit by which a stream removes messages, and whether the stream is at that limit now. Returns `None` for a
-/// stream that keeps the latest values, whose consumers are meant to miss older ones.
-fn removing_limit(stream: &StreamInfo, now: Timestamp) -> Option<(String, bool)> {
+fn has_changed(limit: &RemovingLimit, config: &StreamConfig) -> bool {
+    let present = match limit.setting.as_str() {
+        "max_age" => config.max_age.positive().and_then(|age| u64::try_from(age.as_nanos()).ok()),
+        "max_bytes" => config.bytes_max(),
+        "max_msgs" => config.msgs_max(),
+        "max_msgs_per_subject" => config.msgs_per_subject_max(),
+        _ => return false,
+    };
+    present != Some(limit.value)
+}
+
+/// Returns the limit by which a stream removes messages at present.
+fn reached_limit(stream: &StreamInfo, now: Timestamp) -> Option<String> {
     let config = &stream.config;
     let state = &stream.state;
-    if config.msgs_per_subject_max() == Some(1) || config.name.starts_with("KV_") || config.name.starts_with("OBJ_") {
-        return None;
+    if config.discard == DiscardPolicy::Old && full_percent(config, state) >= Some(LIMIT_PERCENT) {
+        if percent(state.messages, config.max_msgs) == full_percent(config, state) {
+            return config.msgs_max().map(|max| format!("max_msgs of {}", count(max)));
+        }
+        return config.bytes_max().map(|max| format!("max_bytes of {}", bytes(max)));
     }
-    let by_messages = config.msgs_max().map(|max| format!("max_msgs of {}", count(max)));
-    let by_bytes = config.bytes_max().map(|max| format!("max_bytes of {}", bytes(max)));
-    let by_age = config.max_age.positive().map(|age| format!("max_age of {}", plain_duration(age)));
-    let discards = config.discard == DiscardPolicy::Old;
-    if discards && full_percent(config, state) >= Some(LIMIT_PERCENT) {
-        let has_most_messages = percent(state.messages, config.max_msgs) == full_percent(config, state);
-        return Some((if has_most_messages { by_messages } else { by_bytes }?, true));
-    }
-    // Messages also leave such a stream because their publishers want that.
-    if config.allow_rollup_hdrs || config.allow_msg_ttl {
-        return None;
-    }
+    let age = config.max_age.positive()?;
     let oldest = state.first_ts.map_or(Duration::MAX, |first| now.since(first));
-    if let Some(limit) = by_age.clone().filter(|_| oldest >= config.max_age.to_duration() / 2) {
-        return Some((limit, true));
-    }
-    let by_subject = config.msgs_per_subject_max().map(|max| format!("max_msgs_per_subject of {}", count(max)));
-    // The stream is below these limits, so they may have been raised since.
-    let by_size = by_messages.or(by_bytes).filter(|_| discards).map(|_| EARLIER_SIZE_LIMIT.to_owned());
-    Some((by_subject.or(by_age).or(by_size)?, false))
+    (has_only_limits(config) && oldest >= age / 2).then(|| format!("max_age of {}", plain_duration(age)))
+}
+
+/// Whether a stream has limits that remove messages, and its publishers cannot have any removed.
+fn has_only_limits(config: &StreamConfig) -> bool {
+    let has_size_limit = config.discard == DiscardPolicy::Old && config.msgs_max().or(config.bytes_max()).is_some();
+    let has_limit = has_size_limit || config.max_age.positive().is_some() || config.msgs_per_subject_max().is_some();
+    has_limit && !config.allow_rollup_hdrs && !config.allow_msg_ttl
 }
 
 /// Returns the messages that an unfiltered consumer has passed without a delivery, or is about to.
@@ -183,11 +217,7 @@ fn late_acks(config: &ConsumerConfig, history: &ConsumerHistory, now: Timestamp)
 }
 
 /// NAKs and timeouts look the same here, and some applications retry by NAK on purpose.
-fn repetitions(
-    info: &ConsumerInfo,
-    earlier: Option<&ConsumerInfo>,
-    config: &ConsumerConfig,
-) -> Option<(Severity, Reason)> {
+fn repetitions(info: &ConsumerInfo, earlier: Option<&ConsumerInfo>) -> Option<(Severity, Reason)> {
     let deliveries = info.delivered.consumer_seq;
     let messages = info.delivered.stream_seq;
     let repeated = |info: &ConsumerInfo| info.delivered.consumer_seq.saturating_sub(info.delivered.stream_seq);
@@ -198,9 +228,8 @@ fn repetitions(
         return None;
     }
     let messages = counted(messages, "message");
-    let ack_wait = plain_duration(config.ack_wait.to_duration());
-    let text = format!("has needed {} deliveries for {messages}, with an ack_wait of {ack_wait}", count(deliveries));
-    let advice = "Its clients reject messages, do not acknowledge them, or work for longer than that time, which 'nats-rs \
+    let text = format!("has needed {} deliveries for {messages}", count(deliveries));
+    let advice = "Its clients reject messages, do not acknowledge them, or work for longer than its ack_wait, which 'nats-rs \
                   consumer edit --wait' raises.";
     Some((Severity::Notice, Reason::new(Cause::Repeats, text, advice)))
 }

@@ -50,7 +50,15 @@ fn each_symptom_gives_one_finding() {
         (
             vec![config(json!({"max_msgs": 10})), history(&json!({"removed_unread": lately(7)}))],
             Rule::Consumer,
-            "max_msgs of 10 has removed 7",
+            "they have removed 7",
+        ),
+        (
+            vec![
+                config(json!({"max_age": 3600 * SECOND})),
+                history(&json!({"removed_by": {"setting": "max_age", "value": SECOND, "removed": lately(7)}})),
+            ],
+            Rule::Consumer,
+            "max_age of 1s has removed 7",
         ),
         (
             vec![config(json!({"max_msgs": 10})), ("abc", "$/state", json!({"first_seq": 9})), ("a", "$c", behind)],
@@ -227,7 +235,7 @@ fn a_leak_is_one_finding() {
     for kind in ["subscriptions", "consumers"] {
         assert_eq!(
             [0, 1, 100].map(|step| sampled(kind, step)),
-            [vec![], vec![Severity::Notice], vec![Severity::Warning]]
+            [vec![], vec![Severity::Notice], vec![Severity::Notice]]
         );
     }
 }
@@ -289,6 +297,22 @@ fn a_new_leader_knows_long_jobs_and_old_backlogs_from_stored_state() {
         ];
         assert_eq!(severities(&polled, &polled), [expected]);
     }
+}
+
+#[test]
+fn a_new_consumer_whose_worker_has_polled_gets_time_for_two_polls() {
+    let judged = |created: &str, last_pull: Option<&str>| {
+        let changes = [
+            ("a", "$c", json!({"num_pending": 3, "created": created})),
+            history(&json!({"since": created, "last_pull": last_pull, "backlog_since": created})),
+        ];
+        severities(&changes, &changes)
+    };
+    let (minute_ago, minutes_ago) = ("2026-01-01T00:59:00Z", "2026-01-01T00:57:00Z");
+    assert_eq!(judged(minute_ago, Some(minute_ago)), [Severity::Notice]);
+    assert_eq!(judged(minute_ago, None), [Severity::Warning], "it has never had a worker");
+    assert_eq!(judged(minutes_ago, Some(minutes_ago)), [Severity::Warning]);
+    assert_eq!(judged("2026-01-01T00:00:00Z", Some(minute_ago)), [Severity::Warning], "it has never paused before");
 }
 
 #[test]

@@ -92,7 +92,7 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
         let summary = format!("client {cid} of {server} has {}{verdict}", counted(subscriptions, "subscription"));
         let client =
             now.server(server).and_then(|it| it.largest_subscriber.as_ref()).filter(|it| it.identity.cid == cid);
-        let finding = Finding::new(severity_of(growth), Rule::Leak, summary)
+        let finding = Finding::new(Severity::Notice, Rule::Leak, summary)
             .on_server(server)
             .in_account(now.account_name(account))
             .because(client.map(describe))
@@ -110,13 +110,12 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
         let Some(stream) = stream.filter(|_| !samples.stream.starts_with("$MQTT_")) else { continue };
         let start = format!("stream {} has ", stream.title());
         if let Some(known) = found.iter_mut().find(|it| it.rule == Rule::Leak && it.summary.starts_with(&start)) {
-            known.severity = known.severity.min(severity_of(Some(growth)));
             known.evidence.push(evidence(growth));
             continue;
         }
         let summary =
             format!("{start}{}, and keeps getting more", counted(stream.info.state.consumer_count, "consumer"));
-        let finding = Finding::new(severity_of(Some(growth)), Rule::Leak, summary).of_stream(stream);
+        let finding = Finding::new(Severity::Notice, Rule::Leak, summary).of_stream(stream);
         let advice = "If an application leaks them, let it reuse a name, or stop and delete each one when it is done.";
         let finding = finding.because([evidence(growth)]).advise(advice).run(consumer_report(now, stream));
         found.push(finding.in_domain(now, now.domain_of(stream)));
@@ -125,10 +124,6 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
 
 fn consumer_report(now: &Observation, stream: &LedStream) -> Command {
     Command::new(["consumer", "report"]).name(&stream.info.config.name).option("--account", now.account_to_name(stream))
-}
-
-fn severity_of(growth: Option<Growth>) -> Severity {
-    if growth.is_some_and(Growth::is_fast) { Severity::Warning } else { Severity::Notice }
 }
 
 fn evidence(growth: Growth) -> String {

@@ -4,7 +4,8 @@
 //! [`Observation`]. With an earlier one, it also knows rates, and omits states that pass by themselves under load: an
 //! election, a follower that lacks the latest entries, a consumer between two batches.
 //!
-//! **Invariant:** a report that could not be read is a finding, so no findings means that everything was read.
+//! **Invariant:** a report that could not be read is a finding, so no findings means that everything was read
+//! that the login can reach. [`Diagnosis::not_checked`] names the rest.
 
 mod addresses;
 mod backlog;
@@ -41,7 +42,7 @@ mod tests;
 
 use serde::Serialize;
 
-pub use self::addresses::Address;
+pub use self::addresses::{Address, Unreachable};
 pub use self::changes::events_options;
 pub use self::consumers::{Cause, Reason, reasons};
 pub(crate) use self::examiner::report;
@@ -68,6 +69,9 @@ pub struct Diagnosis {
     pub findings: Vec<Finding>,
     /// The number of findings that were left out on request.
     pub ignored: usize,
+    /// What only a user of the system account could have checked; empty if that is nothing.
+    #[serde(skip_serializing_if = "str::is_empty")]
+    pub not_checked: &'static str,
     /// Whose reports were checked.
     #[serde(skip)]
     pub scope: Scope,
@@ -85,19 +89,15 @@ impl Diagnosis {
         self.findings.iter().filter(|finding| finding.severity == severity).count()
     }
 
-    /// Adds a finding if the observation lacks the other servers of a cluster.
-    pub fn expect_whole_cluster(&mut self, now: &Observation) {
-        if now.is_part_of_cluster() {
-            let summary = "not checked: the other servers of the cluster".to_owned();
-            let finding = Finding::new(Severity::Warning, Rule::Unread, summary);
-            self.findings.push(finding.advise("Log in as a user of the system account, without --http."));
-            self.findings.sort_by_key(|finding| (finding.severity, finding.rule));
-        }
-    }
-
     /// Adds a finding unless this many servers have responded. Nothing else shows that a leafnode or a whole cluster is gone.
     pub fn expect_servers(&mut self, expected: usize) {
-        if self.servers.len() < expected {
+        if self.scope == Scope::OneAccount && expected > 0 {
+            let finding =
+                Finding::new(Severity::Warning, Rule::Unread, "not checked: the number of servers".to_owned());
+            let advice = "Log in as a user of the system account (--user, --creds or --context), or omit --expect.";
+            let place = self.findings.partition_point(|finding| finding.severity <= Severity::Warning);
+            self.findings.insert(place, finding.advise(advice));
+        } else if self.servers.len() < expected {
             let summary = format!("only {} of {expected} expected servers responded", self.servers.len());
             let finding = Finding::new(Severity::Critical, Rule::ServerOffline, summary);
             self.findings.insert(0, finding.advise("Start the missing servers.").run(["server", "ls"]));
@@ -132,6 +132,11 @@ pub fn diagnose(now: &Observation, earlier: Option<&Observation>) -> Diagnosis {
         consumers: now.streams.iter().map(|stream| stream.consumers.len()).sum(),
         findings,
         ignored: 0,
+        not_checked: match now.scope {
+            Scope::OneAccount => "servers, disks and other accounts",
+            Scope::OneServer if now.is_part_of_cluster() => "the other servers of the cluster",
+            Scope::OneServer | Scope::AllServers => "",
+        },
         scope: now.scope,
         own_account: now.own_account.clone(),
         client_url: None,

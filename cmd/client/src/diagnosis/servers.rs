@@ -8,7 +8,7 @@ use monitor_api::{HealthFinding, Varz};
 
 use super::examiner::PROBE_PAUSE;
 use super::latency::Measured;
-use super::{Finding, Observation, Rule, Scope, ServerReports, Severity};
+use super::{Finding, Observation, Rule, ServerReports, Severity};
 use crate::health::{LIMIT_PERCENT, has_failed, is_near_limit};
 use crate::quantity::{listed, one_line, span};
 use crate::shell::Command;
@@ -362,11 +362,4 @@ fn unread(now: &Observation, found: &mut Vec<Finding>) {
         found.push(finding.because(facts).advise("Try again, with a longer --timeout."));
     }
     found.extend(now.unread.iter().map(|what| warning(format!("not checked: {what}"))));
-    if now.scope == Scope::OneAccount {
-        let finding = warning("not checked: servers, disks and other accounts".to_owned());
-        found.push(finding.advise(
-            "Log in as a user of the system account (--user, --creds or --context), or check one server through its \
-             monitoring port with --http URL.",
-        ));
-    }
 }

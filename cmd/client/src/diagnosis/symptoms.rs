@@ -403,7 +403,7 @@ mod tests {
         let b = server("b", Some(vec![report(vec![counted("A", 3, 1, 2)])]));
         let [finding] = &findings(vec![a, b])[..] else { panic!("one finding") };
         assert_eq!((finding.severity, finding.summary.as_str()), (Severity::Warning, "something new (accounts B, A)"));
-        assert_eq!(finding.evidence[2], "6 times within 10m in account A, on a, b; the last 2.00s ago");
+        assert_eq!(finding.evidence[2], "6 times within 10m in account A, on a, b; the last 2s ago");
         assert_eq!(finding.evidence[3], "the last on b: at 2\\n");
         assert_eq!(finding.command, "nats-rs server report connections --state closed --account B");
     }

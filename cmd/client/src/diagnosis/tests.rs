@@ -115,7 +115,7 @@ fn a_replica_that_lacks_few_entries_lags_when_they_are_old() {
         diagnose(&now, Some(&now)).findings
     };
     assert_eq!(behind(1), []);
-    assert_eq!(behind(9)[0].evidence, ["A > S: lacks 2 entries (2.0 KiB, 9.00s)"]);
+    assert_eq!(behind(9)[0].evidence, ["A > S: lacks 2 entries (2.0 KiB, 9s)"]);
     assert_eq!(behind(9)[0].command, "nats-rs raft info S --account A");
 }
 

@@ -34,7 +34,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         };
         let chunks = |count| quantity::counted(count, "chunk");
         invocation.output.record(&info, |_| {
-            let time = info.mtime.map_or_else(String::new, |time| audience::time(time).to_string());
+            let time = info.mtime.map_or_else(String::new, audience::time);
             let name = escaped_line(&info.name);
             let size = quantity::bytes(info.size);
             match info.deleted {

@@ -4,9 +4,10 @@ use client::{Event, Events, ServerSource};
 use clock::{Clock, Timestamp};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::event_readers::{check_own_account, request_error};
+use cmd_base::findings::wrapped;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Columns, View};
-use cmd_base::quantity::{counted, date, listed};
+use cmd_base::output::{Block, OutputFormat, View};
+use cmd_base::quantity::{counted, date, listed, span};
 use monitor_api::EventsOptions;
 use regex::Regex;
 use serde::Serialize;
@@ -56,7 +57,12 @@ pub(super) async fn run(
     if selection.account.is_some() {
         options.account = invocation.find_account(&source, selection.account.as_deref()).await?.unwrap_or_default();
     }
-    let asked = Events::ask(&connection, &options, connection.timeout()).await.map_err(request_error);
+    // A row that the filter wants can be older than those of one response.
+    let asked = match shared.filter {
+        Some(_) => Events::ask_all(&connection, &options, connection.timeout()).await,
+        None => Events::ask(&connection, &options, connection.timeout()).await,
+    };
+    let asked = asked.map_err(request_error);
     let mut events = asked?.ok_or_else(not_kept)?;
     if events.is_of_system {
         // The table then has the names of the accounts instead of their keys.
@@ -70,7 +76,13 @@ pub(super) async fn run(
     }
     let count = shared.count.and_then(|count| usize::try_from(count).ok()).unwrap_or(usize::MAX);
     events.events.drain(..events.events.len().saturating_sub(count));
-    Ok(invocation.output.show(&Report(events))?)
+    if invocation.output.format() != OutputFormat::Jsonl {
+        return Ok(invocation.output.show(&Report(events))?);
+    }
+    for gap in gaps(&events) {
+        invocation.remark(&gap);
+    }
+    Ok(invocation.output.show_list(&events.events, |_| Vec::new())?)
 }
 
 fn not_kept() -> CommandError {
@@ -79,45 +91,55 @@ fn not_kept() -> CommandError {
         .hint("store its advisories in a stream on $JS.EVENT.ADVISORY.>, and read them with 'nats-rs events --stream NAME --since 1h'")
 }
 
+/// Returns a sentence for each reason why rows are missing.
+fn gaps(Events { silent, omitted, .. }: &Events) -> Vec<String> {
+    let mut gaps = Vec::new();
+    if !silent.is_empty() {
+        gaps.push(format!("No response from {}, whose events are missing.", silent.join(", ")));
+    }
+    if *omitted > 0 {
+        gaps.push(format!(
+            "Left out: {}. Select fewer with --filter, --about or --since.",
+            counted(*omitted, "older row")
+        ));
+    }
+    gaps
+}
+
+impl Report {
+    /// Returns the time, the reason and the object of a row, and the rest below them. A table of all that would be too wide.
+    fn paragraph(&self, event: &Event) -> String {
+        let row = &event.row;
+        let account = if self.0.is_of_system { row.account.clone() } else { String::new() };
+        let object = joined([account, event.object()], " > ");
+        let mut text = wrapped(&format!("{}  ", date(Some(row.first))), &joined([event.what(), object], ": "));
+        let mut repetitions = String::new();
+        if row.count > 1 {
+            repetitions = format!("{}, the last {} ago", counted(row.count, "time"), span(self.0.now.since(row.last)));
+        }
+        let servers = if self.0.servers.len() > 1 { format!("on {}", listed(&event.servers)) } else { String::new() };
+        let rest = joined([repetitions, event.detail(), servers], "; ");
+        if !rest.is_empty() {
+            text += &wrapped("    ", &rest);
+        }
+        text
+    }
+}
+
+fn joined<const N: usize>(parts: [String; N], separator: &str) -> String {
+    parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(separator)
+}
+
 impl View for Report {
     fn view(&self) -> Vec<Block> {
-        let Events { events, servers, silent, omitted, now, is_of_system, .. } = &self.0;
-        let today = date(Some(*now));
-        // The date is shown only for another day.
-        let time = |time: Timestamp| {
-            let text = date(Some(time));
-            let (day, time) = text.split_once(' ').unwrap_or_default();
-            let time = time.trim_end_matches('Z');
-            if today.starts_with(day) { time.to_owned() } else { format!("{day} {time}") }
-        };
-        let detail = |event: &Event| {
-            let (first, last) = (time(event.row.first), time(event.row.last));
-            let parts = [event.detail(), if first == last { String::new() } else { format!("last at {last}") }];
-            parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join("; ")
-        };
-        let table = Columns::of(events)
-            .text("Time", |event| time(event.row.first))
-            .text("What", Event::what)
-            .text("Account", |event| &event.row.account)
-            .only_if(*is_of_system)
-            .text("Object", Event::object)
-            .count("Count", |event| event.row.count)
-            .text("Server", |event| listed(&event.servers))
-            .only_if(servers.len() > 1)
-            .minor()
-            .text("Detail", detail)
-            .untitled();
-        let mut blocks = vec![if events.is_empty() { Block::sentence("No events.") } else { table }];
-        let memories = servers.iter().map(|server| format!("{} since {}", server.name, time(server.since)));
-        let mut notes =
-            vec![format!("Times are UTC. The servers remember: {}.", memories.collect::<Vec<_>>().join(", "))];
-        if !silent.is_empty() {
-            notes.push(format!("No response from {}, whose events are missing.", silent.join(", ")));
-        }
-        if *omitted > 0 {
-            notes.push(format!("Left out: {}. Select fewer with --since or --about.", counted(*omitted, "older row")));
-        }
-        blocks.push(Block::Text(notes.iter().map(|note| cmd_base::findings::wrapped("", note)).collect()));
-        blocks
+        let Events { events, servers, .. } = &self.0;
+        let rows: String = events.iter().map(|event| self.paragraph(event)).collect();
+        let memories = servers.iter().map(|server| format!("{} since {}", server.name, date(Some(server.since))));
+        let mut notes = vec![format!("The servers remember: {}.", memories.collect::<Vec<_>>().join(", "))];
+        notes.extend(gaps(&self.0));
+        vec![
+            if events.is_empty() { Block::sentence("No events.") } else { Block::Text(rows) },
+            Block::Text(notes.iter().map(|note| wrapped("", note)).collect()),
+        ]
     }
 }

@@ -1,5 +1,6 @@
 //! `nats-rs meta rescue` and `meta bootstrap`: a meta group without some of its servers.
 
+use client::diagnosis::Address;
 use client::survey::{MetaGroup, PeerState, PlacedStream, Survey};
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
@@ -22,6 +23,7 @@ pub(super) async fn rescue(args: &Args, invocation: &mut Invocation) -> Result<(
     if !meta.waiting_for.is_empty() {
         return Err(leaderless(&meta));
     }
+    refuse_split(&cluster, &meta, invocation).await?;
     let missing = meta.names(true);
     let remaining = meta.names(false);
     let groups = cluster.survey.query_groups(&cluster.source, Some("")).await.map_err(system_error)?;
@@ -68,6 +70,8 @@ pub(super) async fn rescue(args: &Args, invocation: &mut Invocation) -> Result<(
     }
     let mut sentence = "rescued the meta group".to_owned();
     if plan.is_approved(args.guard, &format!("Continue with {}?", listed(&remaining)), invocation).await? {
+        // The other side may have come back while the question waited.
+        refuse_split(&cluster, &meta, invocation).await?;
         cluster.jetstream.rescue_meta(remaining.len(), quorum).await?;
         sentence += &elected(&mut cluster, invocation).await?;
     }
@@ -115,6 +119,21 @@ fn without_leader(cluster: &Cluster) -> Result<MetaGroup, CommandError> {
     let error =
         CommandError::message(CommandErrorKind::Refused, format!("the meta group works: {} leads it", meta.leader));
     Err(error.hint("to remove a server that is lost: nats-rs meta peer-remove SERVER"))
+}
+
+/// Fails if the group has a leader at another address of the context. A rescue would give it a second one.
+async fn refuse_split(cluster: &Cluster, meta: &MetaGroup, invocation: &Invocation) -> Result<(), CommandError> {
+    let context = invocation.connection_settings()?.context;
+    let reached: Vec<String> = cluster.survey.servers().iter().map(|(server, _)| server.name.clone()).collect();
+    for address in Address::visit_all(cluster.jetstream.connection(), context.servers(), &reached).await {
+        if let Some(leader) = address.leader_of(meta) {
+            let text =
+                format!("the cluster is split: {leader} leads the meta group, as seen through {}", address.url());
+            let error = CommandError::message(CommandErrorKind::Refused, text);
+            return Err(error.hint("repair the routes instead; 'nats-rs doctor' shows why they fail"));
+        }
+    }
+    Ok(())
 }
 
 /// Waits for a leader, and returns the end of the sentence about the change.

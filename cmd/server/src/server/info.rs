@@ -92,7 +92,7 @@ fn process(varz: &Varz) -> Fields {
         .row("Start Time", varz.process.start)
         .row("Configuration Load Time", varz.configuration.config_load_time)
         .row_if("Configuration Digest", &varz.configuration.config_digest)
-        .row("Uptime", &varz.process.uptime)
+        .row("Uptime", cmd_base::quantity::uptime(&varz.process.uptime))
         .row_if("Tags", varz.configuration.tags.join(", "))
 }
 

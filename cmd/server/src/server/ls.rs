@@ -121,7 +121,7 @@ fn columns(rows: &[ServerRow]) -> Columns<'_, ServerRow, Order> {
         .count("Slow", |row| row.statsz.traffic.slow_consumers)
         .sorts_as(Order::Slow)
         .minor()
-        .number("Uptime", |row| monitor_api::uptime_text(row.server.time.since(row.statsz.usage.start)))
+        .number("Uptime", |row| cmd_base::quantity::span(row.server.time.since(row.statsz.usage.start)))
         .sorts_by(Order::Uptime, |a, b| a.statsz.usage.start.cmp(&b.statsz.usage.start))
         .number("RTT", |row| quantity::span(Duration::from_nanos(row.rtt_ns)))
         .sorts_by(Order::Rtt, |a, b| a.rtt_ns.cmp(&b.rtt_ns))

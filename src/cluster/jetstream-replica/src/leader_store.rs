@@ -265,6 +265,7 @@ impl StreamStore for LeaderStore {
         fn keep_next_block(&mut self, held: &HeldMessages);
         ref fn cache_state(&self) -> store::CacheState;
         ref fn is_stored(&self, seq: u64) -> bool;
+        ref fn next_stored_by(&self, filters: &[Filter], from: u64) -> Option<(u64, Timestamp)>;
         ref fn schedules(&self) -> Schedules;
         ref fn deleted(&self) -> SequenceSet;
         ref fn encoded_state(&self, failed: u64) -> Vec<u8>;

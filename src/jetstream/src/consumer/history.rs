@@ -5,11 +5,12 @@ use std::time::Duration;
 use clock::{Moment, Timestamp};
 use jetstream_api::ConsumerConfig;
 use jetstream_api::api_subjects::AckSubject;
-use jetstream_api::history::{ConsumerHistory, Tally};
+use jetstream_api::history::{ConsumerHistory, RemovingLimit, Tally};
 use store::ConsumerStore;
 use store_format::consumer::ConsumerState;
 
 use super::consumer_clock::ConsumerClock;
+use super::info::Lookup;
 use super::redelivery::Redelivery;
 use super::settings::Settings;
 use super::stored_state::deliveries;
@@ -45,12 +46,20 @@ struct Events {
     counted: ConsumerHistory,
     /// The next delivery when a message was too large for a whole pull request.
     too_large_after: Option<u64>,
-    /// A sequence that is next, with the sequence and time of the first message for the consumer from there on.
-    oldest_unread: Option<(u64, (u64, Timestamp))>,
+    oldest_unread: Option<OldestUnread>,
     /// The size of the backlog at two times, the earlier one first.
     backlog_samples: [Option<(Moment, u64)>; 2],
     /// The configuration before the last change.
     former_config: Option<Box<ConsumerConfig>>,
+}
+
+/// The first message for a consumer from `next_seq` on.
+#[derive(Clone, Copy, Debug)]
+struct OldestUnread {
+    next_seq: u64,
+    seq: u64,
+    time: Timestamp,
+    lookup: Lookup,
 }
 
 impl History {
@@ -129,18 +138,23 @@ impl History {
         self.last_pull.is_none() && next_seq <= self.opened_at_seq
     }
 
-    /// Returns when the next message to deliver was stored. It calls `read` only if that message may have changed.
+    /// Returns when the next message to deliver was stored. It calls `find` only if that message may have changed, or to replace
+    /// an estimate. An estimate is kept otherwise, so that its age grows.
     pub(super) fn oldest_waiting(
         &mut self,
         next_seq: u64,
+        lookup: Lookup,
         store: &mut dyn store::StreamStore,
-        read: impl FnOnce(&mut dyn store::StreamStore) -> Option<(u64, Timestamp)>,
+        find: impl FnOnce(&mut dyn store::StreamStore) -> Option<(u64, Timestamp)>,
     ) -> Option<Timestamp> {
         let known = &mut self.events.get_or_insert_default().oldest_unread;
-        if known.is_none_or(|(from, (seq, _))| from != next_seq || !store.is_stored(seq)) {
-            *known = read(store).map(|message| (next_seq, message));
+        let is_usable = known.is_some_and(|it| {
+            it.next_seq == next_seq && store.is_stored(it.seq) && (it.lookup == Lookup::InFiles || it.lookup == lookup)
+        });
+        if !is_usable {
+            *known = find(store).map(|(seq, time)| OldestUnread { next_seq, seq, time, lookup });
         }
-        known.map(|(_, (_, time))| time)
+        known.map(|it| it.time)
     }
 
     pub(super) fn record_timeout(&mut self, now: Timestamp) {
@@ -148,11 +162,23 @@ impl History {
     }
 
     /// Notes a message that has left the stream before a consumer that was `created` then could deliver it.
-    pub(super) fn record_removed_unread(&mut self, seq: u64, created: Timestamp, now: Timestamp) {
+    pub(super) fn record_removed_unread(
+        &mut self,
+        seq: u64,
+        created: Timestamp,
+        now: Timestamp,
+        limit: Option<(&str, u64)>,
+    ) {
         let is_starting = seq <= self.opened_at_seq && now.since(created) < START_TIME;
-        if !is_starting {
-            self.counted().removed_unread.add(now);
+        if is_starting {
+            return;
         }
+        let counted = self.counted();
+        counted.removed_unread.add(now);
+        let Some((setting, value)) = limit else { return };
+        counted.removed_by.take_if(|known| known.setting != setting || known.value != value);
+        let new = || RemovingLimit { setting: setting.to_owned(), value, removed: Tally::default() };
+        counted.removed_by.get_or_insert_with(new).removed.add(now);
     }
 
     pub(super) fn record_progress(&mut self, now: Timestamp) {

@@ -14,6 +14,14 @@ use super::switches::INFO_STEPS;
 use super::upstream::Upstream;
 use crate::environment::StreamContext;
 
+/// Where a report looks for the time of the oldest waiting message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Lookup {
+    InFiles,
+    /// A message that is not in memory gets a later time, by which it had been stored.
+    InMemory,
+}
+
 impl Consumer {
     /// The end of the stream when the consumer last found no further message for its filters, also under an earlier leader; 0 before
     /// that.
@@ -94,7 +102,12 @@ impl Consumer {
     }
 
     /// Returns its recent past. At `max_ack_pending`, this visits all pending messages.
-    pub fn history(&mut self, upstream: &mut Upstream<'_>, context: &StreamContext<'_>) -> ConsumerHistory {
+    pub fn history(
+        &mut self,
+        lookup: Lookup,
+        upstream: &mut Upstream<'_>,
+        context: &StreamContext<'_>,
+    ) -> ConsumerHistory {
         let now = self.read_time(context);
         let has_backlog = self.num_pending() > 0;
         let state = self.store.state();
@@ -103,12 +116,15 @@ impl Consumer {
         if has_backlog {
             let next_seq = state.delivered.stream_seq.max(self.skipped_to()).saturating_add(1);
             // One step bounds the work. The store reports a failed read.
-            let read = |store: &mut dyn store::StreamStore| {
+            let find = |store: &mut dyn store::StreamStore| {
+                if lookup == Lookup::InMemory {
+                    return store.next_stored_by(&self.settings.filters, next_seq);
+                }
                 let mut message = StoredMessage::default();
                 let searched = store.load_next_in_step(&self.settings.filters, next_seq, &mut message);
                 matches!(searched, Ok(Searched::Found)).then_some((message.seq, message.timestamp))
             };
-            history.oldest_waiting = self.history.oldest_waiting(next_seq, upstream.store, read);
+            history.oldest_waiting = self.history.oldest_waiting(next_seq, lookup, upstream.store, find);
             if state.pending.is_empty() && !self.push.is_active() && self.history.has_inherited(next_seq) {
                 history.backlog_since = history.oldest_waiting.or(history.backlog_since);
             }

@@ -82,7 +82,7 @@ pub use activity::Lifetime;
 pub use clients::ClientOrigin;
 pub(crate) use dead_letters::CopyResponse;
 pub use delivery::Delivered;
-pub use info::ClientList;
+pub use info::{ClientList, Lookup};
 #[cfg(test)]
 pub(crate) use key_order::SEARCHES;
 pub use pause::Pause;
@@ -262,7 +262,14 @@ impl Consumer {
     }
 
     /// Notes a message that has left the stream without a request. Due before [`Consumer::handle_removed`].
-    pub(crate) fn record_removed(&mut self, seq: u64, subject: &[u8], now: Timestamp) {
+    /// `limit` returns the key and the value of the setting that has removed it.
+    pub(crate) fn record_removed(
+        &mut self,
+        seq: u64,
+        subject: &[u8],
+        now: Timestamp,
+        limit: impl FnOnce() -> Option<(&'static str, u64)>,
+    ) {
         let is_unread = || {
             self.cursor.is_ahead(seq)
                 || self.keys.as_ref().is_some_and(|keys| {
@@ -270,7 +277,7 @@ impl Consumer {
                 })
         };
         if self.redelivery.contains(seq) || is_unread() && self.settings.matches(subject) {
-            self.history.record_removed_unread(seq, self.created, now);
+            self.history.record_removed_unread(seq, self.created, now, limit());
         }
     }
 

@@ -9,6 +9,7 @@ use jetstream_api::{API_LEVEL, AckPolicy, ApiError, ConsumerConfig, RetentionPol
 use store::{Filter, Removal, RemovedMessage, SyncOutcome, SyncRequest, header_value};
 
 use super::Stream;
+use super::blame::Blame;
 use super::consumer_set::{ConsumerCounts, ConsumerId, ConsumerSet};
 use super::dead_letters::CopyInbox;
 use super::direct_get::{send_no_responders, send_status};
@@ -613,10 +614,12 @@ impl Stream {
         if let Some(lasts) = self.consumers.long_work.as_mut().and_then(|work| work.lasts.as_mut()) {
             lasts.handle_removed(removed.seq);
         }
+        let blame = Blame::new(&self.config);
         self.lend(context, |set, upstream, context| {
             set.for_each_concerned(&removed.subject, |consumer| {
                 if departure == Departure::Unrequested {
-                    consumer.record_removed(removed.seq, &removed.subject, context.now.wall);
+                    let limit = || blame.limit(upstream.store, &removed.subject);
+                    consumer.record_removed(removed.seq, &removed.subject, context.now.wall, limit);
                 }
                 consumer.handle_removed(removed.seq, &removed.subject, departure, upstream, context)
             });

@@ -3,6 +3,7 @@
 mod admission;
 mod backup;
 mod batch;
+mod blame;
 mod checks;
 mod consumer_set;
 mod consumers;

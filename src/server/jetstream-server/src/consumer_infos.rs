@@ -12,7 +12,7 @@
 //!
 //! Between any two claims, a consumer can be deleted, and the stream can stop serving on this server.
 
-use jetstream::{CountAhead, Counted, Stream, StreamContext};
+use jetstream::{CountAhead, Counted, Lookup, Stream, StreamContext};
 use jetstream_api::{ConsumerInfo, StreamConfig};
 use server_core::Batch;
 
@@ -27,9 +27,9 @@ pub(crate) fn described(stream: &mut Stream, name: &str, turn: &mut StreamContex
 }
 
 /// Adds the recent past to the description of a consumer.
-pub(crate) fn add_history(info: &mut ConsumerInfo, stream: &mut Stream, turn: &mut StreamContext<'_>) {
-    info.history =
-        stream.with_consumer(&info.name, turn, |consumer, upstream, turn| Box::new(consumer.history(upstream, turn)));
+pub(crate) fn add_history(info: &mut ConsumerInfo, lookup: Lookup, stream: &mut Stream, turn: &mut StreamContext<'_>) {
+    info.history = stream
+        .with_consumer(&info.name, turn, |consumer, upstream, turn| Box::new(consumer.history(lookup, upstream, turn)));
 }
 
 /// Reports the messages up to `skipped_to` as delivered, if the consumer [does so](jetstream_api::ConsumerConfig::counts_skipped).
@@ -76,7 +76,7 @@ pub(crate) fn count_ahead(owner: &StreamOwner, counted: Counted<'_>, batch: &mut
 pub(crate) fn describe_each(
     owner: &StreamOwner,
     names: &[String],
-    with_history: bool,
+    history: Option<Lookup>,
     batch: &mut Batch,
 ) -> Option<Vec<ConsumerInfo>> {
     for page in names.chunks(jetstream_api::response::INFOS_MAX) {
@@ -92,8 +92,8 @@ pub(crate) fn describe_each(
         count_ahead(owner, Counted::Existing(name), batch);
         let outcome = owner.with_stream(batch, |stream, turn| {
             let mut info = described(stream, name, turn)?;
-            if with_history {
-                add_history(&mut info, stream, turn);
+            if let Some(lookup) = history {
+                add_history(&mut info, lookup, stream, turn);
             }
             Some(info)
         });

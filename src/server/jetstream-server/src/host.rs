@@ -286,6 +286,7 @@ impl JetStream {
         if self.context.is_stopping() {
             return Ok(());
         }
+        self.janitor.memory_streams.report_lost(&self.context, &self.accounts());
         if let Some(cluster) = self.cluster() {
             cluster.start(options, &self.context, &self.accounts).map_err(JetStreamError::Thread)?;
         } else if self.context.directory.is_clustered().is_ok_and(|is_clustered| is_clustered) {
@@ -492,6 +493,7 @@ impl JetStream {
         context.timers.stop();
         context.maintenance.stop();
         self.scrubber.signal.stop();
+        self.janitor.memory_streams.note(context, &self.accounts(), true);
         self.janitor.signal.stop();
         self.disabled_responders.close();
         self.close(|_| true);

@@ -37,6 +37,7 @@ mod journal_flusher;
 mod leftovers;
 mod memory;
 mod memory_limit;
+mod memory_streams;
 mod pool;
 mod quota;
 mod receivers;

@@ -25,6 +25,8 @@ pub const HOST_ACCOUNT: &str = "$G";
 pub const LOCK: &str = "lock";
 /// The file in [`OWN_DIR`] whose space a single server holds back for a full disk. It is no state, and no account can have this name.
 pub const SPARE: &str = ".spare";
+/// The file in [`OWN_DIR`] that names the streams which a single server has in memory. It is no state.
+pub const MEMORY_STREAMS: &str = ".memory-streams";
 /// A directory in [`OWN_DIR`] that exists while the state moves into the volume. Earlier releases take it for a format level that
 /// they do not support, so they do not start on a part of the state either.
 pub const MOVING: &str = ".levels/255";
@@ -246,7 +248,8 @@ pub fn has_state(disk: &dyn Disk, own_dir: &Path) -> disk::Result<bool> {
     let mut unlisted = vec![own_dir.to_owned()];
     while let Some(dir) = unlisted.pop() {
         let entries = list(disk, &dir)?;
-        if entries.iter().any(|entry| !entry.is_dir && entry.name != LOCK && entry.name != SPARE) {
+        let is_state = |name: &str| name != LOCK && name != SPARE && !name.starts_with(MEMORY_STREAMS);
+        if entries.iter().any(|entry| !entry.is_dir && is_state(&entry.name)) {
             return Ok(true);
         }
         // Only root may read the directory that ext4 has at the top of a volume.

@@ -49,6 +49,10 @@ macro_rules! stream_store {
             /// Whether a message exists and is not known to be damaged, durable or not. It reads no block.
             fn is_stored(&self, seq: u64) -> bool;
 
+            /// Returns the sequence and the time of the first match from `from` on. It reads no block: if that message is not in
+            /// memory, it returns a later one, or the time by which its block was complete.
+            fn next_stored_by(&self, filters: &[Filter], from: u64) -> Option<(u64, Timestamp)>;
+
             /// How much has been read, and when maintenance could free memory.
             fn cache_state(&self) -> CacheState;
 
@@ -194,6 +198,10 @@ macro_rules! stream_store {
         impl<B: Backing> StreamStore for BlockStore<B> {
             fn is_stored(&self, seq: u64) -> bool {
                 self.catalog().is_live(seq)
+            }
+
+            fn next_stored_by(&self, filters: &[Filter], from: u64) -> Option<(u64, Timestamp)> {
+                self.catalog().next_stored_by(filters, from)
             }
 
             fn memory_end(&self, seq: u64) -> Option<u64> {

@@ -20,6 +20,8 @@ pub const HISTORY_HEADER: &str = "Nats-Rs-History";
 pub struct ConsumerHistory {
     /// Messages that left the stream while they waited for a delivery, unless a request has deleted or purged them.
     pub removed_unread: Tally,
+    /// The last limit that has removed any of them. nats-rs 0.7.0 does not report it.
+    pub removed_by: Option<RemovingLimit>,
     /// Deliveries that were not acknowledged in time.
     pub timeouts: Tally,
     /// Acknowledgements that came after the timeout of their delivery.
@@ -84,6 +86,18 @@ impl ConsumerHistory {
     pub const fn has_many_late_acks(&self) -> bool {
         self.acks <= self.late_acks.count.saturating_mul(20)
     }
+}
+
+/// A limit of a stream as it was when it removed messages.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct RemovingLimit {
+    /// Its key in the configuration, such as `max_age`.
+    pub setting: String,
+    /// In messages, bytes or nanoseconds.
+    pub value: u64,
+    /// The messages that it has removed since another limit or value last did.
+    pub removed: Tally,
 }
 
 /// Events of one kind since the last pause of [`Tally::PAUSE`].

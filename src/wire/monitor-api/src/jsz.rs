@@ -370,6 +370,9 @@ pub struct JszOptions {
     pub latency: bool,
     /// Whether the recent past of consumers is reported. nats-server ignores this.
     pub history: bool,
+    /// Set for `/metrics`, which reads no file for that past. No request can set it.
+    #[serde(skip)]
+    pub is_scrape: bool,
 }
 
 impl JszOptions {
@@ -394,6 +397,7 @@ impl JszOptions {
             disk: query.boolean("disk")?,
             latency: query.boolean("latency")?,
             history: query.boolean("history")?,
+            is_scrape: false,
         })
     }
 

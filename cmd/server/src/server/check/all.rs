@@ -16,6 +16,7 @@ pub(super) async fn check(args: &Examination, invocation: &Invocation) -> Check 
         Ok(diagnosis) => diagnosis,
         Err(error) => {
             check.critical(error.summary());
+            check.add_failure_series();
             return check;
         }
     };
@@ -26,9 +27,13 @@ pub(super) async fn check(args: &Examination, invocation: &Invocation) -> Check 
             Severity::Notice => {}
         }
     }
+    check.add_series(&diagnosis);
     gauge(&mut check, "servers", "Servers that responded", diagnosis.servers.len());
     gauge(&mut check, "findings_critical", "Critical findings", diagnosis.count(Severity::Critical));
     gauge(&mut check, "findings_warning", "Warnings", diagnosis.count(Severity::Warning));
     check.ok_if_clean(format!("no problems in {}", coverage(&diagnosis)));
+    if !diagnosis.not_checked.is_empty() {
+        check.ok_if_clean(format!("only the system account can check {}", diagnosis.not_checked));
+    }
     check
 }

@@ -65,7 +65,7 @@ fn columns(rows: &[GatewayRow]) -> Columns<'_, GatewayRow, &str> {
         .minor()
         .number("ID", of_connection(|it| it.identity.cid.to_string()))
         .minor()
-        .text("Uptime", of_connection(|it| it.activity.uptime.clone()))
+        .text("Uptime", of_connection(|it| cmd_base::quantity::uptime(&it.activity.uptime)))
         .text("RTT", of_connection(|it| it.activity.rtt.clone()))
         .number(
             "Bytes",

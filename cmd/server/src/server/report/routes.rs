@@ -59,7 +59,7 @@ fn columns(rows: &[RouteRow]) -> Columns<'_, RouteRow, &str> {
         .minor()
         .number("ID", |row| row.route.identity.rid)
         .minor()
-        .text("Uptime", |row| &row.route.identity.uptime)
+        .text("Uptime", |row| cmd_base::quantity::uptime(&row.route.identity.uptime))
         .minor()
         .text("RTT", |row| &row.route.identity.rtt)
         .count("Subs", |row| row.route.activity.subscriptions)

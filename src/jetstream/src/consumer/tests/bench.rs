@@ -327,7 +327,7 @@ impl Bench {
 
     /// Opens the consumer from what a crash leaves on the disk.
     pub(super) fn history(&mut self) -> jetstream_api::history::ConsumerHistory {
-        call!(self, |consumer, upstream, context| consumer.history(upstream, context))
+        call!(self, |consumer, upstream, context| consumer.history(crate::Lookup::InFiles, upstream, context))
     }
 
     pub(super) fn crash(&mut self, outcome: CrashOutcome) {

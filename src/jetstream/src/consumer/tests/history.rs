@@ -94,10 +94,12 @@ fn a_delivered_message_is_not_lost() {
     let mut bench = bench();
     fetch(&mut bench);
     for seq in 1..=3 {
-        bench.consumer.record_removed(seq, b"s", bench.now.wall);
+        bench.consumer.record_removed(seq, b"s", bench.now.wall, || Some(("max_msgs", seq.max(2))));
         bench.remove(seq);
     }
     assert_eq!(bench.history().removed_unread.count, 2);
+    let limit = bench.history().removed_by.expect("a limit has removed them");
+    assert_eq!((limit.value, limit.removed.count), (3, 1), "a value is blamed only for its own removals");
 }
 
 #[test]

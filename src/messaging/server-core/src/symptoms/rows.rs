@@ -176,7 +176,8 @@ impl Rows {
                 }
             }
         }
-        report.rows.sort_by(|a, b| (b.is_change, b.last, &b.account).cmp(&(a.is_change, a.last, &a.account)));
+        report.rows.sort_by(|a, b| (b.last, &b.account).cmp(&(a.last, &a.account)));
+        report.rows.drain(..options.offset.min(report.rows.len()));
         report.omitted = report.rows.len().saturating_sub(EventsReport::ROWS_MAX) as u64;
         report.rows.truncate(EventsReport::ROWS_MAX);
         report
@@ -408,6 +409,7 @@ impl Row {
             last: before(now, now.mono.since(self.last)),
             detail: self.detail.to_string(),
             requester: self.requester.to_string(),
+            mark: self.first.nanos(),
             ..EventRow::default()
         };
         if reader == Reader::System {
@@ -477,7 +479,7 @@ mod tests {
         let report = read(&rows, Reader::Account("A"), 0, 900);
         assert_eq!((report.since, report.rows.len()), (Timestamp::EPOCH, ROWS_PER_REASON_MAX + 2));
         assert_eq!(report.rows.iter().map(|row| row.count).sum::<u64>(), 1 + 3 + 6000 + 1);
-        assert_eq!(report.rows[0].stream, "S");
+        assert_eq!(report.rows.last().unwrap().stream, "S");
         for subject in ["incident", "later"] {
             assert!(report.rows.iter().any(|row| row.subject == subject), "{subject}");
         }
@@ -496,9 +498,27 @@ mod tests {
         rows.sweep(at(5000).mono);
         assert_eq!(read(&rows, Reader::Account("quiet"), 0, 5000).rows.len(), 1);
         let busy = read(&rows, Reader::Account("busy4"), 0, 5000);
-        assert!(busy.since > at(4000).wall && busy.rows[0].subject == "4999", "{:?}", busy.since);
+        let latest = busy.rows.iter().find(|row| row.is_change).unwrap();
+        assert!(busy.since > at(4000).wall && latest.subject == "4999", "{:?}", busy.since);
         rows.sweep(at(500_000).mono);
         assert_eq!((rows.accounts.read().len(), rows.change_meter.used(), rows.counted_meter.used()), (0, 0, 0));
+    }
+
+    #[test]
+    fn a_response_has_the_latest_rows_of_any_kind_and_an_offset_leads_to_the_others() {
+        let rows = Rows::new(1 << 24);
+        rows.count("A", entry(on("early"), 1));
+        for number in 0..1200 {
+            rows.add_change("A", entry(on(&number.to_string()), 2));
+        }
+        rows.count("A", entry(on("late"), 3));
+        let page = |offset| {
+            let options = EventsOptions { offset, ..EventsOptions::default() };
+            rows.report(Reader::Account("A"), &options, Timestamp::EPOCH, at(4))
+        };
+        assert_eq!((page(0).rows[0].subject.as_str(), page(0).omitted), ("late", 202));
+        assert_eq!((page(1000).rows[201].subject.as_str(), page(1000).omitted), ("early", 0));
+        assert_eq!(page(usize::MAX).rows, []);
     }
 
     #[test]

@@ -117,8 +117,8 @@ pub(super) fn list(call: &mut Call<'_>, stream: &str) -> Outcome<ConsumerList> {
     let names = call.read_stream(&owner, public_names)?;
     let (range, Page { total, offset, limit }) = Page::cut(names.len(), request.offset, INFOS_MAX);
     let shown = names.get(range).unwrap_or_default();
-    let with_history = call.header(HISTORY_HEADER).is_some();
-    let consumers = describe_each(&owner, shown, with_history, call.batch).ok_or_else(|| call.ended())?;
+    let history = call.header(HISTORY_HEADER).map(|_| jetstream::Lookup::InFiles);
+    let consumers = describe_each(&owner, shown, history, call.batch).ok_or_else(|| call.ended())?;
     let total = total + offline.len() as u64;
     let mut list =
         ConsumerList { total, offset, limit, consumers, missing: offline.keys().cloned().collect(), offline };
@@ -144,7 +144,7 @@ pub(super) fn info(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<Co
     let mut info = call.run(&owner, |stream, turn| {
         let mut info = described_fully(stream, name, turn)?;
         if with_history {
-            add_history(&mut info, stream, turn);
+            add_history(&mut info, jetstream::Lookup::InFiles, stream, turn);
         }
         Some(info)
     })?;

@@ -20,6 +20,7 @@ use super::quarantine::Quarantine;
 use crate::account::JsAccounts;
 use crate::cluster::Cluster;
 use crate::context::JetStreamContext;
+use crate::memory_streams::MemoryStreams;
 use crate::stop_signal::StopSignal;
 
 /// The pause between two rounds, with and without deleted streams.
@@ -31,6 +32,7 @@ const IDLE_TICK: Duration = Duration::from_secs(1);
 pub(crate) struct Janitor {
     /// The thread ends after the erasures that wait.
     pub(crate) signal: StopSignal,
+    pub(crate) memory_streams: MemoryStreams,
 }
 
 impl Janitor {
@@ -54,6 +56,7 @@ impl Janitor {
         let accounts = Arc::clone(accounts);
         let run = move || {
             let mut runs = true;
+            let mut noted_at = context.clock.mono();
             let mut must_name_plain_text = context.settings().keys.is_some();
             while runs {
                 janitor.signal.pause(if context.deleted.bytes() == 0 { IDLE_TICK } else { TICK });
@@ -61,6 +64,11 @@ impl Janitor {
                 let round = || {
                     while !janitor.signal.has_stopped() && evict(&context, cluster.as_deref(), &accounts) {}
                     erase(Orphans { context: &context, cluster: cluster.as_deref() });
+                    if context.clock.mono().since(noted_at) >= MemoryStreams::INTERVAL {
+                        noted_at = context.clock.mono();
+                        let accounts = accounts.read().clone();
+                        janitor.memory_streams.note(&context, &accounts, false);
+                    }
                     if must_name_plain_text && plain_text::is_settled(&context, cluster.as_deref()) {
                         must_name_plain_text = false;
                         plain_text::warn(Orphans { context: &context, cluster: cluster.as_deref() });

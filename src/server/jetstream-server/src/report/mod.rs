@@ -153,7 +153,9 @@ impl Looking<'_> {
             (stream.info(false, turn.now), names)
         });
         let served = served.and_then(|(info, names)| {
-            let consumers = crate::consumer_infos::describe_each(owner, &names, options.history, self.batch);
+            let lookup = if options.is_scrape { jetstream::Lookup::InMemory } else { jetstream::Lookup::InFiles };
+            let history = options.history.then_some(lookup);
+            let consumers = crate::consumer_infos::describe_each(owner, &names, history, self.batch);
             Some((Some(info), consumers?))
         });
         let followed = || {

@@ -40,8 +40,11 @@ fn report(shared: &Shared, dial: &Dial, cause: &str) {
         Purpose::Leafnode(_) => "as leafnode to remote server".to_owned(),
         Purpose::ReplicationLink { .. } => "to a JetStream server".to_owned(),
     };
-    let example = || format!("{what}: {cause}");
-    shared.published.symptoms.record(monitor_api::Symptom::LinkUnreachable, "", shared.clock.mono(), example);
+    // The server's own name in its routes is only tried in case it gets further addresses.
+    if dial.own_addresses.is_empty() {
+        let example = || format!("{what}: {cause}");
+        shared.published.symptoms.record(monitor_api::Symptom::LinkUnreachable, "", shared.clock.mono(), example);
+    }
     match shared.peering.dial_failed(dial, cause, shared.clock.mono()) {
         Some(attempt) => tracing::error!("Error trying to connect {what} (attempt {attempt}): {cause}"),
         None => tracing::debug!("Error trying to connect {what}: {cause}"),

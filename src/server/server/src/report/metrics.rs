@@ -41,6 +41,7 @@ impl Reports {
                 disk: true,
                 latency: true,
                 history: true,
+                is_scrape: true,
                 limit: -1,
                 ..JszOptions::default()
             })
@@ -72,6 +73,7 @@ impl Reports {
         metrics.add("natsrs_faults", help, MetricKind::Counter, &labels, faults);
         let help = "Whether an operation on a file of JetStream has been under way for more than 2s";
         metrics.add("natsrs_disk_hangs", help, MetricKind::Gauge, &labels, f64::from(disk::hangs()));
+        self.add_certificates(&mut metrics, &labels);
         self.add_newcomers(&mut metrics, &labels);
         self.add_symptoms(&mut metrics, &varz.identity.server_id);
         super::rate_waits::add(&self.shared, &mut metrics, &labels);
@@ -87,6 +89,18 @@ impl Reports {
             jetstream.add_cluster_metrics(&mut metrics, &labels);
         }
         metrics
+    }
+
+    /// Of two certificates with the same labels, the one that expires first has the series.
+    fn add_certificates(&self, metrics: &mut Exposition, labels: &[(&str, &str)]) {
+        let name = "natsrs_certificate_expiry_timestamp_seconds";
+        let help = "When a certificate that the server presents or trusts expires, in seconds since 1970";
+        for end in &self.configured.load().certificate_ends {
+            let is_authority = end.is_authority.to_string();
+            let own = [("file", end.file.as_str()), ("subject", &end.subject), ("is_authority", &is_authority)];
+            let seconds = end.not_after.since(clock::Timestamp::EPOCH).as_secs_f64();
+            metrics.add(name, help, MetricKind::Gauge, &[labels, &own].concat(), seconds);
+        }
     }
 
     #[expect(clippy::cast_precision_loss, reason = "the format knows only floating point numbers")]

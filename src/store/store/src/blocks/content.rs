@@ -436,6 +436,11 @@ impl Content {
         self.slots_from(start).find(|slot| is_live(slot.seq))
     }
 
+    /// When the first record from `seq` on was stored.
+    pub(crate) fn time_of(&self, seq: u64) -> Option<Timestamp> {
+        self.offsets.get(self.place_of(seq)).map(|offset| self.time_at(*offset))
+    }
+
     fn time_at(&self, offset: u32) -> Timestamp {
         let field = self.bytes.get(offset as usize + 12..).and_then(|rest| rest.first_chunk::<8>());
         Timestamp::from_nanos(i64::from_le_bytes(*field.unwrap_or(&[0; 8])))

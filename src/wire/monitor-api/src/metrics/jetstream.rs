@@ -1,5 +1,7 @@
 //! Metrics of JetStream: the server, accounts, streams, consumers, sources and mirrors.
 
+use std::collections::BTreeMap;
+
 use clock::Timestamp;
 use go_json::OrderedJson;
 
@@ -143,13 +145,38 @@ fn add_stream(metrics: &mut Exposition, server_name: &str, labels: &OwnedLabels,
         figures.push(("limit_messages", messages, number(config, &["max_msgs"])));
     }
     add_all(metrics, &labels, "stream", &figures);
+    let mut origins: BTreeMap<_, usize> = BTreeMap::new();
     for source in &stream.sources {
+        *origins.entry(origin(source)).or_default() += 1;
+    }
+    for source in &stream.sources {
+        // The exporter has no such label, so only the sources that need it get it.
+        let is_shared = origins.get(&origin(source)).is_some_and(|count| *count > 1);
+        let labels =
+            if is_shared { extended(&labels, [("source_filter", &selection(source))]) } else { labels.clone() };
         add_upstream(metrics, &labels, "source", ["source_name", "source_api", "source_deliver"], source);
     }
     if let Some(mirror) = &stream.mirror {
         add_upstream(metrics, &labels, "mirror", ["mirror_name", "mirror_api", "mirror_deliver"], mirror);
     }
     labels
+}
+
+/// Returns the name of a source's or mirror's origin, and the prefixes that lead to it.
+fn origin(upstream: &OrderedJson) -> [&str; 3] {
+    [text(upstream, &["name"]), text(upstream, &["external", "api"]), text(upstream, &["external", "deliver"])]
+}
+
+/// Returns what tells sources of one origin apart: a filter, or transforms such as `a.> -> b.>, c.>`.
+fn selection(source: &OrderedJson) -> String {
+    let Some(OrderedJson::Array(transforms)) = source.get("subject_transforms") else {
+        return text(source, &["filter_subject"]).to_owned();
+    };
+    let shown = transforms.iter().map(|transform| match (text(transform, &["src"]), text(transform, &["dest"])) {
+        (filter, "") => filter.to_owned(),
+        (filter, destination) => format!("{filter} -> {destination}"),
+    });
+    shown.collect::<Vec<_>>().join(", ")
 }
 
 /// Whether a consumer disappears when it is unused. Its name seldom comes again, and a series by that name neither.
@@ -176,15 +203,8 @@ fn add_upstream(
     names: [&'static str; 3],
     upstream: &OrderedJson,
 ) {
-    let [name, api, deliver] = names;
-    let labels = extended(
-        labels,
-        [
-            (name, text(upstream, &["name"])),
-            (api, text(upstream, &["external", "api"])),
-            (deliver, text(upstream, &["external", "deliver"])),
-        ],
-    );
+    let values = origin(upstream);
+    let labels = extended::<3>(labels, std::array::from_fn(|index| (names[index], values[index])));
     let figures = [
         (format!("{kind}_lag"), format!("Number of messages a stream {kind} is behind"), "lag"),
         (
@@ -248,6 +268,10 @@ fn add_history(metrics: &mut Exposition, labels: &OwnedLabels, consumer: &Ordere
         let seconds = seconds_since(consumer, &["nats_rs_history", name, "last"]);
         seconds.is_some_and(|seconds| seconds < jetstream_api::history::Tally::PAUSE.as_secs_f64())
     };
+    if let Some(age) = seconds_since(consumer, &["nats_rs_history", "oldest_waiting"]) {
+        let help = "Age of the next message to deliver; it can be too low while that message is only on disk";
+        metrics.add_whole_asset("natsrs_consumer_", &borrowed(labels), &[("oldest_waiting_age_seconds", help, age)]);
+    }
     for (name, help) in TALLIES.into_iter().filter(|(name, _)| is_recent(name)) {
         let count = number(consumer, &["nats_rs_history", name, "count"]);
         metrics.add_whole_asset("natsrs_consumer_recent_", &borrowed(labels), &[(name, help, count)]);

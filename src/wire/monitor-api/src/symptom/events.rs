@@ -28,6 +28,8 @@ pub struct EventsOptions {
     /// Adds [`EventsReport::flows`].
     #[serde(skip_serializing_if = "Option::is_none")]
     pub flows: Option<crate::FlowsOptions>,
+    /// Leaves out so many of the latest rows, which earlier responses had. nats-rs 0.7.0 ignores this.
+    pub offset: usize,
 }
 
 /// What one server remembers.
@@ -37,7 +39,7 @@ pub struct EventsReport {
     /// It has forgotten nothing from this time on.
     #[serde(with = "time_or_epoch")]
     pub since: Timestamp,
-    /// At most [`Self::ROWS_MAX`]: the changes, then the others, each with the latest first.
+    /// At most [`Self::ROWS_MAX`]: the latest first.
     pub rows: Vec<EventRow>,
     /// Whether the reader is the system account, which can have the rows of any account.
     pub system: bool,
@@ -98,6 +100,9 @@ pub struct EventRow {
     /// Who has requested a change.
     #[serde(skip_serializing_if = "is_empty")]
     pub requester: String,
+    /// Tells it from rows with the same texts, in all responses of one server. nats-rs 0.7.0 has 0.
+    #[serde(skip_serializing_if = "is_empty")]
+    pub mark: u64,
 }
 
 /// Something that a client, an operator or the cluster has changed.

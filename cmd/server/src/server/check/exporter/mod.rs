@@ -23,9 +23,9 @@ const CHECKS_AT_ONCE: usize = 8;
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// File with the checks, in YAML or JSON
+    /// File with the checks, in YAML or JSON; without it, the findings of 'doctor'
     #[arg(long, value_name = "FILE")]
-    config: PathBuf,
+    config: Option<PathBuf>,
     /// Address to listen on [default: 127.0.0.1]
     #[arg(long, value_name = "ADDRESS")]
     host: Option<std::net::IpAddr>,
@@ -50,7 +50,7 @@ struct Config {
 }
 
 /// One check of the file.
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Default, Deserialize)]
 struct Entry {
     name: String,
     kind: String,
@@ -80,13 +80,24 @@ struct PreparedCheck {
 
 /// Serves the results of the checks at `/metrics` until a signal comes.
 pub(super) async fn run(args: &Args, namespace: &str, invocation: &Invocation) -> Result<(), CommandError> {
-    let checks = prepare(read(&args.config)?, invocation)?;
+    let config = match &args.config {
+        Some(path) => read(path)?,
+        None => {
+            let all = Entry { name: "Installation".to_owned(), kind: "all".to_owned(), ..Entry::default() };
+            Config { context: String::new(), checks: vec![all] }
+        }
+    };
+    let checks = prepare(config, invocation)?;
     let tls = args.https_certificate.as_deref().zip(args.https_key.as_deref());
     // Results name servers, streams and users: only the official tool shows them to other hosts by itself.
     let is_public = invocation.personality().is_official();
     let host = args.host.unwrap_or(if is_public { [0, 0, 0, 0].into() } else { [127, 0, 0, 1].into() });
     let listener = Listener::open((host, args.port).into(), tls).await?;
-    invocation.remark(&format!("Serving {} checks on {}", checks.len(), listener.url()));
+    invocation.remark(&format!(
+        "Serving {} on {}",
+        cmd_base::quantity::counted(checks.len() as u64, "check"),
+        listener.url()
+    ));
     // Two collectors at a time would double the load on the servers.
     let turn = Mutex::new(());
     let page = async || {

@@ -209,6 +209,23 @@ impl Catalog {
         Some(if index == self.last_index() { to } else { to.min(block.last.seq) })
     }
 
+    /// See [`crate::StreamStore::next_stored_by`].
+    pub(crate) fn next_stored_by(&self, filters: &[Filter], from: u64) -> Option<(u64, Timestamp)> {
+        let start = self.next_live_seq(from)?;
+        let block = self.blocks.get(self.block_index(start)?)?;
+        if let Some(piece) = block.piece(start)
+            && let Some(seq) = piece.content.first_match(filters, start, piece.to, &block.deleted)
+        {
+            return Some((seq, piece.content.time_of(seq)?));
+        }
+        if filters.is_empty() {
+            return Some((start, if start == block.first.seq { block.first.time } else { block.last.time }));
+        }
+        // The match can be in any later block. The last message is the one that a limit removes last.
+        let last = self.last();
+        Some((last.seq, last.time))
+    }
+
     pub(crate) fn edge_before(&self, index: usize) -> Edge {
         index.checked_sub(1).and_then(|before| self.blocks.get(before)).map(|block| block.last).unwrap_or_default()
     }
