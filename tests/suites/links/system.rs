@@ -111,6 +111,31 @@ fn servers_count_each_other_and_announce_their_shutdown() {
 }
 
 #[test]
+fn a_server_that_stops_publishes_one_disconnect_event_for_each_client() {
+    run(OURS, &[Signal::TERM, Signal::USR2], |network, signal| {
+        let lame_duck = "lame_duck_grace_period: \"1ms\"\nlame_duck_duration: \"30s\"";
+        let [a, b] = network.cluster("C", ["A", "B"], &[ACCOUNTS, lame_duck]);
+        let observers = [a.client("sys"), b.client("sys")];
+        let sids = observers.each_ref().map(|observer| observer.subscribe("$SYS.ACCOUNT.ONE.DISCONNECT"));
+        sync(&observers[1], &observers[0]);
+        let clients = [b.client("one"), b.client("one")];
+        let ids = clients.each_ref().map(|client| client.info()["client_id"].clone());
+        b.signal(signal);
+        // Lame duck mode closes the observer on that server first.
+        let present = if signal == Signal::TERM { 2 } else { 1 };
+        for (observer, sid) in observers.iter().zip(&sids).take(present) {
+            for id in &ids {
+                let event = json_of(&observer.next(sid));
+                assert!(event["client"]["id"] == *id && event["reason"] == "Server Shutdown", "{event}");
+            }
+        }
+        a.await_routes(0);
+        observers[0].flush();
+        assert_eq!(observers[0].take_subjects(), [""; 0]);
+    });
+}
+
+#[test]
 fn leafnodes_cause_connect_and_disconnect_events() {
     in_mixes(|network| {
         let h = network.start("H", &[ACCOUNTS, &hub("")]);

@@ -247,6 +247,8 @@ pub struct Connection {
     /// Where [`Self::record`] counts; `None` for the connections of the server itself.
     pub symptoms: Option<Arc<crate::Symptoms>>,
     pub(crate) is_end_recorded: AtomicBool,
+    /// Whether its disconnect event is published. At a stop, two threads may try that.
+    pub is_disconnect_published: AtomicBool,
     details: Mutex<ConnectionDetails>,
     trace_log: OnceLock<TraceLog>,
     translator: OnceLock<Arc<dyn Translator>>,
@@ -292,6 +294,7 @@ impl Connection {
             has_reply_permits: AtomicBool::new(false),
             symptoms: None,
             is_end_recorded: AtomicBool::new(false),
+            is_disconnect_published: AtomicBool::new(false),
             details: Mutex::new(ConnectionDetails::default()),
             trace_log: OnceLock::new(),
             translator: OnceLock::new(),

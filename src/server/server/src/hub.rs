@@ -10,7 +10,9 @@ use clock::{Clock, Rng};
 use jetstream_server::{JetStreamSwitch, Recovery};
 use options::{Loaded, LoggingOptions, Options};
 use protocol::ClosedReason;
-use server_core::{Batch, Connection, ConnectionCommand, Peer, Ping, Published, install_services, sweep_replies};
+use server_core::{
+    Batch, Connection, ConnectionCommand, ConnectionKind, Peer, Ping, Published, install_services, sweep_replies,
+};
 use server_links::{PeerSettings, PeerSetup, Peering, PortKind};
 use threads::fault::{self, Fault};
 use tokio::sync::{Notify, mpsc, oneshot, watch};
@@ -19,7 +21,7 @@ use crate::accounts::Accounts;
 use crate::client_label::ClientLabel;
 use crate::client_port::ClientPort;
 use crate::client_sockets::ClientPorts;
-use crate::events::{Events, Requests};
+use crate::events::{ClientEvent, Events, HUB_BATCH, Requests};
 use crate::hub_command::{HubCommand, JetStreamState};
 use crate::identity::{EMULATED_VERSION, IMPLEMENTATION, IMPLEMENTATION_VERSION, Identity};
 use crate::monitor_http::MonitorHttp;
@@ -581,6 +583,7 @@ impl Hub {
         end_mqtt_sessions(&self.shared).await;
         // Before the other connections close, so that clients with waiting pull requests are notified.
         self.jetstream.stop();
+        publish_disconnects(&self.shared).await;
         for connection in self.shared.registry.open() {
             connection.send(ConnectionCommand::Close(ClosedReason::ServerShutdown));
         }
@@ -640,6 +643,27 @@ async fn end_mqtt_sessions(shared: &Shared) {
         tracing::warn!(
             "JetStream has not confirmed the wills or last messages of {count} MQTT clients; they may be lost"
         );
+    }
+}
+
+/// Publishes the disconnect events of all clients and leafnodes, which are about to be closed.
+///
+/// A connection publishes its own event when it has ended. That would be too late for the subscribers on this server, and a client
+/// that does not read may not end before the threads do.
+async fn publish_disconnects(shared: &Shared) {
+    let mut leafnodes = shared.peering.connections();
+    leafnodes.retain(|it| it.kind == ConnectionKind::Leafnode && it.account().is_some());
+    let mut batch = Batch::new(HUB_BATCH, Rng::from_system());
+    let until = tokio::time::Instant::now() + STOP_GRACE;
+    for connection in shared.registry.open().into_iter().chain(leafnodes) {
+        // The events of 100,000 clients take about 70 MB, which is more than a route may queue.
+        while tokio::time::Instant::now() < until && Events::is_disconnect_congested(&shared.published, &connection) {
+            tokio::time::sleep(STOP_POLL).await;
+        }
+        batch.begin(shared.clock.now());
+        let event = ClientEvent::Disconnected(ClosedReason::ServerShutdown);
+        shared.events.tell(&mut batch, &shared.published, &connection, event);
+        batch.flush();
     }
 }
 

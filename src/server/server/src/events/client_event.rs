@@ -49,7 +49,12 @@ impl Events {
             }
             ClientEvent::Disconnected(reason) => {
                 let subject = server_subject::disconnect_event(account.name.as_str());
-                report_end(batch, system, &subject, reason);
+                // Unlike other events, this one is published also while the server stops.
+                let is_first = !connection.is_disconnect_published.swap(true, Ordering::Relaxed);
+                if is_first && system.interest.has_interest(subject.as_bytes()) {
+                    let event = self.end_event(batch, connection, account, reason);
+                    publish_event(batch, published, &view, system, &subject, &event);
+                }
                 if known.is_some() {
                     self.report_account_connections(batch, published, &view, account);
                 }
@@ -63,6 +68,14 @@ impl Events {
                 }
             }
         }
+    }
+
+    /// Whether a receiver of a connection's disconnect event has filled half of its queue.
+    pub(crate) fn is_disconnect_congested(published: &Published, connection: &Connection) -> bool {
+        let view = published.view();
+        let account = connection.account().unwrap_or_else(|| Arc::clone(&view.global_account));
+        let subject = server_subject::disconnect_event(account.name.as_str());
+        view.system_account.as_ref().is_some_and(|system| system.pressure(subject.as_bytes()) > 50)
     }
 
     /// Publishes a failed callout in the account of the service.

@@ -190,7 +190,7 @@ impl Events {
         self.say_goodbye(published, clock, server_subject::lame_duck_event);
     }
 
-    /// The server stops; from now on, nothing is said any more.
+    /// The server stops. From now on, it publishes only disconnect events: a report would make other servers count it again.
     pub(crate) fn shutdown(&self, published: &Published, clock: &Clock) {
         self.say_goodbye(published, clock, server_subject::shutdown_event);
         self.is_silent.store(true, Ordering::Relaxed);
