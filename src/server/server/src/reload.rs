@@ -135,7 +135,7 @@ impl Hub {
 
     /// Lets every connection look at the new state; those that are too many now are closed, the newest first.
     fn report_connections(&self, plan: &ReloadPlan) {
-        let sends_info = plan.has(|change| matches!(change, ChangeKind::MaxPayload | ChangeKind::ClientAdvertise));
+        let sends_info = plan.has(|change| matches!(change, ChangeKind::ClientAdvertise));
         let connections = self.shared.registry.open();
         for connection in &connections {
             connection.send(ConnectionCommand::Reauthorize);

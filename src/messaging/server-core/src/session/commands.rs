@@ -92,7 +92,13 @@ impl ClientSession {
         if self.phase == Phase::Active {
             self.renew_grant(batch);
         }
+        let old_payload_max = self.limits.payload_max;
         self.apply_limits();
+        // Clients check sizes themselves. Before the first PONG, the INFO that follows it has the new limit.
+        let takes_info = self.identity.first_pong_sent && self.options.protocol >= 1 && self.phase != Phase::Closed;
+        if takes_info && self.limits.payload_max != old_payload_max {
+            self.send_info(batch, InfoCause::Update);
+        }
         let has_too_many = self.subscriptions_max().is_some_and(|max| self.subscription_count() as u64 > max);
         if self.phase == Phase::Active && has_too_many {
             let told = Some(ServerError::MaximumSubscriptionsExceeded);
