@@ -214,3 +214,47 @@ fn relayed_requests_that_are_dropped_are_logged_and_counted() {
     };
     retry("the report", is_reported).unwrap();
 }
+
+#[test]
+fn the_request_of_a_worker_that_has_left_an_importing_account_ends() {
+    let accounts = r#"
+        accounts {
+          APP { jetstream: enabled, users: [{user: app, password: app}], exports: [{service: "$JS.API.>", response_type: stream}] }
+          CREW { users: [{user: crew, password: crew}], imports: [{service: {account: APP, subject: "$JS.API.CONSUMER.MSG.NEXT.S.C"}}] }
+          SYS { users: [{user: sys, password: sys}] }
+        }
+        system_account: SYS
+        no_auth_user: app"#;
+    let port = ReservedPort::new().unwrap();
+    let launch = Cluster::launch(Implementation::NatsRs, 4).accounts(accounts).without_jetstream(3);
+    let cluster = launch.config_of(3, format!("leafnodes {{ listen: \"{}\" }}", port.address())).start().unwrap();
+    let remote = format!("leafnodes {{ remotes: [{{url: \"nats://crew:crew@{}\"}}] }}", port.address());
+    let leaf = Launch::new(Implementation::NatsRs).config(remote).start().unwrap();
+    let leader = create(&cluster, 3);
+    let follower = (leader + 1) % 3;
+    let mut behind_leaf = Client::connect(leaf.address(), "").unwrap();
+    let is_served = || {
+        let status = behind_leaf.request(PULL, &[], br#"{"no_wait":true}"#)?.headers;
+        Ok(status.contains("404").then_some(()).ok_or(status)?)
+    };
+    retry("the import on the leafnode", is_served).unwrap();
+
+    let mut stays = cluster.client_as(follower, "crew").unwrap();
+    let reply = pull(&cluster, &mut stays, 1);
+    for mut leaves in [cluster.client_as(follower, "crew").unwrap(), cluster.client_as(3, "crew").unwrap(), behind_leaf]
+    {
+        pull(&cluster, &mut leaves, 2);
+        drop(leaves);
+        let has_ended = || {
+            let info = cluster.api("CONSUMER.INFO.S.C", &Value::Null)?;
+            Ok((info["num_waiting"] == 1).then_some(()).ok_or_else(|| info.to_string())?)
+        };
+        retry("the end of the request", has_ended).unwrap();
+    }
+    let mut publisher = cluster.client(leader).unwrap();
+    for job in ["1", "2", "3"] {
+        publisher.request("S", &[], job.as_bytes()).unwrap();
+        let delivered = stays.wait_for(&reply, |message| !message.reply.is_empty()).unwrap();
+        assert_eq!(delivered.payload, job.as_bytes());
+    }
+}

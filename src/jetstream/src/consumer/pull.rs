@@ -240,6 +240,15 @@ impl Pulls {
         self.waiting.hold(reply, until);
     }
 
+    /// Drops the request of another account with this reply subject, to which a gateway may have added a prefix.
+    ///
+    /// Servers make up those subjects, and no client can guess them. So no client can cancel the request of another.
+    pub(super) fn cancel(&mut self, reply: &[u8]) {
+        if reply.starts_with(b"_R_.") {
+            self.waiting.retain(|request| !request.reply.ends_with(reply));
+        }
+    }
+
     /// Begins a call of the delivery loop.
     pub(super) fn start_round(&mut self) {
         self.round += 1;

@@ -1,7 +1,7 @@
 //! What a consumer does with pull requests where that depends on its messages. `pull.rs` has the rules of the requests themselves.
 
 use clock::Moment;
-use jetstream_api::pull::decode_next;
+use jetstream_api::pull::{CANCEL, decode_next};
 use jetstream_api::request::NextRequest;
 use jetstream_api::{ApiError, Nanos, check_consumer_unpin};
 
@@ -23,6 +23,9 @@ impl Consumer {
     pub fn handle_pull(&mut self, reply: &[u8], headers: &[u8], body: &[u8], context: &mut StreamContext<'_>) {
         let now = self.read_time(context);
         if reply.is_empty() {
+            if let Some(cancelled) = body.strip_prefix(CANCEL) {
+                self.pulls.cancel(cancelled);
+            }
             return;
         }
         self.history.record_pull(now);

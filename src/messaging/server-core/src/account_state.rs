@@ -9,6 +9,7 @@ use parking_lot::Mutex;
 use protocol::{Word, WordBuf};
 
 use crate::batch::OutCount;
+use crate::imported_pulls::ImportedPulls;
 use crate::imports::{ReplyRoutes, secret_name};
 use crate::interest::{Interest, Matches, Scope};
 use crate::internal::{InternalReceiver, ResponseWatcher};
@@ -108,6 +109,7 @@ pub struct AccountState {
     pub response_watcher: OnceLock<Box<dyn ResponseWatcher>>,
     /// Answers of measured services that its own clients wait for; the lock is a leaf.
     pub(crate) awaited_replies: AwaitedReplies,
+    pub(crate) imported_pulls: ImportedPulls,
     pub(crate) remote_latencies: crate::remote_latency::RemoteLatencies,
     /// The subscriptions that stand for service imports; the lock is a leaf but for the interest.
     pub(crate) services: Mutex<Vec<SubscriptionRef>>,
@@ -137,6 +139,7 @@ impl AccountState {
             reply_routes: ReplyRoutes::default(),
             response_watcher: OnceLock::new(),
             awaited_replies: AwaitedReplies::default(),
+            imported_pulls: ImportedPulls::default(),
             remote_latencies: Default::default(),
             services: Mutex::new(Vec::new()),
             for_leafnodes: Mutex::default(),

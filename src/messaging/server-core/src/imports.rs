@@ -15,6 +15,7 @@ use arc_swap::ArcSwap;
 use clock::{Moment, Rng};
 use hashbrown::HashMap;
 use jetstream_api::api_subjects::{ACK_PREFIX, AckRoute, AckSubject};
+use jetstream_api::pull::{CANCEL, is_pull_subject};
 use jetstream_api::short_hash;
 use meter::Charge;
 use monitor_api::message_trace::TRACE_DESTINATION;
@@ -25,10 +26,11 @@ use protocol::{Word, has_header, set_header};
 use crate::account_state::AccountState;
 use crate::batch::Batch;
 use crate::deliver::{Message, Publisher, deliver};
+use crate::imported_pulls::PullPlace;
 use crate::interest::{Matches, Scope};
 use crate::latency::{self, Measured, Outcome};
 use crate::peer::{Ingress, without_prefix};
-use crate::publish_internal::count_at_once;
+use crate::publish_internal::{count_at_once, publish_all};
 use crate::subscription::{Receiver, SubscriptionRef};
 use crate::view::{ServerCounters, ServerView};
 use crate::{remote_latency, trace};
@@ -144,6 +146,8 @@ struct ReplyRoute {
 struct ReplyTerms {
     response: ResponseKind,
     threshold: Duration,
+    /// Whether they go to a pull request that may wait on another server, see [`crate::imported_pulls`].
+    is_pull: bool,
 }
 
 /// A route that has been taken out, or may be used again.
@@ -414,6 +418,11 @@ pub(crate) fn send_request(
     let terms = ReplyTerms {
         response: export.map(|export| export.response).unwrap_or_default(),
         threshold: export.map_or(THRESHOLD, |export| export.threshold),
+        // A reply subject without interest from the start may have its subscriber behind a gateway.
+        is_pull: is_pull_subject(&subject)
+            && from.may_command
+            && route.exporter.interest.has_remote()
+            && from.account.has_receiver(message.reply),
     };
     let Some(reply) = reply_in(batch, from, message, &route.exporter, terms, measured) else {
         if let Some(connection) = from.connection {
@@ -445,6 +454,15 @@ pub(crate) fn send_request(
     }
     let is_only_traced = from.trace.is_some_and(trace::Trace::is_only);
     let ends_here = is_only_traced && publisher.trace.is_none();
+    if terms.is_pull && !reply.is_empty() && !is_only_traced {
+        let place = PullPlace {
+            inbox: (**message.reply).into(),
+            exporter: route.exporter.name.clone(),
+            subject: (*subject).into(),
+            reply: reply.clone(),
+        };
+        from.account.imported_pulls.insert(place, &body[header_length..]);
+    }
     let delivered = !ends_here && deliver_matching(batch, &publisher, &request);
     if (!delivered || is_only_traced) && !reply.is_empty() {
         let measured = route.exporter.reply_routes.remove(&reply);
@@ -488,7 +506,7 @@ fn trace_destination(batch: &Batch, trace: &trace::Trace, publisher: &Publisher<
     let route = exporter.interest.has_remote().then(|| ReplyRoute {
         importer: Arc::clone(importer),
         reply: destination.as_bytes().into(),
-        terms: ReplyTerms { response: ResponseKind::Stream, threshold: TRACE_THRESHOLD },
+        terms: ReplyTerms { response: ResponseKind::Stream, threshold: TRACE_THRESHOLD, is_pull: false },
         until: batch.now.mono + TRACE_THRESHOLD,
         may_command: false,
         measured: None,
@@ -526,7 +544,8 @@ fn reply_in(
         is_batch: false,
     };
     if let Some((shared, place)) = split_batch_reply(message.reply) {
-        let terms = ReplyTerms { response: ResponseKind::Stream, threshold: terms.threshold.min(BATCH_THRESHOLD) };
+        let terms =
+            ReplyTerms { response: ResponseKind::Stream, threshold: terms.threshold.min(BATCH_THRESHOLD), ..terms };
         let subject = to.reply_routes.insert_batch(
             to,
             ReplyRoute { is_batch: true, ..route_to(shared, terms, None) },
@@ -635,6 +654,10 @@ pub(crate) fn send_answer(batch: &mut Batch, from: &Publisher<'_>, message: &Mes
     if route.is_batch == place.is_empty() {
         return false;
     }
+    if route.terms.is_pull {
+        let status = message.reply.is_empty().then_some(message.body);
+        route.importer.imported_pulls.handle_response(&route.reply, key, status);
+    }
     let Some(import_chain) = ImportChain::answer(from) else { return false };
     // An answer may itself ask for one. Where too many are waited for, it arrives all the same.
     let reply = reply_in(batch, from, message, &route.importer, route.terms, None).unwrap_or_default();
@@ -682,6 +705,32 @@ pub fn sweep_replies(batch: &mut Batch, counters: &ServerCounters, view: &Server
     for measured in account.reply_routes.sweep(batch.now.mono, view) {
         let outcome = Outcome::Failed(LatencyStatus::ServiceTimeout);
         count_at_once(batch, counters, |batch| latency::report(batch, view, account, &measured, outcome));
+    }
+    cancel_abandoned_pulls(batch, counters, view, account, b">");
+}
+
+/// Cancels the pull requests of `account` whose responses would reach nobody, among those whose inboxes may match `filter`. What
+/// was touched is still to be flushed.
+pub(crate) fn cancel_abandoned_pulls(
+    batch: &mut Batch,
+    counters: &ServerCounters,
+    view: &ServerView,
+    account: &AccountState,
+    filter: &[u8],
+) {
+    if account.imported_pulls.is_empty() {
+        return;
+    }
+    for place in account.imported_pulls.candidates(filter) {
+        let exporter = view.accounts.get(&place.exporter).map(|entry| &entry.state);
+        if exporter.is_some_and(|exporter| exporter.reply_routes.is_awaited(&place.reply)) {
+            continue;
+        }
+        account.imported_pulls.remove(&place);
+        let body = [CANCEL, &place.reply, b"\r\n"].concat();
+        if let (Some(exporter), Some(message)) = (exporter, Message::checked(&place.subject, b"", None, &body)) {
+            publish_all(batch, counters, view, exporter, std::iter::once((message, true)));
+        }
     }
 }
 

@@ -22,6 +22,7 @@ mod deliver;
 mod event_source;
 mod flows;
 mod frames;
+mod imported_pulls;
 mod imports;
 mod interest;
 mod interest_watch;

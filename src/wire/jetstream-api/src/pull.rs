@@ -30,6 +30,19 @@ pub fn decode_next(body: &[u8]) -> Result<NextRequest, String> {
     Ok(NextRequest { batch: number.unwrap_or(1), ..NextRequest::default() })
 }
 
+/// What precedes a reply subject in a pull request that has none itself. It cancels the waiting request with that reply subject.
+///
+/// Servers send it for requests that have passed an import. nats-server and releases up to 0.7.0 ignore it.
+pub const CANCEL: &[u8] = b"+CANCEL ";
+
+/// Whether this is the subject of a pull request, with or without a domain.
+#[inline]
+pub fn is_pull_subject(subject: &[u8]) -> bool {
+    const VERB: &[u8] = b"API.CONSUMER.MSG.NEXT.";
+    let Some(rest) = subject.strip_prefix(b"$JS.") else { return false };
+    rest.starts_with(VERB) || rest.splitn(2, |byte| *byte == b'.').nth(1).is_some_and(|rest| rest.starts_with(VERB))
+}
+
 /// What a client says of a delivered message.
 ///
 /// Source: NATS documentation, "Consumers", acknowledging.

@@ -9,7 +9,7 @@ use protocol::ServerError;
 use super::{ClientSession, LogLine, Shadow};
 use crate::account_state::AccountState;
 use crate::batch::Batch;
-use crate::imports::{ImportingSubscription, end_unwanted, reuse};
+use crate::imports::{ImportingSubscription, cancel_abandoned_pulls, end_unwanted, reuse};
 use crate::peer::{HAND_OVER_PREFIX, SERVER_QUEUE};
 use crate::subscription::{Receiver, Subscription, SubscriptionRef};
 
@@ -209,10 +209,11 @@ impl ClientSession {
             if subscription.close() {
                 account.interest.remove_in(Some(batch), subscription);
             }
+            let subject = subscription.subject().as_bytes();
             if !account.awaited_replies.is_empty() {
-                let subject = subscription.subject().as_bytes();
                 end_unwanted(batch, &self.published.counters, &self.view, account, subject);
             }
+            cancel_abandoned_pulls(batch, &self.published.counters, &self.view, account, subject);
         }
         self.connection.counters.subscriptions.fetch_sub(1, Ordering::Relaxed);
         self.published.counters.subscriptions.fetch_sub(1, Ordering::Relaxed);
