@@ -153,7 +153,7 @@ impl Node {
         published: &Arc<Published>,
         clock: &Clock,
     ) -> Result<Arc<Self>, NodeError> {
-        if options.cluster.routes.is_empty() && options.system_remotes().next().is_none() {
+        if options.lacks_jetstream_routes() {
             return Err(NodeError::NoRoutes);
         }
         let disk: Arc<dyn Disk> = Arc::new(RealDisk);

@@ -86,6 +86,11 @@ impl Options {
             && (self.cluster.listen.port.is_some() || self.gateway.listen.port.is_some() || extends())
     }
 
+    /// Whether JetStream is shared, but no route or hub leads to another server. It cannot start then.
+    pub fn lacks_jetstream_routes(&self) -> bool {
+        self.has_clustered_jetstream() && self.cluster.routes.is_empty() && self.system_remotes().next().is_none()
+    }
+
     /// Whether `extension_hint` says that this server shares the JetStream of its hub.
     pub fn will_extend(&self) -> bool {
         self.jetstream.extension_hint.as_deref() == Some("will_extend")

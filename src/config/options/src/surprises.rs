@@ -1,5 +1,8 @@
 //! Valid settings that do not do what their names suggest.
 
+use account::{Export, ExportKind, ResponseKind};
+use subject::overlap::filters_overlap;
+
 use crate::error::Warning;
 use crate::options::Options;
 use crate::origin::Origins;
@@ -42,6 +45,24 @@ pub fn surprises(options: &Options, origins: &Origins) -> Vec<Warning> {
             warn(path, format!("{path:?} has no effect: {reason}"));
         }
     }
+    let system = options.system_account();
+    for account in options.accounts.accounts.iter().filter(|account| Some(&account.name) != system.as_ref()) {
+        for (at, export) in single_pull_exports(&account.exports) {
+            let message = format!(
+                "the export {:?} allows one response for each request, so a pull request of another account gets only its first \
+                 message; add \"response_type: stream\"",
+                export.subject
+            );
+            warn(&format!("accounts.{}.exports.{at}", account.name), message);
+        }
+    }
+    // It is no error of `validate`, which also judges reloads: a server that runs can do without its routes.
+    if options.lacks_jetstream_routes() {
+        let message = "JetStream cluster requires configured routes, or the server cannot start; list the servers of the cluster \
+                       in cluster.routes";
+        let position = origins.first_of(&["cluster", "gateway"]).cloned();
+        warnings.push(Warning { position, message: message.to_owned(), fails_check: true });
+    }
     // The server still starts, so that the streams which it has keep serving its clients.
     if options.will_extend()
         && let Some(message) = crate::missing_remotes(options)
@@ -50,6 +71,31 @@ pub fn surprises(options: &Options, origins: &Origins) -> Vec<Warning> {
         warnings.push(Warning { position, message, fails_check: true });
     }
     warnings
+}
+
+/// Returns the exports of an account that give a pull request only one response, with their indexes.
+fn single_pull_exports(exports: &[Export]) -> Vec<(usize, &Export)> {
+    // Workers can import that one instead.
+    if exports.iter().filter_map(pull_responses).any(|kind| kind != ResponseKind::Singleton) {
+        return Vec::new();
+    }
+    let mut found: Vec<_> = exports.iter().enumerate().filter(|(_, export)| pull_responses(export).is_some()).collect();
+    // Mirrors and sources need this export too, and they neither pull nor acknowledge.
+    if !exports.iter().any(|export| export.subject.starts_with("$JS.ACK.")) {
+        found.retain(|(_, export)| !export.subject.ends_with(".API.CONSUMER.>"));
+    }
+    found
+}
+
+/// Returns the kind of responses of an export of the JetStream API, if it includes pull requests.
+fn pull_responses(export: &Export) -> Option<ResponseKind> {
+    let ExportKind::Service(service) = &export.kind else { return None };
+    let rest = export.subject.strip_prefix("$JS.")?;
+    let without_domain = match rest.split_once('.') {
+        Some((_, api)) if api.starts_with("API.") => api,
+        Some(_) | None => rest,
+    };
+    filters_overlap(without_domain, "API.CONSUMER.MSG.NEXT.*.*").then_some(service.response)
 }
 
 #[cfg(test)]
@@ -79,6 +125,34 @@ mod tests {
             assert!(warning.starts_with("a.conf:2:") && warning.contains("has no effect"), "{warning}");
             assert!(key.is_some_and(|key| warning.contains(key)), "{warning}");
         }
+    }
+
+    #[test]
+    fn an_export_of_pull_requests_needs_a_stream_of_responses() {
+        let of = |exports: &str| warnings(&format!("accounts {{ A {{ exports: [\n{exports}] }} }}"));
+        for subject in ["$JS.API.>", "$JS.>", "$JS.hub.API.>", "$JS.API.CONSUMER.MSG.NEXT.S.C"] {
+            let found = of(&format!("{{service: {subject:?}}}"));
+            assert!(found.len() == 1 && found[0].starts_with("a.conf:2:") && found[0].contains(subject), "{found:?}");
+            assert_eq!(of(&format!("{{service: {subject:?}, response_type: stream}}")), [""; 0]);
+        }
+        for subject in
+            [">", "$JS.ACK.>", "$JS.FC.>", "$JS.API.STREAM.>", "$JS.API.CONSUMER.>", "$JS.API.CONSUMER.INFO.>"]
+        {
+            assert_eq!(of(&format!("{{service: {subject:?}}}")), [""; 0]);
+        }
+        assert_eq!(of(r#"{service: "$JS.API.CONSUMER.>"}, {service: "$JS.ACK.>"}"#).len(), 1);
+        let both = r#"{service: "$JS.API.>"}, {service: "$JS.API.CONSUMER.MSG.NEXT.>", response_type: stream}"#;
+        assert_eq!(of(both), [""; 0]);
+    }
+
+    #[test]
+    fn a_jetstream_cluster_needs_routes() {
+        for peers in ["cluster { name: C, port: 1 }", "gateway { name: C, port: 1 }"] {
+            let found = warnings(&format!("jetstream: true\n{peers}"));
+            assert!(found.len() == 1 && found[0].starts_with("a.conf:2:") && found[0].contains("routes"), "{found:?}");
+            assert_eq!(warnings(peers), [""; 0]);
+        }
+        assert_eq!(warnings("jetstream: true\ncluster { name: C, port: 1, routes: [\"nats://a:1\"] }"), [""; 0]);
     }
 
     #[test]
