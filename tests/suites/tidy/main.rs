@@ -183,7 +183,7 @@ fn what_only_linux_has_is_in_one_crate() {
 }
 
 /// Settings that only `options` reads: to decide another setting, to reject a feature, or to warn.
-const SETTINGS_OF_OPTIONS: [&str; 13] = [
+const SETTINGS_OF_OPTIONS: [&str; 14] = [
     "allows_insecure_suites",
     "extension_hint",
     "has_no_system_account",
@@ -197,6 +197,7 @@ const SETTINGS_OF_OPTIONS: [&str; 13] = [
     "profile_port",
     "srk_password",
     "tpm",
+    "verifies_if_given",
 ];
 
 /// Settings without effect, each with its key, which `docs/supported.md` must list.

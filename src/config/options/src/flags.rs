@@ -126,6 +126,7 @@ impl TlsFlags {
             verification: PeerVerification {
                 ca_file: self.ca_file.as_deref().and_then(text).or(in_file.verification.ca_file),
                 verify: self.verify.unwrap_or(in_file.verification.verify),
+                verifies_if_given: self.verify.is_none() && in_file.verification.verifies_if_given,
                 ..in_file.verification
             },
             ..in_file

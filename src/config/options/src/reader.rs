@@ -464,7 +464,7 @@ fn integer(value: &Value, letters: LetterUnits) -> Option<i64> {
 }
 
 /// A flag, also one in quotes.
-fn boolean(value: &Value) -> Option<bool> {
+pub(crate) fn boolean(value: &Value) -> Option<bool> {
     let of_text = |text: &str| match text.to_ascii_lowercase().as_str() {
         "true" | "yes" | "on" => Some(true),
         "false" | "no" | "off" => Some(false),

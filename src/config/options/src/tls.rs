@@ -9,7 +9,7 @@ use crate::error::ProblemKind;
 use crate::field::{Field, FieldKind};
 use crate::ocsp::{OcspCacheOptions, OcspOptions, OcspPeerOptions, read_peer};
 use crate::options::Options;
-use crate::reader::Reader;
+use crate::reader::{Reader, boolean};
 
 /// How long a TLS handshake may take by default.
 pub const TLS_TIMEOUT: Duration = Duration::from_secs(2);
@@ -54,6 +54,8 @@ pub struct PeerVerification {
     pub ca_file: Option<String>,
     /// Peers need a certificate.
     pub verify: bool,
+    /// `verify: optional`: peers may have a certificate, which must then be valid. [`Self::verify`] overrides it.
+    pub verifies_if_given: bool,
     /// `verify_and_map`: the certificate says which user it is.
     pub maps_to_user: bool,
     /// `verify_cert_and_check_known_urls`: the certificate must name a configured route or gateway.
@@ -63,6 +65,18 @@ pub struct PeerVerification {
     /// SHA-256 of accepted public keys, lower case hex; empty accepts any.
     pub pinned_certs: BTreeSet<String>,
     pub ocsp: Option<OcspPeerOptions>,
+}
+
+impl PeerVerification {
+    /// Whether the handshake asks peers for a certificate.
+    pub fn requests_certificate(&self) -> bool {
+        self.verify || self.verifies_if_given
+    }
+
+    /// Whether it does, and accepts a peer that has none.
+    pub fn is_certificate_optional(&self) -> bool {
+        self.verifies_if_given && !self.verify
+    }
 }
 
 /// Which cryptography is offered. Empty lists mean the defaults.
@@ -164,7 +178,12 @@ pub(crate) const TLS: &[Field<Draft>] = &[
         "Several certificates: [{cert_file, key_file}].",
         read_certificates,
     ),
-    Field::boolean(&["verify"], "Require client certificates (false).", |d| &mut d.options.verification.verify),
+    Field::new(
+        &["verify"],
+        FieldKind::BooleanOrText,
+        "Require client certificates: true, false, or optional to verify only those that clients present (false).",
+        read_verify,
+    ),
     Field::new(
         &["verify_and_map"],
         FieldKind::Boolean,
@@ -346,6 +365,17 @@ fn read_min_version(draft: &mut Draft, text: String, entry: &ConfEntry, reader: 
         "1.3" => draft.options.protocol.min_version = TlsVersion::Tls13,
         "1.0" | "1.1" => reader.bad_value(entry, format!("TLS {text} is not supported; the versions are 1.2 and 1.3")),
         _ => reader.bad_value(entry, "the versions are 1.2 and 1.3"),
+    }
+}
+
+/// `optional` does not withdraw what the use of the block or another key requires.
+fn read_verify(draft: &mut Draft, entry: &ConfEntry, reader: &mut Reader<'_>) {
+    let verification = &mut draft.options.verification;
+    match (boolean(&entry.value), entry.value.kind.as_text()) {
+        (Some(is_on), _) => verification.verify = is_on,
+        (None, Some(text)) if text.eq_ignore_ascii_case("optional") => verification.verifies_if_given = true,
+        (None, Some(_)) => reader.bad_value(entry, "this is true, false or optional"),
+        (None, None) => reader.wrong_type(entry, FieldKind::BooleanOrText),
     }
 }
 

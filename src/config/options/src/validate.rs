@@ -141,7 +141,7 @@ impl Check<'_> {
         self.fail_if(lacks_tls, &["https_port", "https"], "TLS cert and key required for HTTPS");
         let asks_ocsp_alone = self.options.tls.block.as_ref().is_some_and(|tls| {
             let verification = &tls.verification;
-            verification.ocsp.as_ref().is_some_and(|ocsp| ocsp.verify) && !verification.verify
+            verification.ocsp.as_ref().is_some_and(|ocsp| ocsp.verify) && !verification.requests_certificate()
         });
         self.fail_if(
             asks_ocsp_alone,

@@ -362,6 +362,10 @@ impl Driver {
         let Some(check) = tls.ocsp.clone() else { return Ok(()) };
         let chain = self.link.agreement(|stream| stream.peer_certificates().to_vec());
         let Some((_, chain)) = chain else { return Err(self.handshake_failed("nothing was agreed on")) };
+        // The handshake accepts that only with `verify: optional`.
+        if chain.is_empty() && self.authorities.is_some() {
+            return Ok(());
+        }
         let left = (until + self.admission.waited).since(self.now());
         let turn = self.wait_for_turn(&self.context.ocsp_cache_turns, || {}).await?;
         let (lookup, shown) = (check.clone(), chain.clone());

@@ -156,6 +156,11 @@ impl Authenticator {
             || self.table.has_nkeys()
     }
 
+    /// Whether anyone gets into the global account, because there are no logins, or only those of the system account.
+    pub fn has_no_logins(&self) -> bool {
+        !self.is_required() || self.is_system_account_only
+    }
+
     /// `auth_required` of INFO: false too where clients without credentials become the `no_auth_user`.
     ///
     /// Observed: nats-server 2.15.1 says true where only the system account has users, and lets everybody in.

@@ -13,9 +13,15 @@ use rustls::{CertificateError, DigitallySignedStruct, DistinguishedName, Error, 
 pub(super) struct DirectlyIssued {
     pub(super) strict: Arc<dyn ClientCertVerifier>,
     pub(super) authorities: Arc<Authorities>,
+    /// Whether a client may present no certificate.
+    pub(super) is_optional: bool,
 }
 
 impl ClientCertVerifier for DirectlyIssued {
+    fn client_auth_mandatory(&self) -> bool {
+        !self.is_optional
+    }
+
     fn root_hint_subjects(&self) -> &[DistinguishedName] {
         self.strict.root_hint_subjects()
     }

@@ -8,6 +8,7 @@ mod direct;
 mod ends;
 mod error;
 mod ocsp;
+mod optional;
 mod own_chains;
 mod peer;
 mod pins;
@@ -96,7 +97,7 @@ pub(crate) struct ListenerTls {
 }
 
 /// Checks the files of all `tls` blocks that a server would use, without starting anything. Returns a warning for each of its
-/// certificates that a server or tool like this one would reject.
+/// certificates that a server or tool like this one would reject, and for each port on which `verify: optional` admits anyone.
 ///
 /// # Errors
 /// Files, keys and names that can't be used.
@@ -118,6 +119,7 @@ pub fn check_tls(options: &options::Options) -> Result<Vec<String>, TlsError> {
     for tls in published::read_soliciting(options, &Arc::default(), &clock)? {
         judge(&tls.block, &tls.certificates, Usage::Client);
     }
+    warnings.extend(optional::warnings(options));
     warnings.sort();
     warnings.dedup();
     Ok(warnings)
@@ -149,7 +151,9 @@ impl ListenerTls {
         let certificates = Arc::new(load_certificates(options, block, &offer)?);
         let (config, authorities) = client_config(block, &offer, &certificates)?;
         let staples = staples(options, block, &certificates, &offer, store_dir, clock)?;
-        if block.verification.ocsp.as_ref().is_some_and(|peer| peer.verify) && !block.verification.verify {
+        if block.verification.ocsp.as_ref().is_some_and(|peer| peer.verify)
+            && !block.verification.requests_certificate()
+        {
             return Err(TlsError::OcspWithoutVerify);
         }
         let checks = PeerChecks::build(block, cache, &offer, clock)?;
@@ -267,7 +271,7 @@ fn client_config(
     certificates: &Arc<Certificates>,
 ) -> Result<(ServerConfig, Option<Arc<Authorities>>), TlsError> {
     let resolver = Arc::clone(certificates);
-    if block.verification.verify {
+    if block.verification.requests_certificate() {
         let verifier = verifier::build(&block.verification, &offer.provider)?;
         let authorities = Arc::clone(&verifier.authorities);
         let mut config = builder(offer)?.with_client_cert_verifier(Arc::new(verifier)).with_cert_resolver(resolver);

@@ -15,13 +15,16 @@ use crate::registry::Registry;
 
 /// Whether the options accept the certificate of a connection. `purpose` is set if this server has opened it.
 pub(crate) fn is_pinned(options: &Options, connection: &Connection, purpose: Option<&Purpose>) -> bool {
-    let block = block_of(options, connection, purpose);
-    let pins = block.as_ref().map(|block| &block.verification.pinned_certs).filter(|pins| !pins.is_empty());
-    pins.is_none_or(|pins| {
-        let details = connection.details();
-        details.tls_version.is_empty()
-            || details.tls_peer_certificates.first().is_some_and(|own| pins.contains(&own.spki_sha256))
-    })
+    let Some(block) = block_of(options, connection, purpose) else { return true };
+    let pins = &block.verification.pinned_certs;
+    if pins.is_empty() {
+        return true;
+    }
+    let details = connection.details();
+    match details.tls_peer_certificates.first() {
+        Some(own) => pins.contains(&own.spki_sha256),
+        None => details.tls_version.is_empty() || (purpose.is_none() && block.verification.is_certificate_optional()),
+    }
 }
 
 /// Closes all connections whose certificates are no longer pinned: those of clients, and every kind between servers.

@@ -326,6 +326,68 @@ fn clients_are_told_apart_by_their_certificates() {
     }
 }
 
+fn loaded(text: &str) -> options::Options {
+    let source = crate::ConfigSource::Text(text.to_owned());
+    crate::load_config(&source, |_| Ok(())).unwrap_or_else(|error| panic!("{text}: {error}")).options
+}
+
+#[test]
+fn an_optional_certificate_must_be_valid_and_servers_and_mapped_users_need_one() {
+    let workshop = Workshop::new();
+    let CertificatePair { cert_file, key_file } = workshop.issue("server", &["localhost"]);
+    let own = workshop.issue("client", &["client.example"]);
+    let elsewhere = Workshop::new();
+    let stranger = elsewhere.issue("stranger", &["stranger.example"]);
+    let files = format!("cert_file: {cert_file:?}, key_file: {key_file:?}, ca_file: {:?}", workshop.path("ca.pem"));
+    let optional = format!("tls {{ {files}, verify: optional }}");
+    let blocks = [
+        (loaded(&optional).tls.block, true),
+        (loaded(&format!("leafnodes {{ port: 1, {optional} }}")).leafnodes.tls, true),
+        (loaded(&format!("cluster {{ port: 1, {optional} }}")).cluster.tls, false),
+        (loaded(&format!("gateway {{ name: G, port: 1, {optional} }}")).gateway.tls, false),
+        (loaded(&format!("tls {{ {files}, verify: optional, verify_and_map: true }}")).tls.block, false),
+        (loaded(&format!("tls {{ {files}, verify_and_map: true, verify: optional }}")).tls.block, false),
+    ];
+    for (index, (block, accepts_none)) in blocks.into_iter().enumerate() {
+        let block = block.expect("it has TLS");
+        let listener = workshop.listener(block.certificates, block.verification);
+        for version in [&rustls::version::TLS12, &rustls::version::TLS13] {
+            let accepts =
+                |identity| Wire::new(workshop.client_of("localhost", identity, version), &listener, 1000).carry();
+            let accepted = [Some(&own), Some(&stranger), None].map(|identity| accepts(identity) == Ok(Progress::Open));
+            assert_eq!(accepted, [true, false, accepts_none], "{index}");
+        }
+    }
+}
+
+#[test]
+fn the_check_warns_of_optional_certificates_without_a_login() {
+    let workshop = Workshop::new();
+    let CertificatePair { cert_file, key_file } = workshop.issue("server", &["localhost"]);
+    let ca_file = workshop.path("ca.pem");
+    let tls =
+        format!("tls {{ cert_file: {cert_file:?}, key_file: {key_file:?}, ca_file: {ca_file:?}, verify: optional }}");
+    let login = "authorization { user: a, password: b }";
+    let only_system = "accounts { SYS { users: [{user: a, password: b}] } }, system_account: SYS";
+    for (text, blocks) in [
+        (tls.clone(), &["tls"][..]),
+        (format!("{tls}, {only_system}"), &["tls"]),
+        (format!("{tls}, {login}"), &[]),
+        (format!("{tls}, websocket {{ port: 1, {tls}, {login} }}"), &["tls"]),
+        (
+            format!("websocket {{ port: 1, {tls} }}, leafnodes {{ port: 2, {tls} }}"),
+            &["leafnodes.tls", "websocket.tls"],
+        ),
+        (format!("leafnodes {{ port: 1, {tls}, {login} }}"), &[]),
+        (format!("cluster {{ port: 1, {tls} }}"), &[]),
+    ] {
+        let warnings = super::check_tls(&loaded(&text)).expect("the files are valid");
+        let warned: Vec<_> =
+            warnings.iter().filter_map(|it| it.split_once(" has \"verify: optional")).map(|it| it.0).collect();
+        assert_eq!(warned, blocks, "{text}");
+    }
+}
+
 /// A piece of DER with its length.
 fn der(tag: u8, parts: &[&[u8]]) -> Vec<u8> {
     let content = parts.concat();

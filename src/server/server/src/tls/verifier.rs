@@ -36,7 +36,8 @@ pub(super) fn build(
         .build()
         .map_err(|error| TlsError::Authorities { file: verification.ca_file.clone(), reason: error.to_string() })?;
     let algorithms = provider.signature_verification_algorithms;
-    Ok(DirectlyIssued { strict, authorities: Arc::new(Authorities::new(authorities, algorithms)) })
+    let authorities = Arc::new(Authorities::new(authorities, algorithms));
+    Ok(DirectlyIssued { strict, authorities, is_optional: verification.is_certificate_optional() })
 }
 
 /// The authorities in a file, or those of the system.

@@ -1,0 +1,43 @@
+//! The ports on which `verify: optional` protects nothing, because a client without a certificate needs no login either.
+
+use std::sync::Arc;
+
+use account::ConnectionType;
+use options::Options;
+use server_links::PortKind;
+
+use crate::client_port::ClientPort;
+use crate::publish_view::authenticator;
+
+/// Returns a warning for each such port.
+pub(super) fn warnings(options: &Options) -> Vec<String> {
+    let mut ports = Vec::new();
+    for port in ClientPort::enabled(options) {
+        let (block, connection_type) = match port {
+            ClientPort::Standard => ("tls", ConnectionType::Standard),
+            ClientPort::Websocket => ("websocket.tls", ConnectionType::Websocket),
+            ClientPort::Mqtt => ("mqtt.tls", ConnectionType::Mqtt),
+        };
+        ports.push((block, port.tls(options), connection_type));
+    }
+    // Without users of their own, leafnodes log in as clients do.
+    let auth = &options.leafnodes.auth;
+    let has_own_users = auth.user.is_some() || auth.nkey.is_some() || !auth.users.is_empty();
+    if options.leafnodes.listen.port.is_some() && !has_own_users {
+        ports.push(("leafnodes.tls", PortKind::Leafnode.tls(options), ConnectionType::Leafnode));
+    }
+    ports.retain(|(_, tls, _)| tls.is_some_and(|tls| tls.verification.is_certificate_optional()));
+    if ports.is_empty() {
+        return Vec::new();
+    }
+    // A server does not start with users that are invalid.
+    let Ok(authenticator) = authenticator(options, &Arc::default()) else { return Vec::new() };
+    ports.retain(|(_, _, connection_type)| authenticator.of_type(*connection_type).has_no_logins());
+    let warn = |block: &str| {
+        format!(
+            "{block} has \"verify: optional\" and there is no authorization, so anyone can connect without a certificate; add \
+             users, or set \"verify: true\""
+        )
+    };
+    ports.into_iter().map(|(block, ..)| warn(block)).collect()
+}
