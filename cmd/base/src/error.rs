@@ -508,7 +508,7 @@ fn classify(error: &client::Error) -> (CommandErrorKind, Option<&'static str>) {
         ),
         Error::Unsupported { .. } | Error::SettingsDropped { .. } => (CommandErrorKind::Failed, None),
         Error::SwitchIgnored { .. } => {
-            (CommandErrorKind::Refused, Some("order by key and dead letters need a current nats-rs as the server"))
+            (CommandErrorKind::Refused, Some("these settings need a current nats-rs as the server"))
         }
         Error::OtherAccount { .. } | Error::Unreported { .. } => (CommandErrorKind::Failed, None),
         Error::OtherDomain { .. } => {

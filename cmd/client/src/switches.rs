@@ -1,11 +1,12 @@
-//! Order by key and dead letters, as the tools see them: whether a server has them, and where dead letters go.
+//! The switches of consumers, as the tools see them: whether a server has them, and where dead letters go.
 //!
-//! Both are switched on by consumer metadata. A server that lacks them stores that metadata and ignores it, without an error.
+//! They are consumer metadata. A server that lacks them stores that metadata and ignores it, without an error.
 
 use std::collections::BTreeMap;
 
 use jetstream_api::switches::{
-    ACTIVE_KEY, DEAD_LETTER, DEAD_LETTER_KEY, ORDER_BY, ORDER_BY_KEY, OldestKey, dead_letter, value_of,
+    ACTIVE_KEY, DEAD_LETTER, DEAD_LETTER_KEY, NAK_BACKOFF, NAK_BACKOFF_KEY, ORDER_BY, ORDER_BY_KEY, OldestKey,
+    dead_letter, value_of,
 };
 use jetstream_api::{
     AccountInfo, ConsumerConfig, ConsumerInfo, DiscardPolicy, PersistMode, RetentionPolicy, StorageType, StreamConfig,
@@ -19,7 +20,8 @@ use crate::jetstream::JetStream;
 type Metadata = BTreeMap<String, String>;
 
 /// The metadata key of each switch, and the name by which servers list it.
-const SWITCHES: [(&str, &str); 2] = [(ORDER_BY_KEY, ORDER_BY), (DEAD_LETTER_KEY, DEAD_LETTER)];
+const SWITCHES: [(&str, &str); 3] =
+    [(ORDER_BY_KEY, ORDER_BY), (DEAD_LETTER_KEY, DEAD_LETTER), (NAK_BACKOFF_KEY, NAK_BACKOFF)];
 
 /// A key is stuck from this delivery of its message on. A single redelivery is routine.
 const STUCK_DELIVERIES: u64 = 3;
@@ -183,8 +185,9 @@ mod tests {
                 outcome => outcome.map(|()| true).expect("there is no other error"),
             }
         };
-        for key in [ORDER_BY_KEY, DEAD_LETTER_KEY] {
-            let outcomes = [None, listing(&[]), listing(&[ORDER_BY, DEAD_LETTER])].map(|it| check(it, key));
+        for key in [ORDER_BY_KEY, DEAD_LETTER_KEY, NAK_BACKOFF_KEY] {
+            let outcomes =
+                [None, listing(&[]), listing(&[ORDER_BY, DEAD_LETTER, NAK_BACKOFF])].map(|it| check(it, key));
             assert_eq!(outcomes, [false, false, true]);
         }
         assert!(!check(listing(&[ORDER_BY]), DEAD_LETTER_KEY));

@@ -1,8 +1,9 @@
-//! Order by key and dead letters on real servers, used through the official Rust client.
+//! Order by key, dead letters and the backoff of NAKs on real servers, used through the official Rust client.
 
 mod application;
 mod copies;
 mod dead_letters;
+mod nak_backoff;
 mod order;
 mod servers;
 mod state;

@@ -134,15 +134,55 @@ fn finish_in_order(app: &Application) {
 }
 
 #[test]
-fn a_restored_backup_delivers_or_copies_every_unfinished_message() {
+fn a_restored_backup_has_the_heads_and_dying_messages() {
     let origin = Servers::one();
     let app = Application::connect(origin.addresses());
     STREAMS.iter().for_each(|stream| _ = prepare(&app, stream));
     for servers in [Servers::one(), Servers::three()] {
         let (app, replicas) = (Application::connect(servers.addresses()), servers.all().len());
         for stream in STREAMS {
-            app.put_target("CREATE", stream, 1, &Value::Null);
             copy_stream(&origin.all()[0], &servers.all()[0], stream, replicas);
+            wait_prepared(&app, stream);
+            app.put_target("CREATE", stream, 1, &Value::Null);
+            shorten_ack_wait(&app, stream);
+        }
+        for stream in STREAMS {
+            assert_eq!(BTreeSet::from_iter(drain(&app, stream, 0)), [2, 6, 7, 8, 9, 10, 11, 12].into(), "{stream}");
+            let copies = app.dead_letters(stream);
+            let reasons: Vec<_> = copies.iter().map(|(seq, copy)| (*seq, header(copy, "Nats-Dead-Reason"))).collect();
+            assert_eq!(reasons, [(3, "term poison"), (4, "max_deliver")]);
+        }
+    }
+}
+
+#[test]
+fn a_restored_backup_keeps_the_delay_of_a_nak() {
+    let [origin, target] = [Servers::one(), Servers::one()];
+    let app = Application::connect(origin.addresses());
+    app.put_stream("CREATE", "ORDERED", 1, &Value::Null);
+    app.fill("ORDERED", ["a", "a", "b", "c"]);
+    app.put_consumer("ORDERED", &consumer_config("ORDERED"));
+    app.settle(&app.next("ORDERED"), "-NAK 2h");
+    app.settle(&app.next("ORDERED"), "+ACK");
+    copy_stream(&origin.all()[0], &target.all()[0], "ORDERED", 1);
+    let app = Application::connect(target.addresses());
+    shorten_ack_wait(&app, "ORDERED");
+    assert_eq!(app.fetch("ORDERED.C", 4).iter().map(delivery).collect::<Vec<_>>(), [(4, 1)]);
+}
+
+/// The earlier release makes backups without heads, and ignores those of ours.
+#[test]
+fn backups_pass_between_this_build_and_the_earlier_release() {
+    let Some(program) = earlier_release() else { return };
+    let config = "jetstream { store_dir: \"@DIR@/store\" }";
+    let earlier = || Launch::new(Implementation::NatsRs).program(program.clone()).config(config).start().unwrap();
+    let ours = || Launch::new(Implementation::NatsRs).config(config).start().unwrap();
+    for (from, to) in [(earlier(), ours()), (ours(), earlier())] {
+        let [origin, app] = [&from, &to].map(|server| Application::connect(vec![server.address()]));
+        for stream in STREAMS {
+            prepare(&origin, stream);
+            app.put_target("CREATE", stream, 1, &Value::Null);
+            copy_stream(&from, &to, stream, 1);
             shorten_ack_wait(&app, stream);
         }
         finish_in_order(&app);

@@ -20,6 +20,7 @@ fn reject_mistakes(app: &Application, replicas: usize) {
         json!({"metadata": {ORDER_BY: "key"}}),
         json!({"metadata": {ORDER_BY: "3,2"}}),
         json!({"metadata": {DEAD_LETTER: "nak"}}),
+        json!({"metadata": {"nats-rs.nak_backoff": "yes"}}),
         json!({"metadata": {DEAD_LETTER: "term"}, "mem_storage": true}),
         json!({"metadata": ordered, "ack_policy": "all"}),
         json!({"metadata": ordered, "replay_policy": "original"}),
@@ -45,7 +46,10 @@ fn reject_mistakes(app: &Application, replicas: usize) {
 }
 
 fn confirm_only_what_is_in_force(app: &Application, replicas: usize) {
-    assert_eq!(app.api("INFO", &Value::Null)["nats_rs"], json!({"features": ["order_by", "dead_letter"]}));
+    assert_eq!(
+        app.api("INFO", &Value::Null)["nats_rs"],
+        json!({"features": ["order_by", "dead_letter", "nak_backoff"]})
+    );
     let confirmed = |info: &Value| [info["config"]["metadata"][ACTIVE].clone(), info["nats_rs"]["active"].clone()];
     app.put_stream("CREATE", "A", replicas, &json!({"metadata": {ACTIVE: "order_by"}}));
     assert_eq!(confirmed(&app.api("STREAM.INFO.A", &Value::Null)), [Value::Null, Value::Null]);

@@ -136,7 +136,7 @@ fn switch_line(app: &App, info: &ConsumerInfo, theme: Theme) -> Option<Line<'sta
         facts.push(("dead letters waiting ", count(state.dying, is_raw)));
         facts.extend(switches::dead_letter_error(info).map(|error| ("error ", text(error))));
     }
-    Some(labelled(theme, &facts))
+    (!facts.is_empty()).then(|| labelled(theme, &facts))
 }
 
 fn none() -> String {

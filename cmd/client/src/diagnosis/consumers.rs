@@ -197,13 +197,13 @@ fn present_reasons(
     let ignored = switches::inactive(info);
     if !ignored.is_empty() {
         let text = format!("has {} in its metadata, which its server ignores", ignored.join(" and "));
-        let advice = "This needs nats-rs as the server.";
+        let advice = "This needs a current nats-rs as the server.";
         reasons.push(Reason::new(Cause::SwitchIgnored, text, advice));
     }
     let mistyped = switches::mistyped(info);
     if !mistyped.is_empty() {
         let text = format!("has the unknown metadata key {}, which has no effect", one_line(&mistyped.join(" and ")));
-        let advice = "The keys are nats-rs.dead_letter and nats-rs.order_by; order by key needs a new consumer.";
+        let advice = "The keys are nats-rs.dead_letter, nats-rs.nak_backoff and nats-rs.order_by; order by key needs a new consumer.";
         reasons.push(Reason::new(Cause::SwitchIgnored, text, advice));
     }
     reasons

@@ -64,7 +64,7 @@ pub(super) struct HowArgs {
     /// With several backups: skip streams that already exist
     #[arg(long)]
     pub(super) resume: bool,
-    /// Restore consumers with order by key or dead letters also on a server that ignores these settings
+    /// Restore consumers with order by key, dead letters or NAK backoff also on a server that ignores these settings
     #[arg(long)]
     pub(super) ignore_switches: bool,
     /// Only print what would be restored

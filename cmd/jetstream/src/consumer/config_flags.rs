@@ -7,7 +7,9 @@ use clock::Timestamp;
 use cmd_base::argument::{self, WordList, all_words};
 use cmd_base::error::CommandError;
 use cmd_base::words::one_of;
-use jetstream_api::switches::{ACTIVE_KEY, DEAD_LETTER_KEY, DeadLetterCauses, NONE, ORDER_BY_KEY, OrderBy};
+use jetstream_api::switches::{
+    ACTIVE_KEY, DEAD_LETTER_KEY, DeadLetterCauses, NAK_BACKOFF_KEY, NONE, ORDER_BY_KEY, OrderBy, value_of,
+};
 use jetstream_api::{AckPolicy, ConsumerConfig, DeliverPolicy, Nanos, PriorityPolicy, ReplayPolicy};
 
 use crate::flag_table::{Configuration, Table, TableFlags, bare, count, flag, metadata, size, span, text};
@@ -46,6 +48,10 @@ impl ConfigFlags {
         self.backoff.apply(config)?;
         self.groups.apply(config);
         self.switches.apply(config);
+        let is_switched_on = self.table.has("nak_backoff") && value_of(&config.metadata, NAK_BACKOFF_KEY).is_some();
+        if is_switched_on && config.backoff.is_empty() {
+            return Err(CommandError::usage("--nak-backoff needs a backoff; add --backoff linear"));
+        }
         Ok(())
     }
 }
@@ -105,6 +111,10 @@ fn add_delivery(table: &mut Table<ConsumerConfig>) {
             .with(|flag| flag.aliases(["max-outstanding", "max-ack-pending"])),
         |it, max| it.max_ack_pending = max,
     );
+    table.switch("nak-backoff", "Apply the backoff also to a NAK without a delay (nats-rs only)", |it, on| {
+        let value = if on { "true" } else { NONE };
+        it.metadata.insert(NAK_BACKOFF_KEY.to_owned(), value.to_owned());
+    });
     table.switch("headers-only", "Deliver only headers", |it, on| it.headers_only = on);
 }
 

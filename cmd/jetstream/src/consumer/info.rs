@@ -8,7 +8,7 @@ use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Fields, View};
 use cmd_base::quantity;
-use jetstream_api::switches::{ACTIVE_KEY, DEAD_LETTER, DEAD_LETTER_KEY, ORDER_BY_KEY, OldestKey};
+use jetstream_api::switches::{ACTIVE_KEY, DEAD_LETTER, DEAD_LETTER_KEY, NAK_BACKOFF_KEY, ORDER_BY_KEY, OldestKey};
 use jetstream_api::{ConsumerConfig, ConsumerInfo, Nanos, SequenceInfo};
 use serde::Serialize;
 
@@ -78,8 +78,8 @@ pub(super) fn config_block(config: &ConsumerConfig) -> Block {
         names => format!("{names} ({})", config.priority_policy),
     };
     let mut metadata = config.metadata.clone();
-    let [order_by, dead_letter, _] =
-        [ORDER_BY_KEY, DEAD_LETTER_KEY, ACTIVE_KEY].map(|key| metadata.remove(key).unwrap_or_default());
+    let [order_by, dead_letter, nak_backoff, _] = [ORDER_BY_KEY, DEAD_LETTER_KEY, NAK_BACKOFF_KEY, ACTIVE_KEY]
+        .map(|key| metadata.remove(key).unwrap_or_default());
     let fields = Fields::titled("Configuration")
         .row_if("Description", &config.description)
         .row("Mode", if config.is_pull() { "pull" } else { "push" })
@@ -91,6 +91,7 @@ pub(super) fn config_block(config: &ConsumerConfig) -> Block {
         .row("Ack Policy", config.ack_policy)
         .row_if("Ack Wait", spans(config.ack_wait))
         .row_if("Backoff", backoff)
+        .row_if("NAK Backoff", quantity::one_line(&nak_backoff))
         .row("Replay Policy", config.replay_policy)
         .row_if("Max Deliver", shown(config.max_deliver))
         .row_if("Max Ack Pending", shown(config.max_ack_pending))

@@ -54,7 +54,9 @@ pub(super) fn blocks(consumers: &[Row<ConsumerInfo>], is_raw: bool) -> Vec<Block
     }
     let default = ConsumerConfig::default();
     let rows: Vec<_> = consumers.iter().map(|info| (info, info.config.as_ref().unwrap_or(&default))).collect();
-    let has_switches = consumers.iter().any(|info| info.nats_rs.is_some());
+    let has_switches = rows
+        .iter()
+        .any(|(info, config)| switches::is_ordered(info) || (info.nats_rs.is_some() && has_dead_letters(config)));
     let active_keys = |info: &ConsumerInfo| {
         info.nats_rs.as_ref().filter(|_| switches::is_ordered(info)).map(|state| state.active_keys)
     };

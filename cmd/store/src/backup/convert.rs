@@ -136,8 +136,9 @@ fn of_backup(backup: &Backup, give: &mut dyn FnMut(&Record<'_>) -> Result<(), Re
 /// Writes a backup of a stream on disk.
 pub fn to_backup(args: &ToBackupArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
     let names = std::slice::from_ref(&args.stream);
-    let Replayed { place, is_incomplete } =
-        replay(&args.store.find()?.into_view_of(names, invocation), names, invocation)?;
+    let stored = args.store.find()?.into_view_of(names, invocation);
+    let Replayed { place, is_incomplete } = replay(&stored, names, invocation)?;
+    let mut replicated = crate::cluster::switch_states(&stored, names);
     let entry = place.stream(Some(&args.stream))?;
     let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;
     let contents = StreamContents::load_readable(&reader).map_err(inspect_error)?;
@@ -149,7 +150,8 @@ pub fn to_backup(args: &ToBackupArgs, invocation: &mut Invocation) -> Result<(),
             unknown.push(format!("consumer {name}"));
             continue;
         }
-        consumers.push((name.clone(), consumer_value(&consumer).map_err(inspect_error)?));
+        let state = replicated.remove(&[entry.account.clone(), entry.name.clone(), name.clone()]);
+        consumers.push((name.clone(), consumer_value(&consumer, state).map_err(inspect_error)?));
     }
     let mut shortfalls = Shortfalls::default();
     let mut source = |give: &mut dyn FnMut(&Record<'_>) -> Result<(), ReadError>| {

@@ -7,6 +7,8 @@
 use jetstream_api::{key_value, object_store};
 use serde_json::Value;
 use store_backup::BackupItem;
+use store_format::consumer::ConsumerState;
+use store_format::consumer_switches::WHOLE_STATE;
 
 use super::Warning;
 
@@ -76,6 +78,7 @@ impl BucketRename {
                 let mut consumer = Some(serde_json::from_slice(json).unwrap_or_default()).filter(Self::keeps)?;
                 self.change_subjects(&mut consumer, "config/filter_subject");
                 self.change_subjects(&mut consumer, "config/filter_subjects");
+                self.change_heads(&mut consumer);
                 *json = consumer.to_string().into_bytes();
             }
             BackupItem::Message(message) => {
@@ -89,6 +92,30 @@ impl BucketRename {
             BackupItem::State(_) | BackupItem::File { .. } => {}
         }
         Some(item)
+    }
+
+    /// A consumer with order by key stores the keys that have unfinished messages. It would not recognise those messages under
+    /// another key, and skip them.
+    fn change_heads(&self, consumer: &mut Value) {
+        let Some(mut state) = consumer[WHOLE_STATE].as_str().and_then(ConsumerState::from_backup_text) else { return };
+        let Some(switches) = &mut state.switches else { return };
+        let positions = &switches.positions;
+        for key in switches.heads.values_mut() {
+            let mut tokens: Vec<&[u8]> = key.split(|byte| *byte == b'.').collect();
+            // The bucket is the second token of a subject. See `OrderBy::key_of` for the forms of a key.
+            let index = if tokens.len() > positions.len() {
+                Some(positions.len() + 1)
+            } else {
+                positions.iter().position(|position| *position == 2)
+            };
+            if let Some(token) = index.and_then(|index| tokens.get_mut(index))
+                && *token == self.old_bucket.as_bytes()
+            {
+                *token = self.new_bucket.as_bytes();
+                *key = tokens.join(&b'.').into();
+            }
+        }
+        consumer[WHOLE_STATE] = state.to_backup_text().into();
     }
 
     /// The description of an object names its store, and that of a link also the store of its target.

@@ -10,7 +10,7 @@ use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns, Fields, View};
 use cmd_base::quantity;
 use cmd_base::shell;
-use jetstream_api::switches::{DEAD_LETTER_KEY, ORDER_BY_KEY};
+use jetstream_api::switches::{DEAD_LETTER_KEY, NAK_BACKOFF_KEY, ORDER_BY_KEY};
 use serde::Serialize;
 use serde_json::Value;
 use store_format::consumer::{ConsumerState, SequencePair};
@@ -328,11 +328,12 @@ impl View for Shown {
     }
 }
 
-/// Warns if the `meta.inf` of a consumer that nats-server gets has order by key or dead letters.
+/// Warns if the `meta.inf` of a consumer that nats-server gets has switches.
 pub(super) fn warn_of_switches(stream: &str, name: &str, meta: &Value, invocation: &Invocation) {
     let effects = [
         (ORDER_BY_KEY, "delivers all messages after the ack floor again, and those of a key in parallel"),
         (DEAD_LETTER_KEY, "stores no dead letters, also not those that wait"),
+        (NAK_BACKOFF_KEY, "redelivers at once after a NAK without a delay"),
     ];
     for (key, effect) in effects.into_iter().filter(|(key, _)| meta["metadata"].get(key).is_some()) {
         invocation

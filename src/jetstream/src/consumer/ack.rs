@@ -310,7 +310,7 @@ impl Consumer {
         if self.has_switches() && self.give_up_if_exceeded(stream_seq, upstream, context) {
             return;
         }
-        let Some(delay) = delay else {
+        let Some(delay) = delay.or_else(|| self.settings.nak_delay_after(redelivered)) else {
             self.redelivery.push(stream_seq);
             return;
         };

@@ -1,29 +1,10 @@
-//! The key of a subject, for a consumer with order by key. Heads store it, so its bytes are a format.
-//!
-//! | `order_by` | Key |
-//! |---|---|
-//! | `subject` | the subject |
-//! | N positions | those tokens, with dots between them |
-//! | N positions, and the subject lacks one | N dots and the subject, which has more tokens than any other key |
-
-use std::borrow::Cow;
+//! What the key of a consumer with order by key says about its subjects. [`OrderBy::key_of`] has the forms of a key.
 
 use jetstream_api::switches::OrderBy;
 use store::Filter;
 
 fn tokens(text: &[u8]) -> impl Iterator<Item = &[u8]> {
     text.split(|byte| *byte == b'.')
-}
-
-/// Returns the key of a subject.
-pub(super) fn key_of<'a>(by: &OrderBy, subject: &'a [u8]) -> Cow<'a, [u8]> {
-    let OrderBy::Tokens(positions) = by else { return subject.into() };
-    let token = |position: &u8| tokens(subject).nth(usize::from(*position).saturating_sub(1));
-    let key = match positions.as_slice() {
-        [only] => token(only).map(Cow::Borrowed),
-        _ => positions.iter().map(token).collect::<Option<Vec<_>>>().map(|found| found.join(&b'.').into()),
-    };
-    key.unwrap_or_else(|| [&vec![b'.'; positions.len()], subject].concat().into())
 }
 
 /// Returns the subject, if the key is a whole one.
@@ -116,7 +97,7 @@ mod tests {
         ];
         for (positions, subject, stored, text) in cases {
             let by = if positions.is_empty() { OrderBy::Subject } else { OrderBy::Tokens(positions.to_vec()) };
-            let key = key_of(&by, subject.as_bytes());
+            let key = by.key_of(subject.as_bytes());
             assert_eq!((&*key, shown(&by, &key).as_str()), (stored.as_bytes(), text));
             assert!(filters_of(&by, &key, &[]).iter().any(|filter| filter.matches(subject.as_bytes())), "{subject}");
         }

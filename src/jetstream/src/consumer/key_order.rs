@@ -9,8 +9,8 @@
 //! bring the predecessor back after the successor was delivered: workers would see 1, 2, 1.
 //!
 //! **Invariant:** a matching message is unfinished if it is after the position of the scan, or at or after its key's
-//! head. One change ends a head and names the next. The consumer's log and snapshots have this state. `o.dat` and
-//! backups have only the ack floor, so that any server can continue from them.
+//! head. One change ends a head and names the next. The consumer's log and snapshots have this state, and so have
+//! backups. `o.dat` has only the ack floor, so that any server can continue from it.
 //!
 //! The price is that a key advances once for each sync or commit, and that a large backlog is read twice. After a
 //! start, a change of the leader or a purge, `num_pending` is too low until the messages between the lowest head and
@@ -25,7 +25,7 @@ use jetstream_api::switches::OrderBy;
 use store::{ConsumerStore, Filter, Position, Result, StoredMessage, StreamStore, SwitchChange};
 use store_format::consumer::ConsumerState;
 
-use super::key::{filters_of, key_of};
+use super::key::filters_of;
 use super::pending::{Cursor, Found};
 use super::ready_heads::ReadyHeads;
 use super::settings::Settings;
@@ -193,7 +193,7 @@ impl KeyOrder {
     /// Whether a message that matches the filters, and is not after the scan position, is unfinished.
     pub(super) fn is_unfinished(&self, seq: u64, subject: &[u8]) -> bool {
         let lowest = if Mistake::NeedsOnlyHeads.is_on() { seq } else { 1 };
-        self.keys.get(&*key_of(&self.by, subject)).is_some_and(|key| (lowest..=seq).contains(&key.head))
+        self.keys.get(&*self.by.key_of(subject)).is_some_and(|key| (lowest..=seq).contains(&key.head))
     }
 
     /// The unfinished messages up to the scan position that were never delivered. Too low while it [is counting](Self::continue_pass).
@@ -302,7 +302,7 @@ impl KeyOrder {
             }
             *work += work_of(message);
             let seq = message.seq;
-            let name = key_of(&self.by, &message.subject);
+            let name = self.by.key_of(&message.subject);
             if let Some(key) = self.keys.get_mut(&*name).filter(|key| key.head > 0) {
                 if key.is_listed(&self.pass) {
                     key.upcoming.offer(seq, &mut self.room, key_count);
@@ -340,7 +340,7 @@ impl KeyOrder {
     /// The head ends later. Its successor may have left in the same batch; a search now would skip it, and the count would never
     /// learn of it.
     pub(super) fn handle_removed(&mut self, seq: u64, subject: &[u8]) -> bool {
-        let Some(key) = self.keys.get_mut(&*key_of(&self.by, subject)).filter(|key| key.head > 0) else { return false };
+        let Some(key) = self.keys.get_mut(&*self.by.key_of(subject)).filter(|key| key.head > 0) else { return false };
         let is_head = key.head == seq;
         if is_head {
             self.end_later(seq, End::Gone);
@@ -484,7 +484,7 @@ impl KeyOrder {
                 break;
             };
             if lent.stream.load_seq_into(seq, &mut self.loaded)?
-                && let Some(key) = self.keys.get_mut(&*key_of(&self.by, &self.loaded.subject))
+                && let Some(key) = self.keys.get_mut(&*self.by.key_of(&self.loaded.subject))
                 && (1..seq).contains(&key.head)
             {
                 if key.is_recounted && seq <= self.pass.counts_to {
@@ -540,7 +540,7 @@ fn search(
     {
         if lent.stream.load_seq_into(seq, loaded)?
             && lent.settings.matches(&loaded.subject)
-            && *key_of(by, &loaded.subject) == *name
+            && *by.key_of(&loaded.subject) == *name
         {
             return Ok(Some(seq));
         }

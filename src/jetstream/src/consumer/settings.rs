@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use jetstream_api::switches::Switches;
 use jetstream_api::{AckPolicy, ConsumerConfig, INACTIVE_THRESHOLD_DEFAULT, PriorityPolicy, ReplayPolicy};
 use store::{ConsumerStoreConfig, Durability, Filter};
 
@@ -17,6 +18,7 @@ pub(super) struct Settings {
     pub(super) ack_wait: Duration,
     /// How long it may take after the first, second, ... delivery; the last goes for all others.
     pub(super) backoff: Vec<Duration>,
+    has_nak_backoff: bool,
     pub(super) deliver_max: Option<u64>,
     pub(super) ack_pending_max: Option<usize>,
     pub(super) sample_percent: u64,
@@ -36,6 +38,7 @@ impl Settings {
             ack_policy: store_ack_policy(config.ack_policy),
             ack_wait: config.ack_wait.to_duration(),
             backoff: config.backoff.iter().map(|wait| wait.to_duration()).collect(),
+            has_nak_backoff: Switches::of(config).is_ok_and(|switches| switches.nak_backoff),
             deliver_max: config.deliver_max(),
             ack_pending_max: match config.ack_policy {
                 AckPolicy::None => None,
@@ -63,6 +66,18 @@ impl Settings {
     pub(super) fn wait_after(&self, redelivered: u64) -> Duration {
         let index = usize::try_from(redelivered).unwrap_or(usize::MAX);
         self.backoff.get(index).or(self.backoff.last()).copied().unwrap_or(self.ack_wait)
+    }
+
+    /// The delay of a NAK that names none, for a message that was redelivered so many times.
+    pub(super) fn nak_delay_after(&self, redelivered: u64) -> Option<Duration> {
+        if !self.has_nak_backoff || self.backoff.is_empty() {
+            return None;
+        }
+        // No delivery follows the last one. The message would only take a place of `max_ack_pending`.
+        if self.deliver_max.is_some_and(|max| redelivered.saturating_add(1) >= max) {
+            return None;
+        }
+        Some(self.wait_after(redelivered)).filter(|delay| !delay.is_zero())
     }
 
     pub(super) fn expects_acks(&self) -> bool {

@@ -136,7 +136,7 @@ pub(super) fn adapt_state(store: &mut dyn ConsumerStore, config: &ConsumerConfig
         OrderBy::Tokens(positions) => positions.clone(),
     });
     let is_other_order = positions.as_ref() != state.ordered().map(|stored| &stored.positions);
-    if !is_other_order && state.switches.is_none() == switches.is_empty() {
+    if !is_other_order && state.switches.is_some() == switches.have_state() {
         return Ok(switches);
     }
     // Only the ack floor means the same with other keys, or without any. A scan position lies beyond the messages that
@@ -150,7 +150,7 @@ pub(super) fn adapt_state(store: &mut dyn ConsumerStore, config: &ConsumerConfig
     let is_ordered = positions.is_some();
     let positions = positions.unwrap_or_default();
     adapted.switches =
-        (!switches.is_empty()).then(|| Box::new(SwitchState { is_ordered, positions, ..SwitchState::default() }));
+        switches.have_state().then(|| Box::new(SwitchState { is_ordered, positions, ..SwitchState::default() }));
     store.force_update(adapted)?;
     Ok(switches)
 }

@@ -2,7 +2,7 @@
 
 use clock::Moment;
 use jetstream_api::ConsumerConfig;
-use jetstream_api::switches::{OldestKey, Switches, SwitchesInfo};
+use jetstream_api::switches::{NAK_BACKOFF, OldestKey, Switches, SwitchesInfo};
 use store::{ConsumerStore, Position, StreamStore, SwitchChange};
 use store_format::consumer::ConsumerState;
 
@@ -18,8 +18,11 @@ pub(super) const INFO_STEPS: usize = 64;
 
 /// Returns what every replica knows of a consumer's switches; `None` if none is in force.
 pub fn switches_info(config: &ConsumerConfig, state: &ConsumerState) -> Option<Box<SwitchesInfo>> {
-    let stored = state.switches.as_ref()?;
-    let switches = Switches::of(config).ok().filter(|switches| !switches.is_empty())?;
+    let switches = Switches::of(config).ok()?;
+    let Some(stored) = state.switches.as_ref().filter(|_| switches.have_state()) else {
+        let active = || vec![NAK_BACKOFF.to_owned()];
+        return switches.nak_backoff.then(|| Box::new(SwitchesInfo { active: active(), ..SwitchesInfo::default() }));
+    };
     let oldest_key =
         stored.heads.first_key_value().zip(switches.order_by.as_ref()).map(|((seq, name), by)| OldestKey {
             key: key::shown(by, name),

@@ -23,6 +23,10 @@ struct Shown<'a> {
     /// Our addition, which nats-server ignores. Only `last_per_subject` needs it: it skips messages from before this time.
     #[serde(skip_serializing_if = "Option::is_none")]
     created: Option<String>,
+    /// Our addition too, see [`store_format::consumer_switches::WHOLE_STATE`]. If it reaches beyond the messages of the backup,
+    /// the restored consumer goes back to their end when it is opened.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    nats_rs_state: Option<String>,
 }
 
 #[derive(Serialize)]
@@ -80,7 +84,8 @@ impl Stream {
             let config = consumer.config();
             let created =
                 (config.deliver_policy == DeliverPolicy::LastPerSubject).then(|| consumer.created().to_string());
-            let json = jetstream_api::json::encode(&Shown { config, state, created });
+            let nats_rs_state = consumer.store_state().to_backup_text();
+            let json = jetstream_api::json::encode(&Shown { config, state, created, nats_rs_state });
             ConsumerBackup { name: consumer.name().to_owned(), json }
         });
         shown.collect()

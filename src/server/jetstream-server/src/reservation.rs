@@ -2,7 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
-use jetstream_api::switches::{AccountFeatures, DEAD_LETTER, ORDER_BY};
+use jetstream_api::switches::{AccountFeatures, DEAD_LETTER, NAK_BACKOFF, ORDER_BY};
 use jetstream_api::{API_LEVEL, AccountInfo, AccountLimits, ApiStats, StorageType, TierUsage};
 
 use super::account::JsAccount;
@@ -39,7 +39,7 @@ impl JsAccount {
                 errors: counters.errors.load(Ordering::Relaxed),
                 inflight: 0,
             },
-            nats_rs: Some(AccountFeatures { features: vec![ORDER_BY.to_owned(), DEAD_LETTER.to_owned()] }),
+            nats_rs: Some(AccountFeatures { features: [ORDER_BY, DEAD_LETTER, NAK_BACKOFF].map(str::to_owned).into() }),
             ..AccountInfo::default()
         };
         let mut tiers = self.tiers.lock().clone();

@@ -4,6 +4,7 @@ use clock::Timestamp;
 use serde_json::Value;
 use store::Result;
 use store_format::consumer::{ConsumerState, Pending, SequencePair};
+use store_format::consumer_switches::WHOLE_STATE;
 
 use crate::backup::invalid;
 use crate::reader::{CREATED, HAS_STATE};
@@ -29,6 +30,8 @@ impl RestoredConsumer {
             .ok_or_else(|| invalid("a consumer has no configuration"))?;
         let state = consumer_state(value.get("state").unwrap_or(&Value::Null))
             .ok_or_else(|| invalid("a consumer's state makes no sense"))?;
+        // The other state loses no message either, so a whole one that this release cannot read need not fail the restore.
+        let state = value[WHOLE_STATE].as_str().and_then(ConsumerState::from_backup_text).unwrap_or(state);
         let policy = config.get("deliver_policy").and_then(Value::as_str).unwrap_or("all");
         // A consumer that was created on an empty stream is at position 0, and all messages wait for it. Most policies would
         // now choose a later start. Only these two lead to the same one, which is why servers store no state for them.

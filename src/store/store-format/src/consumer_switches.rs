@@ -6,15 +6,24 @@
 //! | the token positions of its keys; none for whole subjects | counted bytes |
 //! | heads: count; then sequence and key | uvarint; uvarint, counted bytes |
 //! | dying messages: count; then sequence and reason | the same |
+//!
+//! A backup has the state of such a consumer twice. `state` has it [without switches](ConsumerState::without_switches), for
+//! nats-server and releases up to 0.7.0. They ignore [`WHOLE_STATE`], which has [all of it](ConsumerState::to_backup_text).
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+
+use data_encoding::BASE64;
 
 use crate::FormatError;
 use crate::consumer::{ConsumerState, SequencePair};
 use crate::cursor::{Cursor, put_counted, put_uvarint};
+use crate::record::SEQUENCE_MAX;
 use crate::sequence_set::SequenceSet;
+
+/// The field of a consumer in a backup that has its state with the switches.
+pub const WHOLE_STATE: &str = "nats_rs_state";
 
 /// The heads and the dying messages of a consumer.
 ///
@@ -90,7 +99,7 @@ impl ConsumerState {
         Self { delivered: edge, ack_floor: edge, redelivered, ..Self::default() }
     }
 
-    /// Returns the state for `o.dat` and backups, which have no room for switches. Messages may repeat, but none is lost.
+    /// Returns the state for `o.dat` and for servers that do not know the switches. Messages may repeat, but none is lost.
     ///
     /// With order by key, that is the state at the ack floor: messages that were passed over would count as finished. With dead
     /// letters, pending messages lose their counts: after a last delivery, they would be given up without a copy.
@@ -104,6 +113,33 @@ impl ConsumerState {
                 Cow::Owned(plain)
             }
         }
+    }
+
+    /// Returns the value of [`WHOLE_STATE`]: the [exact bytes](Self::encode_exact) in base64. A state without switches needs none.
+    pub fn to_backup_text(&self) -> Option<String> {
+        self.switches.as_ref()?;
+        let mut bytes = Vec::new();
+        self.encode_exact(&mut bytes);
+        Some(BASE64.encode(&bytes))
+    }
+
+    /// Reads the value of [`WHOLE_STATE`]; `None` if no consumer can have such a state.
+    ///
+    /// Any client may upload a backup, so this checks what a consumer assumes of its own files.
+    pub fn from_backup_text(text: &str) -> Option<Self> {
+        let bytes = BASE64.decode(text.as_bytes()).ok()?;
+        let state = Self::decode_exact(&mut Cursor::new(&bytes)).ok()?;
+        let SwitchState { is_ordered, heads, dying, .. } = state.switches.as_deref()?;
+        if state.delivered.stream_seq > SEQUENCE_MAX || !dying.keys().all(|seq| state.pending.contains_key(seq)) {
+            return None;
+        }
+        if !is_ordered {
+            return heads.is_empty().then_some(state);
+        }
+        let has_one_head_per_key = heads.values().collect::<BTreeSet<_>>().len() == heads.len();
+        let are_heads_scanned = heads.keys().all(|seq| (1..=state.delivered.stream_seq).contains(seq));
+        let are_only_heads_pending = state.pending.keys().all(|seq| heads.contains_key(seq));
+        (has_one_head_per_key && are_heads_scanned && are_only_heads_pending).then_some(state)
     }
 
     /// With order by key, sets the ack floor from the heads and the pending messages.
@@ -154,6 +190,32 @@ mod tests {
         assert_eq!(bytes, [&[0xff; 9][..], &[1], &switches, &[4, 3, 6, 9, 1, 7, 5, 2, 0]].concat());
         assert_eq!(ConsumerState::decode_exact(&mut Cursor::new(&bytes)), Ok(state()));
         assert!((0..bytes.len()).all(|len| ConsumerState::decode_exact(&mut Cursor::new(&bytes[..len])).is_err()));
+    }
+
+    #[test]
+    fn the_bytes_of_the_whole_state_in_a_backup_stay() {
+        let text = "////////////AQEAAgQBYQcBYgEHBHRlcm0EAwYJAQcFAgA=";
+        assert_eq!(state().to_backup_text().as_deref(), Some(text));
+        assert_eq!(ConsumerState::from_backup_text(text), Some(state()));
+        assert_eq!(ConsumerState::default().to_backup_text(), None);
+    }
+
+    #[test]
+    fn a_backup_cannot_bring_heads_that_contradict_the_state() {
+        let damages: [fn(&mut SwitchState); 6] = [
+            |it| drop(it.heads.insert(10, b"c"[..].into())),
+            |it| drop(it.heads.insert(0, b"c"[..].into())),
+            |it| drop(it.heads.insert(5, b"a"[..].into())),
+            |it| drop(it.heads.remove(&7)),
+            |it| drop(it.dying.insert(4, b"term"[..].into())),
+            |it| it.is_ordered = false,
+        ];
+        for (index, damage) in damages.into_iter().enumerate() {
+            let mut state = state();
+            damage(state.switches.as_mut().expect("it has switches"));
+            let text = state.to_backup_text().expect("it has switches");
+            assert_eq!(ConsumerState::from_backup_text(&text), None, "{index}");
+        }
     }
 
     #[test]

@@ -15,7 +15,7 @@ use crate::error_code::ErrorCode;
 use crate::names::is_valid_name;
 use crate::stream_check::{DESCRIPTION_LEN_MAX, METADATA_LEN_MAX, invalid};
 use crate::stream_config::{ConsumerLimits, RetentionPolicy, StreamConfig};
-use crate::switches::{self, DEAD_LETTER_KEY, ORDER_BY_KEY, Switches};
+use crate::switches::{self, Switches};
 
 /// How long an acknowledgement may take unless configured.
 pub const ACK_WAIT_DEFAULT: Duration = Duration::from_secs(30);
@@ -77,7 +77,7 @@ pub fn check_consumer(config: &ConsumerConfig, context: ConsumerContext<'_>) -> 
     check_start(&config)?;
     check_rest(&config)?;
     check_priority(&config)?;
-    switches::check_keys(&config.metadata, &[ORDER_BY_KEY, DEAD_LETTER_KEY])
+    switches::check_keys(&config.metadata, &switches::SWITCH_KEYS)
         .and_then(|()| Switches::of(&config))
         .map_err(|reason| ErrorCode::ConsumerCreate.because(reason))?;
     Ok(config)

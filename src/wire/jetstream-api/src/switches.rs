@@ -6,6 +6,7 @@
 //! with such a key runs, because nats-server and earlier releases store any key. So a stored typo has no effect until
 //! the next update reports it. Only an invalid value, or a setting that excludes the switch, keeps a consumer offline.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use clock::Timestamp;
@@ -18,6 +19,8 @@ use crate::consumer_config::{AckPolicy, ConsumerConfig, DeliverPolicy, ReplayPol
 pub const ORDER_BY_KEY: &str = "nats-rs.order_by";
 /// The metadata key for dead letters: `max_deliver`, `term`, or both with a comma.
 pub const DEAD_LETTER_KEY: &str = "nats-rs.dead_letter";
+/// The metadata key that makes a NAK without a delay follow `backoff`: `true`, or `false` for [`NONE`].
+pub const NAK_BACKOFF_KEY: &str = "nats-rs.nak_backoff";
 /// The value that switches a feature off. It occurs only in requests, see [`resolve`].
 pub const NONE: &str = "none";
 /// The metadata key that lists the switches in force; in responses only.
@@ -30,8 +33,11 @@ pub const MIGRATION_KEY: &str = "nats-rs.migration";
 pub const ORDER_BY: &str = "order_by";
 /// The same for dead letters.
 pub const DEAD_LETTER: &str = "dead_letter";
+/// The same for the backoff of NAKs.
+pub const NAK_BACKOFF: &str = "nak_backoff";
 
-const SWITCH_KEYS: [&str; 2] = [ORDER_BY_KEY, DEAD_LETTER_KEY];
+/// The metadata keys of all switches.
+pub(crate) const SWITCH_KEYS: [&str; 3] = [ORDER_BY_KEY, DEAD_LETTER_KEY, NAK_BACKOFF_KEY];
 
 /// The highest token position of a key.
 const POSITION_MAX: u8 = 64;
@@ -96,6 +102,8 @@ pub struct Switches {
     pub order_by: Option<OrderBy>,
     /// The value of [`DEAD_LETTER_KEY`].
     pub dead_letter: Option<DeadLetterCauses>,
+    /// The value of [`NAK_BACKOFF_KEY`]. No setting excludes it: an update that omits both it and `backoff` must not fail.
+    pub nak_backoff: bool,
 }
 
 /// What `$JS.API.INFO` of nats-rs adds.
@@ -159,6 +167,24 @@ impl OrderBy {
             )
         })
     }
+
+    /// Returns the key of a subject. Consumers and backups store it, so its bytes are a format.
+    ///
+    /// | `order_by` | Key |
+    /// |---|---|
+    /// | `subject` | the subject |
+    /// | N positions | those tokens, with dots between them |
+    /// | N positions, and the subject lacks one | N dots and the subject, which has more tokens than any other key |
+    #[inline]
+    pub fn key_of<'a>(&self, subject: &'a [u8]) -> Cow<'a, [u8]> {
+        let Self::Tokens(positions) = self else { return subject.into() };
+        let token = |position: &u8| subject.split(|byte| *byte == b'.').nth(usize::from(*position).saturating_sub(1));
+        let key = match positions.as_slice() {
+            [only] => token(only).map(Cow::Borrowed),
+            _ => positions.iter().map(token).collect::<Option<Vec<_>>>().map(|found| found.join(&b'.').into()),
+        };
+        key.unwrap_or_else(|| [&vec![b'.'; positions.len()], subject].concat().into())
+    }
 }
 
 impl DeadLetterCauses {
@@ -186,6 +212,13 @@ impl Switches {
     pub fn of(config: &ConsumerConfig) -> Result<Self, String> {
         let order_by = value_of(&config.metadata, ORDER_BY_KEY).map(OrderBy::parse).transpose()?;
         let dead_letter = value_of(&config.metadata, DEAD_LETTER_KEY).map(DeadLetterCauses::parse).transpose()?;
+        let nak_backoff = match value_of(&config.metadata, NAK_BACKOFF_KEY) {
+            None => false,
+            Some(value) if value.trim().eq_ignore_ascii_case("true") => true,
+            Some(value) => {
+                return Err(format!("{NAK_BACKOFF_KEY} is {:?}; use \"true\" or \"false\"", shortened(value)));
+            }
+        };
         let is_ordered = order_by.is_some();
         let key = if is_ordered { ORDER_BY_KEY } else { DEAD_LETTER_KEY };
         let conflicts = [
@@ -200,28 +233,37 @@ impl Switches {
                 "cannot be combined with the replay policy original",
             ),
         ];
-        let switches = Self { order_by, dead_letter };
-        match conflicts.into_iter().find(|(holds, _)| *holds && !switches.is_empty()) {
+        let switches = Self { order_by, dead_letter, nak_backoff };
+        match conflicts.into_iter().find(|(holds, _)| *holds && switches.have_state()) {
             Some((_, conflict)) => Err(format!("{key} {conflict}")),
             None => Ok(switches),
         }
     }
 
-    /// Whether none is on.
-    pub fn is_empty(&self) -> bool {
-        self.order_by.is_none() && self.dead_letter.is_none()
+    /// Whether one is on that adds to the state of its consumer.
+    pub fn have_state(&self) -> bool {
+        self.order_by.is_some() || self.dead_letter.is_some()
     }
 
     /// The names of those that are on.
     pub fn names(&self) -> impl Iterator<Item = &'static str> + use<> {
-        let all = [(self.order_by.is_some(), ORDER_BY), (self.dead_letter.is_some(), DEAD_LETTER)];
+        let all = [
+            (self.order_by.is_some(), ORDER_BY),
+            (self.dead_letter.is_some(), DEAD_LETTER),
+            (self.nak_backoff, NAK_BACKOFF),
+        ];
         all.into_iter().filter_map(|(is_on, name)| is_on.then_some(name))
     }
 }
 
-/// Returns the value of a switch, unless it is missing or [`NONE`].
+/// Returns the value of a switch, unless it is missing or switches it off.
 pub fn value_of<'a>(metadata: &'a BTreeMap<String, String>, key: &str) -> Option<&'a str> {
-    metadata.get(key).map(String::as_str).filter(|value| !value.trim().eq_ignore_ascii_case(NONE))
+    let value = metadata.get(key)?;
+    let is = |word: &str| value.trim().eq_ignore_ascii_case(word);
+    if is(NONE) || (key == NAK_BACKOFF_KEY && is("false")) {
+        return None;
+    }
+    Some(value)
 }
 
 /// Turns the metadata of a request into the metadata that the consumer gets. `old` is what it has now.
@@ -265,7 +307,7 @@ pub(crate) fn check_keys(metadata: &BTreeMap<String, String>, known: &[&str]) ->
     };
     match metadata.keys().find(|key| is_ours(key) && *key != ACTIVE_KEY && !known.contains(&key.as_str())) {
         Some(key) => Err(format!(
-            "the metadata key {:?} is unknown; a consumer may have {ORDER_BY_KEY} and {DEAD_LETTER_KEY}, a stream neither",
+            "the metadata key {:?} is unknown; a consumer may have {ORDER_BY_KEY}, {DEAD_LETTER_KEY} and {NAK_BACKOFF_KEY}, a stream none of them",
             shortened(key)
         )),
         None => Ok(()),
@@ -336,6 +378,18 @@ mod tests {
         assert_eq!(off, config(&[(ORDER_BY_KEY, "2")]));
         name_removed(&mut off.metadata, &old.metadata);
         assert_eq!(off, config(&[(ORDER_BY_KEY, "2"), (DEAD_LETTER_KEY, NONE)]));
+    }
+
+    #[test]
+    fn the_backoff_of_naks_is_true_or_false_and_fits_every_consumer() {
+        let of = |value| Switches::of(&ConsumerConfig { mem_storage: true, ..config(&[(NAK_BACKOFF_KEY, value)]) });
+        for (value, is_on) in [(" True", true), ("false", false), (NONE, false)] {
+            assert_eq!(of(value).map(|it| it.nak_backoff), Ok(is_on));
+            let mut new = config(&[(NAK_BACKOFF_KEY, value)]);
+            resolve(&mut new.metadata, &config(&[(NAK_BACKOFF_KEY, "true")]).metadata);
+            assert_eq!(new.metadata.contains_key(NAK_BACKOFF_KEY), is_on);
+        }
+        assert!(of("yes").is_err() && of("").is_err());
     }
 
     #[test]

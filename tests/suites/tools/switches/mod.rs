@@ -210,8 +210,48 @@ fn a_stuck_key_is_named_and_what_waits_for_it_survives_every_copy() {
     for backup in ["online", "offline"] {
         js.ok("stream rm S --yes");
         js.ok(&format!("backup restore {folder}/{backup}"));
-        assert_eq!(js.bodies(4), ["a1", "a2", "b1", "b2"], "{backup}");
+        let info = js.value("consumer info S C");
+        assert_eq!(info["nats_rs"]["oldest_key"]["deliveries"], 3, "{backup}");
+        assert_eq!([&info["num_ack_pending"], &info["num_pending"]], [1, 1], "{backup}");
     }
+}
+
+#[test]
+fn a_renamed_bucket_keeps_the_messages_that_wait_for_their_keys() {
+    let js = JetStream::start_ours();
+    let folder = js.server.folder().display();
+    js.ok("kv add old --history 5");
+    for pair in ["a 1", "a 2", "b 3"] {
+        js.ok(&format!("kv put old {pair}"));
+    }
+    let consumers = [("C", "subject"), ("D", "2,3"), ("E", "9")];
+    for (name, key) in consumers {
+        js.ok(&format!("consumer add KV_old {name} --order-by {key} --wait 1h"));
+        js.ok(&format!("consumer next KV_old {name} --no-ack"));
+        assert_eq!(js.ok(&format!("consumer next KV_old {name} --raw")).stdout, "3\n");
+    }
+    js.ok(&format!("backup create KV_old {folder}/backup"));
+    js.ok(&format!("backup restore {folder}/backup --rename KV_new"));
+    for (name, _) in consumers {
+        let info = js.value(&format!("consumer info KV_new {name}"));
+        assert_eq!([&info["num_ack_pending"], &info["num_pending"]], [1, 1], "{name}");
+    }
+}
+
+#[test]
+fn the_backoff_of_naks_is_a_switch_like_the_others() {
+    let (js, theirs) = (JetStream::start_ours(), JetStream::start());
+    let folder = js.server.folder().display();
+    js.ok("stream add S --subjects s.>");
+    assert_eq!(js.line("consumer add S C --nak-backoff").status, 2);
+    assert_has(&js.ok("consumer add S C --backoff linear --nak-backoff").stdout, &["NAK Backoff: true"]);
+    std::fs::write(format!("{folder}/all.yaml"), js.ok("export-config").stdout).expect("written");
+    js.ok(&format!("diff -f {folder}/all.yaml"));
+    assert!(js.value("consumer edit S C --no-nak-backoff --yes")["nats_rs"].is_null());
+    js.ok(&format!("apply -f {folder}/all.yaml --yes"));
+    assert_eq!(js.value("consumer edit S C --description other --yes")["nats_rs"]["active"], json!(["nak_backoff"]));
+    theirs.ok("stream add S --subjects s.>");
+    assert_eq!(theirs.line("consumer add S C --backoff linear --nak-backoff").status, 8);
 }
 
 #[test]

@@ -1,7 +1,10 @@
 //! [`Departures`]: why a stream may lack a message of its backup without being different from it.
 
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
 use clock::{Clock, Timestamp};
-use jetstream_api::switches::{DEAD_LETTER_KEY, value_of};
+use jetstream_api::switches::Switches;
 use jetstream_api::{AckPolicy, ConsumerConfig, RetentionPolicy, StreamInfo, headers};
 use serde::Deserialize;
 use serde_json::Value;
@@ -27,7 +30,32 @@ pub(super) struct Departures {
     is_restored: bool,
     /// How many more messages the newer ones can have replaced on their subjects.
     replaceable: u64,
-    consumers: Vec<(ConsumerConfig, ConsumerState)>,
+    consumers: Vec<SavedConsumer>,
+}
+
+struct SavedConsumer {
+    config: ConsumerConfig,
+    switches: Switches,
+    state: ConsumerState,
+    /// With order by key, the oldest unfinished message of each key.
+    heads: BTreeMap<Arc<[u8]>, u64>,
+}
+
+impl SavedConsumer {
+    /// Whether it had finished a message that matches its filters.
+    fn has_finished(&self, seq: u64, subject: &[u8]) -> bool {
+        if seq > self.state.delivered.stream_seq || self.state.pending.contains_key(&seq) {
+            return false;
+        }
+        let head = self.switches.order_by.as_ref().and_then(|by| self.heads.get(&*by.key_of(subject)));
+        head.is_none_or(|head| seq < *head)
+    }
+
+    /// Whether it can finish a message without any client: sources acknowledge, and dead letters leave.
+    fn needs_no_client(&self, seq: u64) -> bool {
+        self.config.ack_policy == AckPolicy::FlowControl
+            || (self.switches.dead_letter.is_some() && self.state.pending.contains_key(&seq))
+    }
 }
 
 impl Departures {
@@ -43,9 +71,12 @@ impl Departures {
     }
 
     pub(super) fn add_consumer(&mut self, saved: &Value) -> store::Result<()> {
-        let state = RestoredConsumer::read(String::new(), saved, self.now, self.now)?.state;
+        let state = RestoredConsumer::read(String::new(), saved, self.now, self.now)?.state.unwrap_or_default();
         let config = ConsumerConfig::deserialize(&saved["config"]).unwrap_or_default();
-        self.consumers.push((config, state.unwrap_or_default()));
+        let switches = Switches::of(&config).unwrap_or_default();
+        let heads = state.ordered().into_iter().flat_map(|ordered| &ordered.heads);
+        let heads = heads.map(|(seq, key)| (Arc::clone(key), *seq)).collect();
+        self.consumers.push(SavedConsumer { config, switches, state, heads });
         Ok(())
     }
 
@@ -74,14 +105,9 @@ impl Departures {
 
     fn is_finished(&self, StoredMessage { seq, subject, .. }: &StoredMessage) -> bool {
         let matches = |filters: &[String]| filters.is_empty() || filters.iter().any(|it| matches_filter(subject, it));
-        let mut consumers = self.consumers.iter().filter(|(config, _)| matches(config.filters()));
-        let is_done = |(config, state): &(ConsumerConfig, ConsumerState)| {
-            let is_pending = state.pending.contains_key(seq);
-            // Sources acknowledge, and dead letters leave, without any client.
-            let may_have_died = is_pending && value_of(&config.metadata, DEAD_LETTER_KEY).is_some();
-            let needs_no_client = config.ack_policy == AckPolicy::FlowControl || may_have_died;
-            (*seq <= state.delivered.stream_seq && !is_pending) || (self.is_restored && needs_no_client)
-        };
+        let mut consumers = self.consumers.iter().filter(|it| matches(it.config.filters()));
+        let is_done =
+            |it: &SavedConsumer| it.has_finished(*seq, subject) || (self.is_restored && it.needs_no_client(*seq));
         match self.live.config.retention {
             RetentionPolicy::Limits => false,
             RetentionPolicy::WorkQueue => consumers.any(is_done),

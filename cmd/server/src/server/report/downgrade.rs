@@ -37,7 +37,7 @@ struct Downgrade {
     streams: BTreeSet<StreamRow>,
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     consumers: BTreeSet<ConsumerRow>,
-    /// The consumers with order by key or dead letters, which nats-server runs without them.
+    /// The consumers with switches, which nats-server runs without them.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     nats_rs_only: BTreeSet<ConsumerRow>,
 }
@@ -135,7 +135,7 @@ impl View for Downgrade {
                 .number("API Level", |row| row.api_level);
             blocks.push(columns.titled("Streams"));
         }
-        let own = "Consumers whose order by key or dead letters nats-server ignores";
+        let own = "Consumers whose order by key, dead letters or NAK backoff nats-server ignores";
         let lists = [("Consumers", &self.consumers), (own, &self.nats_rs_only)];
         for (title, rows) in lists.into_iter().filter(|(_, rows)| !rows.is_empty()) {
             let rows: Vec<_> = rows.iter().collect();

@@ -17,6 +17,8 @@ use disk::{Disk, File, OpenMode};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use store::StoredMessage;
+use store_format::consumer::ConsumerState;
+use store_format::consumer_switches::WHOLE_STATE;
 use store_format::record::{Record, RecordKind};
 use store_scan::consumer::{ConsumerReader, StateFile};
 use store_scan::contents::{StreamContents, Totals};
@@ -244,7 +246,7 @@ impl Backup {
             Content::Files { root, entry } => {
                 for name in &entry.consumers {
                     let reader = ConsumerReader::open(root, entry, name, &KeyRing::default())?;
-                    found.insert(name.clone(), consumer_value(&reader)?);
+                    found.insert(name.clone(), consumer_value(&reader, None)?);
                 }
             }
         }
@@ -421,19 +423,23 @@ fn files_of(unpacked: &Unpacked, path: &Path) -> Result<Content> {
     Ok(Content::Files { root, entry })
 }
 
-/// A consumer as backups of the newer form hold it.
-pub fn consumer_value(reader: &ConsumerReader) -> Result<Value> {
+/// A consumer as backups of the newer form hold it. `replicated` replaces the state in its files.
+pub fn consumer_value(reader: &ConsumerReader, replicated: Option<ConsumerState>) -> Result<Value> {
     let mut config = reader.meta().json().cloned().unwrap_or(Value::Null);
     let mut created = None;
     if let Some(fields) = config.as_object_mut() {
         created = fields.remove("Created");
         fields.remove("Name");
     }
-    let StateFile::Decoded(state) = reader.state()? else {
+    let found = match replicated {
+        Some(state) => StateFile::Decoded(state),
+        None => reader.state()?,
+    };
+    let StateFile::Decoded(whole) = found else {
         let none = json!({ "consumer_seq": 0, "stream_seq": 0 });
         return Ok(json!({ "config": config, "state": { "delivered": none, "ack_floor": none }, HAS_STATE: false }));
     };
-    let state = state.without_switches().into_owned();
+    let state = whole.without_switches();
     let pair = |pair: store_format::consumer::SequencePair| json!({ "consumer_seq": pair.consumer_seq, "stream_seq": pair.stream_seq });
     let mut shown = json!({ "delivered": pair(state.delivered), "ack_floor": pair(state.ack_floor) });
     let pending: serde_json::Map<String, Value> = state
@@ -455,6 +461,9 @@ pub fn consumer_value(reader: &ConsumerReader) -> Result<Value> {
     let mut value = json!({ "config": config, "state": shown });
     if let Some(created) = created {
         value[CREATED] = created;
+    }
+    if let Some(text) = whole.to_backup_text() {
+        value[WHOLE_STATE] = text.into();
     }
     Ok(value)
 }
