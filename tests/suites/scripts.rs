@@ -81,6 +81,11 @@ fn no_chain_of_certificates_is_admitted_that_nats_server_rejects() {
 }
 
 #[test]
+fn credentials_change_without_a_refused_client() {
+    succeed(&mut script("suites/credentials.py"));
+}
+
+#[test]
 fn a_healthy_server_has_no_plain_text_from_before_its_key() {
     succeed(&mut script("suites/first_key.py"));
 }

@@ -22,5 +22,7 @@ mod store;
 mod users;
 
 pub use command::{Command, run};
+pub use location::StoreArgs;
+pub use store::read_token;
 
 type Result<T = ()> = std::result::Result<T, cmd_base::error::CommandError>;

@@ -90,6 +90,17 @@ impl RootArgs {
 }
 
 impl StoreArgs {
+    /// The public key and the JWT of the operator.
+    pub fn operator_token(&self) -> Result<(String, String)> {
+        let store = self.open()?;
+        Ok((store.operator.key().to_owned(), store.operator.token.clone()))
+    }
+
+    /// The JWT of the account with this public key, if the store has it.
+    pub fn account_token(&self, key: &str) -> Result<Option<String>> {
+        Ok(self.open()?.accounts()?.into_iter().find(|account| account.key() == key).map(|account| account.token))
+    }
+
     pub(crate) fn open(&self) -> Result<Store> {
         self.root.open(self.operator.as_deref())
     }

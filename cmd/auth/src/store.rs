@@ -368,7 +368,8 @@ pub(crate) fn read_text(path: &Path) -> Result<String> {
     fs::read_to_string(path).map_err(|error| CommandError::unreadable(path, &error))
 }
 
-pub(crate) fn read_token(path: &Path) -> Result<String> {
+/// The JWT in a file, such as a credentials file.
+pub fn read_token(path: &Path) -> Result<String> {
     jwt::find_token(&read_text(path)?).map(str::to_owned).ok_or_else(|| failure(path, "not a JWT"))
 }
 

@@ -170,6 +170,7 @@ fn view(rows: &[ConnectionRow], total: usize, per_server: &BTreeMap<(String, Str
 }
 
 fn columns(rows: &[ConnectionRow]) -> Columns<'_, ConnectionRow, Order> {
+    let has_lists = rows.iter().any(|row| row.connection.access.password_entry.is_some());
     Columns::sortable(rows)
         .number("CID", |row| row.connection.identity.cid)
         .sorts_by(Order::Cid, |a, b| a.connection.identity.cid.cmp(&b.connection.identity.cid))
@@ -180,6 +181,10 @@ fn columns(rows: &[ConnectionRow]) -> Columns<'_, ConnectionRow, Order> {
         .minor()
         .text("IP", |row| format!("{}:{}", row.connection.identity.ip, row.connection.identity.port))
         .text("Account", |row| &row.connection.access.account)
+        .text("User", |row| &row.connection.access.authorized_user)
+        .only_if(has_lists)
+        .number("Password", |row| password_entry(row.connection.access.password_entry))
+        .only_if(has_lists)
         .text("Uptime", |row| client::quantity::uptime(&row.connection.activity.uptime))
         .sorts_by(Order::Uptime, |a, b| a.connection.identity.start.cmp(&b.connection.identity.start))
         .minor()
@@ -201,6 +206,11 @@ fn columns(rows: &[ConnectionRow]) -> Columns<'_, ConnectionRow, Order> {
         .only_if(rows.iter().any(|row| !rate_wait(row).is_empty()))
         .text("Reason", |row| &row.connection.identity.reason)
         .only_if(rows.iter().any(|row| !row.connection.identity.reason.is_empty()))
+}
+
+/// The cell for the entry of a list of passwords that a connection has used.
+pub fn password_entry(entry: Option<u32>) -> String {
+    entry.map(|number| format!("#{number}")).unwrap_or_default()
 }
 
 /// The time that a connection has waited for a rate limit, and whether it still does.

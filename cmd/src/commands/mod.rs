@@ -1,6 +1,7 @@
 //! The list of all commands, and those that are about the program, its server or its settings. The other crates under `cmd/`
 //! have the rest: one file each, one directory per noun. A command is its arguments and a function.
 
+mod auth;
 mod cheat;
 mod completions;
 mod config;
@@ -128,7 +129,7 @@ pub(crate) enum Command {
     Raft(raft::Command),
     /// Manage operators, accounts, users and nkeys
     #[command(subcommand)]
-    Auth(cmd_auth::Command),
+    Auth(auth::Command),
     /// Collect monitoring data of servers in an archive, and check it
     #[command(subcommand)]
     Audit(audit::Command),
@@ -200,7 +201,7 @@ pub(crate) async fn run(command: Command, invocation: &mut Invocation) -> Result
         Command::Migrate(command) => cmd_migrate::run(&command, invocation).await,
         Command::Meta(command) => meta::run(&command, invocation).await,
         Command::Raft(command) => raft::run(command, invocation).await,
-        Command::Auth(command) => cmd_auth::run(&command, invocation).await,
+        Command::Auth(command) => auth::run(&command, invocation).await,
         Command::Audit(command) => audit::run(&command, invocation).await,
         Command::Cheat(args) => cheat::run(&args, invocation),
         Command::Completions(args) => completions::run(&args, invocation),

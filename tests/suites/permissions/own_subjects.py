@@ -71,6 +71,7 @@ REQUESTS = [
     Row("ExpvarzOptions::metrics", "$SYS.REQ.SERVER.{id}.EXPVARZ", "admin", "natsrs_", {"metrics": True}),
     Row("ExpvarzOptions::config", "$SYS.REQ.SERVER.{id}.EXPVARZ", "admin", "store_dir", {"config": True}),
     Row("ExpvarzOptions::inventory", "$SYS.REQ.SERVER.{id}.EXPVARZ", "admin", "auditor", {"inventory": True}),
+    Row("Service::ReloadPreview", "$SYS.REQ.SERVER.{id}.RELOAD.PREVIEW", "admin", "num_closed"),
     Row("Service::Drain", "$SYS.REQ.SERVER.{id}.UNDRAIN", "admin", "C1"),
     Row("Service::Drain", "$SYS.REQ.SERVER.{id}.DRAIN", "admin", "C1"),
 ]

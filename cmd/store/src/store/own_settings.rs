@@ -21,15 +21,18 @@ pub(super) fn warn_of_own_settings(config: Option<&Path>, invocation: &Invocatio
     } else {
         let keys = options::known_keys();
         let own = keys.iter().filter(|key| key.is_own);
-        // The same user limits are in three blocks.
+        // The same keys are in several blocks.
         let names: BTreeSet<String> = own
             .map(|key| {
                 let path = key.path();
+                if path.ends_with("password_file") || path.ends_with("token_file") {
+                    return key.names[0].to_owned();
+                }
                 path.find("users[]").map_or(path.as_str(), |at| &path[at..]).to_owned()
             })
             .collect();
         invocation.remark(&format!(
-            "nats-server rejects these settings: {}. --config FILE finds them in a configuration.",
+            "nats-server rejects lists of passwords, and these settings: {}. --config FILE finds them in a configuration.",
             Vec::from_iter(names).join(", ")
         ));
     }

@@ -16,6 +16,7 @@ mod mapping;
 mod matching;
 pub mod mqtt_subjects;
 mod operator;
+mod passwords;
 mod peer_rules;
 mod permissions;
 mod reply_permits;
@@ -31,9 +32,9 @@ pub use authenticate::oidc::{
 };
 pub use authenticate::{
     AuthContext, Authenticator, CALLOUT_SUBJECT, Callout, CalloutConnect, CalloutError, CalloutReply,
-    CertificateAttribute, ConnectEvidence, Decision, DenyReason, Evidence, Grant, JwtUser, Login, OperatorMode,
-    PasswordCheck, PeerIdentity, PendingLogin, ProxyEvidence, Renewal, TrustedProxies, check_user, is_bcrypt,
-    user_permissions,
+    CertificateAttribute, ConnectEvidence, Decision, DenyReason, Evidence, Grant, HashResults, JwtUser, Login,
+    OperatorMode, PasswordCheck, PeerIdentity, PendingLogin, ProxyEvidence, Renewal, TrustedProxies, check_user,
+    is_bcrypt, issuer_account, user_permissions,
 };
 pub use error::{
     AccountItem, AuthError, GraphError, GraphErrorKind, MappingError, PermissionError, RoleError, RoleProblem,
@@ -54,9 +55,11 @@ pub use operator::{
     ClaimsError, Dependencies, TrustedAccount, TrustedAccounts, TrustedOperators, check_rights, check_template,
     unix_seconds,
 };
+pub use passwords::Passwords;
 pub use peer_rules::PeerRules;
 pub use permissions::{
-    Permissions, PermissionsConfig, ResponsePermission, Role, SubjectPermission, SubjectRule, SubscribeVerdict,
+    DecidingRule, Permissions, PermissionsConfig, ResponsePermission, Role, SubjectPermission, SubjectRule,
+    SubscribeVerdict,
 };
 pub use reply_permits::ReplyPermits;
 pub use user::{AuthCalloutConfig, AuthConfig, ConnectionType, Credential, User};

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use crate::account::AccountName;
+use crate::passwords::Passwords;
 use crate::permissions::PermissionsConfig;
 use crate::user_limits::UserLimits;
 
@@ -29,11 +30,7 @@ pub enum ConnectionType {
 pub enum Credential {
     /// User name and password; the password may be a bcrypt hash (`$2a$…`). With `verify_and_map` the name is matched
     /// against the certificate, and the password, if there is one, is asked for beside it.
-    Password {
-        user: String,
-        /// The password or its bcrypt hash.
-        password: String,
-    },
+    Password { user: String, password: Passwords },
     /// The public user nkey (`U…`).
     Nkey(String),
 }
@@ -53,6 +50,8 @@ impl std::fmt::Debug for Credential {
 pub struct User {
     /// What identifies the user.
     pub credential: Credential,
+    /// What logs and reports show in place of an nkey.
+    pub name: Option<String>,
     /// The account the user belongs to.
     pub account: AccountName,
     /// The user's own permissions; `None` falls back on the account's or the file's default permissions.
@@ -62,6 +61,14 @@ pub struct User {
     /// Only connections signed by a trusted proxy.
     pub proxy_required: bool,
     pub limits: UserLimits,
+}
+
+impl User {
+    /// The user name; of an nkey user, its `name` or else its key.
+    pub fn shown_name(&self) -> &str {
+        let (Credential::Password { user: identity, .. } | Credential::Nkey(identity)) = &self.credential;
+        self.name.as_deref().unwrap_or(identity)
+    }
 }
 
 /// `authorization { auth_callout { … } }`.
@@ -83,9 +90,9 @@ pub struct AuthCalloutConfig {
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct AuthConfig {
     /// `authorization { user, password }`: the single user.
-    pub single_user: Option<(String, String)>,
+    pub single_user: Option<(String, Passwords)>,
     /// `authorization { token }`, plain or bcrypt.
-    pub token: Option<String>,
+    pub token: Option<Passwords>,
     /// Every user of every account, in file order.
     pub users: Vec<User>,
     /// Clients without credentials become this user.

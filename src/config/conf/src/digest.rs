@@ -12,8 +12,13 @@ use crate::value::{Map, Value, ValueKind};
 
 /// The digest of a configuration, as in `-t` output and in `config_digest` of `/varz`: `sha256:` and 64 hex digits.
 pub fn digest(map: &Map) -> String {
+    digest_without(map, &|_| false)
+}
+
+/// The digest of a configuration in which `null` replaces each value whose text is a secret.
+pub fn digest_without(map: &Map, is_secret: &dyn Fn(&str) -> bool) -> String {
     let mut json = String::new();
-    write_map(map, &mut json);
+    write_map(map, is_secret, &mut json);
     json.push('\n');
     let mut text = String::from("sha256:");
     for byte in Sha256::digest(json.as_bytes()) {
@@ -26,7 +31,7 @@ fn push_fmt(out: &mut String, arguments: std::fmt::Arguments<'_>) {
     out.write_fmt(arguments).expect("writing to a string cannot fail");
 }
 
-fn write_map(map: &Map, out: &mut String) {
+fn write_map(map: &Map, is_secret: &dyn Fn(&str) -> bool, out: &mut String) {
     out.push('{');
     for (at, entry) in map.sorted().enumerate() {
         if at > 0 {
@@ -34,13 +39,16 @@ fn write_map(map: &Map, out: &mut String) {
         }
         write_text(&entry.key, out);
         out.push(':');
-        write_value(&entry.value, out);
+        write_value(&entry.value, is_secret, out);
     }
     out.push('}');
 }
 
 /// Recursion is bounded by the nesting limit, which every value in a tree obeys.
-fn write_value(value: &Value, out: &mut String) {
+fn write_value(value: &Value, is_secret: &dyn Fn(&str) -> bool, out: &mut String) {
+    if value.kind.as_text().or(value.written.as_deref()).is_some_and(is_secret) {
+        return out.push_str("null");
+    }
     match &value.kind {
         ValueKind::Text(text) | ValueKind::Time(text) => write_text(text, out),
         ValueKind::Integer { number, .. } => push_fmt(out, format_args!("{number}")),
@@ -52,11 +60,11 @@ fn write_value(value: &Value, out: &mut String) {
                 if at > 0 {
                     out.push(',');
                 }
-                write_value(value, out);
+                write_value(value, is_secret, out);
             }
             out.push(']');
         }
-        ValueKind::Map(map) => write_map(map, out),
+        ValueKind::Map(map) => write_map(map, is_secret, out),
     }
 }
 

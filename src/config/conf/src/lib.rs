@@ -25,7 +25,7 @@ mod scalar;
 mod syntax;
 mod value;
 
-pub use digest::digest;
+pub use digest::{digest, digest_without};
 pub use error::{Closer, Error, ErrorKind};
 pub use format::format;
 pub use include::{ConfigInputs, parse_file, parse_text};

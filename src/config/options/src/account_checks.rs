@@ -36,10 +36,12 @@ fn check_users(options: &Options, reader: &mut Reader<'_>) {
             Credential::Password { user, .. } => ("user", user),
             Credential::Nkey(nkey) => ("nkey", nkey),
         };
-        if !seen.insert(name) {
-            let position = user_position(user, number, &reader.origins);
-            let text = format!("Duplicate {what} {name:?} detected");
-            reader.contradiction(&position, text);
+        for (what, name) in [(what, name)].into_iter().chain(user.name.iter().map(|name| ("user", name))) {
+            if !seen.insert(name) {
+                let position = user_position(user, number, &reader.origins);
+                let text = format!("Duplicate {what} {name:?} detected");
+                reader.contradiction(&position, text);
+            }
         }
         let has_single = config.single_user.is_some();
         if user.account != global && (has_single || config.token.is_some()) && refused.insert(&user.account) {

@@ -3,13 +3,15 @@
 use std::time::Duration;
 
 use account::{
-    AccountName, AuthCalloutConfig, AuthConfig, ConnectionType, Credential, PermissionsConfig, User, UserLimits,
+    AccountName, AuthCalloutConfig, AuthConfig, ConnectionType, Credential, Passwords, PermissionsConfig, User,
+    UserLimits,
 };
 use conf::{ConfEntry, Map, Position, ValueKind};
 
 use crate::field::{Field, FieldKind};
 use crate::nkey;
 use crate::options::Options;
+use crate::passwords::{self, PASSWORD_FILE, TOKEN_FILE};
 use crate::permissions;
 use crate::reader::Reader;
 use crate::user_limits;
@@ -45,10 +47,10 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
 #[derive(Default)]
 pub(crate) struct AuthDraft {
     pub(crate) user: Option<String>,
-    pub(crate) password: Option<String>,
+    pub(crate) password: Option<Passwords>,
     /// Other settings refer to the password as a variable.
     is_password_for_others: bool,
-    pub(crate) token: Option<String>,
+    pub(crate) token: Option<Passwords>,
     pub(crate) timeout: Option<Duration>,
     pub(crate) users: Option<Vec<User>>,
     pub(crate) default_permissions: Option<PermissionsConfig>,
@@ -63,14 +65,16 @@ pub(crate) const AUTHORIZATION: &[Field<AuthDraft>] = &[
     Field::optional_text(&["user", "username"], "User name required from clients.", |d| &mut d.user),
     Field::new(
         &["password", "pass"],
-        FieldKind::Text,
+        FieldKind::Texts,
         "Password required from clients, plain or bcrypt.",
         |d, e, r| {
-            r.secret_to(e, &mut d.password);
+            d.password = passwords::read(e, r);
             d.is_password_for_others = e.is_used_as_variable;
         },
     ),
+    Field::secret_file(&["password_file"], PASSWORD_FILE, |d| &mut d.password),
     Field::secret(&["token"], "Token required from clients, plain or bcrypt.", |d| &mut d.token),
+    Field::secret_file(&["token_file"], TOKEN_FILE, |d| &mut d.token),
     Field::new(&["timeout"], FieldKind::Seconds, "Authentication timeout of clients (2s).", |d, e, r| {
         d.timeout = read_timeout(e, r);
     }),
@@ -139,8 +143,9 @@ fn finish(config: &mut AuthConfig, draft: AuthDraft, entry: &ConfEntry, reader: 
 #[derive(Default)]
 pub(crate) struct UserDraft {
     nkey: Option<String>,
+    name: Option<String>,
     user: Option<String>,
-    password: Option<String>,
+    password: Option<Passwords>,
     permissions: Option<PermissionsConfig>,
     connection_types: Vec<ConnectionType>,
     limits: UserLimits,
@@ -150,9 +155,22 @@ pub(crate) struct UserDraft {
 pub(crate) const USER: &[Field<UserDraft>] = &[
     Field::optional_text(&["user", "username"], "The user's name.", |d| &mut d.user),
     Field::secret(&["password", "pass"], "The password, plain or bcrypt.", |d| &mut d.password),
+    Field::secret_file(&["password_file"], PASSWORD_FILE, |d| &mut d.password),
     Field::new(&["nkey"], FieldKind::Text, "The user's public nkey, instead of user and password.", |d, e, r| {
         d.nkey = r.nkey(e).filter(|nkey| !nkey.is_empty());
     }),
+    Field::<UserDraft>::new(
+        &["name"],
+        FieldKind::Text,
+        "Shown in place of the nkey; not in nats-server.",
+        |d, e, r| {
+            // A file for nats-server can have a variable of this name.
+            if !e.is_used_as_variable {
+                r.text_to(e, &mut d.name);
+            }
+        },
+    )
+    .own(),
     Field::new(
         &["permissions", "permission", "authorization"],
         FieldKind::Map,
@@ -200,10 +218,16 @@ fn read_user(map: &Map, position: &Position, reader: &mut Reader<'_>, account: &
             }
             Credential::Nkey(nkey)
         }
-        (None, Some(user)) => Credential::Password { user, password: draft.password.unwrap_or_default() },
+        (None, Some(user)) => {
+            if draft.name.is_some() {
+                reader.contradiction(position, "only an nkey user takes a name; remove it");
+            }
+            Credential::Password { user, password: draft.password.unwrap_or_default() }
+        }
     };
     Some(User {
         credential,
+        name: draft.name,
         account: account.clone(),
         permissions: draft.permissions,
         allowed_connection_types: draft.connection_types,
@@ -297,9 +321,9 @@ fn read_callout(entry: &ConfEntry, reader: &mut Reader<'_>) -> Option<AuthCallou
 pub struct SimpleAuthOptions {
     pub user: Option<String>,
     /// Password, plain or bcrypt.
-    pub password: Option<String>,
+    pub password: Option<Passwords>,
     /// Token, plain or bcrypt.
-    pub token: Option<String>,
+    pub token: Option<Passwords>,
     /// How long a client may take to authenticate.
     pub timeout: Option<Duration>,
 }
@@ -318,7 +342,9 @@ impl std::fmt::Debug for SimpleAuthOptions {
 pub(crate) const SIMPLE_AUTH: &[Field<SimpleAuthOptions>] = &[
     Field::optional_text(&["user", "username"], "User name required from clients.", |o| &mut o.user),
     Field::secret(&["password", "pass"], "Password required from clients.", |o| &mut o.password),
+    Field::secret_file(&["password_file"], PASSWORD_FILE, |o| &mut o.password),
     Field::secret(&["token"], "Token required from clients.", |o| &mut o.token),
+    Field::secret_file(&["token_file"], TOKEN_FILE, |o| &mut o.token),
     Field::new(&["timeout"], FieldKind::Seconds, "Authentication timeout.", |o, e, r| {
         o.timeout = r.seconds(e);
     }),

@@ -3,9 +3,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use account::Passwords;
 use conf::ConfEntry;
 
 use crate::address::Port;
+use crate::passwords;
 use crate::reader::Reader;
 
 /// What a key takes.
@@ -91,7 +93,8 @@ enum Read<T> {
     OptionalBoolean(Slot<T, Option<bool>>),
     Text(Slot<T, String>),
     OptionalText(Slot<T, Option<String>>),
-    Secret(Slot<T, Option<String>>),
+    Secret(Slot<T, Option<Passwords>>),
+    SecretFile(Slot<T, Option<Passwords>>),
     Texts(Slot<T, Vec<String>>),
     TextMap(Slot<T, BTreeMap<String, String>>),
     Port(Slot<T, Option<Port>>),
@@ -162,9 +165,14 @@ impl<T> Field<T> {
         Self { names, kind: FieldKind::Text, about, is_own: false, read: Read::OptionalText(slot) }
     }
 
-    /// A password or token; empty text is none.
-    pub(crate) const fn secret(names: Names, about: &'static str, slot: Slot<T, Option<String>>) -> Self {
-        Self { names, kind: FieldKind::Text, about, is_own: false, read: Read::Secret(slot) }
+    /// A password or token, or a list of them; empty text is none.
+    pub(crate) const fn secret(names: Names, about: &'static str, slot: Slot<T, Option<Passwords>>) -> Self {
+        Self { names, kind: FieldKind::Texts, about, is_own: false, read: Read::Secret(slot) }
+    }
+
+    /// The files that contain them. Only nats-rs has such keys.
+    pub(crate) const fn secret_file(names: Names, about: &'static str, slot: Slot<T, Option<Passwords>>) -> Self {
+        Self { names, kind: FieldKind::Texts, about, is_own: true, read: Read::SecretFile(slot) }
     }
 
     /// Text, or an array of it.
@@ -250,7 +258,8 @@ impl<T> Field<T> {
             Read::OptionalBoolean(slot) => reader.boolean_to(entry, slot(target).insert(false)),
             Read::Text(slot) => set(slot(target), reader.text(entry)),
             Read::OptionalText(slot) => reader.text_to(entry, slot(target)),
-            Read::Secret(slot) => reader.secret_to(entry, slot(target)),
+            Read::Secret(slot) => *slot(target) = passwords::read(entry, reader),
+            Read::SecretFile(slot) => *slot(target) = passwords::read_files(entry, reader),
             Read::Texts(slot) => reader.texts_to(entry, slot(target)),
             Read::TextMap(slot) => set(slot(target), reader.text_map(entry)),
             Read::Port(slot) => set(slot(target), reader.port(entry)),

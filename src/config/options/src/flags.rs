@@ -97,7 +97,7 @@ impl FlagOverrides {
         if self.user.is_some() || self.password.is_some() {
             let (user, password) = config.single_user.take().unwrap_or_default();
             let user = self.user.clone().unwrap_or(user);
-            let password = self.password.clone().unwrap_or(password);
+            let password = self.password.clone().map_or(password, Into::into);
             config.single_user = (!user.is_empty()).then_some((user, password));
         }
     }
@@ -156,7 +156,7 @@ fn apply_cluster(listen: &str, options: &mut Options) -> Result<(), FlagConflict
     cluster.listen.host = if url.host.is_empty() { crate::server::ANY_HOST.to_owned() } else { url.host };
     cluster.listen.port = port.filter(|port| *port != Port::Fixed(0));
     cluster.auth.user = url.user;
-    cluster.auth.password = url.password;
+    cluster.auth.password = url.password.map(Into::into);
     Ok(())
 }
 

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use account::AccountName;
+use account::{AccountName, Passwords};
 use conf::{ConfEntry, Map, Position};
 
 use crate::auth::read_timeout;
@@ -14,6 +14,7 @@ use crate::limits::{WriteTimeoutPolicy, write_timeout_to};
 use crate::listen::ListenOptions;
 use crate::nkey;
 use crate::options::Options;
+use crate::passwords::PASSWORD_FILE;
 use crate::reader::Reader;
 use crate::tls::{self, TlsOptions, TlsUse};
 use crate::user_limits;
@@ -23,7 +24,7 @@ use crate::user_limits;
 pub struct LeafUser {
     pub user: String,
     /// Password, plain or bcrypt.
-    pub password: String,
+    pub password: Option<Passwords>,
     /// Account that the leafnode is bound to; `None` is the global one.
     pub account: Option<AccountName>,
     /// The leafnode must come through a trusted proxy.
@@ -42,7 +43,7 @@ impl fmt::Debug for LeafUser {
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct LeafAuthOptions {
     pub user: Option<String>,
-    pub password: Option<String>,
+    pub password: Option<Passwords>,
     /// Public nkey of the only user.
     pub nkey: Option<String>,
     /// How long a leafnode may take to authenticate.
@@ -178,6 +179,7 @@ pub(crate) const LEAFNODES: &[Field<LeafnodesOptions>] = &[
 pub(crate) const AUTH: &[Field<LeafAuthOptions>] = &[
     Field::optional_text(&["user", "username"], "User name required from clients.", |o| &mut o.user),
     Field::secret(&["password", "pass"], "Password required from clients.", |o| &mut o.password),
+    Field::secret_file(&["password_file"], PASSWORD_FILE, |o| &mut o.password),
     Field::from_text(&["nkey"], "Public nkey required from leafnodes.", |o, nkey, e, r| {
         if !nkey::is_public_user(&nkey) {
             r.bad_value(e, "Not a valid public nkey for leafnode authorization");
@@ -202,9 +204,8 @@ pub(crate) const USER: &[Field<LeafUser>] = &[
     Field::new(&["user", "username"], FieldKind::Text, "The user's name.", |u, e, r| {
         u.user = r.text(e).unwrap_or_default();
     }),
-    Field::new(&["password", "pass"], FieldKind::Text, "The password, plain or bcrypt.", |u, e, r| {
-        u.password = r.text(e).unwrap_or_default();
-    }),
+    Field::secret(&["password", "pass"], "The password, plain or bcrypt.", |u| &mut u.password),
+    Field::secret_file(&["password_file"], PASSWORD_FILE, |u| &mut u.password),
     Field::from_text(&["account"], "Account of the leafnode ($G).", |u, name, _, _| {
         u.account = (!name.is_empty()).then(|| AccountName::new(&name))
     }),

@@ -42,6 +42,7 @@ mod oidc;
 mod operator;
 mod options;
 mod origin;
+mod passwords;
 mod permissions;
 mod process;
 mod reader;

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
+use account::Passwords;
 use conf::ConfEntry;
 
 use crate::address::Port;
@@ -44,7 +45,7 @@ impl ListenOptions {
 pub struct PeerAuthOptions {
     pub user: Option<String>,
     /// Password, plain or bcrypt.
-    pub password: Option<String>,
+    pub password: Option<Passwords>,
     /// How long a peer may take to authenticate.
     pub timeout: Option<Duration>,
 }

@@ -1,6 +1,6 @@
 //! Reads values of the tree into typed settings and collects what is wrong with them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::time::Duration;
 
@@ -30,6 +30,8 @@ pub(crate) struct Reader<'a> {
     path: Vec<String>,
     /// A file contains a password or token in plain text.
     pub(crate) has_plain_secret: bool,
+    /// The entries of all lists of passwords or tokens.
+    pub(crate) listed_passwords: BTreeSet<String>,
     /// The permissions that are being read are those of an OIDC rule.
     pub(crate) takes_templates: bool,
 }
@@ -44,6 +46,7 @@ impl<'a> Reader<'a> {
             own_settings: Vec::new(),
             path: Vec::new(),
             has_plain_secret: false,
+            listed_passwords: BTreeSet::new(),
             takes_templates: false,
         }
     }
@@ -74,6 +77,16 @@ impl<'a> Reader<'a> {
             }
             self.inside(field.name(), &entry.key_position, |reader| field.read(target, entry, reader));
         }
+        for (key, file_key) in crate::passwords::ALTERNATIVES {
+            if let (Some(_), Some(position)) = (seen.get(key), seen.get(file_key)) {
+                self.contradiction(position, format!("set {key} or {file_key}, not both"));
+            }
+        }
+    }
+
+    /// The path of the key that is being read.
+    pub(crate) fn path(&self) -> String {
+        self.path.join(".")
     }
 
     /// Warns of keys that are given more than once in a map; the last one counts.
@@ -134,23 +147,6 @@ impl<'a> Reader<'a> {
         if let Some(text) = self.text(entry) {
             *slot = (!text.is_empty()).then_some(text);
         }
-    }
-
-    /// Reads a password or token into a slot; empty text is none.
-    pub(crate) fn secret_to(&mut self, entry: &ConfEntry, slot: &mut Option<String>) {
-        let Some(mut text) = entry.value.as_secret().map(str::to_owned) else {
-            return self.wrong_type(entry, FieldKind::Text);
-        };
-        if account::is_bcrypt(&text) {
-            // Nothing but the hash is compared, and a line break after it would lock the user out.
-            text.truncate(text.trim_end().len());
-        } else if text.ends_with('\n') {
-            let message = format!("the text of {:?} ends with a line break, which clients have to send too", entry.key);
-            self.warn(Some(entry.value.position.clone()), message, false);
-        } else if !text.is_empty() && entry.value.source != Source::Environment {
-            self.has_plain_secret = true;
-        }
-        *slot = (!text.is_empty()).then_some(text);
     }
 
     /// Reads an nkey, which has no blanks around it.

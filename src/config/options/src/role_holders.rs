@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use account::{AccountName, Credential, Permissions, PermissionsConfig, Role};
+use account::{AccountName, Permissions, PermissionsConfig, Role};
 use conf::Position;
 
 use crate::account_checks::user_position;
@@ -36,7 +36,7 @@ pub fn role_holders(options: &Options, origins: &Origins) -> Vec<RoleHolder> {
     let mut counts: BTreeMap<&AccountName, usize> = BTreeMap::new();
     for user in &options.auth.config.users {
         let count = counts.entry(&user.account).or_default();
-        let (Credential::Password { user: name, .. } | Credential::Nkey(name)) = &user.credential;
+        let name = user.shown_name();
         add(format!("user {name:?}"), Some(user_position(user, *count, origins)), &user.permissions);
         *count += 1;
     }

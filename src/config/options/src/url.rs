@@ -78,6 +78,12 @@ impl ServerUrl {
     pub fn is_websocket(&self) -> bool {
         self.scheme == "ws" || self.scheme == "wss"
     }
+
+    /// The same URL without user and password.
+    #[must_use]
+    pub fn without_login(&self) -> Self {
+        Self { user: None, password: None, ..self.clone() }
+    }
 }
 
 impl fmt::Display for ServerUrl {

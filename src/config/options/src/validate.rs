@@ -77,11 +77,11 @@ pub const PLAIN_PASSWORDS: &str = "Plaintext passwords detected, use nkeys or bc
 fn has_plaintext_password(options: &Options) -> bool {
     let config = &options.auth.config;
     let maps_certificates = options.tls.block.as_ref().is_some_and(|tls| tls.verification.maps_to_user);
-    let is_plain = |password: &str| !is_bcrypt(password);
-    let single = config.single_user.as_ref().is_some_and(|(_, password)| !password.is_empty() && is_plain(password));
+    let is_plain = |passwords: &account::Passwords| !passwords.entries().iter().all(|text| is_bcrypt(text));
+    let single = config.single_user.as_ref().is_some_and(|(_, password)| !password.is_blank() && is_plain(password));
     single
         || config.users.iter().any(|user| match &user.credential {
-            Credential::Password { password, .. } if password.is_empty() && maps_certificates => false,
+            Credential::Password { password, .. } if password.is_blank() && maps_certificates => false,
             Credential::Password { password, .. } => is_plain(password),
             Credential::Nkey(_) => false,
         })

@@ -112,6 +112,8 @@ pub enum ConnectionCommand {
     LameDuck,
     /// The options or accounts changed: check users, permissions and limits again.
     Reauthorize,
+    /// Say what a reload would do, and change nothing. A connection that is slow to answer does not keep the preview in memory.
+    Preview(std::sync::Weak<crate::ReloadPreview>),
 }
 
 /// Commands that wait at the most; a newer one then replaces the last (closing always gets through).
@@ -138,8 +140,10 @@ pub struct ConnectionDetails {
     pub takes_info: bool,
     /// The client understands headers.
     pub headers: bool,
-    /// The user's nkey, if it used one.
+    /// The user's nkey, if it used one that has no name.
     pub nkey: String,
+    /// See [`account::Grant::password_entry`].
+    pub password_entry: Option<u32>,
     /// The key of the trusted proxy that has signed the connection; empty without one.
     pub proxy_key: String,
     /// The user, if a JWT describes it.
@@ -392,7 +396,9 @@ impl Connection {
     pub fn send(&self, command: ConnectionCommand) {
         let mut commands = self.commands.lock();
         if commands.len() >= COMMANDS_MAX {
-            if matches!(commands.back(), Some(ConnectionCommand::Close(_) | ConnectionCommand::Refuse(..))) {
+            let is_closing =
+                matches!(commands.back(), Some(ConnectionCommand::Close(_) | ConnectionCommand::Refuse(..)));
+            if is_closing || matches!(command, ConnectionCommand::Preview(_)) {
                 return;
             }
             commands.pop_back();
@@ -419,7 +425,10 @@ impl Connection {
     pub fn pending_close(&self) -> Option<ClosedReason> {
         self.commands.lock().iter().find_map(|command| match command {
             ConnectionCommand::Close(reason) | ConnectionCommand::Refuse(_, reason) => Some(*reason),
-            ConnectionCommand::SendInfo | ConnectionCommand::LameDuck | ConnectionCommand::Reauthorize => None,
+            ConnectionCommand::SendInfo
+            | ConnectionCommand::LameDuck
+            | ConnectionCommand::Reauthorize
+            | ConnectionCommand::Preview(_) => None,
         })
     }
 

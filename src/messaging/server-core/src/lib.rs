@@ -33,6 +33,7 @@ mod outbound;
 mod peer;
 mod publish_internal;
 mod reader_request;
+mod reload_preview;
 mod remote_latency;
 mod run;
 mod services;
@@ -78,11 +79,12 @@ pub use peer::{
     SERVER_QUEUE, UnconfirmedPeer, Withheld, is_link_subject, is_stored_in, name_hash, relay, relay_back,
 };
 pub use publish_internal::{publish_all, publish_internal};
+pub use reload_preview::{Forecast, ReloadPreview};
 pub use remote_latency::join_remote_latency;
 pub use services::{install_services, install_services_of, remove_services};
 pub use session::{
     Admission, ClientSession, CookieCredentials, Greeting, LogLine, SessionOutput, asks_for_websocket,
-    closed_reason_of, expiry_error,
+    closed_reason_of, expiry_error, is_reserved_queue, is_reserved_subject,
 };
 pub use shares::{Share, Shares};
 pub use subscription::{Receiver, Subscription, SubscriptionRef};

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use account::{
-    AccountName, AuthConfig, AuthContext, AuthError, Authenticator, ConnectionType, Credential, PeerRules,
+    AccountName, AuthConfig, AuthContext, AuthError, Authenticator, ConnectionType, Credential, Passwords, PeerRules,
     PermissionError, User,
 };
 use options::{Options, PeerAuthOptions, RoutePool, TlsOptions, WriteTimeoutPolicy};
@@ -267,6 +267,7 @@ fn user(credential: Credential, account: Option<&AccountName>, proxy_required: b
     let account = account.cloned().unwrap_or_else(|| AccountName::new(AccountName::GLOBAL));
     User {
         credential,
+        name: None,
         account,
         permissions: None,
         allowed_connection_types: Vec::new(),
@@ -275,7 +276,7 @@ fn user(credential: Credential, account: Option<&AccountName>, proxy_required: b
     }
 }
 
-fn password(user: &str, password: Option<&String>) -> Credential {
+fn password(user: &str, password: Option<&Passwords>) -> Credential {
     Credential::Password { user: user.to_owned(), password: password.cloned().unwrap_or_default() }
 }
 
@@ -298,7 +299,7 @@ fn leafnode_users(options: &Options) -> Vec<User> {
         .map(|one| User {
             limits: one.limits,
             ..user(
-                password(&one.user, Some(&one.password)),
+                password(&one.user, one.password.as_ref()),
                 one.account.as_ref(),
                 one.proxy_required || auth.proxy_required,
             )

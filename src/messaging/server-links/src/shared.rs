@@ -81,6 +81,17 @@ impl Peering {
         }
     }
 
+    /// The connections that [`Self::configure`] would close itself, found on a copy of the topology. Their sessions decide the rest.
+    pub fn closed_by(&self, settings: Arc<PeerSettings>) -> Vec<(ConnectionId, ClosedReason)> {
+        let mut copy = self.read(Topology::clone);
+        copy.configure(settings);
+        let closed = copy.effects.into_iter().filter_map(|(connection, effect)| match effect {
+            Effect::Close(reason) => Some((connection, reason)),
+            Effect::Send(_) | Effect::Refresh => None,
+        });
+        closed.collect()
+    }
+
     /// The current settings.
     pub fn settings(&self) -> Arc<PeerSettings> {
         self.read(|topology| Arc::clone(&topology.settings))

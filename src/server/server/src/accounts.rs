@@ -8,7 +8,9 @@ use std::time::Duration;
 use account::AccountName;
 use clock::Now;
 use protocol::{ClosedReason, ServerError};
-use server_core::{AccountCounters, AccountDirectory, AccountState, Batch, ConnectionCommand, ConnectionKind};
+use server_core::{
+    AccountCounters, AccountDirectory, AccountState, Batch, Connection, ConnectionCommand, ConnectionKind, ServerView,
+};
 
 use crate::shared::Shared;
 
@@ -84,11 +86,21 @@ pub(crate) fn is_over_limit(entry: &server_core::AccountEntry) -> bool {
 
 /// Closes the newest clients and leafnodes of accounts that have too many, counting those on other servers.
 pub(crate) fn keep_limits(shared: &Shared) {
-    let view = shared.published.view();
+    for connection in beyond_limits(shared, &shared.published.view()) {
+        connection.send(ConnectionCommand::Refuse(
+            ServerError::MaximumAccountConnectionsExceeded,
+            ClosedReason::MaxAccountConnectionsExceeded,
+        ));
+    }
+}
+
+/// The clients and leafnodes that [`keep_limits`] closes under a view.
+pub(crate) fn beyond_limits(shared: &Shared, view: &ServerView) -> Vec<Arc<Connection>> {
     if view.accounts.values().all(|entry| entry.limits.connections_max.or(entry.limits.leafnodes_max).is_none()) {
-        return;
+        return Vec::new();
     }
 
+    let mut beyond = Vec::new();
     let mut taken = BTreeMap::new();
     for connection in shared.account_connections() {
         let Some(entry) = connection.account().and_then(|account| view.accounts.get(&account.name)) else { continue };
@@ -102,12 +114,10 @@ pub(crate) fn keep_limits(shared: &Shared) {
         let taken = taken.entry((&entry.state.name, is_client)).or_insert_with(|| elsewhere.load(Ordering::Relaxed));
         *taken = taken.saturating_add(1);
         if max.is_some_and(|max| *taken > max) {
-            connection.send(ConnectionCommand::Refuse(
-                ServerError::MaximumAccountConnectionsExceeded,
-                ClosedReason::MaxAccountConnectionsExceeded,
-            ));
+            beyond.push(connection);
         }
     }
+    beyond
 }
 
 #[cfg(test)]

@@ -71,7 +71,8 @@ impl ClientPort {
     /// Who may log in, if the port has a user, a token or a `no_auth_user`. These replace all three of the server.
     pub(crate) fn own_users(self, options: &Options) -> Option<AuthConfig> {
         let (auth, no_auth_user) = self.auth(options)?;
-        let is_set = [&auth.user, &auth.token, no_auth_user].into_iter().flatten().any(|text| !text.is_empty());
+        let is_set =
+            auth.token.is_some() || [&auth.user, no_auth_user].into_iter().flatten().any(|text| !text.is_empty());
         is_set.then(|| AuthConfig {
             single_user: auth.user.clone().map(|user| (user, auth.password.clone().unwrap_or_default())),
             token: auth.token.clone(),

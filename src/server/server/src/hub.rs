@@ -94,6 +94,8 @@ pub(crate) struct Hub {
     pub(crate) jetstream: Arc<JetStreamSwitch>,
     /// Streams that are still being recovered.
     pub(crate) recovery: Option<Recovery>,
+    /// Lives as long as a preview of a reload runs.
+    pub(crate) preview: std::sync::Weak<server_core::ReloadPreview>,
 }
 
 impl Hub {
@@ -198,6 +200,7 @@ impl Hub {
             requests: Some(requests),
             jetstream,
             recovery: None,
+            preview: std::sync::Weak::new(),
         })
     }
 
@@ -398,6 +401,7 @@ impl Hub {
                     break;
                 }
                 Some(HubCommand::Reload(answer)) => self.handle_reload(answer),
+                Some(HubCommand::PreviewReload(answer)) => self.preview_reload(answer),
                 Some(HubCommand::Accounts(accounts, done)) => self.handle_accounts(accounts, done).await,
                 Some(HubCommand::ProbeJetStream(answer)) => self.probe_jetstream(answer),
                 Some(HubCommand::Recovered) => {
@@ -546,6 +550,9 @@ impl Hub {
                     None | Some(HubCommand::Stop) => return,
                     Some(HubCommand::LameDuck | HubCommand::StopUnlessLeaving | HubCommand::Recovered) => {}
                     Some(HubCommand::Reload(answer)) => {
+                        let _ = answer.send(Err("the server is in lame duck mode".to_owned()));
+                    }
+                    Some(HubCommand::PreviewReload(answer)) => {
                         let _ = answer.send(Err("the server is in lame duck mode".to_owned()));
                     }
                     Some(HubCommand::ProbeJetStream(answer)) => self.probe_jetstream(answer),

@@ -16,6 +16,8 @@ pub enum HubCommand {
     LameDuck,
     /// Read the configuration again; the answer says what was wrong with it.
     Reload(oneshot::Sender<Result<(), String>>),
+    /// Say whom a reload would cut off, or why it would be rejected.
+    PreviewReload(oneshot::Sender<Result<monitor_api::ReloadEffects, String>>),
     /// Respond with the state of JetStream. The channel must have room for that.
     ProbeJetStream(std::sync::mpsc::SyncSender<JetStreamState>),
     /// Replace the accounts of operator mode, and respond when they are in effect.

@@ -64,18 +64,7 @@ pub(crate) fn build_view(
     memory: Arc<memory_budget::MemoryBudget>,
 ) -> Result<ServerView, ViewError> {
     let system = options.system_account();
-    let graph = if options.operator.is_enabled() {
-        let configs: Vec<_> = loaded.values().map(|account| account.resolve(loaded, now)).collect();
-        let (graph, errors) =
-            AccountGraph::build_usable(&account_configs(options, &configs, system.as_ref()), system.as_ref());
-        for error in &errors {
-            tracing::debug!("Account {}: {error}", error.account);
-        }
-        graph
-    } else {
-        AccountGraph::build(&account_configs(options, &options.accounts.accounts, system.as_ref()), system.as_ref())
-            .map_err(ViewError::Accounts)?
-    };
+    let graph = account_graph(options, loaded, now)?;
     let authenticator = authenticator(options, loaded)?;
     let trusted = options.server.trusted_proxies.as_deref().unwrap_or_default();
     let entries: AccountMap<_> = graph
@@ -103,6 +92,26 @@ pub(crate) fn build_view(
         global_account,
         system_account,
     })
+}
+
+/// The accounts with their imports and mappings. In operator mode, they are those of `loaded`.
+pub(crate) fn account_graph(
+    options: &Options,
+    loaded: &TrustedAccounts,
+    now: clock::Timestamp,
+) -> Result<AccountGraph, ViewError> {
+    let system = options.system_account();
+    if !options.operator.is_enabled() {
+        let configs = account_configs(options, &options.accounts.accounts, system.as_ref());
+        return AccountGraph::build(&configs, system.as_ref()).map_err(ViewError::Accounts);
+    }
+    let configs: Vec<_> = loaded.values().map(|account| account.resolve(loaded, now)).collect();
+    let (graph, errors) =
+        AccountGraph::build_usable(&account_configs(options, &configs, system.as_ref()), system.as_ref());
+    for error in &errors {
+        tracing::debug!("Account {}: {error}", error.account);
+    }
+    Ok(graph)
 }
 
 /// The entries of `current`, with those of `affected` resolved again or removed. Only in operator mode.

@@ -3,17 +3,38 @@
 use std::net::SocketAddr;
 use std::sync::Arc;
 
+use account::TrustedAccounts;
 use monitor_api::{Change, Symptom};
-use options::{ChangeKind, Loaded, Options, Port, ReloadPlan};
+use options::{ChangeKind, Loaded, Options, Origins, Port, ReloadPlan};
 use protocol::{ClosedReason, ServerError};
-use server_core::{ConnectionCommand, install_services};
-use server_links::PortKind;
+use server_core::{Connection, ConnectionCommand, ServerView, install_services};
+use server_links::{PeerSettings, PortKind};
 use tokio::sync::oneshot;
 
+use crate::accounts::Accounts;
 use crate::client_port::ClientPort;
 use crate::hub::Hub;
 use crate::publish_view::build_view;
+use crate::report::ConfigFile;
 use crate::tls::PreparedTls;
+
+/// A configuration that the server can take over.
+pub(crate) struct Prepared {
+    pub(crate) options: Arc<Options>,
+    pub(crate) view: ServerView,
+    pub(crate) peers: PeerSettings,
+    file: ConfigFile,
+    origins: Origins,
+    plan: ReloadPlan,
+    accounts: Accounts,
+    tls: PreparedTls,
+}
+
+/// The newest of `clients`, which are in the order of their numbers, if `max_connections` has no room for them.
+pub(crate) fn beyond_max<'a>(clients: &'a [Arc<Connection>], options: &Options) -> &'a [Arc<Connection>] {
+    let max = usize::try_from(options.limits.connections_max).unwrap_or(usize::MAX);
+    clients.get(max..).unwrap_or_default()
+}
 
 impl Hub {
     /// Reloads, and reports success once all changes are in effect.
@@ -49,8 +70,8 @@ impl Hub {
         });
     }
 
-    /// Reads the configuration again, takes it over and returns its digest, or says what speaks against it and changes nothing.
-    fn reload(&mut self) -> Result<String, String> {
+    /// Reads and checks the configuration, and changes nothing. `trusted` returns the accounts of operator mode for it.
+    pub(crate) fn prepare(&self, trusted: impl FnOnce(&Options) -> Arc<TrustedAccounts>) -> Result<Prepared, String> {
         if self.recovery.is_some() {
             return Err(
                 "JetStream is still recovering its streams; reload when /readyz reports that it is ready".to_owned()
@@ -68,7 +89,7 @@ impl Hub {
             &self.identity,
             &told,
             &mut accounts,
-            &self.operator.accounts,
+            &trusted(&options),
             self.shared.clock.wall(),
             Arc::clone(&self.shared.published.memory),
         )
@@ -76,8 +97,16 @@ impl Hub {
         let mut view = crate::peers::with_facts(view, self.shared.peering.facts());
         view.gateways.clone_from(&self.shared.published.view().gateways);
         let addresses = self.peer_ports.addresses(&options, &self.client_ports);
-        let peers = server_links::PeerSettings::new(&options, &view, addresses).map_err(|error| error.to_string())?;
+        let peers = PeerSettings::new(&options, &view, addresses).map_err(|error| error.to_string())?;
         let tls = PreparedTls::read(&options, &self.shared.clock).map_err(|error| error.to_string())?;
+        Ok(Prepared { options, file: ConfigFile { digest, redacted }, origins, plan, accounts, view, peers, tls })
+    }
+
+    /// Reads the configuration again, takes it over and returns its digest, or says what speaks against it and changes nothing.
+    fn reload(&mut self) -> Result<String, String> {
+        let Prepared { options, file, origins, plan, accounts, view, peers, tls } =
+            self.prepare(|_| Arc::clone(&self.operator.accounts))?;
+        let digest = file.digest.clone();
         if plan.has(|change| matches!(change, ChangeKind::LogLevel | ChangeKind::LogTarget)) {
             (self.configure_log)(&options.logging)?;
         }
@@ -91,10 +120,11 @@ impl Hub {
         self.operator.reloads.send_replace(Arc::clone(&self.options));
         self.jetstream.reload(&self.jetstream_options(), &self.shared.published, &self.shared.clock);
         self.shared.tls.publish(tls);
-        self.reports
-            .reloaded(crate::report::ConfigFile { digest: digest.clone(), redacted }, Arc::clone(&self.options));
+        self.reports.reloaded(file, Arc::clone(&self.options));
         self.shared.peering.configure(peers);
-        crate::tls::close_unpinned(&self.shared.registry, &self.shared.peering, &self.options);
+        for connection in crate::tls::unpinned(&self.shared.registry, &self.shared.peering, &self.options) {
+            connection.send(ConnectionCommand::Close(ClosedReason::TlsHandshakeError));
+        }
         self.shared.mqtt.configure(Arc::clone(&self.options));
         self.report_connections(&plan);
         self.move_process_files(&plan);
@@ -143,8 +173,7 @@ impl Hub {
                 connection.send(ConnectionCommand::SendInfo);
             }
         }
-        let max = usize::try_from(self.options.limits.connections_max).unwrap_or(usize::MAX);
-        for connection in connections.iter().skip(max) {
+        for connection in beyond_max(&connections, &self.options) {
             let told = ServerError::MaximumConnectionsExceeded;
             let reason = ClosedReason::MaxConnectionsExceeded;
             connection.send(ConnectionCommand::Refuse(told, reason));

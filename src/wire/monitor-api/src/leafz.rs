@@ -57,6 +57,9 @@ pub struct LeafIdentity {
     pub account: String,
     pub ip: String,
     pub port: u16,
+    /// Which entry of this server's list of passwords the other one has logged in with. Not in nats-server.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub password_entry: Option<u32>,
 }
 
 /// What a leafnode connection has done.

@@ -33,6 +33,7 @@ mod page;
 mod probe;
 mod query;
 mod raftz;
+mod reload_preview;
 mod routez;
 mod server_api;
 mod server_event;
@@ -88,6 +89,7 @@ pub use raftz::{
     META_GROUP, NO_GROUPS_REGISTERED, NO_GROUPS_RETURNED, RaftGroupInfo, RaftLog, RaftPeerInfo, RaftStatus, RaftTerm,
     Raftz, RaftzOptions,
 };
+pub use reload_preview::{AffectedConnection, EndedSubscription, ReloadEffects};
 pub use routez::{RouteActivity, RouteIdentity, RouteInfo, Routez, RoutezOptions};
 pub use server_api::{
     AnswerEncoding, ConnectionRequest, FilteredServer, NoOptions, ReportOptions, ServerApiData, ServerApiError,

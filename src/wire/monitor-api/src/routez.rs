@@ -79,6 +79,9 @@ pub struct RouteIdentity {
     /// What the other server lets out.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub export: Option<SubjectPermission>,
+    /// Which entry of this server's list of passwords the other one has logged in with. Not in nats-server.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub password_entry: Option<u32>,
 }
 
 /// What a route has done.

@@ -229,6 +229,11 @@ pub fn reload_request(server_id: &str) -> String {
     format!("$SYS.REQ.SERVER.{server_id}.RELOAD")
 }
 
+/// Asks a server whom a reload would cut off. It is no option of the reload, which other servers would ignore and so carry out.
+pub fn reload_preview_request(server_id: &str) -> String {
+    format!("$SYS.REQ.SERVER.{server_id}.RELOAD.PREVIEW")
+}
+
 /// Asks a server to close a client connection.
 pub fn kick_request(server_id: &str) -> String {
     format!("$SYS.REQ.SERVER.{server_id}.KICK")

@@ -1,6 +1,7 @@
 //! `nats-rs server report gateways`.
 
 use client::{GatewayRow, ServerSource, gateway_rows};
+use cmd_base::connection_report::password_entry;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns};
@@ -67,12 +68,18 @@ fn columns(rows: &[GatewayRow]) -> Columns<'_, GatewayRow, &str> {
         .minor()
         .text("Uptime", of_connection(|it| cmd_base::quantity::uptime(&it.activity.uptime)))
         .text("RTT", of_connection(|it| it.activity.rtt.clone()))
+        .number("Password", |row| password_entry(used_entry(row)))
+        .only_if(rows.iter().any(|row| used_entry(row).is_some()))
         .number(
             "Bytes",
             of_connection(|it| quantity::bytes(it.activity.in_bytes.saturating_add(it.activity.out_bytes))),
         )
         .number("Accounts", |row| row.gateway.accounts.len())
         .minor()
+}
+
+fn used_entry(row: &GatewayRow) -> Option<u32> {
+    row.gateway.connection.as_ref()?.access.password_entry
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! `nats-rs server report leafnodes`.
 
 use client::{LeafRow, ServerSource, leaf_rows};
+use cmd_base::connection_report::password_entry;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns};
@@ -58,6 +59,8 @@ fn columns(rows: &[LeafRow]) -> Columns<'_, LeafRow, &str> {
         .text("Address", |row| format!("{}:{}", row.leaf.identity.ip, row.leaf.identity.port))
         .minor()
         .text("RTT", |row| &row.leaf.activity.rtt)
+        .number("Password", |row| password_entry(row.leaf.identity.password_entry))
+        .only_if(rows.iter().any(|row| row.leaf.identity.password_entry.is_some()))
         .count("Msgs In", |row| row.leaf.activity.in_msgs)
         .sorts_as("in-msgs")
         .count("Msgs Out", |row| row.leaf.activity.out_msgs)

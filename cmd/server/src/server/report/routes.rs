@@ -1,6 +1,7 @@
 //! `nats-rs server report routes`.
 
 use client::{RouteRow, ServerSource, route_rows};
+use cmd_base::connection_report::password_entry;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns};
@@ -62,6 +63,8 @@ fn columns(rows: &[RouteRow]) -> Columns<'_, RouteRow, &str> {
         .text("Uptime", |row| cmd_base::quantity::uptime(&row.route.identity.uptime))
         .minor()
         .text("RTT", |row| &row.route.identity.rtt)
+        .number("Password", |row| password_entry(row.route.identity.password_entry))
+        .only_if(rows.iter().any(|row| row.route.identity.password_entry.is_some()))
         .count("Subs", |row| row.route.activity.subscriptions)
         .sorts_as("subs")
         .minor()

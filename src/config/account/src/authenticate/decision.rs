@@ -1,9 +1,11 @@
 //! What becomes of a connecting client.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
 use super::oidc::{OidcProblem, OidcUser, PendingToken};
+use super::secret::{Decoy, Secret};
 use super::table::UserEntry;
 use super::{Callout, JwtUser, PendingLogin};
 use crate::account::AccountName;
@@ -185,9 +187,39 @@ pub struct Grant {
     pub(super) came_by_proxy: bool,
     /// The user as configured when the client was let in.
     pub(super) entry: Option<Arc<UserEntry>>,
+    /// The place of the password that the client has shown, among those of `entry`.
+    pub(super) password_place: Option<usize>,
 }
 
 impl Grant {
+    /// The user as logs and reports show it: [`Login::authorized_user`], or the name of an nkey user.
+    pub fn shown_user(&self) -> Option<&str> {
+        self.nkey_name().or_else(|| self.login.authorized_user())
+    }
+
+    /// The `name` of an nkey user, if it has one.
+    pub fn nkey_name(&self) -> Option<&str> {
+        self.entry.as_ref()?.alias.as_deref()
+    }
+
+    /// Which entry of a list of passwords or tokens the client has shown, counted from 1. `None` if there is no choice.
+    pub fn password_entry(&self) -> Option<u32> {
+        if self.entry.as_ref()?.secrets().len() < 2 {
+            return None;
+        }
+        u32::try_from(self.password_place? + 1).ok()
+    }
+
+    /// The configured password or hash that the client has matched.
+    pub(super) fn matched_secret(&self) -> Option<&Secret> {
+        self.entry.as_ref()?.secrets().get(self.password_place?)
+    }
+
+    /// The place of `secret` among the passwords of the user.
+    pub(super) fn place_of(&self, secret: &Secret) -> Option<usize> {
+        self.entry.as_ref()?.secrets().iter().position(|own| own == secret)
+    }
+
     /// Whether a user JWT or an OIDC token describes the user. Its claims then decide about renewals, not its secrets.
     pub fn has_claims(&self) -> bool {
         self.jwt_user.is_some() || self.token_expires().is_some()
@@ -217,14 +249,14 @@ pub enum Renewal {
     Denied(DenyReason),
 }
 
-/// A comparison of a password with a bcrypt hash, and the decision that hangs on it.
+/// A comparison of a password with the bcrypt hashes of a user, and the decision that hangs on it.
 ///
-/// For unknown users the hash is one that nobody has the password for, so that they take the same time.
+/// A refusal always takes the same number of comparisons, also for an unknown user; the decoy makes up for the missing ones.
 #[derive(Clone)]
 pub struct PasswordCheck {
-    pub(super) hash: Arc<str>,
+    pub(super) decoy: Decoy,
     pub(super) password: Box<str>,
-    /// `None` denies whatever the comparison says.
+    /// Its user has the hashes. `None` denies whatever the password is.
     pub(super) grant: Option<Grant>,
     pub(super) reason: DenyReason,
     /// Follows a wrong password.
@@ -237,15 +269,84 @@ impl PasswordCheck {
         (self.grant.is_none() && self.callout.is_none()).then_some(self.reason)
     }
 
-    /// Compares and decides; takes milliseconds to seconds of CPU, depending on the hash.
+    /// Compares and decides; takes milliseconds to seconds of CPU, depending on the hashes.
     ///
     /// A damaged hash, which no password matches, denies.
     pub fn run(self) -> Decision {
-        let is_match = bcrypt::verify(self.password.as_bytes(), &self.hash).unwrap_or(false);
-        match self.grant {
-            Some(grant) if is_match => Decision::Allowed(grant),
-            Some(_) | None => self.callout.map_or(Decision::Denied(self.reason), Decision::NeedsCallout),
+        let matched = self.hashes().find(|(_, hash)| verify(&self.password, hash)).map(|(place, _)| place);
+        if let Some(place) = matched {
+            return self.accept(place);
         }
+        for _ in self.hashes().count()..self.decoy.rounds {
+            std::hint::black_box(verify(&self.password, &self.decoy.hash));
+        }
+        self.callout.map_or(Decision::Denied(self.reason), Decision::NeedsCallout)
+    }
+
+    /// Decides without work if the same connection has matched one of the hashes when it got `earlier`.
+    pub fn unless_proven(self, earlier: &Grant) -> Decision {
+        let grant = self.grant.as_ref().filter(|grant| grant.login == earlier.login);
+        match grant.zip(earlier.matched_secret()).and_then(|(grant, secret)| grant.place_of(secret)) {
+            Some(place) => self.accept(place),
+            None => Decision::NeedsPasswordCheck(self),
+        }
+    }
+
+    /// The decision if the password is right.
+    pub fn if_matched(&self) -> Decision {
+        self.grant.clone().map_or(Decision::Denied(self.reason), Decision::Allowed)
+    }
+
+    /// Why the client is denied if the password is wrong.
+    pub fn reason(&self) -> DenyReason {
+        self.reason
+    }
+
+    /// The hashes of the user, with their places among its passwords.
+    fn hashes(&self) -> impl Iterator<Item = (usize, &Arc<str>)> {
+        let entry = self.grant.as_ref().and_then(|grant| grant.entry.as_ref());
+        let secrets = entry.map(|entry| entry.secrets()).unwrap_or_default();
+        secrets.iter().enumerate().filter_map(|(place, secret)| match secret {
+            Secret::Bcrypt(hash) => Some((place, hash)),
+            Secret::Plain(_) => None,
+        })
+    }
+
+    fn accept(self, place: usize) -> Decision {
+        match self.grant {
+            Some(grant) => Decision::Allowed(Grant { password_place: Some(place), ..grant }),
+            None => Decision::Denied(self.reason),
+        }
+    }
+}
+
+fn verify(password: &str, hash: &str) -> bool {
+    bcrypt::verify(password.as_bytes(), hash).unwrap_or(false)
+}
+
+/// Comparisons that were made for connected clients, of which many have the same password. Not for logins, whose time it would vary.
+#[derive(Default)]
+pub struct HashResults(BTreeMap<(Arc<str>, Box<str>), bool>);
+
+impl HashResults {
+    /// Whether the password of a check is right. Returns `None` if that needs a new comparison, and `may_work` forbids it.
+    pub fn matches(&mut self, check: &PasswordCheck, may_work: impl Fn() -> bool) -> Option<bool> {
+        for (_, hash) in check.hashes() {
+            let key = (Arc::clone(hash), check.password.clone());
+            if !self.0.contains_key(&key) && !may_work() {
+                return None;
+            }
+            if *self.0.entry(key).or_insert_with(|| verify(&check.password, hash)) {
+                return Some(true);
+            }
+        }
+        Some(false)
+    }
+}
+
+impl fmt::Debug for HashResults {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.write_str("HashResults([redacted])")
     }
 }
 

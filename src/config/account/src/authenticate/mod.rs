@@ -19,17 +19,18 @@ use std::sync::Arc;
 use jwt::decode_signature;
 
 pub use callout::{CALLOUT_SUBJECT, Callout, CalloutConnect, CalloutError, CalloutReply};
-pub use decision::{Decision, DenyReason, Grant, Login, PasswordCheck, Renewal};
+pub use decision::{Decision, DenyReason, Grant, HashResults, Login, PasswordCheck, Renewal};
 pub use distinguished_name::CertificateAttribute;
 pub use evidence::{ConnectEvidence, Evidence, PeerIdentity, ProxyEvidence};
 pub use proxy::TrustedProxies;
 pub use secret::is_bcrypt;
-use secret::{Secret, decoy_hash, equal_in_constant_time};
+use secret::{Decoy, Secret, find_plain};
 use table::{Proof, UserEntry, UserTable};
-pub use user_jwt::{JwtUser, OperatorMode, PendingLogin, check_user, user_permissions};
+pub use user_jwt::{JwtUser, OperatorMode, PendingLogin, check_user, issuer_account, user_permissions};
 
 use crate::account::{AccountConfig, AccountName};
 use crate::error::AuthError;
+use crate::passwords::Passwords;
 use crate::permissions::{Permissions, PermissionsConfig};
 use crate::user::{AuthCalloutConfig, AuthConfig, ConnectionType, Credential};
 
@@ -62,8 +63,8 @@ pub struct Authenticator {
     is_system_account_only: bool,
     is_proxy_required: bool,
     certificate_mapped: Vec<ConnectionType>,
-    /// A hash to spend time on where there are real ones.
-    decoy: Option<Arc<str>>,
+    /// `None` if no password is a hash.
+    decoy: Option<Decoy>,
     unrestricted: Arc<Permissions>,
     operator: Option<OperatorMode>,
     callout: Option<AuthCalloutConfig>,
@@ -95,11 +96,11 @@ impl Authenticator {
             }
         }
         let unrestricted = Arc::new(Permissions::unrestricted());
-        let simple_entry = |name: &str, secret: &str| {
+        let simple_entry = |name: &str, secret: &Passwords| {
             Arc::new(UserEntry::simple(name, secret, Arc::clone(&unrestricted), config.proxy_required))
         };
         let simple = match (&config.token, &config.single_user) {
-            (Some(token), _) if !token.is_empty() => Simple::Token(simple_entry("", token)),
+            (Some(token), _) if !token.is_blank() => Simple::Token(simple_entry("", token)),
             (_, Some((user, password))) if !user.is_empty() => Simple::User(simple_entry(user, password)),
             (_, _) => Simple::None,
         };
@@ -176,6 +177,34 @@ impl Authenticator {
         self.takes_jwts() || entry.map_or(is_unlisted, |entry| entry.permissions.may_publish(subject))
     }
 
+    /// The `name` of the user with this nkey, if it has one.
+    pub fn name_of_nkey(&self, key: &str) -> Option<&str> {
+        self.table.nkey(key)?.alias.as_deref()
+    }
+
+    /// What a configured user gets once it has proven itself. `name` is a user name, an nkey, or the `name` of an nkey user.
+    ///
+    /// # Errors
+    /// [`DenyReason::UserUnknown`], or [`DenyReason::CalloutFailed`] if an auth callout decides about the user instead.
+    pub fn grant_of_user(&self, name: &str) -> Result<Grant, DenyReason> {
+        let single = match &self.simple {
+            Simple::User(entry) if *entry.name == *name => Some(entry),
+            Simple::User(_) | Simple::Token(_) | Simple::None => None,
+        };
+        let listed = self.table.user(name).or_else(|| self.table.nkey(name)).or_else(|| self.table.by_alias(name));
+        let Some(entry) = listed.or(single) else {
+            let of_port = self.ports.iter().find_map(|(_, port)| port.grant_of_user(name).ok());
+            return of_port.ok_or(DenyReason::UserUnknown);
+        };
+        let evidence = Evidence::nothing(ConnectionType::Standard);
+        let grant = grant_entry(entry, &evidence, Login::User(Arc::clone(&entry.name)));
+        let Some(callout) = &self.callout else { return Ok(grant) };
+        let Decision::Allowed(exempt) = self.delegate(callout, &evidence, Decision::Allowed(grant)) else {
+            return Err(DenyReason::CalloutFailed);
+        };
+        Ok(exempt)
+    }
+
     /// Whether connections need a nonce to sign for the users. Trusted proxies need one too.
     pub fn needs_nonce(&self) -> bool {
         self.table.has_nkeys() || self.operator.is_some()
@@ -218,8 +247,8 @@ impl Authenticator {
 
     /// What this configuration means for a client that an earlier one has let in.
     ///
-    /// A client whose password has changed is denied, also if a new hash is one of the same password: passwords are
-    /// not kept for the comparison.
+    /// A client stays while the entry that it has matched is listed, without a new comparison. Otherwise it is denied, also if a
+    /// new hash is one of the same password: a grant does not have the password.
     pub fn renew(&self, grant: &Grant) -> Renewal {
         if let Some(port) = self.port(grant.connection_type) {
             return port.renew(grant);
@@ -229,7 +258,9 @@ impl Authenticator {
         let Some(old) = &grant.entry else { return self.renew_anonymous(grant, &evidence) };
         let new = self.entry_of(&grant.login).filter(|new| new.name == old.name);
         let Some(new) = new.filter(|new| new.account == grant.account) else { return Renewal::Moved };
-        if !matches!(grant.login, Login::NoAuthUser(_)) && !new.has_same_proof(old) {
+        let mut renewed = grant_entry(new, &evidence, grant.login.clone());
+        renewed.password_place = grant.matched_secret().and_then(|secret| renewed.place_of(secret));
+        if grant.password_place.is_some() && renewed.password_place.is_none() {
             return Renewal::Denied(DenyReason::PasswordWrong);
         }
         let is_by_certificate = matches!(grant.login, Login::Certificate(_));
@@ -240,7 +271,7 @@ impl Authenticator {
         }
         match check_entry(new, &evidence) {
             Some(reason) => Renewal::Denied(reason),
-            None => Renewal::Stays(self.protect_service(grant_entry(new, &evidence, grant.login.clone()))),
+            None => Renewal::Stays(self.protect_service(renewed)),
         }
     }
 
@@ -365,32 +396,21 @@ impl Authenticator {
             return self.deny_slowly(given, reason);
         }
         let grant = grant_entry(entry, evidence, login);
-        match &entry.proof {
-            Proof::Password(Secret::Plain(secret)) if equal_in_constant_time(secret, given) => Decision::Allowed(grant),
-            Proof::Password(Secret::Plain(_)) => self.deny_slowly(given, reason),
-            Proof::Password(Secret::Bcrypt(hash)) => Decision::NeedsPasswordCheck(PasswordCheck {
-                hash: Arc::clone(hash),
-                password: given.into(),
-                grant: Some(grant),
-                callout: None,
-                reason,
-            }),
-            Proof::Nkey(_) => Decision::Denied(DenyReason::SignatureMissing),
+        if let Some(place) = find_plain(entry.secrets(), given) {
+            return Decision::Allowed(Grant { password_place: Some(place), ..grant });
         }
+        let has_hash = entry.secrets().iter().any(|secret| matches!(secret, Secret::Bcrypt(_)));
+        self.check_hashes(given, has_hash.then_some(grant), reason)
     }
 
     /// Denies after the time that a check would take, so that nobody learns from it who is a user.
     fn deny_slowly(&self, given: &str, reason: DenyReason) -> Decision {
-        match &self.decoy {
-            None => Decision::Denied(reason),
-            Some(hash) => Decision::NeedsPasswordCheck(PasswordCheck {
-                hash: Arc::clone(hash),
-                password: given.into(),
-                grant: None,
-                callout: None,
-                reason,
-            }),
-        }
+        self.check_hashes(given, None, reason)
+    }
+
+    fn check_hashes(&self, given: &str, grant: Option<Grant>, reason: DenyReason) -> Decision {
+        let Some(decoy) = self.decoy.clone() else { return Decision::Denied(reason) };
+        Decision::NeedsPasswordCheck(PasswordCheck { decoy, password: given.into(), grant, callout: None, reason })
     }
 
     /// Lets a client into the global account, as nobody in particular.
@@ -405,6 +425,7 @@ impl Authenticator {
             connection_type: evidence.connection_type,
             came_by_proxy: evidence.proxy == ProxyEvidence::Trusted,
             entry: None,
+            password_place: None,
             limited: None,
             jwt_user: None,
         })
@@ -457,15 +478,13 @@ fn is_system_account_only(config: &AuthConfig, accounts: &[AccountConfig], conte
     is_declared && !has_others && !is_said_otherwise && system.as_str() != AccountName::GLOBAL
 }
 
-/// A decoy as costly as the costliest hash of the configuration; `None` if there is no hash.
-fn decoy_of(config: &AuthConfig) -> Option<Arc<str>> {
+fn decoy_of(config: &AuthConfig) -> Option<Decoy> {
     let users = config.users.iter().filter_map(|user| match &user.credential {
         Credential::Password { password, .. } => Some(password),
         Credential::Nkey(_) => None,
     });
     let single = config.single_user.as_ref().map(|(_, password)| password);
-    let secrets: Vec<_> = users.chain(single).chain(&config.token).map(|text| Secret::new(text)).collect();
-    secrets.iter().filter_map(Secret::bcrypt_cost).max().map(decoy_hash)
+    Decoy::of(users.chain(single).chain(&config.token))
 }
 
 /// Lets the `no_auth_user` in, whose limits apply as to everybody else.
@@ -503,6 +522,7 @@ fn grant_entry(entry: &Arc<UserEntry>, evidence: &Evidence<'_>, login: Login) ->
         connection_type: evidence.connection_type,
         came_by_proxy: evidence.proxy == ProxyEvidence::Trusted,
         entry: Some(Arc::clone(entry)),
+        password_place: None,
         limited: entry.limited.clone(),
         jwt_user: None,
     }

@@ -4,6 +4,8 @@ use std::fmt;
 use std::hint::black_box;
 use std::sync::Arc;
 
+use crate::passwords::Passwords;
+
 /// A configured password or token. It never shows.
 #[derive(Clone, PartialEq, Eq)]
 pub(super) enum Secret {
@@ -17,6 +19,10 @@ impl Secret {
         if is_bcrypt(text) { Self::Bcrypt(text.into()) } else { Self::Plain(text.into()) }
     }
 
+    pub(super) fn list(passwords: &Passwords) -> Box<[Self]> {
+        passwords.entries().iter().map(|text| Self::new(text)).collect()
+    }
+
     pub(super) fn is_empty(&self) -> bool {
         match self {
             Self::Plain(text) | Self::Bcrypt(text) => text.is_empty(),
@@ -24,7 +30,7 @@ impl Secret {
     }
 
     /// The cost of a hash as written: two digits.
-    pub(super) fn bcrypt_cost(&self) -> Option<&str> {
+    fn bcrypt_cost(&self) -> Option<&str> {
         match self {
             Self::Plain(_) => None,
             Self::Bcrypt(hash) => hash.get(4..6),
@@ -50,13 +56,43 @@ pub fn is_bcrypt(text: &str) -> bool {
     }
 }
 
+/// Returns the place of the first plain secret that equals `given`. It compares all, so that its time shows nothing.
+pub(super) fn find_plain(secrets: &[Secret], given: &str) -> Option<usize> {
+    let mut found = None;
+    for (place, secret) in secrets.iter().enumerate().rev() {
+        if matches!(secret, Secret::Plain(text) if equal_in_constant_time(text, given)) {
+            found = Some(place);
+        }
+    }
+    found
+}
+
+/// The work that every refusal takes where the configuration has hashes, so that its time does not show who is a user.
+#[derive(Clone, Debug)]
+pub(super) struct Decoy {
+    /// As costly as the costliest hash.
+    pub(super) hash: Arc<str>,
+    /// The largest number of hashes in one list.
+    pub(super) rounds: usize,
+}
+
+impl Decoy {
+    /// Returns `None` if no list has a hash.
+    pub(super) fn of<'a>(lists: impl Iterator<Item = &'a Passwords>) -> Option<Self> {
+        let lists: Vec<_> = lists.map(Secret::list).collect();
+        let cost = lists.iter().flatten().filter_map(Secret::bcrypt_cost).max()?;
+        let rounds = lists.iter().map(|list| list.iter().filter_map(Secret::bcrypt_cost).count()).max()?;
+        Some(Self { hash: decoy_hash(cost), rounds })
+    }
+}
+
 /// A hash of the given cost that no password is known for, to spend the time of a real check on.
-pub(super) fn decoy_hash(cost: &str) -> Arc<str> {
+fn decoy_hash(cost: &str) -> Arc<str> {
     format!("$2b${cost}$......................6YF1hAp9uJPvoTNgYSmZFSXkmYwz6ba").into()
 }
 
 /// Compares two texts in a time that depends on their lengths only.
-pub(super) fn equal_in_constant_time(one: &str, two: &str) -> bool {
+fn equal_in_constant_time(one: &str, two: &str) -> bool {
     let difference = one.bytes().zip(two.bytes()).fold(0, |difference, (a, b)| black_box(difference | (a ^ b)));
     one.len() == two.len() && black_box(difference) == 0
 }

@@ -9,6 +9,7 @@ use super::distinguished_name::DistinguishedName;
 use super::secret::Secret;
 use crate::account::{AccountConfig, AccountName};
 use crate::error::AuthError;
+use crate::passwords::Passwords;
 use crate::permissions::{Permissions, PermissionsConfig};
 use crate::user::{AuthConfig, ConnectionType, Credential, User};
 use crate::user_limits::LimitedUser;
@@ -16,7 +17,8 @@ use crate::user_limits::LimitedUser;
 /// What a user proves itself with.
 #[derive(Clone, Debug)]
 pub(super) enum Proof {
-    Password(Secret),
+    /// Any one of them.
+    Password(Box<[Secret]>),
     /// `None` for a key that is none: its signatures are never accepted.
     Nkey(Option<Box<PublicKey>>),
 }
@@ -25,6 +27,8 @@ pub(super) enum Proof {
 #[derive(Clone, Debug)]
 pub(super) struct UserEntry {
     pub(super) name: Arc<str>,
+    /// The `name` of an nkey user.
+    pub(super) alias: Option<Arc<str>>,
     pub(super) proof: Proof,
     pub(super) account: AccountName,
     pub(super) permissions: Arc<Permissions>,
@@ -35,10 +39,16 @@ pub(super) struct UserEntry {
 
 impl UserEntry {
     /// The token (without a name) or the single user of `authorization`: in the global account, without restrictions.
-    pub(super) fn simple(name: &str, secret: &str, permissions: Arc<Permissions>, is_proxy_required: bool) -> Self {
+    pub(super) fn simple(
+        name: &str,
+        secrets: &Passwords,
+        permissions: Arc<Permissions>,
+        is_proxy_required: bool,
+    ) -> Self {
         Self {
             name: name.into(),
-            proof: Proof::Password(Secret::new(secret)),
+            alias: None,
+            proof: Proof::Password(Secret::list(secrets)),
             account: AccountName::new(AccountName::GLOBAL),
             permissions,
             is_proxy_required,
@@ -49,7 +59,7 @@ impl UserEntry {
 
     pub(super) fn has_empty_password(&self) -> bool {
         match &self.proof {
-            Proof::Password(secret) => secret.is_empty(),
+            Proof::Password(secrets) => secrets.iter().any(Secret::is_empty),
             Proof::Nkey(_) => false,
         }
     }
@@ -63,14 +73,12 @@ impl UserEntry {
         connection_types.iter().any(|connection_type| self.allows(*connection_type))
     }
 
-    /// Whether both are the same user with the same proof.
-    pub(super) fn has_same_proof(&self, other: &Self) -> bool {
-        self.name == other.name
-            && match (&self.proof, &other.proof) {
-                (Proof::Password(one), Proof::Password(two)) => one == two,
-                (Proof::Nkey(_), Proof::Nkey(_)) => true,
-                (Proof::Password(_), Proof::Nkey(_)) | (Proof::Nkey(_), Proof::Password(_)) => false,
-            }
+    /// Its passwords; none for an nkey user.
+    pub(super) fn secrets(&self) -> &[Secret] {
+        match &self.proof {
+            Proof::Password(secrets) => secrets,
+            Proof::Nkey(_) => &[],
+        }
     }
 }
 
@@ -100,7 +108,7 @@ impl UserTable {
         compiler: &mut PermissionsCompiler<'_>,
     ) -> Result<(), AuthError> {
         let (name, proof): (Arc<str>, _) = match &user.credential {
-            Credential::Password { user, password } => (user.as_str().into(), Proof::Password(Secret::new(password))),
+            Credential::Password { user, password } => (user.as_str().into(), Proof::Password(Secret::list(password))),
             Credential::Nkey(key) => {
                 (key.as_str().into(), Proof::Nkey(PublicKey::parse_kind(key, KeyKind::User).ok().map(Box::new)))
             }
@@ -109,6 +117,7 @@ impl UserTable {
         let entry = Arc::new(UserEntry {
             permissions: compiler.permissions_of(user, &name)?,
             name: Arc::clone(&name),
+            alias: user.name.as_deref().map(Arc::from),
             proof,
             account: user.account.clone(),
             is_proxy_required: is_proxy_required || user.proxy_required,
@@ -144,6 +153,11 @@ impl UserTable {
 
     pub(super) fn nkey(&self, key: &str) -> Option<&Arc<UserEntry>> {
         self.nkeys.get(key)
+    }
+
+    /// The nkey user with this `name`. It looks at all of them, so it is not for logins.
+    pub(super) fn by_alias(&self, alias: &str) -> Option<&Arc<UserEntry>> {
+        self.nkeys.values().find(|entry| entry.alias.as_deref() == Some(alias))
     }
 
     /// The users whose name is a distinguished name, in file order.

@@ -16,6 +16,7 @@ fn account(name: &str) -> AccountName {
 fn user(name: &str, password: &str) -> User {
     User {
         credential: Credential::Password { user: name.into(), password: password.into() },
+        name: None,
         account: account(AccountName::GLOBAL),
         permissions: None,
         allowed_connection_types: Vec::new(),
@@ -439,4 +440,59 @@ fn clients_without_credentials_are_renewed_as_such() {
     assert!(matches!(compile(&token("t")).renew(&by_token), Renewal::Stays(_)));
     assert!(matches!(compile(&token("u")).renew(&by_token), Renewal::Denied(DenyReason::PasswordWrong)));
     assert!(matches!(compile(&AuthConfig::default()).renew(&by_token), Renewal::Moved));
+}
+
+fn with_list(entries: &[&str]) -> Authenticator {
+    let password = Passwords::new(entries.iter().map(ToString::to_string).collect()).unwrap();
+    compile(&users(vec![User { credential: Credential::Password { user: "a".into(), password }, ..user("", "") }]))
+}
+
+#[test]
+fn each_entry_of_a_list_logs_in_and_is_named_by_its_number() {
+    let second = bcrypt::hash("second", 4).unwrap();
+    let authenticator = with_list(&[HASH, "plain", &second]);
+    let entry = |password| decide(&authenticator, &by_password("a", password)).map(|grant| grant.password_entry());
+    assert_eq!(["secret", "plain", "second"].map(entry), [Ok(Some(1)), Ok(Some(2)), Ok(Some(3))]);
+    assert_eq!(["", "other", HASH].map(entry), [Err(DenyReason::PasswordWrong); 3]);
+    assert_eq!(decide(&with_list(&["plain"]), &by_password("a", "plain")).unwrap().password_entry(), None);
+}
+
+#[test]
+fn a_client_stays_without_a_new_comparison_while_its_entry_is_listed() {
+    let grant = decide(&with_list(&[HASH]), &by_password("a", "secret")).unwrap();
+    let reordered = with_list(&["new", HASH]);
+    assert!(matches!(reordered.renew(&grant), Renewal::Stays(new) if new.password_entry() == Some(2)));
+    assert!(matches!(with_list(&["new", "newer"]).renew(&grant), Renewal::Denied(DenyReason::PasswordWrong)));
+
+    let again = |authenticator: &Authenticator| {
+        let Decision::NeedsPasswordCheck(check) = authenticator.authenticate(&by_password("a", "secret")) else {
+            panic!("a hash needs a check");
+        };
+        check.unless_proven(&grant)
+    };
+    assert!(matches!(again(&reordered), Decision::Allowed(new) if new.password_entry() == Some(2)));
+    assert!(matches!(again(&with_list(&[&bcrypt::hash("new", 4).unwrap()])), Decision::NeedsPasswordCheck(_)));
+}
+
+#[test]
+fn an_unknown_user_takes_as_many_comparisons_as_the_longest_list() {
+    let authenticator = with_list(&[HASH, "plain", "$2b$05$other"]);
+    let Decision::NeedsPasswordCheck(check) = authenticator.authenticate(&by_password("nobody", "x")) else {
+        panic!("the refusal is quick");
+    };
+    assert_eq!((check.decoy.rounds, &check.decoy.hash[..7]), (2, "$2b$05$"));
+}
+
+#[test]
+fn a_remembered_comparison_needs_no_work() {
+    let authenticator = with_list(&[HASH]);
+    let mut results = HashResults::default();
+    let mut matches = |password, may_work: bool| {
+        let Decision::NeedsPasswordCheck(check) = authenticator.authenticate(&by_password("a", password)) else {
+            panic!("a hash needs a check");
+        };
+        results.matches(&check, || may_work)
+    };
+    assert_eq!([matches("secret", false), matches("secret", true)], [None, Some(true)]);
+    assert_eq!([matches("secret", false), matches("no", false), matches("no", true)], [Some(true), None, Some(false)]);
 }

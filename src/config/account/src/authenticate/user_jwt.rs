@@ -136,8 +136,14 @@ fn needs_signature(account: &TrustedAccount, user: &Claims<User>) -> bool {
         && account.scope_of(&user.issuer).is_none_or(|scope| !scope.template.bearer_token)
 }
 
+/// Whether the callout service of the account decides about the clients of a user.
+fn needs_callout(account: &TrustedAccount, user: &Claims<User>) -> bool {
+    let exempt = &account.claims.nats.authorization.auth_users;
+    !exempt.is_empty() && !exempt.contains(&user.subject)
+}
+
 /// The account that a user JWT names in operator mode.
-pub(super) fn issuer_account(claims: &Claims<User>) -> AccountName {
+pub fn issuer_account(claims: &Claims<User>) -> AccountName {
     AccountName::new(if claims.nats.issuer_account.is_empty() { &claims.issuer } else { &claims.nats.issuer_account })
 }
 
@@ -210,11 +216,10 @@ impl Authenticator {
             Ok(grant) => grant,
             Err(reason) => return Decision::Denied(reason),
         };
-        if let (Some(connect), Some(account)) = (&login.connect, self.trusted_account(candidate.account.as_str())) {
-            let exempt = &account.claims.nats.authorization.auth_users;
-            if !exempt.is_empty() && !exempt.contains(&candidate.claims.subject) {
-                return Decision::NeedsCallout(Box::new(Callout::of_account(account, candidate, connect.clone())));
-            }
+        if let (Some(connect), Some(account)) = (&login.connect, self.trusted_account(candidate.account.as_str()))
+            && needs_callout(account, &candidate.claims)
+        {
+            return Decision::NeedsCallout(Box::new(Callout::of_account(account, candidate, connect.clone())));
         }
         Decision::Allowed(grant)
     }
@@ -262,6 +267,31 @@ impl Authenticator {
         deny_unless(account.is_valid_at(now), DenyReason::AccountExpired).map(|()| Some(account))
     }
 
+    /// The permissions that the user of a JWT gets in operator mode, from whichever address and port it may connect.
+    ///
+    /// # Errors
+    /// Why all its clients are rejected now, or [`DenyReason::CalloutFailed`] if an auth callout decides about them.
+    pub fn permissions_of_jwt(&self, user: &Claims<User>, now: Timestamp) -> Result<Permissions, DenyReason> {
+        deny_unless(user.is_valid_at(unix_seconds(now)), DenyReason::UserExpired)?;
+        let account = self.valid_account(&issuer_account(user), now)?.ok_or(DenyReason::AccountUnknown)?;
+        check_user(account, user)?;
+        deny_unless(!needs_callout(account, user), DenyReason::CalloutFailed)?;
+        let scoped = scoped_rights(account, user)?;
+        self.compile_rights(scoped.as_ref().unwrap_or(&user.nats.rights), account.key())
+    }
+
+    fn compile_rights(&self, rights: &UserRights, account: &AccountName) -> Result<Permissions, DenyReason> {
+        let defaults = match self.trusted_account(account.as_str()) {
+            Some(trusted) => trusted.config.default_permissions.as_ref(),
+            None => self.callout_accounts.get(account).and_then(Option::as_ref),
+        };
+        let mut permissions = permissions_of(rights, defaults)?;
+        if self.has_callout_service(account) {
+            deny_callout_subject(&mut permissions);
+        }
+        Permissions::compile(&permissions).map_err(|_| DenyReason::JwtInvalid)
+    }
+
     fn admit(&self, candidate: &Arc<Candidate>, now: Timestamp) -> Result<Grant, DenyReason> {
         let Candidate { claims, origin, possession, .. } = &**candidate;
         let is_callout = *possession == Possession::Callout;
@@ -288,14 +318,7 @@ impl Authenticator {
         let end = rights::end_of_times(rights, now).map_err(invalid)?;
         deny_unless(rights.times.is_empty() || end.is_some(), DenyReason::TimeNotAllowed)?;
 
-        let defaults = match account {
-            Some(account) => account.config.default_permissions.as_ref(),
-            None => self.callout_accounts.get(&candidate.account).and_then(Option::as_ref),
-        };
-        let mut permissions = permissions_of(rights, defaults)?;
-        if self.has_callout_service(&candidate.account) {
-            deny_callout_subject(&mut permissions);
-        }
+        let permissions = self.compile_rights(rights, &candidate.account)?;
         // nats-server ignores the limits in a callout response, so services may leave them at 0.
         let absent = if scoped.is_some() { -1 } else { 0 };
         let limit = |claimed: Option<i64>| limit_of(claimed.unwrap_or(absent)).filter(|max| *max > 0 || !is_callout);
@@ -305,10 +328,11 @@ impl Authenticator {
         Ok(Grant {
             login: Login::Jwt(name.as_str().into()),
             account: candidate.account.clone(),
-            permissions: Arc::new(Permissions::compile(&permissions).map_err(|_| DenyReason::JwtInvalid)?),
+            permissions: Arc::new(permissions),
             connection_type: origin.connection_type,
             came_by_proxy: origin.came_by_proxy,
             entry: None,
+            password_place: None,
             limited,
             jwt_user: Some(Arc::new(JwtUser {
                 candidate: Arc::clone(candidate),

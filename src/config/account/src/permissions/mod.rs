@@ -6,6 +6,7 @@
 //! and `events.rs` the request for events.
 
 mod clients;
+mod deciding_rule;
 mod events;
 mod leafnodes;
 mod role;
@@ -16,6 +17,7 @@ use subject::subject::{is_literal, tokens};
 
 use crate::error::PermissionError;
 use crate::rule_set::RuleSet;
+pub use deciding_rule::DecidingRule;
 pub(crate) use leafnodes::passes_allow_lists;
 use role::ReadingRoles;
 pub use role::Role;

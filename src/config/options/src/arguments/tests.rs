@@ -49,7 +49,7 @@ fn every_flag_of_the_server_is_set() {
     assert_eq!(options.logging.remote_syslog.as_deref(), Some("udp://h:1"));
     assert!(options.logging.level.debug && options.logging.level.trace && !options.logging.level.trace_verbose);
     assert_eq!(options.logging.level.traced_message_bytes_max, Some(5));
-    assert_eq!(options.auth.config.single_user, Some(("u".to_owned(), "p".to_owned())));
+    assert_eq!(options.auth.config.single_user, Some(("u".to_owned(), "p".into())));
     assert!(options.jetstream.is_enabled);
     assert_eq!(options.jetstream.store_dir.as_deref(), Some("/s"));
     assert_eq!((options.cluster.name.as_deref(), options.cluster.connect_retries), (Some("c"), 7));
@@ -74,7 +74,7 @@ fn levels_of_logging_combine() {
 fn routes_need_a_cluster() {
     let cluster = options("--cluster nats://u:p@h:6222 --routes nats://a:1,nats://b:2").cluster;
     assert_eq!((cluster.listen.host.as_str(), cluster.listen.port), ("h", Some(Port::Fixed(6222))));
-    assert_eq!((cluster.auth.user.as_deref(), cluster.auth.password.as_deref()), (Some("u"), Some("p")));
+    assert_eq!((cluster.auth.user.as_deref(), cluster.auth.password.clone()), (Some("u"), Some("p".into())));
     assert_eq!(cluster.routes.len(), 2);
     assert_eq!(options("--cluster_listen nats://0.0.0.0:-1").cluster.listen.port, Some(Port::Random));
     for (line, message) in [

@@ -1,5 +1,6 @@
 //! Files to options.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use conf::{ConfigInputs, Map, Position};
@@ -9,6 +10,7 @@ use crate::field::Field;
 use crate::options::Options;
 use crate::origin::Origins;
 use crate::reader::Reader;
+use crate::url::ServerUrl;
 use crate::{
     account_checks, accounts, auth, cluster, gateway, jetstream, leafnodes, limits, logging, monitoring, mqtt, ocsp,
     operator, process, server, slips, tls, websocket,
@@ -85,14 +87,27 @@ fn load_map(name: &str, map: &Map, inputs: ConfigInputs<'_>) -> Result<Loaded, E
     if !reader.problems.is_empty() {
         return Err(Errors(reader.problems));
     }
+    let digest = digest(map, &reader.listed_passwords);
     Ok(Loaded {
         options,
         origins: reader.origins,
         own_settings: reader.own_settings,
-        digest: conf::digest(map),
+        digest,
         redacted: crate::flatten::redacted_text(map),
         warnings: reader.warnings,
         has_plain_secret: reader.has_plain_secret,
+    })
+}
+
+/// The monitoring port shows the digest, and whoever knows the rest of a file can test guesses with it. It must equal that of
+/// nats-server, which covers single passwords. But nats-server takes no lists, so their entries are left out wherever they occur.
+fn digest(map: &Map, listed: &BTreeSet<String>) -> String {
+    if listed.is_empty() {
+        return conf::digest(map);
+    }
+    conf::digest_without(map, &|text| {
+        let of_url = ServerUrl::parse(text).ok().and_then(|url| url.password.or(url.user));
+        listed.contains(text) || of_url.is_some_and(|password| listed.contains(&password))
     })
 }
 

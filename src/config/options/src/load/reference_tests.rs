@@ -28,6 +28,7 @@ const STATED: &[(&str, &str)] = &[
     ("resolver_tls", "no"),
     // They exclude the required settings of their blocks, or are among them.
     ("authorization.token", "yes"),
+    ("authorization.token_file", "yes"),
     ("tls.cert_file", "yes"),
     ("tls.key_file", "yes"),
     ("tls.certs", "yes"),

@@ -30,6 +30,7 @@ const FILES: &[(&str, &str)] = &[
     ("certs/ca.pem", include_str!("../../testdata/certs/ca.pem")),
     ("certs/server.pem", include_str!("../../testdata/certs/server.pem")),
     ("certs/server-key.pem", include_str!("../../testdata/certs/server-key.pem")),
+    ("secret", "s3cret\n"),
     ("jwks.json", "{\"keys\": []}"),
     ("operator.jwt", "eyJhbGciOiJlZDI1NTE5In0.e30.x"),
     ("minimal.conf", include_str!("../../../../../configs/minimal.conf")),
@@ -143,13 +144,13 @@ fn secrets_of_variables_are_text() {
         ("LIST", "[x]"),
     ] {
         let loaded = load(&format!("authorization {{ token: ${name} }}"));
-        assert_eq!(loaded.options.auth.config.token.as_deref(), Some(value));
+        assert_eq!(loaded.options.auth.config.token, Some(value.into()));
         assert!(!loaded.has_plain_secret && loaded.warnings.is_empty());
         let through_file = load(&format!("PW: ${name}\nauthorization {{ user: a, password: $PW }}"));
-        assert_eq!(through_file.options.auth.config.single_user, Some(("a".to_owned(), value.to_owned())));
+        assert_eq!(through_file.options.auth.config.single_user, Some(("a".to_owned(), value.into())));
     }
     let of_file = load("PW: 00123\nauthorization { users: [{ user: a, password: $PW }] }");
-    let credential = Credential::Password { user: "a".to_owned(), password: "00123".to_owned() };
+    let credential = Credential::Password { user: "a".to_owned(), password: "00123".into() };
     assert!(of_file.options.auth.config.users[0].credential == credential && of_file.has_plain_secret);
     let size = load("SIZE: 2MB\nmax_payload: $SIZE").options.limits.payload_max;
     assert_eq!(size, Some(2 << 20), "numbers stay numbers where they belong");
@@ -175,7 +176,7 @@ fn numbers_and_flags_may_have_quotes() {
 fn blanks_after_hashes_and_keys_do_not_count() {
     const HASH: &str = "$2a$11$0123456789012345678901uKlwZ5jQ0ZyZ8mJ0V3m0qT9yQ7u3W2S";
     let options = load(&format!("authorization {{ user: a, password: \"{HASH}\\n\" }}"));
-    assert_eq!(options.auth.config.single_user, Some(("a".to_owned(), HASH.to_owned())));
+    assert_eq!(options.auth.config.single_user, Some(("a".to_owned(), HASH.into())));
     let nkey = "UCFIRY65OQE7DFP5KLNS2PF2LVZMUZYJX4OZIEQ36N2IQANUB5XVZ45L";
     let options = load(&format!("authorization {{ users: [{{ nkey: \"{nkey}\\r\\n\" }}] }}"));
     assert!(options.auth.config.users[0].credential == Credential::Nkey(nkey.to_owned()));
@@ -325,6 +326,7 @@ pub(super) fn sample(key: &KeyHelp) -> String {
         (_, "jetstream") => "enabled",
         (_, "feature_flags") => "{ x: true }",
         (_, "cert_file" | "ca_file") => "\"certs/server.pem\"",
+        (_, "password_file" | "token_file") => "secret",
         (_, "jwks_file") => "\"jwks.json\"",
         (_, "key_file") => "\"certs/server-key.pem\"",
         (_, "destination" | "subject" | "dest" | "service" | "stream") if key.kind == FieldKind::Text => "a.b",
@@ -357,7 +359,8 @@ pub(super) fn sample(key: &KeyHelp) -> String {
 
 /// Keys that mean nothing without others in their block, or say what is so anyway.
 const WITHOUT_EFFECT: &[&str] = &[
-    "authorization: { password: \"some-text\" }",
+    "authorization: { password: [ some-text ] }",
+    "authorization: { password_file: secret }",
     "accounts: { NAME: { exports: [ { accounts: [ some-text ] } ] } }",
     "accounts: { NAME: { exports: [ { response: stream } ] } }",
     "accounts: { NAME: { exports: [ { threshold: 7s } ] } }",
@@ -508,7 +511,7 @@ fn users_and_permissions_become_the_structures_of_accounts() {
     assert_eq!(config.users.len(), 3);
     assert_eq!((config.timeout, config.no_auth_user.as_deref()), (Some(Duration::from_secs(3)), Some("a")));
     let first = &config.users[0];
-    assert_eq!(first.credential, Credential::Password { user: "a".to_owned(), password: "b".to_owned() });
+    assert_eq!(first.credential, Credential::Password { user: "a".to_owned(), password: "b".into() });
     assert_eq!(first.account.as_str(), "$G");
     assert_eq!(first.allowed_connection_types, [ConnectionType::Standard, ConnectionType::Mqtt]);
     let permissions = first.permissions.as_ref().expect("the user has permissions");

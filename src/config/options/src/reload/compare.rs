@@ -12,6 +12,7 @@ use clock::format_duration;
 
 use super::{Change, ChangeKind, Refusal};
 use crate::address::Port;
+use crate::auth::SimpleAuthOptions;
 use crate::cluster::ClusterOptions;
 use crate::compression::Compression;
 use crate::gateway::GatewayOptions;
@@ -19,8 +20,10 @@ use crate::jetstream::StoreCipher;
 use crate::leaf_remote::RemoteLeafOptions;
 use crate::leafnodes::{LeafAuthOptions, LeafnodesOptions};
 use crate::limits::WriteTimeoutPolicy;
+use crate::listen::PeerAuthOptions;
 use crate::options::Options;
 use crate::tls::{HandshakeFirst, TLS_TIMEOUT, TlsOptions};
+use crate::url::ServerUrl;
 use crate::websocket::WebsocketOptions;
 
 /// Collects changes and refusals. The order is that of the settings in nats-server, so that of several refusals the
@@ -238,14 +241,18 @@ impl<'a> Comparison<'a> {
     }
 
     fn gateway(&mut self) {
-        let without_tls = |options: &GatewayOptions| {
-            let mut rest = GatewayOptions { tls: None, ..options.clone() };
+        let comparable = |options: &GatewayOptions| {
+            let mut rest = GatewayOptions { tls: None, auth: PeerAuthOptions::default(), ..options.clone() };
             for gateway in &mut rest.gateways {
                 gateway.tls = None;
+                gateway.urls = gateway.urls.iter().map(ServerUrl::without_login).collect();
             }
             rest
         };
-        self.refuse_block("Gateway", &without_tls(&self.old.gateway), &without_tls(&self.new.gateway));
+        self.refuse_block("Gateway", &comparable(&self.old.gateway), &comparable(&self.new.gateway));
+        self.live_unprinted("gateway authorization", ChangeKind::Authentication, |o| {
+            (&o.gateway.auth, Vec::from_iter(o.gateway.gateways.iter().map(|gateway| &gateway.urls)))
+        });
         if self.new.gateway.tls.is_some() && self.new.gateway.listen.port.is_some() {
             self.change(ChangeKind::GatewayTls, "Reloaded: gateway tls");
         }
@@ -274,8 +281,16 @@ impl<'a> Comparison<'a> {
     }
 
     fn websocket(&mut self) {
-        let without_tls = |options: &WebsocketOptions| WebsocketOptions { tls: None, ..options.clone() };
-        self.refuse_block("Websocket", &without_tls(&self.old.websocket), &without_tls(&self.new.websocket));
+        let comparable = |options: &WebsocketOptions| WebsocketOptions {
+            tls: None,
+            auth: SimpleAuthOptions::default(),
+            no_auth_user: None,
+            ..options.clone()
+        };
+        self.refuse_block("Websocket", &comparable(&self.old.websocket), &comparable(&self.new.websocket));
+        self.live_unprinted("websocket authorization", ChangeKind::Authentication, |o| {
+            (&o.websocket.auth, &o.websocket.no_auth_user)
+        });
         if self.new.websocket.tls.is_some() && self.new.websocket.listen.port.is_some() {
             self.change(ChangeKind::WebsocketTls, "Reloaded: websocket tls");
         }
@@ -285,6 +300,8 @@ impl<'a> Comparison<'a> {
         let old = &self.old.mqtt;
         let mut rest = self.new.mqtt.clone();
         rest.tls.clone_from(&old.tls);
+        rest.auth.clone_from(&old.auth);
+        rest.no_auth_user.clone_from(&old.no_auth_user);
         rest.ack_wait = old.ack_wait;
         rest.ack_pending_max = old.ack_pending_max;
         rest.stream_replicas = old.stream_replicas;
@@ -292,6 +309,7 @@ impl<'a> Comparison<'a> {
         rest.consumer_inactive_threshold = old.consumer_inactive_threshold;
         rest.keep_alive_max = old.keep_alive_max;
         self.refuse_block("MQTT", old, &rest);
+        self.live_unprinted("MQTT authorization", ChangeKind::Authentication, |o| (&o.mqtt.auth, &o.mqtt.no_auth_user));
         self.live("MQTT ack_wait", ChangeKind::Mqtt, |o| format_duration(o.mqtt.ack_wait));
         self.live("MQTT max_ack_pending", ChangeKind::Mqtt, |o| o.mqtt.ack_pending_max);
         self.live("MQTT stream_replicas", ChangeKind::Mqtt, |o| o.mqtt.stream_replicas);

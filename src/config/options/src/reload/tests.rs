@@ -70,6 +70,17 @@ fn settings_that_may_change_are_logged_as_known() {
         ("cluster: {port: 1}", "cluster: {port: 1, routes: ['nats://h:1']}", "Reloaded: cluster routes"),
         ("cluster: {port: 1, name: a}", "cluster: {port: 1, name: b}", "Reloaded: cluster"),
         ("leafnodes: {port: 1}", "leafnodes: {port: 1, authorization: {user: a, password: b}}", "Reloaded: leafnodes"),
+        ("mqtt: {port: 1}", "mqtt: {port: 1, authorization: {token: [a, b]}}", "Reloaded: MQTT authorization"),
+        (
+            "websocket: {port: 1, no_tls: true}",
+            "websocket: {port: 1, no_tls: true, authorization: {token: a}}",
+            "Reloaded: websocket authorization",
+        ),
+        (
+            "gateway: {name: A, port: 1, gateways: [{name: B, url: 'nats://g:a@h:1'}]}",
+            "gateway: {name: A, port: 1, gateways: [{name: B, url: 'nats://g:b@h:1'}]}",
+            "Reloaded: gateway authorization",
+        ),
         ("mqtt: {port: 1}", "mqtt: {port: 1, ack_wait: '5s'}", "Reloaded: MQTT ack_wait = 5s"),
     ] {
         let found = lines(old, new);
@@ -152,7 +163,7 @@ fn one_refusal_refuses_everything_and_all_are_named() {
 #[test]
 fn messages_never_hold_secrets() {
     let old = "websocket: {port: 1, no_tls: true, authorization: {user: u, password: hide1}}, jetstream: {enabled: false, key: hide2}";
-    let new = "websocket: {port: 1, no_tls: true, authorization: {user: u, password: hide3}}, jetstream: {enabled: false, key: hide4}";
+    let new = "websocket: {port: 2, no_tls: true, authorization: {user: u, password: hide3}}, jetstream: {enabled: false, key: hide4}";
     let message = refusal(old, new);
     assert!(
         !message.contains("hide") && message.contains("Websocket") && message.contains("JetStreamKey"),

@@ -3,9 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use account::{
-    ConnectEvidence, Decision, DenyReason, Evidence, Grant, JwtUser, PeerIdentity, ProxyEvidence, ReplyPermits,
-};
+use account::{ConnectEvidence, Decision, DenyReason, Evidence, Grant, JwtUser, Login, PeerIdentity, ReplyPermits};
 use clock::Now;
 use monitor_api::Symptom;
 use protocol::{ClosedReason, ConnectOptions, ServerError};
@@ -104,20 +102,6 @@ impl ClientSession {
         }
     }
 
-    /// Lets a new configuration judge what the client has shown when it connected; `None` if that was nothing.
-    pub(super) fn judge_anew(&self) -> Option<Decision> {
-        let secrets = self.identity.secrets.as_ref()?;
-        let proxy = if self.identity.proxy_key.is_some() { ProxyEvidence::Trusted } else { ProxyEvidence::None };
-        Some(self.view.authenticator.authenticate(&Evidence {
-            user: &self.options.user,
-            password: &secrets.password,
-            token: &secrets.token,
-            certificate: self.identity.certificate.as_deref(),
-            proxy,
-            ..Evidence::nothing(self.connection.connection_type)
-        }))
-    }
-
     /// Goes on with what a password check decided, and with the bytes that came meanwhile.
     pub fn handle_password_checked(&mut self, batch: &mut Batch, decision: Decision) {
         if self.phase != Phase::CheckingPassword {
@@ -125,7 +109,8 @@ impl ClientSession {
         }
         if std::mem::take(&mut self.identity.is_judged_anew) {
             self.phase = Phase::Active;
-            self.judged_anew(batch, decision);
+            let verdict = self.verdict_of(&self.view, decision);
+            self.follow(batch, verdict);
         } else {
             self.phase = Phase::AwaitingConnect;
             // The account may be new, or may have changed since the decision.
@@ -157,7 +142,9 @@ impl ClientSession {
         let closed = super::closed_reason_of(reason);
         let user = match (self.options.nkey.as_str(), self.options.user.as_str()) {
             // Seeds, which somebody may give by mistake, begin with S.
-            (nkey, _) if nkey.starts_with('U') => format!(" - Nkey {nkey:?}"),
+            (nkey, _) if nkey.starts_with('U') => {
+                format!(" - Nkey {:?}", self.view.authenticator.name_of_nkey(nkey).unwrap_or(nkey))
+            }
             (_, "") => String::new(),
             (_, user) => format!(" - User {:?}", shown_user(user)),
         };
@@ -191,7 +178,7 @@ impl ClientSession {
             );
         }
         if let Err(refusal) = self.throttle.log_in(&self.connection, entry.allowance(&grant), batch.now.mono) {
-            let user = grant.login.authorized_user().unwrap_or_default();
+            let user = grant.shown_user().unwrap_or_default();
             self.connection.update_details(|details| {
                 details.account = Some(state);
                 user.clone_into(&mut details.user);
@@ -239,6 +226,7 @@ impl ClientSession {
         self.connection.update_details(|details| {
             details.jwt_user.clone_from(&grant.jwt_user);
             details.token_expires = grant.token_expires();
+            details.password_entry = grant.password_entry();
         });
         let permissions = &grant.permissions;
         self.identity.permissions = Some(Arc::clone(permissions));
@@ -296,6 +284,10 @@ impl ClientSession {
             details.version.clone_from(&options.version);
             details.user = claimed_user(options);
             details.nkey = claimed_key(options);
+            if let Some(name) = self.view.authenticator.name_of_nkey(&options.nkey) {
+                name.clone_into(&mut details.user);
+                details.nkey.clear();
+            }
             details.takes_info = options.protocol >= 1;
             details.headers = options.headers;
         });
@@ -304,14 +296,18 @@ impl ClientSession {
     /// Lets monitoring know who is connected.
     pub(super) fn record_details(&self) {
         let identity = &self.identity;
-        let user = identity.grant.as_ref().and_then(|grant| grant.login.authorized_user());
+        let user = identity.grant.as_ref().and_then(|grant| grant.shown_user());
         self.connection.update_details(|details| {
             if let Some(user) = user {
                 user.clone_into(&mut details.user);
             }
-            if identity.grant.as_deref().is_some_and(Grant::has_claims) {
-                // The client has not proven the key that it named.
-                details.nkey.clear();
+            if let Some(grant) = identity.grant.as_deref() {
+                // With claims, the client has not proven the key that it named.
+                if grant.has_claims() || grant.nkey_name().is_some() {
+                    details.nkey.clear();
+                } else if let Login::Nkey(key) = &grant.login {
+                    details.nkey = key.to_string();
+                }
             }
             details.account.clone_from(&identity.account);
         });

@@ -1,9 +1,10 @@
 //! What others ask of a connection: closing, news for the client, a changed configuration.
 
-use account::{Decision, DenyReason, Grant, Renewal, SubscribeVerdict};
+use account::{DenyReason, Grant, SubscribeVerdict};
 use protocol::{ClosedReason, ServerError};
 
 use super::connect::InfoCause;
+use super::renewal::{Ending, Verdict, recheck};
 use super::{ClientSession, Phase, SessionOutput};
 use crate::LogLine;
 use crate::batch::Batch;
@@ -62,6 +63,11 @@ impl ClientSession {
                 self.send_info_if_taken(batch, InfoCause::LameDuck);
             }
             ConnectionCommand::Reauthorize => self.refresh_view(batch),
+            ConnectionCommand::Preview(preview) => {
+                if let Some(preview) = preview.upgrade() {
+                    preview.answer(self.connection.id, self.forecast(&preview.view, batch.now.wall));
+                }
+            }
         }
     }
 
@@ -89,8 +95,10 @@ impl ClientSession {
         if let Some(cache) = &mut self.cache {
             cache.clear();
         }
-        if self.phase == Phase::Active {
-            self.renew_grant(batch);
+        if self.phase == Phase::Active
+            && let Some(verdict) = self.review_login(&self.view, batch.now.wall)
+        {
+            self.follow(batch, verdict);
         }
         let old_payload_max = self.limits.payload_max;
         self.apply_limits();
@@ -106,81 +114,48 @@ impl ClientSession {
         }
     }
 
-    /// Asks the new authenticator whether the client stays, and with which permissions.
-    fn renew_grant(&mut self, batch: &mut Batch) {
-        let Some(grant) = &self.identity.grant else { return };
-        if self.identity.proxy_key.as_deref().is_some_and(|key| !self.view.trusted_proxies.contains(key)) {
-            self.deny(batch, DenyReason::ProxyNotTrusted);
-            return;
-        }
-        let authenticator = &self.view.authenticator;
-        let renewal = authenticator.renew_jwt(grant, batch.now.wall).unwrap_or_else(|| authenticator.renew(grant));
-        // Where the way in has changed, the client may know the new one, too.
-        if !matches!(renewal, Renewal::Stays(_))
-            && !grant.has_claims()
-            && let Some(decision) = self.judge_anew()
-        {
-            // Observed: nats-server 2.15.1 closes the connections of a removed user without an error. After one, clients give up for
-            // good, although the next reload may bring the user back.
-            let is_unknown = matches!(decision, Decision::Denied(DenyReason::UserUnknown))
-                || matches!(&decision, Decision::NeedsPasswordCheck(check) if check.certain_denial() == Some(DenyReason::UserUnknown));
-            if is_unknown && matches!(renewal, Renewal::Moved) {
-                self.log(LogLine::Error("authentication error: a reload has removed the user".to_owned()));
-                return self.close(ClosedReason::AuthenticationFailure);
-            }
-            self.judged_anew(batch, decision);
-            return;
-        }
-        match renewal {
-            Renewal::Stays(grant) => self.take_over_grant(batch, grant),
-            Renewal::Moved => self.close(ClosedReason::AuthenticationFailure),
-            Renewal::Denied(reason) => match expiry_error(reason) {
-                // Observed: nats-py 2.16 never reconnects after this error. Without it, it asks for a new token.
-                Some((_, closed)) if grant.token_expires().is_some() && self.options.lang == "python3" => {
-                    self.close(closed);
-                }
-                Some((error, closed)) => self.fail(batch, Some(error), closed),
-                None => self.deny(batch, reason),
-            },
-        }
-    }
-
-    /// What a new configuration says of the credentials that a connected client has shown.
-    pub(super) fn judged_anew(&mut self, batch: &mut Batch, decision: Decision) {
-        let old = self.identity.grant.as_ref().map(|grant| &grant.account);
-        match decision {
-            Decision::Allowed(grant) if old == Some(&grant.account) => self.take_over_grant(batch, grant),
-            // It is to connect anew.
-            Decision::Allowed(_) | Decision::NeedsAccount(_) | Decision::NeedsCallout(_) | Decision::NeedsKeys(_) => {
-                self.close(ClosedReason::AuthenticationFailure)
-            }
-            Decision::Denied(reason) => self.deny(batch, reason),
-            Decision::NeedsPasswordCheck(check) => {
+    /// Does what a new configuration means for a connected client.
+    pub(super) fn follow(&mut self, batch: &mut Batch, verdict: Verdict) {
+        match verdict {
+            Verdict::Stays(grant) => self.take_over_grant(batch, grant),
+            Verdict::NeedsCheck(check) => {
                 self.identity.is_judged_anew = true;
                 self.phase = Phase::CheckingPassword;
                 self.outputs.push_back(SessionOutput::CheckPassword(check));
+            }
+            Verdict::Ends(Ending::UserRemoved) => {
+                self.log(LogLine::Error("authentication error: a reload has removed the user".to_owned()));
+                self.close(ClosedReason::AuthenticationFailure);
+            }
+            Verdict::Ends(Ending::Moved) => self.close(ClosedReason::AuthenticationFailure),
+            Verdict::Ends(Ending::AccountRemoved) => self.close(ClosedReason::MissingAccount),
+            Verdict::Ends(Ending::Denied(reason)) => {
+                let has_token = self.identity.grant.as_ref().is_some_and(|grant| grant.token_expires().is_some());
+                match expiry_error(reason) {
+                    // Observed: nats-py 2.16 never reconnects after this error. Without it, it asks for a new token.
+                    Some((_, closed)) if has_token && self.options.lang == "python3" => self.close(closed),
+                    Some((error, closed)) => self.fail(batch, Some(error), closed),
+                    None => self.deny(batch, reason),
+                }
             }
         }
     }
 
     fn take_over_grant(&mut self, batch: &mut Batch, grant: Grant) {
-        let Some(entry) = self.view.accounts.get(&grant.account) else {
-            self.close(ClosedReason::MissingAccount);
-            return;
-        };
+        let entry = self.view.accounts.get(&grant.account).expect("a client only stays in an account of the view");
         self.throttle.renew(&self.connection, entry.allowance(&grant), batch.now.mono);
         self.find_traced();
         self.apply_grant(grant, batch.now);
+        self.record_details();
         self.recheck_subscriptions(batch);
         self.renew_shadows(batch);
     }
 
     /// Removes subscriptions that are no longer allowed and notifies the client; the new permissions apply to the others.
     fn recheck_subscriptions(&mut self, batch: &mut Batch) {
-        let subscriptions: Vec<_> = self.subscriptions.iter().filter(|own| !own.is_exempt()).cloned().collect();
-        for subscription in subscriptions {
-            let queue = subscription.queue().map(str::as_bytes);
-            let verdict = self.may_subscribe(subscription.subject().as_bytes(), queue);
+        let Some(permissions) = &self.identity.permissions else { return };
+        let verdicts: Vec<_> = recheck(&self.subscriptions, permissions).map(|(own, it)| (own.clone(), it)).collect();
+        for (subscription, verdict) in verdicts {
             if verdict == SubscribeVerdict::Denied {
                 self.remove_subscription(batch, subscription.sid());
                 let error = ServerError::SubscriptionWithdrawn {

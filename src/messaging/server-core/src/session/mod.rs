@@ -9,6 +9,7 @@ mod connect;
 
 mod publish;
 mod refusals;
+mod renewal;
 mod subscribe;
 mod subscription_table;
 mod timers;
@@ -39,6 +40,8 @@ use timers::Timers;
 pub use authenticate::asks_for_websocket;
 pub use commands::{closed_reason_of, expiry_error};
 pub use connect::{CookieCredentials, Greeting};
+pub use publish::is_reserved_subject;
+pub use subscribe::is_reserved_queue;
 pub use translated::Admission;
 
 /// What only the shell can do for a session.

@@ -30,6 +30,13 @@ const RESERVED_SUBJECTS: [&[u8]; 2] = [GATEWAY_REPLIES, b"$GR."];
 
 pub(super) const RAFT_SUBJECTS: &[u8] = b"$NRG.";
 
+/// Whether only servers may publish to a subject.
+#[inline]
+pub fn is_reserved_subject(subject: &[u8], is_system_account: bool) -> bool {
+    RESERVED_SUBJECTS.iter().any(|prefix| subject.starts_with(prefix))
+        || (subject.starts_with(RAFT_SUBJECTS) && !is_system_account)
+}
+
 pub(super) fn log_violation(session: &mut ClientSession, subject: &[u8]) -> ServerError {
     let subject = String::from_utf8_lossy(subject).into_owned();
     let line = format!("Publish Violation - Subject {subject:?}");
@@ -189,13 +196,11 @@ impl ClientSession {
         trace: Option<&Trace>,
     ) -> bool {
         // Only subjects that start with one of these letters can be reserved.
-        if matches!(publish.subject.first(), Some(b'_' | b'$')) {
-            let reserved = RESERVED_SUBJECTS.iter().any(|prefix| publish.subject.starts_with(prefix))
-                || (publish.subject.starts_with(RAFT_SUBJECTS) && !self.view.is_system_account(account));
-            if reserved {
-                self.refuse_publish(batch, publish.subject, trace);
-                return true;
-            }
+        if matches!(publish.subject.first(), Some(b'_' | b'$'))
+            && is_reserved_subject(publish.subject, self.view.is_system_account(account))
+        {
+            self.refuse_publish(batch, publish.subject, trace);
+            return true;
         }
         if matches!(publish.reply.first(), Some(b'_' | b'$'))
             && (RESERVED_REPLIES.iter().any(|prefix| publish.reply.starts_with(prefix))

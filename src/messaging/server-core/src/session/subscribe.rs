@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use account::{ShadowSubscription, SubscribeVerdict};
+use account::{JwtUser, ShadowSubscription, SubscribeVerdict};
 use protocol::ServerError;
 
 use super::{ClientSession, LogLine, Shadow};
@@ -12,6 +12,12 @@ use crate::batch::Batch;
 use crate::imports::{ImportingSubscription, cancel_abandoned_pulls, end_unwanted, reuse};
 use crate::peer::{HAND_OVER_PREFIX, SERVER_QUEUE};
 use crate::subscription::{Receiver, Subscription, SubscriptionRef};
+use crate::view::ServerView;
+
+/// Whether only servers may join a queue group.
+pub fn is_reserved_queue(name: &[u8]) -> bool {
+    name == SERVER_QUEUE.as_bytes() || name.starts_with(HAND_OVER_PREFIX.as_bytes())
+}
 
 impl ClientSession {
     pub(super) fn handle_subscribe(&mut self, batch: &mut Batch, subject: &[u8], queue: Option<&[u8]>, sid: &[u8]) {
@@ -42,9 +48,7 @@ impl ClientSession {
         added: usize,
     ) -> Result<SubscribeVerdict, ServerError> {
         let verdict = self.may_subscribe(subject, queue);
-        let is_reserved =
-            |name: &[u8]| name == SERVER_QUEUE.as_bytes() || name.starts_with(HAND_OVER_PREFIX.as_bytes());
-        if verdict == SubscribeVerdict::Denied || queue.is_some_and(is_reserved) {
+        if verdict == SubscribeVerdict::Denied || queue.is_some_and(is_reserved_queue) {
             return Err(self.refuse_subscribe(subject, queue, sid));
         }
         if let Some(max) = self.view.settings.subscription_tokens_max
@@ -89,8 +93,13 @@ impl ClientSession {
     }
 
     pub(super) fn subscriptions_max(&self) -> Option<u64> {
-        let server = self.view.settings.subscriptions_max;
-        let account = self.account_limits().subscriptions_max;
+        self.subscriptions_max_in(&self.view, self.jwt_user())
+    }
+
+    pub(super) fn subscriptions_max_in(&self, view: &ServerView, user: Option<&JwtUser>) -> Option<u64> {
+        let server = view.settings.subscriptions_max;
+        let entry = self.identity.account.as_ref().and_then(|account| view.accounts.get(&account.name));
+        let account = entry.and_then(|entry| entry.limits.for_user(user).subscriptions_max);
         server.into_iter().chain(account).min()
     }
 

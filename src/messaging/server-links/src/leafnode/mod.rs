@@ -83,8 +83,8 @@ impl Leafnode {
     }
 
     /// The configured compression.
-    pub(crate) fn compression<'a>(&self, wire: &'a Wire) -> Option<&'a Compression> {
-        let leafnodes = &wire.settings.options.leafnodes;
+    pub(crate) fn compression<'a>(&self, options: &'a options::Options) -> Option<&'a Compression> {
+        let leafnodes = &options.leafnodes;
         let Some(own) = &self.remote else { return Some(&leafnodes.compression) };
         leafnodes.remotes.iter().find(|remote| remote.is_same_remote(own)).map(|remote| &remote.compression)
     }
@@ -334,8 +334,7 @@ impl Leafnode {
             .responses
             .map(|responses| Box::new(ReplyPermits::new(responses, account.table_charge(&wire.view.memory))));
         connection.has_reply_permits.store(permissions.responses.is_some(), Ordering::Relaxed);
-        connection
-            .update_details(|details| grant.login.authorized_user().unwrap_or_default().clone_into(&mut details.user));
+        connection.update_details(|details| grant.shown_user().unwrap_or_default().clone_into(&mut details.user));
         let options = Arc::clone(&wire.settings.options);
         let is_system = wire.view.is_system_account(&account);
         self.sharing = Sharing::with_leafnode(&options, connect);

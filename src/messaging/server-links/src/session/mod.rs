@@ -1,6 +1,7 @@
 //! The life of one connection to another server: login, timers, commands and its end.
 
 mod ending;
+mod forecast;
 mod input;
 mod login;
 
@@ -30,7 +31,7 @@ use crate::topology::{Dial, Purpose};
 use crate::wire::{Failure, Handled, Negotiation, Timers, Wire};
 
 use input::Input;
-use login::Login;
+use login::{Login, Terms};
 
 /// How long the other server may be silent in a handshake, unless an option says so.
 pub(crate) const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -338,7 +339,13 @@ impl PeerSession {
         }
         self.login.connect = Some(connect);
         self.wire.timers.handshake_until = Some(batch.now.mono + HANDSHAKE_TIMEOUT);
-        self.login.judge(&self.wire, batch.now.wall).map_or(Ok(()), |decision| self.decided(batch, decision))
+        self.login.record_proxy(&self.wire);
+        self.judge_login(batch)
+    }
+
+    fn judge_login(&mut self, batch: &mut Batch) -> Handled {
+        let decision = self.login.judge(&self.wire, Terms::of(&self.wire), batch.now.wall);
+        decision.map_or(Ok(()), |decision| self.decided(batch, decision))
     }
 
     /// Continues with the result of [`SessionOutput::CheckPassword`].
@@ -378,15 +385,16 @@ impl PeerSession {
                 return Err(Failure { reason: closed, ..Failure::unauthorized(cause) });
             }
         };
+        wire.connection.update_details(|details| details.password_entry = grant.password_entry());
         if let Some(old) = &mut self.login.grant {
-            // A leafnode learns its account and its permissions when it connects.
-            let is_same = !grant.has_claims()
-                && old.account == grant.account
-                && old.permissions.source() == grant.permissions.source();
-            if !is_same {
+            if !login::can_continue(old, &grant) {
                 return Err(Failure::quiet(ClosedReason::AuthenticationFailure));
             }
-            old.limited = grant.limited;
+            if wire.kind == PortKind::Leafnode {
+                let user = grant.shown_user().unwrap_or_default();
+                wire.connection.update_details(|details| user.clone_into(&mut details.user));
+            }
+            *old = grant;
             self.renew_limits(batch);
             return Ok(());
         }
@@ -440,16 +448,21 @@ impl PeerSession {
         self.follow_compression()
     }
 
-    fn compression_mode(&self) -> Option<&options::Compression> {
+    fn compression_mode<'a>(&self, options: &'a options::Options) -> Option<&'a options::Compression> {
         match &self.role {
-            Role::Route(_) => Some(&self.wire.settings.options.cluster.compression),
+            Role::Route(_) => Some(&options.cluster.compression),
             Role::Gateway(_) | Role::ReplicationLink(_) => None,
-            Role::Leafnode(leafnode) => leafnode.compression(&self.wire),
+            Role::Leafnode(leafnode) => leafnode.compression(options),
         }
     }
 
+    /// Whether a change of the options ends the connection, because the peer only learns of another mode in a handshake.
+    fn needs_handshake(&self, old: &options::Options, new: &options::Options) -> bool {
+        !self.wire.compression.has_begun && self.compression_mode(old) != self.compression_mode(new)
+    }
+
     fn follow_compression(&self) -> Handled {
-        self.compression_mode().map_or(Ok(()), |mode| self.wire.follow_compression(mode))
+        self.compression_mode(&self.wire.settings.options).map_or(Ok(()), |mode| self.wire.follow_compression(mode))
     }
 
     /// Carries out what waits in the connection's mailbox.
@@ -465,6 +478,11 @@ impl PeerSession {
                 ConnectionCommand::Close(reason) => self.fail(batch, Failure::quiet(reason)),
                 ConnectionCommand::Refuse(error, reason) => self.fail(batch, Failure::sent(reason, error)),
                 ConnectionCommand::Reauthorize => self.refresh(batch),
+                ConnectionCommand::Preview(preview) => {
+                    if let Some(preview) = preview.upgrade() {
+                        preview.answer(self.wire.connection.id, self.forecast(&preview, batch.now.wall));
+                    }
+                }
                 ConnectionCommand::SendInfo | ConnectionCommand::LameDuck => {}
             }
         }
@@ -486,15 +504,17 @@ impl PeerSession {
     }
 
     fn try_refresh(&mut self, batch: &mut Batch) -> Handled {
-        let old_mode = self.compression_mode().cloned();
         let wire = &mut self.wire;
         // In this order, a view that is published between the two lines causes another refresh.
         self.view_generation = self.published.generation();
         wire.view = self.published.view();
         let old = std::mem::replace(&mut wire.settings, wire.peering.settings());
         wire.connection.traced.store(wire.view.settings.wire_trace.is_on, Ordering::Relaxed);
-        self.login.renew_jwt(wire, batch.now)?;
-        login::check_own(wire)?;
+        if let Some(grant) = self.login.renewed_claims(wire, &wire.view, batch.now.wall)? {
+            self.login.expires_at = grant.expires_at(batch.now);
+            self.login.grant = Some(grant);
+        }
+        login::check_own(wire, &wire.settings)?;
         self.probe.begin_if_in_doubt(wire);
         if let Some(exchange) = &mut wire.exchange {
             exchange.publishers.clear();
@@ -509,12 +529,11 @@ impl PeerSession {
         if Arc::ptr_eq(&old, &self.wire.settings) {
             return Ok(());
         }
-        // The peer only learns of another mode in a handshake.
-        if !self.wire.compression.has_begun && old_mode.as_ref() != self.compression_mode() {
+        if self.needs_handshake(&old.options, &self.wire.settings.options) {
             return Err(Failure::quiet(ClosedReason::ClientClosed).retry_after(Duration::ZERO));
         }
         self.follow_compression()?;
-        self.login.judge(&self.wire, batch.now.wall).map_or(Ok(()), |decision| self.decided(batch, decision))
+        self.judge_login(batch)
     }
 
     /// When the session wants [`PeerSession::handle_deadline`].

@@ -29,14 +29,14 @@ impl JetStream {
 }
 
 /// The gateway connections of both directions, and the clusters that are kept apart.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Domains {
     gateways: BTreeMap<ConnectionId, GatewayServer>,
     others: BTreeSet<String>,
 }
 
 /// What one gateway connection has shown.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct GatewayServer {
     cluster: String,
     jetstream: Option<JetStream>,

@@ -14,6 +14,14 @@ use crate::gateway::COMMAND_GOSSIP;
 impl Topology {
     pub(super) fn configure_gateways(&mut self) {
         let options = Arc::clone(&self.settings.options);
+        // A reload can only change the logins in the URLs.
+        for target in self.targets.values_mut() {
+            if let Goal::Gateway(name) = &target.goal
+                && let Some(remote) = options.gateway.gateways.iter().find(|remote| remote.name == *name)
+            {
+                target.configured.clone_from(&remote.urls);
+            }
+        }
         for remote in &options.gateway.gateways {
             if self.is_other_cluster(&remote.name) && self.gateway_target(&remote.name).is_none() {
                 let target = Target::new(Goal::Gateway(remote.name.clone()), remote.urls.clone(), self.rng.next_u64());

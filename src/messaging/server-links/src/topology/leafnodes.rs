@@ -25,7 +25,7 @@ pub(crate) struct LeafnodeKey {
 const RIVALRY_PERIOD: Duration = Duration::from_mins(2);
 
 /// An accepted leafnode connection.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct AcceptedLeafnode {
     key: LeafnodeKey,
     /// When it replaced an earlier connection, if it has.
@@ -45,7 +45,7 @@ pub(crate) enum Replaced {
 }
 
 /// What a remote has found out about the JetStream of its hub.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct HubFinding {
     /// Whether this server is meant to extend it.
     pub(crate) is_extended: bool,

@@ -49,7 +49,7 @@ const REPLICATION_ATTEMPT_LOGGED: u64 = 20;
 const TARGETS_MAX: usize = 4096;
 
 /// What must happen on a connection.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) enum Effect {
     Send(Vec<u8>),
     Close(ClosedReason),
@@ -69,7 +69,7 @@ pub struct ClusterFacts {
 }
 
 /// The other servers as this one knows them.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Topology {
     pub(crate) settings: Arc<PeerSettings>,
     pub(crate) effects: Vec<(ConnectionId, Effect)>,

@@ -24,7 +24,7 @@ pub(super) const REPLICATION_RETRY_DELAY: Duration = Duration::from_millis(250);
 const BALANCER_ATTEMPTS: u64 = 5;
 
 /// One connection for frames that this server solicits.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct ReplicationLinkGoal {
     is_bulk: bool,
     /// The other cluster, if the URL is that of a gateway port.
@@ -36,7 +36,7 @@ pub(super) struct ReplicationLinkGoal {
 }
 
 /// The connections for frames that exist.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct ReplicationLinks {
     /// By server and whether it is the one for catch-up.
     links: BTreeMap<(String, bool), ReplicationSender>,
@@ -47,7 +47,7 @@ pub(super) struct ReplicationLinks {
     dismissed: BTreeSet<String>,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct ReplicationSender {
     connection: ConnectionId,
     /// Unlike its ID, the name of the server stays the same after a restart.
@@ -203,7 +203,7 @@ impl Topology {
             self.route_targets().find(|(_, route)| route.leads_to(server_id) && (may_balance || !route.is_balanced));
         let source = route.map_or(target, |(source, _)| source);
         let dial = source.dial(id, purpose, cluster.tls.as_ref(), &cluster.routes)?;
-        let dial = if source.is_configured() { dial } else { dial.or_login(&cluster.auth) };
+        let dial = dial.or_login(&cluster.auth);
         Some(Dial { address: route.and_then(|(_, route)| route.address), ..dial })
     }
 

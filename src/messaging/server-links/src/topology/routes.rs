@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clock::Moment;
+use options::ServerUrl;
 use protocol::{ClosedReason, PeerInfo};
 use server_core::ConnectionId;
 
@@ -48,7 +49,7 @@ pub(crate) enum NameVerdict {
 }
 
 /// A server that this one has routes to.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Server {
     pub(super) info: PeerInfo,
     routes: BTreeMap<Slot, ConnectionId>,
@@ -63,6 +64,7 @@ impl Topology {
         if let Some(named) = urls.iter().find(|url| !is_address(url)) {
             self.route_host = Some(named.host.clone());
         }
+        self.follow_logins(urls);
         let is_removed = |target: &Target| {
             matches!(target.goal, Goal::Route(_)) && target.configured.iter().any(|url| !urls.contains(url))
         };
@@ -108,6 +110,20 @@ impl Topology {
         }
     }
 
+    /// Gives each configured route the new login of its URL. It is the same server as before, so its connections stay.
+    fn follow_logins(&mut self, urls: &[ServerUrl]) {
+        for url in urls {
+            if self.route_targets().any(|(target, _)| target.configured.contains(url)) {
+                continue;
+            }
+            let routes = self.targets.values_mut().filter(|target| matches!(target.goal, Goal::Route(_)));
+            let mut outdated = routes.flat_map(|target| &mut target.configured).filter(|old| !urls.contains(old));
+            if let Some(old) = outdated.find(|old| old.without_login() == url.without_login()) {
+                old.clone_from(url);
+            }
+        }
+    }
+
     pub(super) fn route_dial(&self, id: TargetId, target: &Target, route: &RouteGoal) -> Option<Dial> {
         // A host name may get further addresses; an IP address stays this server's own.
         if !route.own_addresses.is_empty() && target.urls().all(is_address) {
@@ -129,7 +145,7 @@ impl Topology {
             cluster.tls.as_ref(),
             &cluster.routes,
         )?;
-        let dial = if target.is_configured() { dial } else { dial.or_login(&cluster.auth) };
+        let dial = dial.or_login(&cluster.auth);
         let tls_name = dial.tls_name.clone().or_else(|| self.route_host.clone().filter(|_| is_address(&dial.url)));
         Some(Dial { tls_name, address: server.and(route.address), own_addresses: route.own_addresses.clone(), ..dial })
     }

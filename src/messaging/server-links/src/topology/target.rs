@@ -82,17 +82,20 @@ impl Dial {
         if let Purpose::Leafnode(remote) = &self.purpose { self.url.is_websocket().then_some(remote) } else { None }
     }
 
-    /// Logs in with this server's own credentials, unless the URL has some.
+    /// Logs in with this server's own user and first password, unless the URL has a password or another user.
     pub(super) fn or_login(mut self, auth: &PeerAuthOptions) -> Self {
-        if self.url.user.is_none() {
+        let password = auth.password.as_ref().map(account::Passwords::first);
+        let is_open = self.url.user.is_none() || (self.url.user == auth.user && self.url.password.is_none());
+        // No server accepts a hash as a password.
+        if is_open && !password.is_some_and(account::is_bcrypt) {
             self.url.user = auth.user.clone();
-            self.url.password = auth.password.clone();
+            self.url.password = password.map(str::to_owned);
         }
         self
     }
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) enum Goal {
     Route(RouteGoal),
     Gateway(String),
@@ -102,7 +105,7 @@ pub(super) enum Goal {
 }
 
 /// What is known of the server behind the URL of a route.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct RouteGoal {
     /// Empty until it is known.
     pub(super) server_id: String,
@@ -122,7 +125,7 @@ impl RouteGoal {
     }
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Target {
     pub(super) goal: Goal,
     pub(super) configured: Vec<ServerUrl>,

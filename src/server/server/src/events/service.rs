@@ -21,6 +21,8 @@ pub(crate) enum Service {
     UserInfo,
     /// Read the configuration again.
     Reload,
+    /// Whom that would cut off.
+    ReloadPreview,
     /// Close a connection.
     Kick,
     /// Tell a client to go elsewhere.
@@ -48,6 +50,7 @@ pub(super) fn services(server_id: &str) -> Vec<(String, Service)> {
         (server_subject::DEBUG_SUBSCRIBERS.to_owned(), Service::Subscribers),
         (server_subject::user_info_request("*"), Service::UserInfo),
         (server_subject::reload_request(server_id), Service::Reload),
+        (server_subject::reload_preview_request(server_id), Service::ReloadPreview),
         (server_subject::kick_request(server_id), Service::Kick),
         (server_subject::lame_duck_client_request(server_id), Service::LameDuck),
         (server_subject::drain_request(server_id, true), Service::Drain(true)),

@@ -21,6 +21,7 @@ pub(crate) fn connection_record(connection: &Connection, closed: Option<ClosedRe
     let claims = super::user_claims(&details, account);
     let owner = ConnectionOwner {
         user: details.user.clone(),
+        password_entry: details.password_entry,
         account: account.to_owned(),
         name_tag: claims.name_tag,
         jwt: claims.jwt,

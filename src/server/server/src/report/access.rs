@@ -13,13 +13,16 @@ pub(super) fn access(options: &Options) -> BTreeMap<String, String> {
     let mut access = BTreeMap::new();
     let accounts: BTreeMap<&AccountName, _> = options.accounts.accounts.iter().map(|it| (&it.name, it)).collect();
     for user in &auth.users {
-        let (Credential::Password { user: name, .. } | Credential::Nkey(name)) = &user.credential;
+        let name = user.shown_name();
         let by_default = if user.account.as_str() == AccountName::GLOBAL {
             auth.default_permissions.as_ref()
         } else {
             accounts.get(&user.account).and_then(|account| account.default_permissions.as_ref())
         };
         let mut parts = vec![format!("account {}", user.account)];
+        if let (Credential::Nkey(key), Some(_)) = (&user.credential, &user.name) {
+            parts.push(format!("nkey {key}"));
+        }
         parts.extend(user.permissions.as_ref().or(by_default).into_iter().flat_map(permissions));
         if !user.allowed_connection_types.is_empty() {
             let types = user.allowed_connection_types.iter().map(|it| format!("{it:?}"));

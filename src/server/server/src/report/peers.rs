@@ -41,6 +41,7 @@ impl Reports {
                 idle: uptime_text(now.since(record.last_activity)),
                 import: route.info.import.as_ref().map(permission),
                 export: route.info.export.as_ref().map(permission),
+                password_entry: record.owner.password_entry,
             };
             let counters = record.counters;
             let activity = RouteActivity {
@@ -145,6 +146,7 @@ impl Reports {
                 account: record.owner.account,
                 ip: record.ip,
                 port: record.port,
+                password_entry: record.owner.password_entry,
             };
             let activity = LeafActivity {
                 rtt: rtt_text(record.rtt),

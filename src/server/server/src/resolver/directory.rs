@@ -159,7 +159,7 @@ fn path_of(directory: &str, key: &str) -> io::Result<PathBuf> {
     path.ok_or_else(|| io::Error::other("not an account key"))
 }
 
-fn read_file(directory: &str, key: &str) -> Option<String> {
+pub(super) fn read_file(directory: &str, key: &str) -> Option<String> {
     let path = path_of(directory, key).ok()?;
     let read = File::open(&path).and_then(|file| io::read_to_string(file.take(TOKEN_BYTES_MAX as u64)));
     if let Some(error) = read.as_ref().err().filter(|error| error.kind() != io::ErrorKind::NotFound) {

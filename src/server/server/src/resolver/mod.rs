@@ -11,6 +11,7 @@ mod account_server;
 mod deletions;
 mod directory;
 mod fetches;
+mod offline;
 mod renewals;
 mod services;
 mod store;
@@ -34,6 +35,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 use crate::hub_command::HubCommand;
 use crate::shared::{AccountRequest, Shared};
 
+pub(crate) use offline::{accounts_after_reload, configured_account};
 pub(crate) use store::AccountStore;
 
 /// Inputs of one kind that are handled together. Further logins wait in their connections.

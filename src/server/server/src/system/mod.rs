@@ -167,6 +167,7 @@ impl SystemTask {
             Service::Subscribers => self.answer_subscribers(message),
             Service::UserInfo => self.answer_user_info(message),
             Service::Reload => self.answer_reload(message),
+            Service::ReloadPreview => self.preview_reload(message.clone()),
             Service::ClaimsUpdate => self.refuse_claims(message),
         }
     }
@@ -466,6 +467,20 @@ impl SystemTask {
         self.unfinished.spawn_local(async move {
             let outcome = outcome.await.unwrap_or_else(|_| Err("the server is stopping".to_owned()));
             Box::new(move |task: &mut Self| task.answer_done(&message, outcome)) as Completion
+        });
+    }
+
+    fn preview_reload(&mut self, message: InternalMessage) {
+        let (answer, outcome) = oneshot::channel();
+        if self.commands.try_send(HubCommand::PreviewReload(answer)).is_err() {
+            return self.answer_done(&message, Err("the server is busy".to_owned()));
+        }
+        self.unfinished.spawn_local(async move {
+            let outcome = outcome.await.unwrap_or_else(|_| Err("the server is stopping".to_owned()));
+            Box::new(move |task: &mut Self| match outcome {
+                Ok(effects) => task.send_report(&message, Ok(Some(effects))),
+                Err(error) => task.answer_done(&message, Err(error)),
+            }) as Completion
         });
     }
 

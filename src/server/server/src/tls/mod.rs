@@ -41,7 +41,7 @@ pub use error::TlsError;
 pub(crate) use ocsp::PeerRejected;
 use ocsp::{AnswerCache, PeerCheck, Staple, StapleContext, StapleError};
 pub(crate) use peer::verified_chains;
-pub(crate) use pins::{close_unpinned, is_pinned};
+pub(crate) use pins::{is_pinned, unpinned};
 use provider::Offer;
 use rate::HandshakeRate;
 pub(crate) use renewal::renew_certificates;

@@ -4,10 +4,10 @@
 //! options. So one of the two sees the other, also if the handshake began before the reload.
 
 use std::borrow::Cow;
+use std::sync::Arc;
 
 use options::{Options, TlsOptions};
-use protocol::ClosedReason;
-use server_core::{Connection, ConnectionCommand};
+use server_core::Connection;
 use server_links::{Peering, PortKind, Purpose};
 
 use crate::client_port::ClientPort;
@@ -27,14 +27,11 @@ pub(crate) fn is_pinned(options: &Options, connection: &Connection, purpose: Opt
     }
 }
 
-/// Closes all connections whose certificates are no longer pinned: those of clients, and every kind between servers.
-pub(crate) fn close_unpinned(registry: &Registry, peering: &Peering, options: &Options) {
+/// All connections whose certificates the options do not pin: those of clients, and every kind between servers.
+pub(crate) fn unpinned(registry: &Registry, peering: &Peering, options: &Options) -> Vec<Arc<Connection>> {
     let clients = registry.open_in_any_order().into_iter().map(|connection| (connection, None));
-    for (connection, purpose) in clients.chain(peering.connections_with_purposes()) {
-        if !is_pinned(options, &connection, purpose.as_ref()) {
-            connection.send(ConnectionCommand::Close(ClosedReason::TlsHandshakeError));
-        }
-    }
+    let all = clients.chain(peering.connections_with_purposes());
+    all.filter(|(connection, purpose)| !is_pinned(options, connection, purpose.as_ref())).map(|(it, _)| it).collect()
 }
 
 fn block_of<'a>(

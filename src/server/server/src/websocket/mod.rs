@@ -84,7 +84,10 @@ impl UpgradeSession {
             ConnectionCommand::Close(reason) | ConnectionCommand::Refuse(_, reason) => {
                 Some(SessionOutput::Close(reason))
             }
-            ConnectionCommand::SendInfo | ConnectionCommand::LameDuck | ConnectionCommand::Reauthorize => None,
+            ConnectionCommand::SendInfo
+            | ConnectionCommand::LameDuck
+            | ConnectionCommand::Reauthorize
+            | ConnectionCommand::Preview(_) => None,
         })
     }
 }

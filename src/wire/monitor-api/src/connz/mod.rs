@@ -142,6 +142,8 @@ pub struct ConnectionClient {
 #[serde(default)]
 pub struct ConnectionAccess {
     pub authorized_user: String,
+    /// Which entry of a list of passwords or tokens it has logged in with, counted from 1. Not in nats-server.
+    pub password_entry: Option<u32>,
     /// The account, unless it is the global one.
     pub account: String,
     pub subscriptions_list: Vec<String>,

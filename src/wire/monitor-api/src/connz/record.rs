@@ -78,6 +78,8 @@ pub struct ConnectionCounters {
 pub struct ConnectionOwner {
     /// The user, by name or key; for tokens `[REDACTED]` or as the server hides them.
     pub user: String,
+    /// As in [`ConnectionAccess`].
+    pub password_entry: Option<u32>,
     /// The account; empty for a closed connection that never had one.
     pub account: String,
     /// The account's readable name.
@@ -192,6 +194,7 @@ fn access(
 ) -> ConnectionAccess {
     let proxy = Some(owner.proxy_key).filter(|key| !key.is_empty()).map(|key| ProxyInfo { key });
     let mut access = ConnectionAccess { mqtt_client: owner.mqtt_client, proxy, ..ConnectionAccess::default() };
+    access.password_entry = owner.password_entry;
     if detail.subscriptions {
         access.subscriptions_list_detail = subscriptions;
         if !is_closed {

@@ -338,6 +338,7 @@ impl Authenticator {
             connection_type,
             came_by_proxy,
             entry: None,
+            password_place: None,
             jwt_user: None,
             limited: rule.config.limits.of_user(&format!("oidc {}", issuer.name), claims.subject()),
         }))

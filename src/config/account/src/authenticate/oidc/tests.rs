@@ -245,7 +245,7 @@ fn only_the_tokens_of_other_issuers_go_the_usual_way() {
     assert_eq!(log_in(&authenticator, &token(json!({"aud": "other"}))).err(), Some(OidcProblem::Audience));
     assert!(!log_in(&authenticator, &token(json!({}))).unwrap().permissions.may_publish(CALLOUT_SUBJECT.as_bytes()));
 
-    let authenticator = compile(&AuthConfig { token: Some(foreign.clone()), ..config(vec![rule(&[], "A")]) });
+    let authenticator = compile(&AuthConfig { token: Some(foreign.as_str().into()), ..config(vec![rule(&[], "A")]) });
     assert_eq!(log_in(&authenticator, &foreign).unwrap().login, Login::Token);
     let alone = compile(&config(vec![rule(&[], "A")]));
     assert!(matches!(decide(&alone, ""), Decision::Denied(DenyReason::CredentialsMissing)));
