@@ -141,6 +141,13 @@ fn a_volume_at_the_jetstream_directory_has_all_state() {
 }
 
 #[test]
+fn a_cluster_on_full_disks_frees_itself() {
+    if has_namespaces() {
+        succeed(&mut script("trials/full_disks.py"));
+    }
+}
+
+#[test]
 fn mirrors_advance_on_narrow_lines() {
     succeed(&mut script("trials/narrow_lines.py"));
 }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use clock::{Now, Rng};
 use jetstream_api::{ApiError, StorageType};
+use store::{DiskFill, DiskRoom};
 
 use crate::outputs::Outputs;
 
@@ -68,12 +69,14 @@ pub trait Environment {
         Ok(())
     }
 
-    /// Checks that the disk has room for a message of a stream in files. One that `frees` as much as it takes needs less.
-    ///
-    /// # Errors
-    /// 10047.
-    fn admit_to_disk(&self, _bytes: u64, _frees: &mut dyn FnMut() -> bool) -> Result<(), ApiError> {
-        Ok(())
+    /// The state of the disk, as it was last measured.
+    fn disk_room(&self) -> DiskRoom {
+        DiskRoom::UNLIMITED
+    }
+
+    /// How full the disk is for a message of `bytes`. They count towards the next measurement, which may wait for the disk.
+    fn disk_fill_for(&self, _bytes: u64) -> DiskFill {
+        self.disk_room().fill
     }
 
     /// Counts a stream that holds `held` with `more` on top, if server and account have room for that; otherwise with `held`.

@@ -166,6 +166,7 @@ fn full_disks_reject_publishers_until_there_is_space_again() {
     let (mut rejection, mut resumption) = (Duration::ZERO, Duration::ZERO);
     create(&cluster, "S");
     create(&cluster, "OLD");
+    create(&cluster, "PROBE");
     for round in 0..size(1, 10, 50) {
         let (leader, last) = (cluster.stream_leader("S").unwrap(), round * 7);
         let (server, full) = (cluster.server(leader), [leader, cluster.other_than(leader)]);
@@ -175,13 +176,13 @@ fn full_disks_reject_publishers_until_there_is_space_again() {
         wait_for_other_leader(&cluster, "S", leader);
         store(server, "S", last + 4..=last + 5);
 
-        // Now no quorum has space. Until the leader has learned that, it acknowledges the known message ID.
+        // Now no quorum has space. Until the leader has learned that, the probes are stored.
         fill(full[1]);
         let is_rejected = || {
-            let (mut client, id) = (Client::connect(server.address(), "")?, (last + 5).to_string());
+            let mut client = Client::connect(server.address(), "")?;
             client.set_patience(Duration::from_secs(2));
             let began = Instant::now();
-            let ack = client.request("S", &[("Nats-Msg-Id", &id)], b"")?.json();
+            let ack = client.request("PROBE", &[], b"")?.json();
             if ack["error"]["err_code"] == 10047 { Ok(began.elapsed()) } else { Err(ack.to_string().into()) }
         };
         rejection = rejection.max(retry("the rejection", is_rejected).unwrap());

@@ -420,6 +420,11 @@ pub trait File: fmt::Debug + Send + Sync {
         self.write_all_vectored_at(&[bytes], offset)
     }
 
+    /// As [`File::write_all_at`], for bytes that only make later writes faster. It neither takes spare space nor waits for space.
+    fn write_if_room_at(&self, bytes: &[u8], offset: u64) -> Result<()> {
+        self.write_all_at(bytes, offset)
+    }
+
     /// As [`File::write_all_at`], if nothing after `offset` is needed any more. The file is cut there if the device fails: a write
     /// to a part of an unreadable page fails for as long as the file has that page.
     fn write_end_at(&self, bytes: &[u8], offset: u64) -> Result<()> {

@@ -68,7 +68,25 @@ pub fn wait_for<T>(operation: impl FnOnce() -> T) -> T {
     outcome
 }
 
-/// The same for the sync of a file.
+/// The pauses between the attempts at one operation. Together, they count as one long operation.
+#[derive(Debug)]
+pub(crate) struct LongWait {
+    since_millis: u64,
+}
+
+impl LongWait {
+    pub(crate) fn begin() -> Self {
+        Self { since_millis: ORIGIN.elapsed().as_millis() as u64 }
+    }
+
+    pub(crate) fn pause(&self, span: Duration) {
+        set_waits_since(self.since_millis);
+        std::thread::sleep(span);
+        set_waits_since(NOT_WAITING);
+    }
+}
+
+/// As [`wait_for`], for the sync of a file.
 #[track_caller]
 pub(crate) fn wait_for_sync<T>(sync: impl FnOnce() -> T) -> T {
     let began = Instant::now();

@@ -140,7 +140,11 @@ impl Replicated {
         if let (HostInput::Server(change), Some(hand_over)) = (&input, &mut self.hand_over) {
             hand_over.handle_server(*change, &self.replica, host);
         }
-        self.replica.handle_host(input, &host.servers(), host.context().now.mono);
+        let servers = host.servers();
+        let context = host.context();
+        if self.replica.has_room_for(&input, context.environment.disk_room(), &servers, context.now.mono) {
+            self.replica.handle_host(input, &servers, context.now.mono);
+        }
     }
 
     /// Takes a message of a client.
@@ -326,6 +330,7 @@ impl Replicated {
 
     pub(crate) fn maintain(&mut self, has_time: impl Fn() -> bool, host: &mut impl Host) {
         let now = host.context().now;
+        self.replica.set_disk_room(host.context().environment.disk_room());
         loop {
             match self.replica.maintain(now) {
                 Maintenance::More if has_time() => {}

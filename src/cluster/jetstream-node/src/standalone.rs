@@ -579,6 +579,10 @@ impl Standalone {
         let is_postponed = !was_slow && self.postpone_maintenance(now);
         let has_more = was_slow || is_postponed || self.maintain_store(now, has_time, host);
         self.postponed_at = self.postponed_at.filter(|_| has_more);
+        if host.context().environment.disk_room().fill >= store::DiskFill::Short {
+            // The files of the blocks that have just become empty go with the next sync.
+            self.syncs.has_changes |= !self.stream.is_durable(self.stream.store().assigned());
+        }
         self.write_checkpoint_if_due(host);
         let interval = host.storage().checkpoint_interval;
         if let Some(at) = self.rest_if_idle(now, interval.min(REST_DELAY_MAX), is_checkpoint) {

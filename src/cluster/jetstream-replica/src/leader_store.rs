@@ -54,6 +54,7 @@ pub struct LeaderStore {
     purge_counts: BTreeMap<Position, u64>,
     /// A message to load into, for streams that refuse new messages at a limit.
     loaded: Option<Box<StoredMessage>>,
+    quorum_lacks_space: bool,
 }
 
 /// The positions of sources after the changes in flight. They change with each message, and are recorded once per round.
@@ -71,6 +72,11 @@ impl LeaderStore {
         Self::starting_at(applied, Position::default())
     }
 
+    /// Sets [`StreamStore::quorum_lacks_space`].
+    pub(crate) fn set_quorum_lacks_space(&mut self, lacks_space: bool) {
+        self.quorum_lacks_space = lacks_space;
+    }
+
     /// As [`LeaderStore::new`], with positions that continue after `start`.
     pub(crate) fn starting_at(applied: Applied, start: Position) -> Self {
         let recorder = Recorder::new(applied.time());
@@ -83,6 +89,7 @@ impl LeaderStore {
             term: applied.last().term,
             recorder: Arc::new(recorder),
             rounds: VecDeque::new(),
+            quorum_lacks_space: false,
             in_flight: InFlight::default(),
             last: (state.last_seq, state.last_time),
             has_right_sizes: store.config().has_memory_sizes || applied.config().storage == StorageType::File,
@@ -352,6 +359,10 @@ impl StreamStore for LeaderStore {
 
     fn occupancy(&self, subject: &[u8]) -> Occupancy {
         self.in_flight.occupancy(self.applied.store().occupancy(subject), subject)
+    }
+
+    fn quorum_lacks_space(&self) -> bool {
+        self.quorum_lacks_space
     }
 
     fn removals_after(&self, position: Position) -> Vec<(Position, u64)> {

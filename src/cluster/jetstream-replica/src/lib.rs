@@ -42,7 +42,7 @@ pub use log_key::{LogKey, LogKeyError};
 pub use meta_file::{consumer_meta, stream_meta, unsupported_consumer_meta};
 pub use replica::{
     Maintenance, ReplicaOutput, ReplicaParts, ReplicaRole, ReplicaSettings, ReplicaStatus, StoredReplica,
-    StreamReplica, StreamSpec, Work, WorkDone,
+    StreamReplica, StreamSpec, Work, WorkDone, adds_messages,
 };
 pub use store_sync::{
     Chunk, DeletedResponse, Progress, RepairMessage, RepairResponse, Step, SyncSettings, SyncStatus, TransferSlots,

@@ -44,7 +44,9 @@ pub enum HealthProblem {
     #[error("replicated streams are stopped on this server; repair the disk and restart it: {0}")]
     LogFailed(String),
     /// Less than [`DiskSpace::reserve_bytes`] is free.
-    #[error("the disk of the store directory has less than {reserve_mib} MiB free; delete messages or add space")]
+    #[error(
+        "the disk of the store directory is full: it has less than {reserve_mib} MiB free; delete messages or add space"
+    )]
     DiskFull { reserve_mib: u64 },
     /// The file system can create hardly any more files.
     #[error("the disk of the store directory has no inodes left; delete files, or use a file system with more")]
@@ -79,11 +81,6 @@ impl DiskSpace {
     /// Whether a server lacks its `reserve`. One that `has_lacked` it needs a quarter more, so that its state does not flap.
     pub fn lacks(self, reserve: u64, has_lacked: bool) -> bool {
         self.free_bytes < if has_lacked { reserve + reserve / 4 } else { reserve }
-    }
-
-    /// Whether so little is left that followers store no more entries of streams. A write that fails stops the log.
-    pub fn is_exhausted(self) -> bool {
-        self.free_bytes < self.reserve_bytes() / 4
     }
 
     /// Counts the space of a log as free, up to half of the reserve. Publishers must not be rejected for what a purge is about to free.
@@ -140,10 +137,9 @@ pub(crate) struct HealthMonitor {
 }
 
 impl HealthMonitor {
-    /// Takes the free space.
-    pub(crate) fn handle_space(&mut self, space: DiskSpace) {
-        let reserve = space.reserve_bytes();
-        self.lacking_reserve = space.lacks(reserve, self.lacking_reserve.is_some()).then_some(reserve);
+    /// Takes the size of the disk, and whether less than its reserve is free.
+    pub(crate) fn handle_space(&mut self, space: DiskSpace, lacks_reserve: bool) {
+        self.lacking_reserve = lacks_reserve.then(|| space.reserve_bytes());
     }
 
     /// Takes how many more files can be created; `None` if the file system has no such limit.
@@ -226,10 +222,11 @@ mod tests {
 
     #[test]
     fn the_reserve_follows_the_size_of_the_disk() {
-        let mut health_monitor = HealthMonitor::default();
+        let mut has_lacked = false;
         let mut lacks = |total_mib: u64, free_mib: u64| {
-            health_monitor.handle_space(DiskSpace { total_bytes: total_mib * MIB, free_bytes: free_mib * MIB });
-            health_monitor.eligibility().lacks_space
+            let space = DiskSpace { total_bytes: total_mib * MIB, free_bytes: free_mib * MIB };
+            has_lacked = space.lacks(space.reserve_bytes(), has_lacked);
+            has_lacked
         };
         assert!(!lacks(400, 21), "a small disk is usable");
         assert!(lacks(400, 19));

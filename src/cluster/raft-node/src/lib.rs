@@ -7,7 +7,8 @@
 //! | `node.rs` | the state that the other files share; start and stop |
 //! | `owners.rs` | the owners of groups by stream, and their effects |
 //! | `log_writer.rs` | the queue of the log, and the two threads that sync it |
-//! | `read_ahead.rs`, `spare_file.rs` | for the start: the logs of streams that open next, and space on a full disk |
+//! | `read_ahead.rs` | for the start: the logs of streams that open next |
+//! | `disk_reserve.rs` | how full the disk is; a single server uses that too |
 //! | `link.rs`, `receiver.rs` | one connection: the frames that leave, and those that arrive |
 //! | `relay.rs` | the links of leafnodes, which travel inside other connections |
 //! | `servers.rs`, `leaders.rs` | the effects of the core, and the announcements of leaders |
@@ -18,6 +19,7 @@
 //! whatever owners take. No other lock is held while another one is taken, and a [`NodeListener`] is called
 //! without any but those that only one thread takes: the purger's, and that of a relayed link's receiver.
 
+mod disk_reserve;
 mod heartbeat;
 mod leaders;
 mod link;
@@ -28,8 +30,8 @@ mod read_ahead;
 mod receiver;
 mod relay;
 mod servers;
-mod spare_file;
 mod workers;
 
-pub use node::{LogStatus, Node, NodeError, NodeListener, disk_space, free_inodes};
+pub use disk_reserve::{DiskReserve, disk_space, store_disk};
+pub use node::{LogStatus, Node, NodeError, NodeListener, free_inodes};
 pub use owners::{GroupOwner, LogKind, Registration};

@@ -241,9 +241,10 @@ impl LogWriter {
         queue.waiting.clear();
         queue.count_waiting(0, ended);
         self.end_turn(queue);
-        if self.unmeasured_bytes.fetch_add(bytes, Ordering::Relaxed) + bytes >= self.space_step_bytes {
+        let unmeasured_bytes = self.unmeasured_bytes.fetch_add(bytes, Ordering::Relaxed) + bytes;
+        if unmeasured_bytes >= self.space_step_bytes || node.logs.reserve.disk().has_run_full() {
             self.unmeasured_bytes.store(0, Ordering::Relaxed);
-            let space = node.measure_space();
+            let space = node.measure_space().space;
             if self.log.needs_purge() || self.log.exceeds(space.log_room(self.log.used_bytes())) {
                 node.workers.maintain_now();
             }

@@ -15,21 +15,20 @@ use options::Options;
 use parking_lot::{Mutex, MutexGuard, RwLock};
 use protocol::ClosedReason;
 use raft_group::{
-    DataLossCause, DiskSpace, EngineLog, HealthProblem, Hello, Incarnation, Item, Lane, Links, Liveness, LogChange,
-    LogState, LogTrust, NodeCore, RaftLog, Reachable, RelayTable, Report, ServerId, Settings, Start, StoredLog,
-    StreamId,
+    DataLossCause, EngineLog, HealthProblem, Hello, Incarnation, Item, Lane, Links, Liveness, LogChange, LogState,
+    LogTrust, NodeCore, RaftLog, Reachable, RelayTable, Report, ServerId, Settings, Start, StoredLog, StreamId,
 };
 use server_core::{Batch, Neighbours, Published};
 use store::DirectoryKeys;
 use threads::tasks::Threads;
 
+use crate::disk_reserve::{DiskReserve, LogSpace, disk_space};
 use crate::heartbeat::HeartbeatTimer;
 use crate::link::Link;
 use crate::log_writer::LogWriter;
 use crate::owners::Owners;
 use crate::read_ahead::ReadAhead;
 use crate::relay::Relay;
-use crate::spare_file;
 use crate::workers::Workers;
 
 /// The numbers of the batches of the node's threads.
@@ -125,7 +124,8 @@ pub(crate) struct Logs {
     pub(crate) trust: ArcSwap<LogTrust>,
     /// With `sync_interval`, that interval.
     pub(crate) lazy_interval: Option<Duration>,
-    /// Whether followers store no more entries, because the disk is almost full.
+    pub(crate) reserve: Arc<DiskReserve>,
+    /// See [`LogSpace::is_exhausted`].
     pub(crate) is_exhausted: AtomicBool,
 }
 
@@ -147,7 +147,7 @@ impl Node {
     /// No routes are configured, or the files cannot be used. Damaged files are no error.
     pub fn open(
         options: &Options,
-        (own_dir, keys): (&Path, Option<&DirectoryKeys>),
+        (own_dir, keys, reserve): (&Path, Option<&DirectoryKeys>, &Arc<DiskReserve>),
         level: level::Level,
         budget: raft_group::Meter,
         published: &Arc<Published>,
@@ -156,14 +156,14 @@ impl Node {
         if options.lacks_jetstream_routes() {
             return Err(NodeError::NoRoutes);
         }
-        let disk: Arc<dyn Disk> = Arc::new(RealDisk);
+        // A failed write stops the log until the next start, so one that only lacks space must wait.
+        let disk: Arc<dyn Disk> = Arc::new(reserve.disk().patient());
         let directory = raft_directory(own_dir);
         let space = disk_space(own_dir);
         LogTrust::check_format(&*disk, &directory)?;
         let store_bytes_max = options.jetstream.store_bytes_max;
         let sizes = space.engine_settings(store_bytes_max);
         let mut log = EngineLog::open(Arc::clone(&disk), &directory, sizes)?;
-        spare_file::keep(&directory, space);
         if let Some(key) = LogKey::open(&*disk, &directory, keys)? {
             log.set_seal(Box::new(key));
         }
@@ -205,6 +205,7 @@ impl Node {
                 settings: Arc::new(settings),
                 trust: ArcSwap::from_pointee(log_trust.clone()),
                 lazy_interval: (!syncs_entries).then_some(sync.interval),
+                reserve: Arc::clone(reserve),
                 is_exhausted: AtomicBool::new(false),
             },
             log_trust: Mutex::new(log_trust),
@@ -231,6 +232,7 @@ impl Node {
     pub fn start(self: &Arc<Self>, listener: Weak<dyn NodeListener>, expected_servers: usize) -> std::io::Result<()> {
         drop(self.listener.set(listener));
         self.with_core(|core, context| core.start(expected_servers, context.now.mono));
+        self.logs.reserve.disk().begin_serving();
         self.measure_space();
         self.start_thread("raft-log-0", LOG_BATCHES[0], |node, batch| node.logs.disk.serve(node, batch))?;
         self.start_thread("raft-log-1", LOG_BATCHES[1], |node, batch| node.logs.disk.serve(node, batch))?;
@@ -463,13 +465,20 @@ impl Node {
         self.with_core(|core, _| core.handle_log_failure());
     }
 
+    /// Measures the disk, and reports the result to the other servers. The log's own threads cannot while they wait for space.
+    pub fn review_space(&self) {
+        self.measure_space();
+    }
+
     /// Reads the free space. It may wait for the disk.
-    pub(crate) fn measure_space(&self) -> DiskSpace {
-        let space = disk_space(&self.logs.directory);
-        self.logs.is_exhausted.store(space.is_exhausted(), Ordering::Relaxed);
+    pub(crate) fn measure_space(&self) -> LogSpace {
+        let log_bytes = self.logs.disk.log().used_bytes();
+        let measured = self.logs.reserve.measure_for_log(&self.logs.directory, log_bytes);
+        self.logs.is_exhausted.store(measured.is_exhausted, Ordering::Relaxed);
         let free_inodes = free_inodes(&self.logs.directory);
-        self.with_core(|core, _| core.handle_space(space.after_purge(self.logs.disk.log().used_bytes()), free_inodes));
-        space
+        let space = measured.space.after_purge(log_bytes);
+        self.with_core(|core, _| core.handle_space(space, measured.lacks_reserve, free_inodes));
+        measured
     }
 }
 
@@ -481,15 +490,6 @@ pub(crate) fn report_data_loss(cause: DataLossCause) {
 
 pub(crate) fn raft_directory(own_dir: &Path) -> PathBuf {
     own_dir.join("raft")
-}
-
-/// Measures the file system of a path. One that does not report its size counts as large.
-pub fn disk_space(path: &Path) -> DiskSpace {
-    let known = disk::wait_for(|| rustix::fs::statvfs(path)).ok().filter(|stat| stat.f_blocks > 0);
-    known.map_or(DiskSpace { total_bytes: 1 << 40, free_bytes: 1 << 40 }, |stat| DiskSpace {
-        total_bytes: stat.f_blocks.saturating_mul(stat.f_frsize),
-        free_bytes: stat.f_bavail.saturating_mul(stat.f_frsize),
-    })
 }
 
 /// Returns how many more files the file system of a directory can have; `None` without such a limit.

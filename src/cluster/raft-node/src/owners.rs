@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 
+use jetstream_replica::adds_messages;
 use parking_lot::{Mutex, RwLock};
 use raft_group::{
     Admission, EarlyRequests, HostEffect, HostInput, Item, Lane, Message, Route, ServerChange, ServerId, StreamId,
@@ -129,7 +130,9 @@ impl Node {
     fn deliver_message(&self, from: ServerId, stream: StreamId, message: Message, batch: &mut Batch) {
         let owner = self.owners.get(stream);
         let has_leader = || self.leader_of(stream).is_some();
-        let lacks_space = || self.logs.is_exhausted.load(Ordering::Relaxed) && self.owners.is_on_disk(stream);
+        let lacks_space = || {
+            self.logs.is_exhausted.load(Ordering::Relaxed) && self.owners.is_on_disk(stream) && adds_messages(&message)
+        };
         match Admission::of(stream, &message, owner.is_some(), has_leader, lacks_space) {
             Admission::Deliver => {}
             Admission::DeliverAndKeep => self.owners.early.lock().keep(stream, from, message.clone(), batch.now.mono),

@@ -82,11 +82,6 @@ impl Node {
         self.core.lock().set_over_limit(is_over_limit)
     }
 
-    /// Whether publishers are rejected for lack of disk space.
-    pub fn lacks_space(&self) -> bool {
-        self.liveness().lacks_space(self.id)
-    }
-
     /// Returns `now` without a jump of the wall clock that the other servers have not confirmed.
     #[inline]
     pub fn correct_time(&self, now: Now) -> Now {

@@ -11,13 +11,13 @@ use std::time::Duration;
 use clock::{Moment, Rng};
 use parking_lot::{Condvar, Mutex};
 use raft_group::{
-    DiskSpace, Error, HostInput, LogRead, PurgeContext, Purger, RaftLog, Retention, ServerHeartbeat, StreamId, Urgency,
+    Error, HostInput, LogRead, PurgeContext, Purger, RaftLog, Retention, ServerHeartbeat, StreamId, Urgency,
 };
 use server_core::{Batch, Touched};
 
+use crate::disk_reserve::LogSpace;
 use crate::node::{EVENTS_BATCH, Node};
 use crate::owners::GroupOwner;
-use crate::spare_file;
 
 /// The interval of syncing the synced position, measuring the free space, and purging.
 const MAINTENANCE_INTERVAL: Duration = Duration::from_secs(1);
@@ -240,7 +240,8 @@ impl Node {
         !has_stopped
     }
 
-    fn maintain_log(&self, space: DiskSpace, now: Moment, is_last: bool, batch: &mut Batch) -> raft_group::Result<()> {
+    fn maintain_log(&self, room: LogSpace, now: Moment, is_last: bool, batch: &mut Batch) -> raft_group::Result<()> {
+        let space = room.space;
         let writer = &self.logs.disk;
         let writes = self.logs.disk.status().writes;
         let mut maintenance = self.workers.maintenance.lock();
@@ -267,7 +268,6 @@ impl Node {
         }
         if is_due {
             self.logs.read_ahead.drop_expired(now);
-            spare_file::keep(&self.logs.directory, space);
         }
         let mut purger = self.workers.purger.lock();
         let earliest = now + ERASE_STAGGER * (self.liveness().rank() % ERASE_SLOTS) as u32;
@@ -277,7 +277,7 @@ impl Node {
         let settings = &self.logs.settings;
         let context = PurgeContext {
             now,
-            free_bytes: space.free_bytes,
+            free_bytes: room.left_bytes,
             room_bytes: space.log_room(writer.log().used_bytes()),
             has_claims: settings.claims.exist(),
             is_behind: writer.is_behind(),

@@ -3,8 +3,8 @@
 //! [`Stream::store_as`] asks for every message, whatever its origin is. The answer counts the bytes at once, so streams that run
 //! on different threads cannot take the same room.
 
-use jetstream_api::{ApiError, DiscardPolicy, StorageType};
-use store::Filter;
+use jetstream_api::{ApiError, DiscardPolicy, ErrorCode, StorageType};
+use store::{DiskFill, Filter};
 
 use super::Stream;
 use super::dedupe::Dedupe;
@@ -14,6 +14,9 @@ use crate::environment::{Footprint, StreamContext};
 
 /// The streams without which an MQTT client can neither log in nor consume with QoS 2: those of sessions and of PUBRELs.
 const MQTT_STATE_STREAMS: [&str; 2] = ["$MQTT_sess", "$MQTT_out"];
+
+/// The longest message that may take the last quarter of a disk's reserve, and its spare file. A rollup can be of any size.
+const LAST_QUARTER_BYTES_MAX: u64 = 64 << 10;
 
 impl Stream {
     /// What the stream holds now.
@@ -64,7 +67,7 @@ impl Stream {
     }
 
     /// Checks that the disk has room for `bytes` of a message. When it is nearly full, clients must still be able to delete and change
-    /// keys and to consume, and a full ring must continue.
+    /// keys and to consume, and a full ring must continue. This is the only gate, for any number of replicas.
     #[inline]
     pub(super) fn admit_to_disk(
         &mut self,
@@ -75,27 +78,36 @@ impl Stream {
         if bytes == 0 || self.config.storage != StorageType::File {
             return Ok(());
         }
-        context.environment.admit_to_disk(bytes, &mut || {
-            if !message.fields.rollup.is_empty() || (message.payload.is_empty() && is_deletion(&message.headers)) {
-                return true;
-            }
-            if MQTT_STATE_STREAMS.contains(&self.config.name.as_str()) {
-                return true;
-            }
-            if !self.replaces_others(message) {
-                return false;
-            }
-            let limits = self.store.config().limits;
-            let held = self.store.occupancy(&message.subject);
-            if !limits.refuses_new && limits.bytes_max.is_some_and(|max| held.bytes + bytes > max) {
-                return true;
-            }
-            let is_on_subject = limits.msgs_per_subject_max.is_some_and(|max| held.on_subject >= max);
-            let filters = Vec::from_iter(is_on_subject.then(|| Filter::new(&message.subject)));
-            // The store reports a message that cannot be read.
-            let oldest = self.store.load_next(&filters, 1).ok().flatten();
-            oldest.is_some_and(|oldest| self.store.config().counted_len(oldest.contents()) >= bytes)
-        })
+        let mut fill = context.environment.disk_fill_for(bytes);
+        if fill < DiskFill::Reserve && self.store.quorum_lacks_space() {
+            // The other servers report only that they lack their reserves, so they may have nothing but their spare files.
+            fill = DiskFill::LastQuarter;
+        }
+        let is_admitted = match fill {
+            DiskFill::Roomy | DiskFill::Short => true,
+            DiskFill::Reserve => frees_space(message, &self.config.name) || self.replaces_as_much(message, bytes),
+            DiskFill::SecondHalf => frees_space(message, &self.config.name),
+            DiskFill::LastQuarter => frees_space(message, &self.config.name) && bytes <= LAST_QUARTER_BYTES_MAX,
+            DiskFill::Full => false,
+        };
+        if is_admitted { Ok(()) } else { Err(ErrorCode::StorageResourcesExceeded.error()) }
+    }
+
+    /// Whether a message of `bytes` pushes out older ones of at least that size.
+    fn replaces_as_much(&mut self, message: &Message<'_>, bytes: u64) -> bool {
+        if !self.replaces_others(message) {
+            return false;
+        }
+        let limits = self.store.config().limits;
+        let held = self.store.occupancy(&message.subject);
+        if !limits.refuses_new && limits.bytes_max.is_some_and(|max| held.bytes + bytes > max) {
+            return true;
+        }
+        let is_on_subject = limits.msgs_per_subject_max.is_some_and(|max| held.on_subject >= max);
+        let filters = Vec::from_iter(is_on_subject.then(|| Filter::new(&message.subject)));
+        // The store reports a message that cannot be read.
+        let oldest = self.store.load_next(&filters, 1).ok().flatten();
+        oldest.is_some_and(|oldest| self.store.config().counted_len(oldest.contents()) >= bytes)
     }
 
     /// Takes room in the account and the server. What is not used is given back by the next call, or when the turn ends.
@@ -135,4 +147,10 @@ impl Stream {
             || config.limits.bytes_max.is_some_and(|max| held.bytes + config.counted_len(message.contents()) > max);
         kept_max.is_some_and(|max| held.on_subject >= max) || (is_full && !config.limits.refuses_new)
     }
+}
+
+/// Whether clients need a message to remove or consume others: it is a rollup, a delete marker, or the state of an MQTT client.
+fn frees_space(message: &Message<'_>, stream: &str) -> bool {
+    let is_marker = message.payload.is_empty() && is_deletion(&message.headers);
+    is_marker || !message.fields.rollup.is_empty() || MQTT_STATE_STREAMS.contains(&stream)
 }

@@ -2,7 +2,7 @@
 
 use clock::Timestamp;
 use jetstream_api::StorageType;
-use store::{Filter, Position, Purge, ScrubStep, SyncRequest};
+use store::{DiskFill, Filter, Position, Purge, ScrubStep, SyncRequest};
 
 use super::Stream;
 use super::rounds::{PendingPurge, PurgeKind};
@@ -28,8 +28,10 @@ impl Stream {
     ) -> Option<SyncRequest> {
         self.publishing.schedules.keep(&self.config, self.store.as_mut(), &self.rounds);
         self.left_ids.keep(self.store.as_mut(), self.created, context.now.wall, false);
-        if self.config.storage == StorageType::File && context.environment.admit_to_disk(0, &mut || false).is_err() {
-            // The last block of an empty stream otherwise stays until new messages have filled it, and those are rejected now.
+        let room = context.environment.disk_room();
+        self.store.set_disk_room(room);
+        if self.config.storage == StorageType::File && room.fill >= DiskFill::Reserve {
+            // Unlike the end of the last block, this works without any free space.
             self.store.drop_dead_records(DEAD_LEN_MAX);
         }
         match self.store.start_maintenance_sync(context.now.wall, wants_state) {

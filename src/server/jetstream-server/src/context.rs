@@ -5,14 +5,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use arc_swap::ArcSwap;
 use clock::{Clock, Now};
-use jetstream_api::ApiError;
+use jetstream_api::{ApiError, ErrorCode};
 use jetstream_meta::ClusterMetadata;
 use jetstream_node::{EndKind, Event, Storage};
-use raft_node::Node;
+use raft_node::{DiskReserve, Node};
 use server_core::{Published, Shares};
-use store::{CreationJournal, Deletion, StoreDirectory};
+use store::{CreationJournal, Deletion, DiskFill, StoreDirectory};
 
-use crate::disk_reserve::DiskReserve;
 use crate::journal_flusher::JournalFlusher;
 use crate::leftovers::deleted::DeletedStreams;
 use crate::leftovers::erasures::Erasures;
@@ -48,8 +47,7 @@ pub(crate) struct JetStreamContext {
     pub(crate) journal: Arc<CreationJournal>,
     /// Has the journal in which standalone streams share their syncs.
     pub(crate) flusher: Arc<JournalFlusher>,
-    /// `None` in a cluster.
-    pub(crate) disk_reserve: Option<DiskReserve>,
+    pub(crate) disk_reserve: Arc<DiskReserve>,
     /// Exchanged as a whole when the configuration is read again.
     settings: ArcSwap<Settings>,
     /// What may wait; the same for as long as the server runs.
@@ -84,7 +82,7 @@ impl JetStreamContext {
         settings: Settings,
         published: &Arc<Published>,
         clock: &Clock,
-        (directory, journal, disk_reserve): (StoreDirectory, Arc<CreationJournal>, Option<DiskReserve>),
+        (directory, journal, disk_reserve): (StoreDirectory, Arc<CreationJournal>, Arc<DiskReserve>),
         flusher: Arc<JournalFlusher>,
         membership: Option<Arc<dyn Membership>>,
     ) -> Self {
@@ -137,10 +135,15 @@ impl JetStreamContext {
         self.membership.is_some()
     }
 
-    /// See [`DiskReserve::admit`]. In a cluster, the node keeps the reserve.
-    #[inline]
-    pub(crate) fn admit_to_disk(&self, bytes: u64, frees: &mut dyn FnMut() -> bool) -> Result<(), ApiError> {
-        self.disk_reserve.as_ref().map_or(Ok(()), |reserve| reserve.admit(bytes, frees))
+    /// Checks that the disk is at most at the stage `fill_max`, for `bytes` that are no message of a running stream.
+    ///
+    /// # Errors
+    /// 10047.
+    pub(crate) fn admit_to_disk(&self, bytes: u64, fill_max: DiskFill) -> Result<(), ApiError> {
+        if self.disk_reserve.fill_for(bytes) > fill_max {
+            return Err(ErrorCode::StorageResourcesExceeded.error());
+        }
+        Ok(())
     }
 
     /// Takes over the settings of a configuration that was read again.
@@ -161,6 +164,7 @@ impl JetStreamContext {
     /// From now on streams end although they still exist. A recovery ends after the streams that it has begun to open.
     pub(crate) fn begin_stop(&self) {
         self.is_stopping.store(true, Ordering::Release);
+        self.disk_reserve.disk().begin_stop();
     }
 
     pub(crate) fn is_stopping(&self) -> bool {

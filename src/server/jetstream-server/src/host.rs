@@ -10,7 +10,7 @@ use jetstream_api::AccountLimits;
 use jetstream_node::EndKind;
 use options::{AccountJetStreamOptions, Options};
 use parking_lot::{Mutex, RwLock};
-use raft_node::{Node, NodeError};
+use raft_node::{DiskReserve, Node, NodeError, store_disk};
 use server_core::{AccountState, Batch, Published, ServerView};
 use store::{CreationJournal, Layout, LayoutError, StoreDirectory, StorePaths};
 use threads::fault;
@@ -21,7 +21,6 @@ use crate::api::ApiContext;
 use crate::cluster::{AccountLoader, Cluster};
 use crate::context::{JetStreamContext, Membership};
 use crate::disabled_responders::DisabledResponders;
-use crate::disk_reserve::{DiskReserve, store_disk};
 use crate::journal_flusher::JournalFlusher;
 use crate::leftovers::janitor::Janitor;
 use crate::memory_limit::MemoryLimit;
@@ -209,7 +208,6 @@ impl JetStream {
         let settings = settings.with_room_of_store(&paths);
         crate::banner::report(&settings, &paths);
         check_accounts(options, &settings)?;
-        Node::make_room_for_start(&own_dir);
         let hold = take_hold(&paths, Node::is_wanted(options))?;
         let disk = store_disk(&paths);
         let flusher = JournalFlusher::open(disk.clone(), &paths)?;
@@ -223,13 +221,12 @@ impl JetStream {
             let place = place.display();
             tracing::warn!("JetStream starts as a new server; the files from before its removal were moved to {place}");
         }
-        let store = (&*own_dir, settings.keys.as_ref());
+        let reserve = Arc::new(DiskReserve::open(disk, directory.paths(), Node::is_wanted(options)));
+        let store = (&*own_dir, settings.keys.as_ref(), &reserve);
         let level = crate::settings::supported_level();
         let node = Node::is_wanted(options)
             .then(|| Node::open(options, store, level, budget.replication().clone(), published, clock));
         let node = node.transpose()?;
-        // A node has a reserve and a spare file of its own, for its log.
-        let reserve = node.is_none().then(|| DiskReserve::open(disk, directory.paths()));
         let system_account = options.system_account().map(|name| name.to_string());
         if node.is_some()
             && let Err(error) =

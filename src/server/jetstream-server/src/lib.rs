@@ -30,7 +30,6 @@ mod consumer_replicas;
 mod consumer_subjects;
 mod context;
 mod disabled_responders;
-mod disk_reserve;
 mod host;
 mod inbox;
 mod journal_flusher;

@@ -7,6 +7,7 @@ use jetstream_api::{ApiError, ConsumerConfig, ErrorCode, REPLICAS_MAX, StorageTy
 use jetstream_meta::{ClusterMetadata, StreamRecord};
 use parking_lot::Mutex;
 use raft_group::StreamId;
+use store::DiskFill;
 
 use super::account::JsAccount;
 use super::consumer_replicas::is_replicated;
@@ -19,24 +20,21 @@ const FEEDING_CONSUMERS_MIN: u64 = 1000;
 const MQTT_STREAMS: [&str; 2] = ["$MQTT_msgs", "$MQTT_out"];
 
 impl JsAccount {
-    /// Whether the rest of the disk is for the Raft log, which all replicas of this server need.
+    /// Whether less than the reserve of the disk is free.
     pub(crate) fn lacks_disk_space(&self) -> bool {
-        self.context().membership().is_some_and(|cluster| cluster.node().lacks_space())
+        self.context().disk_reserve.room().fill >= DiskFill::Reserve
     }
 
     /// Counts a stream that holds the first footprint with the second on top, if server and account have room for that.
     ///
     /// # Errors
-    /// 10023 if the server is full, 10002 if the account is, 10047 if the disk is, 10120 if the stream's tier was dropped.
+    /// 10023 if the server is full, 10002 if the account is, 10120 if the stream's tier was dropped.
     pub(crate) fn admit_bytes(
         &self,
         stream: &StreamUsage,
         storage: StorageType,
         (held, more): (Footprint, Footprint),
     ) -> Result<(), ApiError> {
-        if storage == StorageType::File && more.message_bytes > 0 && self.lacks_disk_space() {
-            return Err(ErrorCode::StorageResourcesExceeded.error());
-        }
         let mut tier = 1;
         let admitted = self.usage().admit(stream, storage, (held, more), |replicas| {
             tier = replicas;
@@ -220,9 +218,9 @@ impl<'a> RestoreRoom<'a> {
     /// 10028 or 10047. The restore must end then.
     pub(crate) fn resize(&self, bytes: u64) -> Result<(), ApiError> {
         let storage = self.config.storage;
-        if storage == StorageType::File {
-            let more = bytes.saturating_sub(self.usage.message_bytes());
-            self.account.context().admit_to_disk(more, &mut || more == 0)?;
+        let more = bytes.saturating_sub(self.usage.message_bytes());
+        if storage == StorageType::File && more > 0 {
+            self.account.context().admit_to_disk(more, DiskFill::Short)?;
         }
         let wanted = (Footprint::default(), Footprint::of_messages(bytes));
         self.account.admit_bytes(&self.usage, storage, wanted).map_err(|_| no_room(storage))

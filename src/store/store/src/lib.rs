@@ -33,6 +33,7 @@ mod consumer_store;
 mod crash_tests;
 mod creation_journal;
 mod directory;
+mod disk_room;
 mod error;
 mod expiry;
 mod file;
@@ -71,6 +72,7 @@ mod usage;
 
 pub use blocks::catalog::lasts::LastSteps;
 pub use blocks::held_messages::{HeldMessages, StoreAccess};
+pub use blocks::rewrite_rule::SHORT_DISK_PARTS;
 pub use blocks::{
     Backing, BlockStore, CacheState, CountSteps, Hold, IdSync, MessageReader, NoBacking, STEP_LEN, Searched, SideFiles,
     StoreMemory, supersedes,
@@ -82,6 +84,7 @@ pub use creation_journal::CreationJournal;
 pub use directory::{
     CLUSTER_DIRECTORIES, Deletion, FoundAsset, KeptStream, Label, StoreDirectory, check_name, is_unmade, sync_names,
 };
+pub use disk_room::{DiskFill, DiskRoom};
 pub use error::{Error, Refusal, Result};
 pub use expiry::{is_listed_expiry_right, message_ttl, own_expiry};
 pub use file::{
@@ -108,7 +111,7 @@ pub use store_scan::consumer::{
 pub use store_scan::filter::Filter;
 pub use store_scan::key_ring::DirectoryKeys;
 pub use store_scan::meta_files::MetaProblem;
-pub use store_scan::store_paths::{Layout, LayoutError, StorePaths};
+pub use store_scan::store_paths::{Layout, LayoutError, SPARE, StorePaths};
 pub use stream_store::StreamStore;
 pub use sync_request::{SyncOutcome, SyncRequest};
 pub use usage::{RemovedMessage, UsageChange};

@@ -8,11 +8,13 @@ use store_format::sources::{SourceEntry, Sources};
 use store_scan::filter::Filter;
 
 use crate::blocks::catalog::lasts::LastSteps;
+use crate::blocks::compaction::DeadRecords;
 use crate::blocks::enforcement::Enforcer;
 use crate::blocks::full_disk::FullDisk;
 use crate::blocks::held_messages::HeldMessages;
 use crate::blocks::{Backing, BlockStore, CacheState, CountSteps, Searched, StoreMemory};
 use crate::config::{Limits, Occupancy, StoreConfig};
+use crate::disk_room::DiskRoom;
 use crate::error::Result;
 use crate::ledger::Position;
 use crate::message::{NewMessage, StoredMessage};
@@ -103,6 +105,19 @@ macro_rules! stream_store {
 
             /// Frees the last block of a store without messages, unless it has at most `len_max` bytes. A failure poisons the store.
             fn drop_dead_records(&mut self, _len_max: usize) {}
+
+            /// Takes the state of the disk. While that is short, maintenance frees dead records sooner.
+            fn set_disk_room(&mut self, _room: DiskRoom) {}
+
+            /// Whether there are blocks before the last one. After a start, only maintenance finds out which of them are due.
+            fn has_full_blocks(&self) -> bool {
+                false
+            }
+
+            /// Whether this is the store of a leader that, or whose quorum, has less than the reserve of its disk free.
+            fn quorum_lacks_space(&self) -> bool {
+                false
+            }
 
             /// Whether two messages exist, and can share the syncs of an erasure. It reads no block.
             fn can_erase_together(&self, _seq: u64, _other: u64) -> bool {
@@ -230,6 +245,14 @@ macro_rules! stream_store {
 
             fn drop_dead_records(&mut self, len_max: usize) {
                 FullDisk::of(self).drop_dead_records(len_max);
+            }
+
+            fn set_disk_room(&mut self, room: DiskRoom) {
+                DeadRecords::of(self).set_disk_room(room);
+            }
+
+            fn has_full_blocks(&self) -> bool {
+                self.catalog().last_index() > 0
             }
 
             fn can_erase_together(&self, seq: u64, other: u64) -> bool {

@@ -154,8 +154,10 @@ impl StreamRunner {
         let mut standalone = Standalone::new(Box::new(opened.stream));
         standalone.offline_consumers = opened.offline_consumers;
         standalone.lost = LostConsumers::InMemory;
-        // What is not encrypted as configured is rewritten, also where no client publishes.
-        if standalone.changing().next_consumer_maintenance().is_some() || storage.is_encrypted {
+        // What is not encrypted as configured, or has many dead records, is rewritten, also where no client publishes.
+        let is_disk_short = host.context().environment.disk_room().fill >= store::DiskFill::Short;
+        let may_rewrite = storage.is_encrypted || is_disk_short || standalone.stream.store().has_full_blocks();
+        if standalone.changing().next_consumer_maintenance().is_some() || may_rewrite {
             let now = host.context().now.wall;
             host.perform(Effect::MaintainAt(now));
         }

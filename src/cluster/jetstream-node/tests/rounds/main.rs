@@ -10,6 +10,7 @@ mod profile;
 mod run;
 mod scaling;
 mod servers;
+mod short_disk;
 mod updates;
 
 use std::collections::BTreeMap;

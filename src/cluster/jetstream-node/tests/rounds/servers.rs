@@ -21,7 +21,7 @@ use raft_group::{
     Assignment, BootstrapServer, CommittedMembership, GroupId, HostEffect, HostInput, Leaders, Liveness, LogChange,
     LogState, LogTrust, Membership, MemoryLog, RaftLog, ServerChange, ServerId, Settings, Start, StoredLog, StreamId,
 };
-use store::{Durability, StoreDirectory, SyncRequest};
+use store::{DiskRoom, Durability, StoreDirectory, SyncRequest};
 
 const START: Timestamp = Timestamp::from_nanos(1_800_000_000_000_000_000);
 const ACCOUNT: &str = "A";
@@ -42,6 +42,8 @@ pub(crate) struct Server {
     pub(crate) disk: SimDisk,
     /// The size of a full disk. It outlasts other faults, and restarts.
     pub(crate) capacity: Option<u64>,
+    /// What the server has measured. It is independent of `capacity`.
+    pub(crate) room: DiskRoom,
     pub(crate) runner: Option<StreamRunner>,
     pub(crate) generation: Generation,
     availability: Availability,
@@ -85,13 +87,18 @@ pub(crate) struct Shell<'a> {
     log: &'a MemoryLog,
     log_trust: &'a LogTrust,
     liveness: &'a Liveness,
+    environment: Everybody,
     outputs: Outputs,
     effects: Vec<Effect>,
 }
 
-struct Everybody;
+struct Everybody(DiskRoom);
 
 impl Environment for Everybody {
+    fn disk_room(&self) -> DiskRoom {
+        self.0
+    }
+
     fn has_interest(&self, _subject: &[u8]) -> bool {
         true
     }
@@ -105,7 +112,7 @@ impl<'a> Host for Shell<'a> {
     type Servers = &'a Liveness;
 
     fn context(&mut self) -> StreamContext<'_> {
-        StreamContext { now: self.now, outputs: &mut self.outputs, rng: self.rng, environment: &Everybody }
+        StreamContext { now: self.now, outputs: &mut self.outputs, rng: self.rng, environment: &self.environment }
     }
 
     fn perform(&mut self, effect: Effect) {
@@ -170,6 +177,7 @@ impl Server {
         Self {
             disk,
             capacity: None,
+            room: DiskRoom::UNLIMITED,
             runner: None,
             generation: Generation::default(),
             availability: Availability::Ended,
@@ -379,9 +387,11 @@ impl Servers {
             snapshot_bytes: Some(20 * server.block_len as u64),
             sync: SyncSettings::default(),
         });
+        let environment = Everybody(server.room);
         let Server { runner, log, log_trust, liveness, .. } = server;
         let (rng, outputs, effects) = (&mut self.rng, Outputs::default(), Vec::new());
-        let mut shell = Shell { now, rng, settings, is_clustered, log, log_trust, liveness, outputs, effects };
+        let mut shell =
+            Shell { now, rng, settings, is_clustered, log, log_trust, liveness, environment, outputs, effects };
         let result = act(runner.as_mut().expect("the stream runs"), &mut shell);
         let Shell { outputs, effects, .. } = shell;
         let text = |bytes| String::from_utf8_lossy(bytes).into_owned();

@@ -237,8 +237,9 @@ impl World {
         let space = DiskSpace { total_bytes, free_bytes };
         let node = &mut self.process(slot).node;
         node.space_due = now + SPACE_INTERVAL;
-        node.is_exhausted = space.is_exhausted();
-        self.with_node(slot, |core, _| core.handle_space(space, (shortage == Some(Shortage::Inodes)).then_some(0)));
+        node.is_exhausted = free_bytes == 0;
+        let free_inodes = (shortage == Some(Shortage::Inodes)).then_some(0);
+        self.with_node(slot, |core, _| core.handle_space(space, free_bytes == 0, free_inodes));
     }
 
     pub(crate) fn announce(&mut self, slot: usize, leaders: &Leaders) {

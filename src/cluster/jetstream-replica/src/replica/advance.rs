@@ -52,12 +52,16 @@ impl StreamReplica {
         self.start_snapshot(context.now.mono)?;
         let raft_context = raft_group::RaftContext { now: context.now.mono, servers };
         self.lacks_quorum = self.group().is_some_and(|it| it.check_serving(raft_context) == Err(Refusal::NoQuorum));
+        if self.lacks_space {
+            // The timers of the stream store messages too, and may be all that happens.
+            self.review_space(servers, context.now.mono);
+        }
         let delivered = self.lead(was_holding, context)?;
         let mut has_changed = self.drain(servers, context)?;
         self.review_lag(servers, context);
         self.record_activity(context.now.mono);
         // Last, because any read may have found damage.
-        has_changed |= self.sync_stores(servers, context.now.mono);
+        has_changed |= self.sync_stores(servers, context.environment.disk_room(), context.now.mono);
         if let Some(leader) = self.contents.leader() {
             leader.report(&mut self.outputs);
         }

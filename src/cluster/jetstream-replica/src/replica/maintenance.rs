@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use clock::{Moment, Now};
+use store::{DiskFill, DiskRoom};
 
 use super::ending::Stage;
 use super::snapshots::CHECK_BYTES;
@@ -14,6 +15,8 @@ use crate::LocalFault;
 const REST_DELAY: Duration = Duration::from_secs(10);
 /// The interval in which a replica checks again whether blocks have waited long enough for a snapshot.
 const SNAPSHOT_POLL: Duration = Duration::from_secs(10);
+/// On a short disk, blocks get their snapshot at once, but at most one in this time.
+const SHORT_DISK_PAUSE: Duration = Duration::from_secs(1);
 /// How long the bytes of purged messages stay in blocks that have other messages. Applications purge all the time, with each
 /// rollup, so the purges of this period share one rewrite of a block.
 const PURGED_DELAY: Duration = Duration::from_mins(5);
@@ -32,6 +35,9 @@ pub(super) struct MaintenancePace {
     rest_at: Option<Moment>,
     /// When the blocks with purged messages are rewritten.
     erase_at: Option<Moment>,
+    is_disk_short: bool,
+    /// When the short disk may cause the next snapshot.
+    next_hurry_at: Moment,
 }
 
 impl MaintenancePace {
@@ -43,6 +49,14 @@ impl MaintenancePace {
 }
 
 impl StreamReplica {
+    /// Takes the state of the disk for the maintenance that follows.
+    pub fn set_disk_room(&mut self, room: DiskRoom) {
+        self.maintenance.is_disk_short = room.fill >= DiskFill::Short;
+        if let Some(applied) = self.contents.applied_mut() {
+            applied.store_mut().set_disk_room(room);
+        }
+    }
+
     /// Does one piece of maintenance, which may wait for the disk. [`StreamReplica::advance`] is due afterwards.
     pub fn maintain(&mut self, now: Now) -> Maintenance {
         self.maintenance.is_asked = false;
@@ -66,10 +80,19 @@ impl StreamReplica {
         if applied.store_mut().maintain(now.wall)? {
             return Ok(Maintenance::More);
         }
-        if applied.is_snapshot_due(now.mono) {
-            self.snapshots.want_one();
-        }
         let awaits_snapshot = applied.awaits_snapshot();
+        let is_hurried =
+            self.maintenance.is_disk_short && awaits_snapshot && self.maintenance.next_hurry_at <= now.mono;
+        if applied.is_snapshot_due(now.mono) || (is_hurried && !self.snapshots.is_writing()) {
+            self.maintenance.next_hurry_at = now.mono + SHORT_DISK_PAUSE;
+            if applied.store().blocks_awaiting_snapshot() > 0 {
+                // Blocks also become due without an entry: after a start, and when the disk becomes short.
+                self.snapshots.want_again();
+            } else {
+                self.snapshots.want_one();
+            }
+        }
+        let poll = if self.maintenance.is_disk_short { SHORT_DISK_PAUSE } else { SNAPSHOT_POLL };
         if self.maintenance.rest_at.take_if(|at| *at <= now.mono).is_some() {
             applied.store_mut().drop_caches();
             applied.share_config(&self.spec.config);
@@ -84,7 +107,7 @@ impl StreamReplica {
             self.follower_reads.shrink();
         }
         let times = [self.maintenance.rest_at, self.maintenance.erase_at].into_iter().flatten();
-        let wait = times.map(|at| at.since(now.mono)).chain(awaits_snapshot.then_some(SNAPSHOT_POLL));
+        let wait = times.map(|at| at.since(now.mono)).chain(awaits_snapshot.then_some(poll));
         Ok(wait.min().map_or(Maintenance::Done, |wait| Maintenance::At(now.wall + wait)))
     }
 

@@ -27,6 +27,7 @@
 mod advance;
 mod changing_keys;
 mod contents;
+mod disk_space;
 mod ending;
 mod follower_reads;
 mod last_copy;
@@ -43,7 +44,7 @@ use std::sync::Arc;
 
 use clock::{Moment, Now, Rng, Timestamp};
 use jetstream::{Input, InputKind, Stream, StreamContext, store_config};
-use jetstream_api::{ConsumerConfig, ErrorCode, PubAckResponse, StorageType, StreamConfig, json};
+use jetstream_api::{ConsumerConfig, StorageType, StreamConfig};
 use level::Level;
 use raft_group::{
     Assignment, Body, HostEffect, HostInput, Liveness, LocalPeer, LogTrust, Message, RaftGroup, RaftMessage, ReadId,
@@ -61,6 +62,7 @@ use maintenance::MaintenancePace;
 use output::Done;
 use snapshots::Snapshots;
 
+pub use disk_space::adds_messages;
 pub(crate) use leading::Proposals;
 pub use output::{Maintenance, ReplicaOutput, ReplicaRole, ReplicaStatus, Work, WorkDone};
 pub use stored::StoredReplica;
@@ -131,7 +133,7 @@ pub struct StreamReplica {
     maintenance: MaintenancePace,
     /// The last position that a leadership has used. The next one continues after it, so a position names its leadership.
     position: Position,
-    /// Whether this server or a quorum lacks disk space, so that the leader rejects publishers.
+    /// Whether this server or a quorum lacked disk space at the last review.
     lacks_space: bool,
     /// Whether it has led without hearing a quorum in the last step. Its stream then neither delivers nor runs timers.
     lacks_quorum: bool,
@@ -334,7 +336,7 @@ impl StreamReplica {
             return true;
         }
         let context = raft_group::RaftContext { now, servers };
-        self.lacks_space = !self.is_in_memory() && self.group().is_some_and(|group| !group.has_space(context));
+        self.review_space(servers, now);
         !self.is_ending() && self.group().is_some_and(|group| group.check_accepting(context).is_ok())
     }
 
@@ -343,14 +345,6 @@ impl StreamReplica {
         // With `no_ack`, the reply subject of a message belongs to a service that listens on the stream's subjects.
         let may_respond = !(input.reply.is_empty() || (input.kind == InputKind::Publish && self.spec.config.no_ack));
         match &mut self.contents {
-            Contents::Leading(_) if self.lacks_space && input.kind == InputKind::Publish => {
-                let error = ErrorCode::StorageResourcesExceeded.error();
-                context.environment.record(jetstream::Occurrence::Rejected(&error));
-                if may_respond {
-                    let response = json::encode(&PubAckResponse::refused(&self.spec.config.name, error));
-                    context.outputs.send(input.reply, b"", b"", &response);
-                }
-            }
             Contents::Leading(leader) => leader.stream().handle(input, context),
             Contents::Following(applied)
                 if input.kind == InputKind::DirectGet && self.follower_reads.is_current() && applied.is_exact() =>

@@ -2,7 +2,9 @@
 
 use clock::Moment;
 use jetstream::StreamContext;
+use jetstream_api::StorageType;
 use raft_group::{HostEffect, Liveness, LocalPeer, RaftSnapshot, Retention};
+use store::DiskRoom;
 
 use super::contents::{Contents, is_damage};
 use super::output::{Job, Work};
@@ -14,7 +16,7 @@ use crate::{Applied, LocalFault};
 impl StreamReplica {
     /// Takes the next steps. The local peer has no outputs left, and may have new ones afterwards. Returns whether anything
     /// has happened, so that another step of the replica is due.
-    pub(super) fn sync_stores(&mut self, servers: &Liveness, now: Moment) -> bool {
+    pub(super) fn sync_stores(&mut self, servers: &Liveness, disk_room: DiskRoom, now: Moment) -> bool {
         if let Some(urgency) = self.snapshots.take_erased() {
             self.outputs.push_back(ReplicaOutput::EraseLog(urgency));
         }
@@ -25,6 +27,8 @@ impl StreamReplica {
             self.sync.pause();
             return false;
         };
+        let is_in_files = self.spec.config.storage == StorageType::File;
+        let disk_room = if is_in_files { disk_room } else { DiskRoom::UNLIMITED };
         let mut outputs = Vec::new();
         let turn = raft_group::RaftContext { now, servers };
         let settings = &self.settings.sync;
@@ -37,6 +41,7 @@ impl StreamReplica {
             servers_with_data,
             is_related,
             last_committed,
+            disk_room,
             group,
             applied,
             turn,

@@ -124,6 +124,7 @@ pub(crate) struct Context<'a> {
     pub(crate) is_related: bool,
     /// The last committed entry with data that the store has, or the log of an earlier peer.
     pub(crate) last_committed: Option<GroupPoint>,
+    pub(crate) disk_room: store::DiskRoom,
     pub(crate) group: &'a mut RaftGroup,
     pub(crate) applied: Option<&'a mut Applied>,
     pub(crate) turn: raft_group::RaftContext<'a>,

@@ -17,7 +17,7 @@ use std::time::Duration;
 
 use clock::Moment;
 use raft_group::{DataLossCause, PeerId, RaftSnapshot, ServerId};
-use store::{Base, Hold, Staging};
+use store::{Base, DiskFill, Hold, Staging};
 use store_format::compression::BLOCK_LEN_MAX;
 
 use super::message::{Chunk, SNAPSHOT_PART, Step};
@@ -31,6 +31,8 @@ use crate::{Applied, LocalFault, ReplicaFiles};
 const RESUME_WAIT: Duration = Duration::from_secs(600);
 /// After a local fault, such as a full disk, offers are refused for this long.
 const FAULT_PAUSE: Duration = Duration::from_secs(2);
+/// The same if the disk lacks its reserve, because the next attempt may take the spare file again.
+const FULL_PAUSE: Duration = Duration::from_secs(30);
 /// The number of the work that removes staged blocks. Transfers count from 1.
 const DISCARDING: u64 = 0;
 /// The most memory that the first chunk of a part takes for those that follow.
@@ -96,7 +98,8 @@ impl Receiver {
     pub(super) fn handle_offer(&mut self, origin: (ServerId, u64), id: u64, bytes: u64, context: &mut Context<'_>) {
         self.end(context);
         let mut slot = Slot::new(&context.settings.slots.incoming, bytes, context.settings);
-        if context.turn.now < self.refuses_until || !slot.try_run(context.settings) {
+        let lacks_room = exceeds_room(bytes, context.disk_room.left_bytes / 4, context);
+        if context.turn.now < self.refuses_until || lacks_room || !slot.try_run(context.settings) {
             return context.send_step(origin.0, origin.1, Step::Refuse);
         }
         context.send_step(origin.0, origin.1, Step::Accept);
@@ -200,6 +203,10 @@ impl Receiver {
             (Err(fault), _) => {
                 tracing::warn!("JetStream stream '{}' cannot be fetched from its leader: {fault}", context.label());
                 self.refuses_until = context.turn.now + FAULT_PAUSE;
+                if context.disk_room.fill >= DiskFill::Reserve {
+                    self.refuses_until = context.turn.now + FULL_PAUSE;
+                    self.leftovers = Leftovers::KeptUntil(context.turn.now);
+                }
                 self.end(context);
             }
         }
@@ -214,6 +221,10 @@ impl Receiver {
             .as_ref()
             .is_some_and(|it| now >= it.deadline || it.peer != peer || !context.is_live(it.origin.0))
         {
+            self.end(context);
+        }
+        let unfinished = self.incoming.as_ref().filter(|incoming| !incoming.is_fetched);
+        if unfinished.is_some_and(|it| exceeds_room(it.progress.total_bytes, context.disk_room.left_bytes, context)) {
             self.end(context);
         }
         let Some(incoming) = &mut self.incoming else {
@@ -275,4 +286,12 @@ impl Receiver {
         context.send_step(from, transfer, Step::Refuse);
         context.outputs.push(SyncOutput::MaintenanceDue);
     }
+}
+
+/// Whether the disk lacks its reserve, and a store of `bytes` exceeds the present one by more than `growth_max`.
+///
+/// A smaller store is always fetched. A replica that has fallen behind on a full disk has no other way to learn of a purge.
+fn exceeds_room(bytes: u64, growth_max: u64, context: &Context<'_>) -> bool {
+    let held_bytes = context.applied.as_ref().map_or(0, |applied| applied.store().held_bytes());
+    context.disk_room.fill >= DiskFill::Reserve && bytes.saturating_sub(held_bytes) > growth_max
 }

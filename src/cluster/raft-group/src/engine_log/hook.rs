@@ -349,9 +349,9 @@ impl Cursor {
         // Linux caches a long write as one unit, all of which counts as dirty after each later append to it.
         let piece_len = (unsynced.next_power_of_two() as usize).clamp(4096, ZEROS.len());
         // Without space for the zeros, there may still be enough for the data.
-        let _ = (self.offset..end)
-            .step_by(piece_len)
-            .try_for_each(|offset| file.file.write_all_at(&ZEROS[..piece_len.min((end - offset) as usize)], offset));
+        let _ = (self.offset..end).step_by(piece_len).try_for_each(|offset| {
+            file.file.write_if_room_at(&ZEROS[..piece_len.min((end - offset) as usize)], offset)
+        });
     }
 }
 

@@ -49,6 +49,9 @@ const NO_PEER: u64 = 0;
 /// It is written with the removal, so that a restart does not leave those entries in the files.
 const REMOVAL_KEY: &[u8] = b"r";
 
+/// A log without room ends its file at this size. Acknowledgements would otherwise use up the spare file before a purge could drop them.
+const FILE_BYTES_WITHOUT_ROOM: u64 = 1 << 20;
+
 /// The sizes of the log's files.
 #[derive(Clone, Copy, Debug)]
 pub struct EngineSettings {
@@ -190,9 +193,11 @@ impl EngineLog {
         self.shared.bytes(0) > self.settings.purge_bytes
     }
 
-    /// Whether new writes take more than this, and more than the one file that no purge drops.
+    /// Whether new writes take more than this, and more than the one file that a purge leaves.
     pub fn exceeds(&self, room_bytes: u64) -> bool {
-        self.shared.bytes(0) > room_bytes.max(self.settings.file_bytes)
+        let file_bytes = self.settings.file_bytes;
+        let kept_bytes = if room_bytes == 0 { file_bytes.min(FILE_BYTES_WITHOUT_ROOM) } else { file_bytes };
+        self.shared.bytes(0) > room_bytes.max(kept_bytes)
     }
 
     /// Whether a write of this size fits into the current file. Beginning the next one takes syncs.

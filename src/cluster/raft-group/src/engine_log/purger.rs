@@ -78,7 +78,7 @@ pub enum Urgency {
 #[derive(Clone, Copy, Debug)]
 pub struct PurgeContext {
     pub now: Moment,
-    /// The free space of the disk.
+    /// The free space of the disk, with that of the spare file.
     pub free_bytes: u64,
     /// See [`DiskSpace::log_room`](crate::DiskSpace::log_room).
     pub room_bytes: u64,
@@ -197,7 +197,7 @@ impl Purger {
         between_writes: BetweenWrites<'_>,
     ) -> Result<Vec<(PeerId, Retention)>> {
         log.shared.check()?;
-        // A write that fails stops the log, and this one can wait.
+        // A write without space holds up the log, and this one can wait.
         if context.free_bytes >= STEP_FREE_BYTES {
             log.record_if_all_sealed(between_writes)?;
         }
@@ -287,7 +287,11 @@ impl Purger {
             log.begin_file(between_writes)?;
             return purge(Cause::Erasure, log.last_closed_file(), true);
         }
-        if log.exceeds(context.room_bytes) && !context.has_claims && !closed.is_empty() {
+        let has_short_file = closed.is_empty() && log.has_room_for(0) && may_begin_file;
+        if log.exceeds(context.room_bytes) && !context.has_claims && (!closed.is_empty() || has_short_file) {
+            if has_short_file {
+                log.begin_file(between_writes)?;
+            }
             return purge(
                 Cause::Room,
                 log.last_closed_file(),
@@ -346,7 +350,7 @@ impl Purger {
             }
         };
         let is_idle = purge.cause == Cause::Idleness;
-        // Writes continue meanwhile, and one that fails stops the log.
+        // Writes continue meanwhile, and one without space holds up the log.
         let bytes_max = (context.free_bytes / 4).min(if is_idle { IDLE_MOVED_BYTES_MAX } else { u64::MAX });
         let has_room = context.free_bytes >= STEP_FREE_BYTES + STATE_BYTES * log.peers().len() as u64;
         // The last step of an erasure drops the last files from before it.

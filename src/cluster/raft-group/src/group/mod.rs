@@ -257,14 +257,13 @@ impl RaftGroup {
         self.last_copy = last_copy;
     }
 
-    /// Whether this server and a quorum have the disk space for new messages. Deletions need none.
-    pub fn has_space(&self, context: RaftContext<'_>) -> bool {
+    /// Whether the leader's server and a quorum have the disk space for new messages. Deletions need none.
+    pub fn has_space(&self, leader: ServerId, context: RaftContext<'_>) -> bool {
         let servers = context.servers;
         let membership = &self.driver.membership;
         let is_low = |member: &Member| servers.lacks_space(member.server);
         !membership.members.iter().any(is_low)
-            || !servers.lacks_space(servers.server())
-                && membership.has_quorum(|it| !is_low(it) && context.is_live(it.server))
+            || !servers.lacks_space(leader) && membership.has_quorum(|it| !is_low(it) && context.is_live(it.server))
     }
 
     /// Frees the buffers that only a busy group needs.

@@ -24,7 +24,7 @@ pub enum Admission {
 }
 
 impl Admission {
-    /// `lacks_space`: the stream's log is on a disk that is [exhausted](crate::DiskSpace::is_exhausted).
+    /// `lacks_space`: the stream's log is on a disk that has used up its reserve and nearly all of its spare file.
     pub fn of(
         stream: StreamId,
         message: &Message,
@@ -35,7 +35,7 @@ impl Admission {
         match message {
             Message::Join { .. } if !has_leader() => Self::DeliverAndKeep,
             Message::Query { .. } if !has_owner => Self::DeliverAndKeep,
-            // A write that fails would stop all groups until a restart, so the replica lags until there is space again. The meta
+            // A write without space would hold up all groups, so the replica lags until there is space again. The meta
             // group continues, because it carries the deletion that makes space.
             Message::Raft(RaftMessage { body: Body::Append { entries, .. }, .. })
                 if !entries.is_empty() && stream != StreamId::META && lacks_space() =>

@@ -244,12 +244,13 @@ impl<L: Link> NodeCore<L> {
         self.effects.push(NodeEffect::HeartbeatDue);
     }
 
-    /// Takes the free space of the log's disk, and how many more files it can have if there is such a limit.
-    pub fn handle_space(&mut self, space: DiskSpace, free_inodes: Option<u64>) {
+    /// Takes the free space of the log's disk, whether that is less than the reserve, and how many more files it can have if there is
+    /// such a limit.
+    pub fn handle_space(&mut self, space: DiskSpace, lacks_reserve: bool, free_inodes: Option<u64>) {
         let health = &mut self.health;
         let before = health.monitor.eligibility();
         health.free_bytes = space.free_bytes;
-        health.monitor.handle_space(space);
+        health.monitor.handle_space(space, lacks_reserve);
         health.monitor.handle_inodes(free_inodes);
         if health.monitor.eligibility() != before {
             self.effects.push(NodeEffect::HeartbeatDue);

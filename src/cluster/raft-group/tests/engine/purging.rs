@@ -335,3 +335,18 @@ fn a_log_within_its_size_makes_room_for_the_streams() {
     settle(&mut purger, &log, tight);
     assert!(log.used_bytes() < before / 3);
 }
+
+#[test]
+fn a_log_without_room_does_not_wait_for_the_end_of_its_file() {
+    let place = Place::new();
+    let mut purger = Purger::default();
+    let log = place.open_with(raft_group::EngineSettings::default());
+    let last = 1200;
+    log.write(&[change(1, 1, 0, last, (1..=last).map(|index| entry(1, index)).collect())]).unwrap();
+    assert!(log.used_bytes() > 1 << 20);
+    let tight = PurgeContext { room_bytes: 0, ..at(0) };
+    let wanted = step(&mut purger, &log, tight);
+    compact(&log, &wanted, last);
+    settle(&mut purger, &log, tight);
+    assert!(log.used_bytes() < 100_000, "{} bytes", log.used_bytes());
+}

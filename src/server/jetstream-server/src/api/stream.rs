@@ -125,7 +125,7 @@ pub(super) fn create(call: &mut Call<'_>, name: &str) -> Outcome<StreamCreated> 
     };
     if config.storage == StorageType::File {
         // An empty stream may use the reserve, since applications create theirs when they start.
-        account.context().admit_to_disk(EMPTY_STREAM_BYTES, &mut || true)?;
+        account.context().admit_to_disk(EMPTY_STREAM_BYTES, store::DiskFill::LastQuarter)?;
     }
     let owner = account
         .create_stream((config, call.api.clock().wall()), jetstream_node::Past::Known, call.batch)

@@ -6,7 +6,6 @@ use std::thread::JoinHandle;
 
 use arc_swap::ArcSwapOption;
 use clock::{Clock, Moment, Rng};
-use disk::RealDisk;
 use jetstream_api::ErrorCode;
 use jetstream_meta::{
     ClusterMetadata, HubStanding, Meta, MetaContext, MetaFiles, MetaOutput, MetaSettings, MetaStatus, Observations,
@@ -263,7 +262,8 @@ impl Driver {
         let node = &self.cluster.node;
         let local = self.context.settings();
         let [_, directory] = store::CLUSTER_DIRECTORIES.map(|dir| self.context.directory.paths().resolve(dir));
-        let files = MetaFiles { disk: Arc::new(RealDisk), directory, keys: local.keys.clone() };
+        let disk = Arc::new(self.context.disk_reserve.disk().clone());
+        let files = MetaFiles { disk, directory, keys: local.keys.clone() };
         let raft = node.group_settings(StreamId::META);
         let logs = node.take_logs(StreamId::META);
         let is_new = logs.is_empty();
@@ -392,7 +392,8 @@ impl Driver {
         let cluster = &self.cluster;
         if metadata.level() != cluster.metadata().level() {
             // First, so that no file of the new level is in a directory that older builds still open.
-            if let Err(error) = store::raise_level(&RealDisk, self.context.directory.paths(), metadata.level()) {
+            let disk = self.context.disk_reserve.disk().patient();
+            if let Err(error) = store::raise_level(&disk, self.context.directory.paths(), metadata.level()) {
                 return cluster.meta.fail(format!("JetStream cannot record the format level of its cluster: {error}"));
             }
         }

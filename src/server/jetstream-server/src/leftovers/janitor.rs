@@ -1,5 +1,5 @@
 //! [`Janitor`]: the thread that removes deleted streams when [`Eviction`] says so, and erases messages in leftovers. It also
-//! measures the disk of a single server.
+//! measures the disk, and has all streams maintained when that becomes short.
 //!
 //! No limit counts deleted streams against a publisher. They give way instead, so their space may be used twice for a tick.
 
@@ -10,6 +10,7 @@ use std::time::Duration;
 use jetstream_api::StorageType;
 use jetstream_node::{Eviction, KeptSize};
 use parking_lot::RwLock;
+use store::DiskFill;
 use threads::fault;
 use threads::tasks::Threads;
 
@@ -58,6 +59,7 @@ impl Janitor {
             let mut runs = true;
             let mut noted_at = context.clock.mono();
             let mut must_name_plain_text = context.settings().keys.is_some();
+            let mut fill = context.disk_reserve.room().fill;
             while runs {
                 janitor.signal.pause(if context.deleted.bytes() == 0 { IDLE_TICK } else { TICK });
                 runs = !janitor.signal.has_stopped();
@@ -73,15 +75,30 @@ impl Janitor {
                         must_name_plain_text = false;
                         plain_text::warn(Orphans { context: &context, cluster: cluster.as_deref() });
                     }
-                    if let Some(reserve) = &context.disk_reserve {
-                        reserve.measure();
-                    }
+                    fill = review_disk(&context, &accounts, fill);
                 };
                 fault::catch(round).unwrap_or_else(|fault| fault.report("deleted streams or erased messages may stay"));
             }
         };
         Ok(vec![threads::tasks::start_plain_thread("janitor".to_owned(), || {}, run)?])
     }
+}
+
+/// Measures the disk, and returns its stage. When that has changed on a short disk, other blocks may be due, also in idle streams.
+fn review_disk(context: &JetStreamContext, accounts: &RwLock<JsAccounts>, before: DiskFill) -> DiskFill {
+    match context.membership() {
+        Some(cluster) => cluster.node().review_space(),
+        None => _ = context.disk_reserve.measure(),
+    }
+    let fill = context.disk_reserve.room().fill;
+    if fill != before && fill >= DiskFill::Short {
+        let now = context.stream_clock()().wall;
+        let accounts = Vec::from_iter(accounts.read().values().cloned());
+        for owner in accounts.iter().flat_map(|account| account.streams()) {
+            owner.ask_maintenance(now);
+        }
+    }
+    fill
 }
 
 /// Removes the next deleted stream that must go; false if there is none.
@@ -93,7 +110,7 @@ fn evict(context: &JetStreamContext, cluster: Option<&Cluster>, accounts: &RwLoc
         return false;
     }
     let settings = context.settings();
-    let space = raft_node::disk_space(&context.directory.paths().jetstream);
+    let space = context.disk_reserve.measure();
     let eviction = Eviction {
         now: context.stream_clock()().wall,
         keep_for: settings.keep_deleted,

@@ -12,7 +12,6 @@ use crate::JetStream;
 use crate::account::JsAccounts;
 use crate::account::{CONSUMER_IS_MISSING, JsAccount};
 use crate::cluster::Cluster;
-use crate::disk_reserve::DiskReserve;
 use crate::recover::IS_MISSING;
 use crate::stream_owner::{StreamOwner, is_occupied};
 
@@ -23,7 +22,8 @@ impl JetStream {
     pub fn health(&self, asked: &HealthzOptions) -> (JetStreamHealth, Vec<HealthFinding>) {
         let mut warnings = Vec::from_iter(disk_warning());
         let of_journal = self.context().flusher.warnings().into_iter();
-        let of_reserve = self.context().disk_reserve.as_ref().and_then(DiskReserve::warning);
+        // In a cluster, a full disk is a health problem of the node.
+        let of_reserve = if self.context().is_clustered() { None } else { self.context().disk_reserve.warning() };
         warnings
             .extend(of_journal.chain(of_reserve).map(|text| HealthFinding::new(HealthFindingKind::JetStream, text)));
         let cluster = self.cluster().map(|cluster| &**cluster);

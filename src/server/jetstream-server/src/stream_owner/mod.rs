@@ -607,6 +607,7 @@ impl StreamOwner {
         if let Err(error) = self.context.journal.flush() {
             tracing::warn!("Cannot sync the files of new streams and consumers: {error}");
         }
+        let _turn = self.context.disk_reserve.take_turn();
         let clock = &self.context.clock;
         let mut next = Some(MaintenanceStep::first(is_checkpoint));
         while let Some(step) = next {

@@ -591,8 +591,12 @@ impl Environment for StreamEnvironment<'_> {
         Ok(())
     }
 
-    fn admit_to_disk(&self, bytes: u64, frees: &mut dyn FnMut() -> bool) -> Result<(), ApiError> {
-        self.owner.context.admit_to_disk(bytes, frees)
+    fn disk_room(&self) -> store::DiskRoom {
+        self.owner.context.disk_reserve.room()
+    }
+
+    fn disk_fill_for(&self, bytes: u64) -> store::DiskFill {
+        self.owner.context.disk_reserve.fill_for(bytes)
     }
 
     fn admit(&self, storage: StorageType, held: Footprint, more: Footprint) -> Result<(), ApiError> {

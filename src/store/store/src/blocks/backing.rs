@@ -110,6 +110,14 @@ pub trait Backing: std::fmt::Debug + Send + 'static {
         Ok(0)
     }
 
+    /// The length of a block after decompression, according to the start of its file.
+    ///
+    /// # Errors
+    /// The disk fails, or the block is not there.
+    fn plain_len(&self, number: u64) -> Result<u64> {
+        self.stored_len(number)
+    }
+
     /// Notes durably that a block has no messages any more, if the written state lists it. Its tombstones go soon after it, and a
     /// start with that state could not tell it from a lost block. `blocks` are those of the store, ascending.
     ///

@@ -21,7 +21,7 @@ pub(crate) struct Block {
     pub(crate) last: Edge,
     /// Bytes of live messages.
     pub(crate) bytes: u64,
-    /// Length of the plain block; unknown until it has been read.
+    /// Length of the plain block; unknown until it has been read, or maintenance has looked it up.
     pub(crate) raw_len: Option<usize>,
     /// Sequences from first to last that are not live.
     pub(crate) deleted: SequenceSet,

@@ -1,6 +1,6 @@
-//! Maintenance of full blocks: compression, and rewriting those that are mostly dead.
+//! Maintenance of full blocks: compression, and rewriting those with many dead records.
 //!
-//! A block is rewritten when less than half of it is needed. A tombstone is needed while its message may have a record
+//! [`RewriteRule`] decides when a block is rewritten. A tombstone is needed while its message may have a record
 //! in another file. After a start, that is assumed for each block until it has been read whole, at the latest by the
 //! scrub.
 //!
@@ -14,17 +14,20 @@
 
 use clock::Timestamp;
 use store_format::checksum::Hasher;
+use store_format::compression::BLOCK_LEN_MAX;
 use store_format::record::{RECORD_LEN_MIN, Record};
 use store_scan::block_scan::Edge;
 
 use super::block::SpentTombstones;
 use super::limit_tombstones::LimitTombstones;
+use super::rewrite_rule::{RewriteRule, SHORT_DISK_PARTS};
 use super::{Backing, Block, BlockStore, RetiredBlock};
+use crate::disk_room::{DiskFill, DiskRoom};
 use crate::error::Result;
 
 impl<B: Backing> BlockStore<B> {
     /// Does one piece of maintenance: rewrites a damaged block, writes the state if that is due at `now`, compresses or
-    /// encrypts a full block as configured, or rewrites one of which less than half is live. Returns whether there may
+    /// encrypts a full block as configured, or rewrites one with many dead records. Returns whether there may
     /// be more to do.
     ///
     /// # Errors
@@ -55,11 +58,13 @@ impl<B: Backing> BlockStore<B> {
         if self.reform_next()? || self.drop_next_empty()? {
             return Ok(true);
         }
-        let last = self.catalog.last_index();
-        let due = self.catalog.blocks().iter().take(last).find(|block| is_mostly_dead(block));
-        let Some(number) = due.map(|block| block.number) else {
-            return Ok(self.count_spent_tombstones());
+        if DeadRecords::of(self).measure_next() {
+            return Ok(true);
+        }
+        let Some(index) = DeadRecords::of(self).next_due() else {
+            return Ok(self.count_spent_tombstones() || DeadRecords::of(self).end_last_block()?);
         };
+        let number = self.catalog.blocks()[index].number;
         if self.prepare_compaction(number)? {
             self.rewrite_block(number, None)?;
         }
@@ -82,11 +87,9 @@ impl<B: Backing> BlockStore<B> {
     }
 
     /// Whether the next maintenance syncs what was written: for the state, or before a block is rewritten.
-    pub(super) fn is_maintenance_slow(&self, now: Timestamp) -> bool {
+    pub(super) fn is_maintenance_slow(&mut self, now: Timestamp) -> bool {
         let is_unsealed = self.config.is_compressed && !self.pending.unsealed.is_empty();
-        is_unsealed
-            || self.is_checkpoint_due(now)
-            || self.catalog.blocks().iter().take(self.catalog.last_index()).any(is_mostly_dead)
+        is_unsealed || self.is_checkpoint_due(now) || DeadRecords::of(self).next_due().is_some()
     }
 
     pub(super) fn seal(&mut self, number: u64) -> Result<()> {
@@ -117,7 +120,8 @@ impl<B: Backing> BlockStore<B> {
                 self.sync_now()?;
             }
         }
-        Ok(self.catalog.blocks().iter().any(|block| block.number == number && is_mostly_dead(block)))
+        let rule = self.maintenance.rewrite_rule;
+        Ok(self.catalog.blocks().iter().any(|block| block.number == number && rule.is_due(block)))
     }
 
     /// Rewrites a block with its live messages and the tombstones that are still needed. With `listed`, the block as a snapshot lists
@@ -188,12 +192,11 @@ impl<B: Backing> BlockStore<B> {
         Ok(None)
     }
 
-    /// Prepares a mostly dead block to be rewritten by a sync; `None` if there is none. The same sync covers a
+    /// Prepares the next block that is due to be rewritten by a sync; `None` if there is none. The same sync covers a
     /// tombstone that outdates the written state, which may still list the dropped records as live.
     pub(super) fn prepare_rewriting(&mut self) -> Result<Option<Rewriting>> {
         let index = loop {
-            let full = self.catalog.last_index();
-            let Some(index) = self.catalog.blocks().iter().take(full).position(is_mostly_dead) else { return Ok(None) };
+            let Some(index) = DeadRecords::of(self).next_due() else { return Ok(None) };
             self.ensure_loaded(index)?;
             LimitTombstones::of(self).write_before_block(index)?;
             if !self.drop_block(index)? {
@@ -207,7 +210,7 @@ impl<B: Backing> BlockStore<B> {
             self.write_tombstone(dead, time)?;
         }
         // Reading may have shown that it is damaged.
-        if !self.catalog.blocks().get(index).is_some_and(is_mostly_dead) {
+        if !self.catalog.blocks().get(index).is_some_and(|block| self.maintenance.rewrite_rule.is_due(block)) {
             return Ok(None);
         }
         Ok(self.compacted(index, None)?.map(|bytes| Rewriting { number, bytes, kind: RewriteKind::Compact }))
@@ -269,9 +272,10 @@ impl<B: Backing> BlockStore<B> {
         let retired = &self.pending.retired;
         // A count holds until a file before its block is read, rewritten or removed.
         let mut earlier_len = 0;
+        let rule = self.maintenance.rewrite_rule;
         let is_due = |block: &Block| {
             earlier_len += block.raw_len.filter(|_| block.tombstones.is_some()).unwrap_or(0);
-            let is_held = block.raw_len.is_some_and(|len| block.bytes.saturating_mul(2) < len as u64);
+            let is_held = rule.is_due_with(block, block.bytes);
             is_held && block.tombstones.is_some() && block.spent.files != (earlier_len, retired.len())
         };
         let Some(index) = catalog.blocks().iter().take(catalog.last_index()).position(is_due) else { return false };
@@ -287,6 +291,81 @@ impl<B: Backing> BlockStore<B> {
         let spent = SpentTombstones { count, files: (earlier_len, retired.len()) };
         self.catalog.set_spent(index, spent);
         true
+    }
+}
+
+/// The lengths of so many blocks are looked up in one step.
+const MEASURED_MAX: usize = 256;
+
+/// Finds the blocks that the [`RewriteRule`] of a store makes due.
+pub(crate) struct DeadRecords<'a, B>(&'a mut BlockStore<B>);
+
+impl<'a, B: Backing> DeadRecords<'a, B> {
+    pub(crate) fn of(store: &'a mut BlockStore<B>) -> Self {
+        Self(store)
+    }
+
+    /// See [`StreamStore::set_disk_room`](crate::StreamStore::set_disk_room).
+    pub(crate) fn set_disk_room(&mut self, room: DiskRoom) {
+        // That is 4 KiB, a page. It must exceed the record that a rewrite may add, or the block would be due again.
+        let freed_len_min = (self.0.config.window_len / 32).max(2 * RECORD_LEN_MIN) as u64;
+        self.0.maintenance.rewrite_rule = if B::IS_VOLATILE || room.fill == DiskFill::Roomy {
+            RewriteRule::Roomy
+        } else {
+            RewriteRule::Short { left_bytes: room.left_bytes, freed_len_min }
+        };
+    }
+
+    /// Returns the index of the full block that is rewritten next.
+    pub(super) fn next_due(&self) -> Option<usize> {
+        let catalog = &self.0.catalog;
+        let rule = self.0.maintenance.rewrite_rule;
+        let due = catalog.blocks().iter().take(catalog.last_index()).filter(|block| rule.is_due(block));
+        catalog.index_of(rule.first_of(due)?.number)
+    }
+
+    /// Looks up the lengths of full blocks that have not been read since the start. Returns whether there were any.
+    ///
+    /// The written state has only their live bytes. Blocks that were due before the start would otherwise stay until the scrub.
+    pub(super) fn measure_next(&mut self) -> bool {
+        let BlockStore { catalog, backing, maintenance, config, .. } = &mut *self.0;
+        let full = catalog.blocks().iter().take(catalog.last_index()).enumerate();
+        let unmeasured =
+            full.filter(|(_, block)| block.raw_len.is_none() && block.number >= maintenance.measured_below);
+        let next = Vec::from_iter(unmeasured.map(|(index, block)| (index, block.number)).take(MEASURED_MAX));
+        for &(index, number) in &next {
+            maintenance.measured_below = number + 1;
+            let len = if config.is_compressed { backing.plain_len(number) } else { backing.stored_len(number) };
+            // The first read of the block reports a failure. Only that read corrects a length which is not plausible.
+            if let Ok(len) = len
+                && (catalog.blocks()[index].bytes..=BLOCK_LEN_MAX as u64).contains(&len)
+            {
+                catalog.set_raw_len(index, len as usize);
+            }
+        }
+        !next.is_empty()
+    }
+
+    /// Ends the last block on a short disk, if enough of it is dead. Returns whether it did.
+    ///
+    /// The least is 16 KiB for each block of the stream. Blocks are never merged, so with a fixed amount, one busy key among many
+    /// new ones would leave a tiny file each second.
+    pub(super) fn end_last_block(&mut self) -> Result<bool> {
+        let store = &mut *self.0;
+        let RewriteRule::Short { left_bytes, freed_len_min } = store.maintenance.rewrite_rule else { return Ok(false) };
+        let Some(last) = store.catalog.blocks().back() else { return Ok(false) };
+        if last.is_damaged || last.bytes > left_bytes || store.pending.obstacle.is_some() {
+            return Ok(false);
+        }
+        // Only in a full block can the tombstones be counted that are still needed, so here they all count as dead.
+        let len = last.raw_len.unwrap_or(store.backing.written_len()) as u64;
+        let dead_len = len.saturating_sub(last.bytes);
+        if dead_len < len / SHORT_DISK_PARTS || dead_len <= 4 * freed_len_min * store.catalog.blocks().len() as u64 {
+            return Ok(false);
+        }
+        store.reader().ensure_appendable()?;
+        store.rotate()?;
+        Ok(true)
     }
 }
 
@@ -317,12 +396,4 @@ fn first_dead(block: &Block) -> Option<u64> {
 /// looks for a tombstone.
 pub(super) const fn last_placeholder(last: Edge, is_block_empty: bool) -> Record<'static> {
     if is_block_empty { Record::tombstone(last.seq, last.time) } else { Record::skip(last.seq, last.time) }
-}
-
-/// Whether less than half of a block is live messages or needed tombstones, as far as its length is known.
-pub(super) fn is_mostly_dead(block: &Block) -> bool {
-    let tombstones_len =
-        block.tombstones.as_ref().map_or(0, |all| all.len().saturating_sub(block.spent.count) * RECORD_LEN_MIN as u64);
-    let wanted = block.bytes.saturating_add(tombstones_len).saturating_mul(2);
-    !block.is_damaged && block.raw_len.is_some_and(|len| wanted < len as u64)
 }

@@ -96,7 +96,7 @@ impl<B: Backing> BlockStore<B> {
     }
 
     /// Starts a sync of a store that does not wait for the device otherwise, if its maintenance is about to: the caller runs it while
-    /// the store goes on. It writes the state, too, if that is due or `wants_state`, else a block that is mostly dead. `None` if
+    /// the store goes on. It writes the state, too, if that is due or `wants_state`, else a block that is due for a rewrite. `None` if
     /// there is nothing of that kind, or if it has failed: the rest is for [`BlockStore::maintain`].
     ///
     /// A store that syncs its messages only has a large state written in this way.

@@ -14,7 +14,7 @@ mod block;
 pub(crate) mod catalog;
 mod chains;
 mod checkpoint;
-mod compaction;
+pub(crate) mod compaction;
 mod content;
 mod damage;
 mod durable;
@@ -37,6 +37,7 @@ mod release_note;
 mod remove;
 mod repair;
 mod replica;
+pub(crate) mod rewrite_rule;
 mod side_state;
 mod snapshot;
 mod source_positions;
@@ -113,6 +114,9 @@ struct Maintenance {
     has_failed_aside: bool,
     /// When a damaged block could not be rewritten.
     mending_failed_at: Option<Timestamp>,
+    rewrite_rule: rewrite_rule::RewriteRule,
+    /// The lengths of the blocks below this number were looked up.
+    measured_below: u64,
     /// The block that was scrubbed last.
     scrubbed: u64,
     /// Full blocks from this number on may not be encrypted or compressed as configured.

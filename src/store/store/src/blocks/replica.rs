@@ -6,7 +6,6 @@ use clock::Timestamp;
 use store_format::SequenceSet;
 use store_scan::consumer::Durability;
 
-use super::compaction::is_mostly_dead;
 use super::enforcement::Enforcer;
 use super::snapshot::Snapshotted;
 use super::{Backing, BlockStore};
@@ -65,8 +64,10 @@ impl<B: Backing> ReplicaStore for BlockStore<B> {
         let next = self.snapshots.as_ref().filter(|_| !B::IS_VOLATILE).and_then(|snapshots| snapshots.next_write());
         let Some((permit, is_first)) = next else { return Ok(None) };
         let snapshot = self.present_snapshot(replica)?;
-        let is_due =
-            |place, number| self.is_erasing(number) || self.catalog.blocks().get(place).is_some_and(is_mostly_dead);
+        let rule = self.maintenance.rewrite_rule;
+        let is_due = |place, number| {
+            self.is_erasing(number) || self.catalog.blocks().get(place).is_some_and(|it| rule.is_due(it))
+        };
         let making = Snapshotted::new(self.ledger.assigned(), &snapshot.index, is_due);
         let request = self.backing.request_snapshot(snapshot, is_first)?;
         self.ledger.set_syncing(true);
@@ -92,7 +93,7 @@ impl<B: Backing> ReplicaStore for BlockStore<B> {
 
     fn blocks_awaiting_snapshot(&self) -> usize {
         let Some(snapshots) = self.snapshots.as_ref().filter(|_| !B::IS_VOLATILE) else { return 0 };
-        snapshots.blocks_awaiting(&self.catalog, &self.pending.retired)
+        snapshots.blocks_awaiting(&self.catalog, &self.pending.retired, self.maintenance.rewrite_rule)
     }
 
     fn has_purged_blocks(&self) -> bool {

@@ -21,9 +21,10 @@ use store_format::index::Index;
 use store_format::snapshot::StoreSnapshot;
 use store_scan::consumer::Durability;
 
-use super::compaction::is_mostly_dead;
+use super::compaction::DeadRecords;
 use super::hold::Holds;
 use super::repair::Repair;
+use super::rewrite_rule::RewriteRule;
 use super::{Backing, Block, BlockStore, Catalog, RetiredBlock, SideState};
 use crate::error::Result;
 use crate::ledger::Position;
@@ -87,7 +88,12 @@ impl Snapshots {
     }
 
     /// How many blocks maintenance could remove or rewrite after another snapshot.
-    pub(super) fn blocks_awaiting(&self, catalog: &Catalog, retired: &VecDeque<RetiredBlock>) -> usize {
+    pub(super) fn blocks_awaiting(
+        &self,
+        catalog: &Catalog,
+        retired: &VecDeque<RetiredBlock>,
+        rule: RewriteRule,
+    ) -> usize {
         let is_after =
             |position: &Position| self.durable.as_ref().is_none_or(|snapshotted| snapshotted.position < *position);
         let is_listed =
@@ -95,7 +101,7 @@ impl Snapshots {
         let dead = retired.iter().filter(|retired| is_after(&retired.position)).count();
         let erasing = self.erasing.iter().filter(|(number, position)| is_after(position) || !is_listed(*number));
         let full = catalog.blocks().iter().take(catalog.last_index());
-        dead + erasing.count() + full.filter(|block| is_mostly_dead(block) && !is_listed(&block.number)).count()
+        dead + erasing.count() + full.filter(|block| rule.is_due(block) && !is_listed(&block.number)).count()
     }
 
     /// Lets a block wait for another snapshot before it is rewritten: the present ones do not list the messages that were put back.
@@ -202,7 +208,10 @@ impl<B: Backing> BlockStore<B> {
             self.seal(number)?;
             return Ok(true);
         }
-        Ok(self.reform_next()? || self.drop_next_empty()? || self.count_spent_tombstones())
+        if self.reform_next()? || self.drop_next_empty()? || DeadRecords::of(self).measure_next() {
+            return Ok(true);
+        }
+        Ok(self.count_spent_tombstones() || DeadRecords::of(self).end_last_block()?)
     }
 
     fn durable_snapshot(&mut self) -> Option<&mut Snapshotted> {
@@ -233,17 +242,21 @@ impl<B: Backing> BlockStore<B> {
     /// Rewrites a block without what the last durable snapshot lists as dead; whether one was due. After a failure it waits for the
     /// next snapshot.
     fn rewrite_next(&mut self) -> Result<bool> {
+        let rule = self.maintenance.rewrite_rule;
         let Some(snapshotted) = self.durable_snapshot() else { return Ok(false) };
-        let (position, Some((number, listed))) = (snapshotted.position, snapshotted.rewriting.pop_first()) else {
+        let position = snapshotted.position;
+        let Some(number) = rule.first_of(snapshotted.rewriting.values()).map(|listed| listed.number) else {
             return Ok(false);
         };
+        let listed = snapshotted.rewriting.remove(&number).expect("blocks are listed under their numbers");
         // One that has left the catalog since goes with its file.
         let Some(index) = self.catalog.index_of(number) else { return Ok(true) };
         self.ensure_loaded(index)?;
         debug_assert!(index < self.catalog.last_index(), "the block in which a snapshot ends only grows");
         // Rewriting would drop the damaged bytes, which may be all that is left of a message. The repair copies them
-        // first.
-        if self.catalog.blocks().get(index).is_some_and(|block| !block.is_damaged) {
+        // first. A block is no longer due if the read has found tombstones in it, or the disk has room again.
+        let block = &self.catalog.blocks()[index];
+        if !block.is_damaged && (self.is_erasing(number) || rule.is_due(block)) {
             self.erase_copies(number)?;
             self.rewrite_block(number, Some(&listed))?;
             self.snapshots.get_or_insert_default().erasing.retain(|of, erased| *of != number || *erased > position);

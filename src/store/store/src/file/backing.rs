@@ -497,6 +497,16 @@ impl Backing for FileBacking {
         self.block_len(number).map(|len| len as u64)
     }
 
+    fn plain_len(&self, number: u64) -> Result<u64> {
+        let mut head = [0; 16];
+        let got = self.disk().open(&self.block_path(number), OpenMode::Read)?.read_up_to(&mut head, 0)?;
+        // A damaged key is left to the read of the block.
+        if let Some(key) = self.read_block_key(number)? {
+            key.apply_keystream(&mut head, 0);
+        }
+        store_format::compression::plain_len(&head[..got]).map_or_else(|| self.stored_len(number), Ok)
+    }
+
     fn record_emptied(&mut self, number: u64, blocks: &mut dyn Iterator<Item = u64>) -> Result<()> {
         super::state_files::remove_stamp(self, number, blocks)
     }

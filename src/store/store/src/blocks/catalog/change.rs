@@ -263,6 +263,12 @@ impl Catalog {
         self.subjects.forget_highest_loaded();
     }
 
+    pub(crate) fn set_raw_len(&mut self, index: usize, len: usize) {
+        if let Some(block) = self.blocks.get_mut(index) {
+            block.raw_len = Some(len);
+        }
+    }
+
     pub(crate) fn set_spent(&mut self, index: usize, spent: SpentTombstones) {
         if let Some(block) = self.blocks.get_mut(index) {
             block.spent = spent;

@@ -1,0 +1,171 @@
+//! A stream with one or three replicas on disks that are nearly full: what it accepts, and how large its files stay.
+
+use std::time::Duration;
+
+use clock::Rng;
+use disk::CrashOutcome;
+use jetstream::InputKind;
+use jetstream_api::request::PurgeRequest;
+use store::{DiskFill, DiskRoom};
+use stream_model::Config;
+
+use crate::profile::Profile;
+use crate::run::Run;
+use crate::servers::Servers;
+
+const BLOCK_LEN: usize = 20_000;
+const VALUE_LEN: usize = 500;
+const NO_SPACE: u64 = 10047;
+
+/// Returns a bucket that keeps one value for each key.
+fn bucket(replicas: usize) -> Run {
+    let mut run = Run::single(Config::default(), BLOCK_LEN);
+    run.profile = Profile { servers: replicas, has_rollups: true, ..run.profile };
+    let mut config = run.profile.stream_config(Config::default(), replicas);
+    config.max_msgs_per_subject = 1;
+    run.servers = Servers::new(config, &vec![BLOCK_LEN; replicas], 0);
+    run
+}
+
+impl Run {
+    fn set_fill(&mut self, at: usize, fill: DiskFill) {
+        self.servers.all[at].room = DiskRoom { fill, left_bytes: 1 << 20 };
+    }
+
+    /// Returns the code of the error, or 0.
+    fn put(&mut self, key: u64, header: &str, len: usize) -> u64 {
+        let headers = if header.is_empty() { String::new() } else { format!("NATS/1.0\r\n{header}\r\n\r\n") };
+        self.send(InputKind::Publish, [&format!("s.a.{key}"), "put.", &headers], &vec![b'x'; len]);
+        self.servers.advance(self.servers.leader().expect("the stream runs"));
+        self.servers.settle();
+        let (_, ack) = self.take("put.").pop().expect("a response");
+        let ack: serde_json::Value = serde_json::from_slice(&ack.payload).expect("it is JSON");
+        ack["error"]["err_code"].as_u64().unwrap_or(0)
+    }
+
+    fn block_bytes(&self, at: usize) -> usize {
+        let files = self.servers.all[at].disk.files();
+        let blocks = files.iter().filter(|(path, _)| path.extension().is_some_and(|ending| ending == "blk"));
+        blocks.map(|(_, bytes)| bytes.len()).sum()
+    }
+
+    fn messages_on(&mut self, follower: usize) -> u64 {
+        let runner = self.servers.all[follower].runner.as_mut().expect("it runs");
+        runner.applied().expect("it has files").store().state().msgs
+    }
+}
+
+#[test]
+fn each_stage_of_the_disk_accepts_the_same_with_one_replica_and_with_three() {
+    const ROLLUP: &str = "Nats-Rollup: sub";
+    // A new key, a larger value, a value of the same size, a long rollup, a short one, and a delete marker.
+    let stages = [
+        (DiskFill::Short, [true, true, true, true, true, true]),
+        (DiskFill::Reserve, [false, false, true, true, true, true]),
+        (DiskFill::SecondHalf, [false, false, false, true, true, true]),
+        (DiskFill::LastQuarter, [false, false, false, false, true, true]),
+        (DiskFill::Full, [false; 6]),
+    ];
+    for replicas in [1, 3] {
+        for (fill, accepted) in stages {
+            let mut run = bucket(replicas);
+            for key in 1..=5 {
+                assert_eq!(run.put(key, "", VALUE_LEN), 0);
+            }
+            run.set_fill(run.servers.leader().expect("the stream runs"), fill);
+            let codes = [
+                run.put(0, "", 1),
+                run.put(1, "", VALUE_LEN + 1),
+                run.put(2, "", VALUE_LEN),
+                run.put(3, ROLLUP, 100_000),
+                run.put(4, ROLLUP, 1000),
+                run.put(5, "KV-Operation: DEL", 0),
+            ];
+            assert_eq!(codes, accepted.map(|it| if it { 0 } else { NO_SPACE }), "{fill:?}, {replicas} replicas");
+        }
+    }
+}
+
+#[test]
+fn a_follower_without_space_stores_a_purge_but_no_message_that_the_quorum_has() {
+    let mut run = bucket(3);
+    let leader = run.servers.leader().expect("the stream runs");
+    let follower = (leader + 1) % 3;
+    assert_eq!(run.put(0, "", VALUE_LEN), 0);
+    run.servers.pass(Duration::from_secs(1));
+    assert_eq!(run.messages_on(follower), 1);
+
+    run.set_fill(follower, DiskFill::LastQuarter);
+    let purged = run.servers.call(leader, |runner, shell| {
+        runner.change(shell, |stream, context| stream.purge(&PurgeRequest::default(), context).is_ok())
+    });
+    assert!(purged.expect("it leads").0);
+    run.servers.advance(leader);
+    run.servers.pass(Duration::from_secs(1));
+    assert_eq!(run.messages_on(follower), 0);
+
+    assert_eq!(run.put(0, "", VALUE_LEN), 0);
+    run.servers.pass(Duration::from_secs(1));
+    assert_eq!(run.messages_on(follower), 0);
+    run.set_fill(follower, DiskFill::Roomy);
+    run.servers.recover();
+    assert_eq!(run.messages_on(follower), 1);
+}
+
+/// The bucket with three keys fits into its last block many times.
+#[test]
+fn replaced_values_take_little_of_a_short_disk() {
+    for (replicas, keys) in [(1, 300), (3, 300), (1, 3), (3, 3)] {
+        let mut run = bucket(replicas);
+        let mut rng = Rng::seeded(1);
+        for key in 0..keys {
+            assert_eq!(run.put(key, "", VALUE_LEN), 0);
+        }
+        run.servers.pass(Duration::from_secs(2));
+        let live_bytes = run.block_bytes(0);
+        for at in 0..replicas {
+            run.set_fill(at, DiskFill::Short);
+        }
+        for _ in 0..keys / 2 + 20 {
+            assert_eq!(run.put(rng.below(keys), "", VALUE_LEN), 0);
+        }
+        run.servers.pass(Duration::from_secs(6));
+        for at in 0..replicas {
+            let bytes = run.block_bytes(at);
+            assert!(bytes < live_bytes / 4 * 5 + 1000, "{bytes} bytes for {live_bytes}, {replicas} replicas");
+        }
+    }
+}
+
+#[test]
+fn a_start_finds_the_blocks_that_were_due() {
+    for (replicas, crash) in [(1, None), (1, Some(CrashOutcome::Killed)), (3, None)] {
+        let mut run = bucket(replicas);
+        // No time passes, so no maintenance runs. Each block keeps about four of its 37 values.
+        for number in 0..600 {
+            assert_eq!(run.put(if number % 10 == 0 { number } else { 1 }, "", VALUE_LEN), 0);
+        }
+        for at in 0..replicas {
+            run.servers.restart(at, crash);
+        }
+        assert!(run.block_bytes(0) > 600 * VALUE_LEN, "the stop has rewritten the blocks");
+        run.servers.recover();
+        run.servers.pass(Duration::from_secs(if replicas == 1 { 3 } else { 75 }));
+        for at in 0..replicas {
+            let bytes = run.block_bytes(at);
+            assert!(bytes < 2 * 61 * VALUE_LEN + BLOCK_LEN, "{bytes} bytes, {replicas} replicas, after {crash:?}");
+        }
+    }
+}
+
+#[test]
+fn a_stream_on_a_short_disk_equals_the_model() {
+    crate::play_seeds(test_size::seeds(20, 1000, 10_000), &crate::PATHS, |seed, is_verbose| {
+        let mut run = Run::new(seed, is_verbose);
+        for at in 0..run.servers.all.len() {
+            run.set_fill(at, DiskFill::Short);
+        }
+        run.play();
+        run
+    });
+}
