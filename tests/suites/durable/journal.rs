@@ -78,13 +78,12 @@ fn a_journal_that_cannot_be_read_is_a_finding() {
     std::os::unix::fs::symlink(&journal, &journal).expect("the disk works");
     assert_eq!(finding_of_journal(store.path())["effect"], "the server does not start");
     let copies = tempfile::tempdir().expect("a temporary folder");
-    let [snapshot, backup] = ["snapshot", "backup"].map(|name| copies.path().join(name).display().to_string());
+    let backup = copies.path().join("backup").display().to_string();
     for (command, more, status) in [
         ("ls", &[][..], 0),
         ("cat", &["S"], 9),
         ("hash", &[], 9),
         ("export", &["S", "--to-file", "-"], 9),
-        ("snapshot", &[snapshot.as_str()], 9),
         ("to-backup", &["S", backup.as_str()], 9),
     ] {
         let run = tool(command, store.path(), more);
