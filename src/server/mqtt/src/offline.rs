@@ -311,7 +311,13 @@ impl Offline {
             self.stored.abandon();
         }
         self.claims.take_if(|claims| claims.advance(batch, &self.stored.requests));
-        if !matches!(self.duty, Duty::Restore(_)) && (self.holder_check == HolderCheck::None || self.stored.is_idle()) {
+        while let Some(message) = self.publications.resumed.pop_due() {
+            let message @ Publication { subject, payload, .. } = message.publication();
+            self.stored.requests.announce(batch, subject, |out| message.write_live(out), payload);
+        }
+        // The will is the last message of its client.
+        let may_publish_will = !matches!(self.duty, Duty::Restore(_)) && self.publications.resumed.is_empty();
+        if may_publish_will && (self.holder_check == HolderCheck::None || self.stored.is_idle()) {
             if self.holder_check == HolderCheck::Due && self.will.as_ref().is_some_and(|(at, _)| *at <= now) {
                 self.holder_check = HolderCheck::Running;
                 self.stored.check_holder();

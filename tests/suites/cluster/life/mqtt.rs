@@ -9,6 +9,7 @@ const CONNACK: u8 = 0x20;
 const PUBACK: u8 = 0x40;
 const PUBREC: u8 = 0x50;
 const PUBREL: u8 = 0x62;
+const PUBCOMP: u8 = 0x70;
 const SUBACK: u8 = 0x90;
 const PINGREQ: u8 = 0xc0;
 const PINGRESP: u8 = 0xd0;
@@ -111,6 +112,52 @@ fn a_session_and_retained_messages_survive_their_server() {
         visitor.receive(RETAIN)
     });
     assert_eq!(retained.unwrap(), "open");
+}
+
+#[test]
+fn releases_that_are_repeated_on_another_server_reach_nats_subscribers_once() -> Outcome<()> {
+    const ROUNDS: usize = 12;
+    const WINDOW: u8 = 50;
+    let (cluster, ports) = start("");
+    let mut device = retry("the streams", || Device::connect(&ports[0], "meter"))?;
+    let mut subscriber = cluster.client(0)?;
+    let readings = subscriber.subscribe("reading")?;
+    subscriber.flush()?;
+    for index in 1..3 {
+        retry("the subscription", || {
+            let subsz = cluster.monitor(index, "/routez?subs=true")?.to_string();
+            if subsz.contains("reading") { Ok(()) } else { Err(subsz.into()) }
+        })?;
+    }
+    (0..3).for_each(|index| super::wait_readyz(&cluster, index));
+    let releases: Vec<u8> = (1..=WINDOW).flat_map(|id| [PUBREL, 2, 0, id]).collect();
+    let mut expected = Vec::new();
+    for round in 1..=ROUNDS {
+        for id in 1..=WINDOW {
+            let payload = format!("{round:02}-{id:02}");
+            device.send(PUBLISH_ONCE, &[&text("reading"), &[0, id], payload.as_bytes()])?;
+            expected.push(payload);
+        }
+        (0..WINDOW).try_for_each(|_| device.expect(PUBREC).map(drop))?;
+        device.peer.send(&releases)?;
+        device = Device::connect(&ports[round % 3], "meter")?;
+        device.peer.send(&releases)?;
+        (0..WINDOW).try_for_each(|_| device.expect(PUBCOMP).map(drop))?;
+    }
+    // Each server passes on its messages in order, so these follow any duplicate.
+    for index in 0..3 {
+        let mut client = cluster.client(index)?;
+        client.publish("reading", "", &[], b"end")?;
+        client.flush()?;
+        expected.push("end".to_owned());
+    }
+    let mut received = Vec::new();
+    for _ in &expected {
+        received.push(String::from_utf8(subscriber.next(&readings)?.payload)?);
+    }
+    received.sort();
+    assert_eq!(received, expected);
+    Ok(())
 }
 
 #[test]

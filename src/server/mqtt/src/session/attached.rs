@@ -276,6 +276,11 @@ impl Attached {
                 self.task = Task::Draining;
                 return Ok(Taken::Later);
             }
+            // Live subscribers would receive it before the released messages that wait.
+            if publish.qos != Qos::ExactlyOnce && !self.publications.resumed.is_empty() {
+                self.task = Task::Draining;
+                return Ok(Taken::Later);
+            }
             if client.throttle.is_on() && !client.throttle.admits(publish.charged_size(), batch.now.mono) {
                 return Ok(Taken::Later);
             }

@@ -18,6 +18,7 @@ use crate::properties::{self, LINE_END};
 use crate::publication::Publication;
 use crate::stored::loads::{Counted, Found, Unreleased};
 use crate::stored::publications::{IN_PROGRESS_MAX, Receipt, Released};
+use crate::stored::resumed_releases::LiveMessage;
 use crate::{sparkplug, topic};
 
 /// Translated messages are delivered when they have this many bytes.
@@ -281,6 +282,11 @@ impl Attached {
     /// Publishes the released messages whose turn it is.
     #[inline]
     pub(super) fn finish_releases(&mut self, batch: &mut Batch, client: &mut ClientSession) {
+        while let Some(message) = self.publications.resumed.pop_due() {
+            let publication = message.publication();
+            publish_live(batch, client, &publication, b"", &message.reply, publication.subject);
+            client.publish_counters(batch);
+        }
         while !self.loads.is_empty() {
             // Earlier messages may have been lost with a leader, and must not be overtaken. Those with their receipt do not count.
             self.send_receipts(batch, client);
@@ -310,7 +316,7 @@ impl Attached {
             }
             Found::Message(loaded) => loaded,
         };
-        self.publications.unreleased.remove(&id);
+        let is_resumed = self.publications.unreleased.remove(&id).is_none();
         let released = Released::new(loaded.seq, counted);
         let message = Publication::read_unreleased(&loaded.headers, &loaded.data);
         let Some(message) =
@@ -320,6 +326,9 @@ impl Attached {
         };
         let line = self.publications.store(batch, &self.stored, &message, receipt, Some(released));
         let reply = self.reply_subject(batch, client, message.lines);
+        if is_resumed || !self.publications.resumed.is_empty() {
+            return self.publications.hold_live(LiveMessage::new(&message, &line, reply), is_resumed);
+        }
         publish_live(batch, client, &message, &line, &reply, message.subject);
         client.publish_counters(batch);
     }

@@ -14,6 +14,7 @@ mod old_layout;
 pub(crate) mod publications;
 pub(crate) mod record;
 mod remains;
+pub(crate) mod resumed_releases;
 mod streams;
 pub(crate) mod will;
 

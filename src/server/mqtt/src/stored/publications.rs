@@ -12,6 +12,7 @@ use server_core::Batch;
 
 use super::copies::Copies;
 use super::loads::{Counted, KeptMessage, Unreleased};
+use super::resumed_releases::{LiveMessage, Outcome, ResumedReleases};
 use super::{Failure, StoredSession, unreleased_prefix};
 use crate::account_sessions::AccountSessions;
 use crate::codec::{AckKind, Reason, Version, encode};
@@ -146,6 +147,7 @@ pub(crate) struct Publications {
     may_be_lost: bool,
     /// The packet IDs with QoS 2 that the client has used on this connection and not released.
     pub(crate) unreleased: BTreeMap<u16, Unreleased>,
+    pub(crate) resumed: ResumedReleases,
 }
 
 impl Publications {
@@ -161,6 +163,7 @@ impl Publications {
             leaders: Leaders::default(),
             may_be_lost: false,
             unreleased: BTreeMap::new(),
+            resumed: ResumedReleases::default(),
         }
     }
 
@@ -287,6 +290,11 @@ impl Publications {
         line
     }
 
+    /// Keeps the message of the last [`Self::store`] from live subscribers, as [`ResumedReleases`] describes.
+    pub(crate) fn hold_live(&mut self, message: LiveMessage, is_resumed: bool) {
+        self.resumed.push(self.first + self.pending.len() as u64 - 1, message, is_resumed);
+    }
+
     /// Takes the responses of importing accounts, and repeats or drops the copies without one.
     #[inline]
     pub(crate) fn advance_copies(&mut self, batch: &mut Batch, requests: &Requests) {
@@ -353,6 +361,9 @@ impl Publications {
         }
         pending.awaited &= !bit(purpose);
         pending.requests.retain(|(of_request, _)| *of_request != purpose);
+        if purpose == Purpose::Message && !self.resumed.is_empty() {
+            self.resumed.handle_outcome(number, outcome_of(response));
+        }
         let mut problem = None;
         match response.check() {
             Ok(()) if purpose == Purpose::Retained && pending.payload_bytes == 0 => {
@@ -409,6 +420,9 @@ impl Publications {
         let repeats =
             self.may_be_lost && all.all(|(_, request)| account.state.interest.has_interest(request.subject()));
         self.may_be_lost &= !repeats;
+        if repeats {
+            self.resumed.record_repeat();
+        }
         for (number, pending) in (self.first..).zip(&mut self.pending) {
             for (_, request) in pending.requests.iter().filter(|_| repeats) {
                 requests.repeat(batch, request);
@@ -441,6 +455,7 @@ impl Publications {
         self.first += self.pending.len() as u64;
         self.pending = VecDeque::new();
         self.pending_bytes = 0;
+        self.resumed.end_waiting();
         self.copies = Copies::default();
         requests.account.has_streams.store(false, Ordering::Relaxed);
         Err(Failure { action: "store a message".to_owned(), source: Error::Timeout })
@@ -462,6 +477,15 @@ impl Publications {
             }
             note(pending.receipt);
         }
+    }
+}
+
+fn outcome_of(response: &Response) -> Outcome {
+    match response.check() {
+        Ok(()) if response.decode::<PubAck>().is_ok_and(|ack| ack.duplicate) => Outcome::Duplicate,
+        Ok(()) => Outcome::Stored,
+        Err(Error::Refused(error)) if !error.leaves_outcome_open() => Outcome::Rejected,
+        Err(_) => Outcome::Unknown,
     }
 }
 
