@@ -131,13 +131,30 @@ fn new_replicas_need_room_in_the_account_and_on_their_servers() -> Result<()> {
     for _ in 0..39 {
         assert_eq!(code(&unlimited.request("S", &[], &vec![0; MESSAGE_BYTES])?.json()), None);
     }
-    // An account counts a new replica at once, but the meta leader learns what the servers hold from their heartbeats.
     let update = json!({ "update": { "num_replicas": 3, "stored_bytes": 39 * MESSAGE_BYTES } });
-    retry("the usage of the servers", || {
-        let plan = unlimited.api("STREAM.PEER.PLAN.S", &update)?;
-        if code(&plan) == Some(10005) { Ok(()) } else { Err(plan.to_string().into()) }
-    })?;
+    assert_eq!(code(&unlimited.api("STREAM.PEER.PLAN.S", &update)?), Some(10005));
     assert_eq!(code(&scale(&mut unlimited, 3)?), Some(10005));
+    Ok(())
+}
+
+#[test]
+fn an_update_sees_what_the_servers_have_stored_just_before() -> Result<()> {
+    let cluster = Cluster::launch(Implementation::NatsRs, 3).accounts(ACCOUNTS).jetstream(SERVER_LIMITS).start()?;
+    let mut client = cluster.client_as(0, "u")?;
+    let names = ["A", "B"];
+    for name in names {
+        assert_eq!(code(&client.api(&format!("STREAM.CREATE.{name}"), &json!({ "name": name }))?), None);
+    }
+    // They are on two servers, and neither has room for both.
+    for name in names {
+        for _ in 0..3 {
+            assert_eq!(code(&client.request(name, &[], &vec![0; 9 * MESSAGE_BYTES])?.json()), None);
+        }
+    }
+    for name in names {
+        let config = json!({ "name": name, "num_replicas": 3 });
+        assert_eq!(code(&client.api(&format!("STREAM.UPDATE.{name}"), &config)?), Some(10005), "{name}");
+    }
     Ok(())
 }
 

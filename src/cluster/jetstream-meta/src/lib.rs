@@ -23,6 +23,7 @@ pub mod admission;
 mod change;
 mod codec;
 mod error;
+mod incoming;
 mod leader;
 mod leafnodes;
 mod message;

@@ -1,5 +1,6 @@
 //! The requests and reports to the meta group, and their results.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use clock::Timestamp;
@@ -88,6 +89,8 @@ pub struct StreamRequest {
     pub client_cluster: String,
     /// The bytes of the stream's messages, for which a new replica needs room; 0 if they are unknown.
     pub stored_bytes: u64,
+    /// What servers have just reported for an update. For all others, their last server heartbeat counts.
+    pub usage: BTreeMap<ServerId, crate::ServerUsage>,
     /// The server that has the messages of a restore already, and so must receive it.
     pub stored_on: Option<ServerId>,
     /// `None` if the request is never repeated, and for an update.

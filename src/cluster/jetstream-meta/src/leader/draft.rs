@@ -10,6 +10,7 @@ use subject::Sublist;
 
 use super::subjects::Subjects;
 use crate::change::{Change, EntryWriter};
+use crate::incoming::IncomingReplicas;
 use crate::metadata::ClusterMetadata;
 use crate::planner::{Context, Planner};
 
@@ -29,6 +30,7 @@ pub(super) struct Draft {
     pub(super) metadata: ClusterMetadata,
     /// About how many groups each server leads.
     pub(super) leads: BTreeMap<ServerId, u64>,
+    pub(super) incoming: IncomingReplicas,
     pub(super) rng: Rng,
     /// The lowest number that this leader gives to a stream or group.
     first_number: u64,
@@ -43,6 +45,7 @@ impl Draft {
         Self {
             metadata,
             leads: BTreeMap::new(),
+            incoming: IncomingReplicas::default(),
             rng,
             first_number,
             subjects: Subjects::default(),
@@ -59,8 +62,14 @@ impl Draft {
     ) -> (T, ClusterMetadata, Vec<Change>) {
         let none = Sublist::new();
         let subjects = account.map_or(&none, |account| self.subjects.of(&self.metadata, account));
-        let mut planner =
-            Planner::new(self.metadata.clone(), self.first_number, context, &mut self.leads, &mut self.rng);
+        let mut planner = Planner::new(
+            self.metadata.clone(),
+            self.first_number,
+            context,
+            &mut self.leads,
+            &self.incoming,
+            &mut self.rng,
+        );
         (decide(&mut planner, subjects), planner.metadata, planner.changes)
     }
 

@@ -125,6 +125,12 @@ impl MetaLeader {
             Ok(done) => done,
             Err(error) => return self.replies.after_spread(revision, Effect::Respond(id, Err(error))),
         };
+        if let Request::Update(request) | Request::Restore(request) = request
+            && let [record] = done.streams.as_slice()
+            && request.stored_bytes > 0
+        {
+            self.draft.incoming.admit(&self.draft.metadata, record.id, request.stored_bytes);
+        }
         for risk in &done.plan.risks {
             tracing::warn!("JetStream cluster, on request: {risk}");
         }

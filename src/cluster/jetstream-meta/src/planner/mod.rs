@@ -17,11 +17,12 @@ use raft_group::{BootstrapServer, GroupId, ServerId, StreamId};
 
 pub(crate) use self::servers::VOTERS_MAX;
 use crate::change::{Change, MembershipChange};
+use crate::incoming::IncomingReplicas;
 use crate::metadata::ClusterMetadata;
 use crate::peers::Peers;
 use crate::record::{Dropped, StreamRecord, replicas_of};
 use crate::request::Done;
-use crate::settings::{MetaContext, MetaSettings};
+use crate::settings::{MetaContext, MetaSettings, ServerUsage};
 
 /// The leader's inputs besides the metadata.
 #[derive(Clone, Copy)]
@@ -41,6 +42,9 @@ pub(crate) struct Planner<'a> {
     first_number: u64,
     /// About how many groups each server leads.
     leads: &'a mut BTreeMap<ServerId, u64>,
+    incoming: &'a IncomingReplicas,
+    /// See [`StreamRequest::usage`](crate::StreamRequest::usage).
+    usage: BTreeMap<ServerId, ServerUsage>,
     context: Context<'a>,
     rng: &'a mut Rng,
 }
@@ -51,9 +55,21 @@ impl<'a> Planner<'a> {
         first_number: u64,
         context: Context<'a>,
         leads: &'a mut BTreeMap<ServerId, u64>,
+        incoming: &'a IncomingReplicas,
         rng: &'a mut Rng,
     ) -> Self {
-        Self { metadata, changes: Vec::new(), plan: Plan::default(), first_number, leads, context, rng }
+        let usage = BTreeMap::new();
+        Self {
+            metadata,
+            changes: Vec::new(),
+            plan: Plan::default(),
+            first_number,
+            leads,
+            incoming,
+            usage,
+            context,
+            rng,
+        }
     }
 
     pub(crate) fn change(&mut self, change: Change) {

@@ -185,16 +185,17 @@ impl Planner<'_> {
         Some(bootstrap_server)
     }
 
-    /// Returns the bytes that a server has neither used nor reserved.
+    /// Returns the bytes that a server has neither used nor reserved, and that no new replica is about to use.
     pub(super) fn room(&self, server: &ServerRecord, storage: StorageType) -> u64 {
         let load = self.metadata.load(server.id);
-        let used = self.context.turn.observations.stats(server.id);
-        match storage {
-            StorageType::Memory => {
-                server.info.memory_bytes_max.saturating_sub(load.memory_bytes.max(used.memory_bytes))
-            }
-            StorageType::File => server.info.file_bytes_max.saturating_sub(load.file_bytes.max(used.file_bytes)),
-        }
+        let usage = self.usage.get(&server.id).copied();
+        let usage = usage.unwrap_or_else(|| self.context.turn.observations.stats(server.id));
+        let (max, reserved, used) = match storage {
+            StorageType::Memory => (server.info.memory_bytes_max, load.memory_bytes, usage.memory_bytes),
+            StorageType::File => (server.info.file_bytes_max, load.file_bytes, usage.file_bytes),
+        };
+        let incoming = self.incoming.bytes_for(&self.metadata, server.id, storage);
+        max.saturating_sub(reserved.max(used.saturating_add(incoming)))
     }
 
     /// Whether a server follows the metadata, does not drain, and has a good disk and clock.

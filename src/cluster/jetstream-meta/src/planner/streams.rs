@@ -88,6 +88,7 @@ impl Planner<'_> {
         let config = self.admit(request, subjects, |it| it.update(&request.body, &request.name))?;
         let old = self.find(&request.account, &request.name)?;
         self.check_reachable(&old)?;
+        self.usage.clone_from(&request.usage);
         let is_move = config.placement.is_some() && config.placement != old.config.placement;
         let is_scaling = config.num_replicas != old.config.num_replicas;
         if is_move && is_scaling {

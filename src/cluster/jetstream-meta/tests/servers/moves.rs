@@ -44,6 +44,25 @@ fn a_stream_is_scaled_up_and_down_and_keeps_its_leader() {
 }
 
 #[test]
+fn new_replicas_count_from_their_admission_until_their_servers_have_them() {
+    let mut network = Network::running(3, 1);
+    // Each server has room for 1,000 bytes, and reports that it uses none.
+    let scale = |name| {
+        let mut request = stream_request(config(name, 3));
+        request.stored_bytes = 600;
+        Request::Update(request)
+    };
+    for name in ["A", "B"] {
+        network.create(config(name, 1)).unwrap();
+    }
+    let [first, second] = ["A", "B"].map(|name| network.submit(scale(name)));
+    assert_eq!(code(network.response(second)), 10005);
+    network.response(first).unwrap();
+    network.settle();
+    network.request(scale("B")).unwrap();
+}
+
+#[test]
 fn a_new_placement_moves_only_the_replicas_that_do_not_qualify() {
     let mut network = with_tags(&[&["a"], &["a", "b"], &["a", "b"], &["b"], &["b"], &["c"]], 2).started();
     network.create(tagged("S", 3, &["a"])).unwrap();

@@ -108,7 +108,11 @@ pub(in crate::api) fn plan_peer(call: &mut Call<'_>, cluster: &Cluster, name: &s
     let account = call.admit()?.name().to_owned();
     let stream = name.to_owned();
     let request = match call.decode()? {
-        PlanRequest { update: Some(update), .. } => planned_update(call, cluster, name, update)?,
+        PlanRequest { update: Some(update), .. } => {
+            let update = planned_update(call, cluster, name, update)?;
+            super::streams::with_current_usage(call, cluster, update, respond_with_plan);
+            return Ok(());
+        }
         PlanRequest { peer, evacuate: true, .. } => Request::EvacuatePeer { account, stream, peer },
         PlanRequest { peer, evacuate: false, .. } => Request::RemovePeer { account, stream, peer },
     };
@@ -121,7 +125,7 @@ fn planned_update(
     cluster: &Cluster,
     name: &str,
     update: PlannedUpdate,
-) -> Result<Request, ApiError> {
+) -> Result<Box<jetstream_meta::StreamRequest>, ApiError> {
     let account = call.account()?;
     let metadata = cluster.metadata();
     let old = &metadata.find(account.name(), name).ok_or_else(not_found)?.config;
@@ -130,7 +134,7 @@ fn planned_update(
     let config = StreamConfig { num_replicas, placement, max_bytes, ..(**old).clone() };
     let mut request = call.stream_request(account, name, StreamConfigRequest { config, pedantic: false });
     request.stored_bytes = stored_bytes;
-    Ok(Request::Update(request))
+    Ok(request)
 }
 
 /// `SERVER.PLAN`.

@@ -14,6 +14,7 @@ use monitor_api::Change;
 use server_core::Batch;
 
 use super::envelope::Stage;
+use super::survey::Question;
 use crate::account::JsAccount;
 use crate::api::answer::{Answer, Outcome};
 use crate::api::call::{Call, Deferred};
@@ -108,6 +109,7 @@ impl Call<'_> {
             body,
             client_cluster,
             stored_bytes,
+            usage: Default::default(),
             stored_on: None,
             attempt: None,
         })
@@ -159,11 +161,44 @@ fn begin_update(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Result<()
             if let Some(old) = old {
                 account.admit_scaling(old, body.config.num_replicas.max(1), call.envelope.state.stored_bytes())?;
             }
-            let request = Request::Update(call.stream_request(account, name, body));
-            call.submit_in_stages::<StreamUpdated>(cluster, request);
+            let request = call.stream_request(account, name, body);
+            with_current_usage(call, cluster, request, |call, cluster, request| {
+                call.submit_in_stages::<StreamUpdated>(cluster, request);
+            });
         }
     }
     Ok(())
+}
+
+/// Asks the servers what they hold if an update needs room for new replicas, and then passes the update to `submit`.
+///
+/// Their server heartbeats are not enough. A script may fill streams and scale them before the next one arrives.
+pub(super) fn with_current_usage(
+    call: &mut Call<'_>,
+    cluster: &Cluster,
+    mut update: Box<StreamRequest>,
+    submit: fn(&mut Call<'_>, &Cluster, Request),
+) {
+    let metadata = cluster.metadata();
+    let Some(old) = metadata.find(&update.account, &update.name).filter(|_| update.stored_bytes > 0) else {
+        return submit(call, cluster, Request::Update(update));
+    };
+    let wanted_cluster = match &update.body.config.placement {
+        Some(placement) if !placement.cluster.is_empty() => placement.cluster.as_str(),
+        Some(_) | None => &*old.cluster,
+    };
+    let question = Question { account: update.account.clone(), wants_usage: true, ..Question::default() };
+    let servers = metadata.servers().filter(|it| it.info.cluster == wanted_cluster && cluster.node().is_live(it.id));
+    let questions = servers.map(|server| (server.id, question.clone())).collect();
+    let deferred = call.defer();
+    call.api.survey(cluster, call.batch, questions, move |findings, batch| {
+        update.usage = findings.usage;
+        deferred.resume(batch, |call| {
+            let api = call.api;
+            submit(call, api.cluster()?, Request::Update(update));
+            None
+        });
+    });
 }
 
 /// The response of a stream's leader to a change that the meta group has made.

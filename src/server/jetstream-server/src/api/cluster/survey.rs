@@ -8,7 +8,8 @@ use std::time::Duration;
 use account::AccountName;
 use jetstream_api::leftovers::Leftover;
 use jetstream_api::response::INFOS_MAX;
-use jetstream_api::{StreamInfo, json};
+use jetstream_api::{StorageType, StreamInfo, json};
+use jetstream_meta::ServerUsage;
 use jetstream_meta::take_over::InventoryMessage;
 use parking_lot::Mutex;
 use raft_group::{LinkKind, SILENCE_MAX, ServerId, StreamId};
@@ -36,6 +37,9 @@ pub(in crate::api) struct Question {
     /// The name of the deleted streams to describe; empty for all.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(in crate::api) deleted: Option<String>,
+    /// Whether to report what the streams of all accounts use. A server of 0.7.0 ignores it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(in crate::api) wants_usage: bool,
 }
 
 /// What servers have answered. Each stream is covered by its leader.
@@ -52,10 +56,19 @@ pub(in crate::api) struct Findings {
     /// Deleted streams by server.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(in crate::api) deleted: BTreeMap<String, Vec<Leftover>>,
+    /// The bytes in memory and in files, in the answer of one server.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    own_usage: Vec<u64>,
+    /// The same for all that have answered.
+    #[serde(skip)]
+    pub(super) usage: BTreeMap<ServerId, ServerUsage>,
 }
 
 impl Findings {
-    fn add(&mut self, other: Self) {
+    fn add(&mut self, from: ServerId, other: Self) {
+        if let [memory_bytes, file_bytes] = other.own_usage[..] {
+            self.usage.insert(from, ServerUsage { memory_bytes, file_bytes });
+        }
         self.infos.extend(other.infos);
         self.offline.extend(other.offline);
         for (tier, count) in other.consumers {
@@ -161,7 +174,7 @@ impl Api {
     fn take_findings(&self, number: u64, from: ServerId, findings: Findings, batch: &mut Batch) {
         let is_complete = self.surveys().0.lock().get_mut(&number).is_some_and(|survey| {
             if survey.awaited.remove(&from) {
-                survey.findings.add(findings);
+                survey.findings.add(from, findings);
             }
             survey.awaited.is_empty()
         });
@@ -192,6 +205,10 @@ impl Api {
                 let members = cluster_info(cluster, record, owner.replica_status(batch).as_ref());
                 findings.infos.push(StreamInfo { cluster: Some(members), domain: String::new(), ..info });
             }
+        }
+        if question.wants_usage {
+            let context = self.context();
+            findings.own_usage = [StorageType::Memory, StorageType::File].map(|it| context.usage.bytes(it)).into();
         }
         if cluster.node().link_kind(to) != LinkKind::Direct && !self.is_shared_account(&question.account) {
             return findings;
