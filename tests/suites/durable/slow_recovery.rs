@@ -109,6 +109,31 @@ fn clients_wait_for_the_recovery_and_the_probes_show_its_progress() {
 }
 
 #[test]
+fn the_probes_show_that_the_journal_is_being_replayed() {
+    let config = "listen: 127.0.0.1:@PORT@, http: 127.0.0.1:@HTTP_PORT@, jetstream: { store_dir: \"@DIR@/js\" }";
+    let mut server =
+        Launch::new(Implementation::NatsRs).config(config).ready_patience(PATIENCE).start().expect("it starts");
+    server.stop().expect("it stops");
+    let journal = server.folder().join("js/nats-rs/.journal");
+    std::fs::create_dir_all(&journal).expect("the disk works");
+    let segment = journal.join("0-0123456789abcdef");
+    std::fs::write(&segment, b"").expect("the disk works");
+    let blocked = Blocked::new(segment, server.folder().join("pipe"));
+    let monitor = (server.address().ip(), server.http_port()).into();
+
+    thread::scope(|scope| {
+        let starting = scope.spawn(|| server.restart());
+        let shown = wait_until("the progress", PATIENCE, || {
+            let Ok(probe) = http_get(monitor, "/startupz") else { return Ok(None) };
+            Ok(probe.text().contains("being recovered: replaying the journal, 0 MiB read").then_some(probe.status))
+        });
+        let _pipe = blocked.restore();
+        starting.join().expect("no panic").expect("it starts");
+        assert_eq!(shown.expect("the probe names the step"), 503);
+    });
+}
+
+#[test]
 fn clients_are_let_in_while_streams_are_being_recovered() {
     let (server, blocked) = start_recovering();
     let mut client = Client::connect(&server);

@@ -32,6 +32,8 @@ pub struct ThreadGroup {
     /// Panics that were contained and logged.
     pub faults: AtomicU64,
     pub(crate) unreadable_reads: AtomicU64,
+    /// The bytes that [`crate::read_past_damage`] was asked for, by which a start shows its progress.
+    pub read_bytes: AtomicU64,
     /// [`Member::waits_since`] of each thread.
     waits: Mutex<Vec<Weak<AtomicU64>>>,
     syncs: Mutex<SyncHistory>,

@@ -30,6 +30,7 @@ pub struct Salvaged {
 /// # Errors
 /// The read fails for another reason.
 pub fn read_past_damage(file: &dyn File, buffer: &mut [u8], offset: u64) -> Result<Salvaged> {
+    ThreadGroup::current().read_bytes.fetch_add(buffer.len() as u64, Ordering::Relaxed);
     let error = match file.read_up_to(buffer, offset) {
         Err(error) if error.is_device_fault() => error,
         read => return read.map(|len| Salvaged { len, unreadable_len: 0 }),

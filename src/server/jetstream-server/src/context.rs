@@ -69,7 +69,7 @@ pub(crate) struct JetStreamContext {
     pub(crate) erasures: Erasures,
     /// Held while the files of a stream that was set aside are changed.
     pub(crate) set_aside: parking_lot::Mutex<()>,
-    pub(crate) recovery_progress: RecoveryProgress,
+    pub(crate) recovery_progress: Arc<RecoveryProgress>,
     /// Whether streams were recovered at the start.
     is_recovered: AtomicBool,
     is_stopping: AtomicBool,
@@ -85,6 +85,7 @@ impl JetStreamContext {
         (directory, journal, disk_reserve): (StoreDirectory, Arc<CreationJournal>, Arc<DiskReserve>),
         flusher: Arc<JournalFlusher>,
         membership: Option<Arc<dyn Membership>>,
+        recovery_progress: Arc<RecoveryProgress>,
     ) -> Self {
         Self {
             published: Arc::clone(published),
@@ -106,7 +107,7 @@ impl JetStreamContext {
             deleted: DeletedStreams::default(),
             erasures: Erasures::default(),
             set_aside: Default::default(),
-            recovery_progress: RecoveryProgress::default(),
+            recovery_progress,
             is_recovered: AtomicBool::new(false),
             is_stopping: AtomicBool::new(false),
             membership,

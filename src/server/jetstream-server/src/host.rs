@@ -24,6 +24,7 @@ use crate::disabled_responders::DisabledResponders;
 use crate::journal_flusher::JournalFlusher;
 use crate::leftovers::janitor::Janitor;
 use crate::memory_limit::MemoryLimit;
+use crate::recovery_progress::RecoveryProgress;
 use crate::report::ReportBatches;
 use crate::scrubber::{ScrubCounts, Scrubber};
 use crate::settings::Settings;
@@ -126,12 +127,9 @@ impl JetStream {
         self.context.is_recovered()
     }
 
-    /// Returns how many streams the recovery has handled; `None` before it has found any, and after its end.
-    pub fn recovery_progress(&self) -> Option<String> {
-        if self.is_recovered() {
-            return None;
-        }
-        self.context.recovery_progress.describe()
+    /// Whether clients should still wait, because this server of a cluster is opening its streams with one replica.
+    pub fn is_opening_streams(&self) -> bool {
+        self.cluster().is_some_and(|cluster| cluster.is_opening_streams(&self.context, |account| self.serves(account)))
     }
 
     /// Returns the cluster; `None` on a single server.
@@ -195,6 +193,7 @@ impl JetStream {
         published: &Arc<Published>,
         clock: &Clock,
         load_account: AccountLoader,
+        progress: &Arc<RecoveryProgress>,
     ) -> Result<Self, JetStreamError> {
         tracing::info!("Starting JetStream");
         let budget = &published.memory;
@@ -210,7 +209,7 @@ impl JetStream {
         check_accounts(options, &settings)?;
         let hold = take_hold(&paths, Node::is_wanted(options))?;
         let disk = store_disk(&paths);
-        let flusher = JournalFlusher::open(disk.clone(), &paths)?;
+        let flusher = progress.show_reading("replaying the journal", || JournalFlusher::open(disk.clone(), &paths))?;
         let journal = CreationJournal::new(flusher.journal.clone(), &paths);
         let directory = if paths.layout == Layout::Apart {
             StoreDirectory::of(journal.clone(), paths, settings.keys.clone())
@@ -224,8 +223,10 @@ impl JetStream {
         let reserve = Arc::new(DiskReserve::open(disk, directory.paths(), Node::is_wanted(options)));
         let store = (&*own_dir, settings.keys.as_ref(), &reserve);
         let level = crate::settings::supported_level();
-        let node = Node::is_wanted(options)
-            .then(|| Node::open(options, store, level, budget.replication().clone(), published, clock));
+        let node = progress.show_reading("reading the Raft log", || {
+            Node::is_wanted(options)
+                .then(|| Node::open(options, store, level, budget.replication().clone(), published, clock))
+        });
         let node = node.transpose()?;
         let system_account = options.system_account().map(|name| name.to_string());
         if node.is_some()
@@ -239,7 +240,15 @@ impl JetStream {
             let context = Arc::new_cyclic(|context| {
                 cluster = node.map(|node| Cluster::new(node, context.clone(), api.clone(), load_account));
                 let membership = cluster.clone().map(|cluster| cluster as Arc<dyn Membership>);
-                JetStreamContext::new(settings, published, clock, (directory, journal, reserve), flusher, membership)
+                JetStreamContext::new(
+                    settings,
+                    published,
+                    clock,
+                    (directory, journal, reserve),
+                    flusher,
+                    membership,
+                    Arc::clone(progress),
+                )
             });
             ApiContext::new(Weak::clone(api), context, cluster)
         });
@@ -260,7 +269,8 @@ impl JetStream {
 
     /// Recovers the streams: every one that is there can be used on return. What can't be read stays offline.
     ///
-    /// In a cluster, streams start later: they wait for the other servers, which connect only after this has returned.
+    /// In a cluster, streams start later, because the other servers connect only after this has returned. See
+    /// [`Self::is_opening_streams`].
     ///
     /// # Errors
     /// No threads are to be had.

@@ -12,6 +12,7 @@ use server_core::Published;
 use threads::fault;
 
 use super::cluster::AccountLoader;
+use super::recovery_progress::RecoveryProgress;
 use super::{JetStream, JetStreamError};
 
 /// JetStream while it is on.
@@ -25,6 +26,7 @@ pub struct JetStreamSwitch {
     /// Whether JetStream has stopped in order to start as a new server.
     is_start_due: AtomicBool,
     load_account: AccountLoader,
+    progress: Arc<RecoveryProgress>,
 }
 
 impl std::fmt::Debug for JetStreamSwitch {
@@ -44,6 +46,7 @@ impl JetStreamSwitch {
             may_join_again: true.into(),
             is_start_due: false.into(),
             load_account: Arc::new(load_account),
+            progress: Arc::default(),
         }
     }
 
@@ -64,7 +67,8 @@ impl JetStreamSwitch {
         published: &Arc<Published>,
         clock: &Clock,
     ) -> Result<Arc<JetStream>, JetStreamError> {
-        let jetstream = Arc::new(JetStream::open(options, published, clock, Arc::clone(&self.load_account))?);
+        let jetstream =
+            Arc::new(JetStream::open(options, published, clock, Arc::clone(&self.load_account), &self.progress)?);
         self.running.store(Some(Arc::clone(&jetstream)));
         Ok(jetstream)
     }
@@ -111,6 +115,11 @@ impl JetStreamSwitch {
             return Err(JetStreamError::Thread(error));
         }
         Ok(Some(Recovery(outcome)))
+    }
+
+    /// Returns what the start is doing with the files, also before [`Self::get`] has JetStream.
+    pub fn recovery_progress(&self) -> Option<String> {
+        self.progress.describe()
     }
 
     /// JetStream; `None` if it is off.

@@ -68,13 +68,11 @@ impl Server {
         let (report, ready) = std::sync::mpsc::sync_channel(1);
         let run = move || {
             before_ready(hub.commands.clone());
-            hub.announce();
-            report.send(()).unwrap_or_default();
-            hub.run(inbox, doors)
+            hub.run(inbox, doors, report)
         };
         let hub = threads::tasks::start_thread("hub".to_owned(), || {}, run).map_err(StartError::Thread)?;
         let server = Self { hub: Some(hub), commands, address, client_url, listeners };
-        ready.recv().map_err(|_| StartError::Fault)?;
+        ready.recv().map_err(|_| StartError::Fault)??;
         Ok(server)
     }
 

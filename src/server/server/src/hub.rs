@@ -1,12 +1,13 @@
 //! The owner of options, accounts and listeners: starting, commands, stopping.
 
 use std::path::{Path, PathBuf};
+use std::rc::Rc;
 use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
 use account::ConnectionType;
-use clock::{Clock, Rng};
+use clock::{Clock, Moment, Rng};
 use jetstream_server::{JetStreamSwitch, Recovery};
 use options::{Loaded, LoggingOptions, Options};
 use protocol::ClosedReason;
@@ -57,6 +58,15 @@ const SWEEP_BATCH: u16 = u16::MAX - 2;
 /// How often the hub looks whether they are gone.
 const STOP_POLL: Duration = Duration::from_millis(5);
 
+/// How often the hub looks whether clients still wait for streams.
+const OPENING_POLL: Duration = Duration::from_millis(10);
+
+/// Open ports, with the sessions that their connections get.
+type OpenPorts = Vec<(ConnectionSetup, std::net::TcpListener)>;
+
+/// Receives the outcome of the start.
+pub(crate) type StartReport = std::sync::mpsc::SyncSender<Result<(), StartError>>;
+
 /// A server had to stop because of a fault of its own.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("the server stopped because of an internal fault; see its log")]
@@ -96,6 +106,16 @@ pub(crate) struct Hub {
     pub(crate) recovery: Option<Recovery>,
     /// Lives as long as a preview of a reload runs.
     pub(crate) preview: std::sync::Weak<server_core::ReloadPreview>,
+    waiting_clients: WaitingClients,
+}
+
+/// The ports for clients while they are closed.
+#[derive(Default)]
+struct WaitingClients {
+    /// Hands each network thread its ports; empty once those are open.
+    senders: Vec<oneshot::Sender<OpenPorts>>,
+    /// The end of `recovery_wait`, if that is set.
+    until: Option<Moment>,
 }
 
 impl Hub {
@@ -201,23 +221,50 @@ impl Hub {
             jetstream,
             recovery: None,
             preview: std::sync::Weak::new(),
+            waiting_clients: WaitingClients::default(),
         })
     }
 
     /// Starts all threads but its own, and opens the ports. Returns the network threads.
+    ///
+    /// In a cluster, the ports for clients may stay closed. [`Self::run`] opens them when the streams are open.
     pub(crate) fn start(&mut self) -> Result<Arc<[NetworkThread]>, StartError> {
         // Whoever watches the server sees it recover; clients are let in when everything is there.
         self.start_monitor()?;
         self.start_jetstream()?;
         self.start_resolver()?;
-        let listeners = self.client_ports.open_standard(&self.options, disk::ThreadGroup::current().cores())?;
-        let mut others = self.client_ports.open_others(&self.options)?;
+        let (senders, client_ports) = (0..disk::ThreadGroup::current().cores()).map(|_| oneshot::channel()).unzip();
+        self.waiting_clients.senders = senders;
+        let are_clients_waiting = self.are_clients_waiting();
+        if !are_clients_waiting {
+            self.open_client_ports()?;
+        }
         let for_peers = self.peer_ports.open()?.into_iter();
-        others.extend(for_peers.map(|(kind, listener)| (ConnectionSetup::Peer(PeerSetup::Accepted(kind)), listener)));
-        self.readiness.send_replace(Readiness::Accepting);
-        let doors = self.start_network_threads(listeners, others)?;
+        let for_peers = for_peers.map(|(kind, listener)| (ConnectionSetup::Peer(PeerSetup::Accepted(kind)), listener));
+        if !are_clients_waiting {
+            self.readiness.send_replace(Readiness::Accepting);
+        }
+        let doors = self.start_network_threads(client_ports, for_peers.collect())?;
         self.start_system()?;
         Ok(doors)
+    }
+
+    fn are_clients_waiting(&self) -> bool {
+        if self.waiting_clients.until.is_some_and(|until| until <= self.shared.clock.mono()) {
+            return false;
+        }
+        self.jetstream.get().is_some_and(|jetstream| jetstream.is_opening_streams())
+    }
+
+    /// Gives each network thread a socket of the standard port. The first one also gets the other ports for clients.
+    fn open_client_ports(&mut self) -> Result<(), StartError> {
+        let listeners = self.client_ports.open_standard(&self.options, self.waiting_clients.senders.len())?;
+        let mut others = self.client_ports.open_others(&self.options)?;
+        for (sender, listener) in self.waiting_clients.senders.drain(..).zip(listeners) {
+            // A network thread that has failed stops the server.
+            let _ = sender.send(others.drain(..).chain([(ConnectionSetup::Client, listener)]).collect());
+        }
+        Ok(())
     }
 
     /// Starts JetStream and waits until it has recovered its files, or for `recovery_wait` if that is set.
@@ -235,6 +282,7 @@ impl Hub {
         };
         // Init scripts and reloaders need the process ID during a long recovery too. This server has the store by now.
         self.write_pid_file();
+        self.waiting_clients.until = self.options.jetstream.recovery_wait.map(|wait| clock.mono() + wait);
         let wait = self.options.jetstream.recovery_wait.unwrap_or(Duration::MAX);
         if let Some(outcome) = recovery.wait(wait) {
             return Ok(outcome?);
@@ -269,37 +317,31 @@ impl Hub {
         }
     }
 
-    /// Starts a thread for each socket of the client port. The first one also accepts on all other ports.
+    /// Starts a thread for each receiver of ports for clients. The first one also accepts other servers.
     fn start_network_threads(
         &mut self,
-        listeners: Vec<std::net::TcpListener>,
-        mut others: Vec<(ConnectionSetup, std::net::TcpListener)>,
+        client_ports: Vec<oneshot::Receiver<OpenPorts>>,
+        mut peer_ports: OpenPorts,
     ) -> Result<Arc<[NetworkThread]>, StartError> {
-        let (doors, receivers): (Vec<_>, Vec<_>) = listeners.iter().map(|_| NetworkThread::new()).unzip();
+        let (doors, receivers): (Vec<_>, Vec<_>) = client_ports.iter().map(|_| NetworkThread::new()).unzip();
         let doors: Arc<[NetworkThread]> = doors.into();
-        for (index, (receiver, listener)) in receivers.into_iter().zip(listeners).enumerate() {
+        for (index, (receiver, client_ports)) in receivers.into_iter().zip(client_ports).enumerate() {
             let shared = Arc::clone(&self.shared);
             let doors = Arc::clone(&doors);
             let mut running = self.running.subscribe();
             let readiness = self.readiness.subscribe();
-            let ports: Vec<_> = others.drain(..).chain([(ConnectionSetup::Client, listener)]).collect();
+            let peer_ports = std::mem::take(&mut peer_ports);
             self.start_part(format!("network-{index}"), move || async move {
                 let _diskless = disk::Diskless::begin();
                 let number = u16::try_from(index + 1).unwrap_or(u16::MAX);
                 let context = ThreadContext::new(number, shared, doors[index].clone());
-                for (setup, listener) in ports {
-                    let acceptor = std::rc::Rc::clone(&context);
-                    let doors = Arc::clone(&doors);
-                    let mut readiness = readiness.clone();
-                    // The clients that are still here in lame duck mode need routes and gateways.
-                    let stays = matches!(&setup, ConnectionSetup::Peer(peer) if peer.kind() != PortKind::Leafnode);
-                    let closed = async move {
-                        drop(readiness.wait_for(|readiness| *readiness == Readiness::Leaving && !stays).await)
-                    };
-                    threads::tasks::spawn_local("accept", async move {
-                        crate::accept::accept(&acceptor, listener, doors, setup, closed).await
-                    });
-                }
+                let acceptor = Rc::clone(&context);
+                threads::tasks::spawn_local("ports", async move {
+                    start_accepting(&acceptor, &doors, &readiness, peer_ports);
+                    if let Ok(ports) = client_ports.await {
+                        start_accepting(&acceptor, &doors, &readiness, ports);
+                    }
+                });
                 tokio::select! {
                     () = crate::accept::run(context, receiver) => {}
                     _ = running.wait_for(|running| !running) => {}
@@ -355,7 +397,7 @@ impl Hub {
     }
 
     /// Writes the process files, and logs that the server is ready.
-    pub(crate) fn announce(&mut self) {
+    fn announce(&mut self) {
         tracing::info!("Listening for client connections on {}", self.client_ports.standard());
         if self.shared.proxy_protocol {
             tracing::info!("PROXY protocol enabled for client connections");
@@ -365,11 +407,25 @@ impl Hub {
         tracing::info!("Server is ready");
     }
 
-    /// Handles commands until the server has stopped.
+    /// Lets clients in and announces that, unless they still wait for streams. Returns whether the start has ended.
+    fn finish_start(&mut self) -> Result<bool, StartError> {
+        if !self.waiting_clients.senders.is_empty() {
+            if self.are_clients_waiting() {
+                return Ok(false);
+            }
+            self.open_client_ports()?;
+            self.readiness.send_replace(Readiness::Accepting);
+        }
+        self.announce();
+        Ok(true)
+    }
+
+    /// Handles commands until the server has stopped. `report` gets the outcome of the start; a stop before its end is no error.
     pub(crate) async fn run(
         mut self,
         mut inbox: mpsc::Receiver<HubCommand>,
         doors: Arc<[NetworkThread]>,
+        report: StartReport,
     ) -> Result<(), ServerFault> {
         threads::tasks::spawn_local(
             "topology",
@@ -386,9 +442,22 @@ impl Hub {
         // Waiting for the first tick here would make all commands depend on a timer.
         sweep.reset();
         self.sweep(&mut batch);
+        let mut report = Some(report);
+        let mut started = Ok(());
         loop {
+            if report.is_some() {
+                match self.finish_start() {
+                    Ok(true) => send_report(report.take(), Ok(())),
+                    Ok(false) => {}
+                    Err(error) => {
+                        started = Err(error);
+                        break;
+                    }
+                }
+            }
             let command = tokio::select! {
                 command = inbox.recv() => command,
+                () = tokio::time::sleep(OPENING_POLL), if report.is_some() => continue,
                 _ = sweep.tick() => {
                     self.sweep(&mut batch);
                     continue;
@@ -412,7 +481,37 @@ impl Hub {
                 }
             }
         }
-        self.stop().await
+        let stopped = self.stop().await;
+        send_report(report, started);
+        stopped
+    }
+}
+
+fn send_report(report: Option<StartReport>, outcome: Result<(), StartError>) {
+    if let Some(report) = report {
+        // Its only receiver waits for it.
+        let _ = report.try_send(outcome);
+    }
+}
+
+/// Starts a task on this network thread for each port.
+fn start_accepting(
+    context: &Rc<ThreadContext>,
+    doors: &Arc<[NetworkThread]>,
+    readiness: &watch::Receiver<Readiness>,
+    ports: OpenPorts,
+) {
+    for (setup, listener) in ports {
+        let acceptor = Rc::clone(context);
+        let doors = Arc::clone(doors);
+        let mut readiness = readiness.clone();
+        // The clients that are still here in lame duck mode need routes and gateways.
+        let stays = matches!(&setup, ConnectionSetup::Peer(peer) if peer.kind() != PortKind::Leafnode);
+        let closed =
+            async move { drop(readiness.wait_for(|readiness| *readiness == Readiness::Leaving && !stays).await) };
+        threads::tasks::spawn_local("accept", async move {
+            crate::accept::accept(&acceptor, listener, doors, setup, closed).await
+        });
     }
 }
 

@@ -38,6 +38,21 @@ fn streams_and_consumers_survive_the_death_and_the_stop_of_all_servers() {
 }
 
 #[test]
+fn a_stream_with_one_replica_stores_what_the_first_client_publishes_with_and_without_the_other_servers() {
+    let mut cluster = tagged(3).start().unwrap();
+    cluster.create_stream(&solo_on("SOLO", 0)).unwrap();
+    for (stopped, last) in [(&[0][..], 1), (&[0, 1, 2], 2)] {
+        (0..3).for_each(|index| wait_readyz(&cluster, index));
+        stopped.iter().for_each(|index| cluster.stop(*index).unwrap());
+        cluster.restart(0).unwrap();
+        let mut client = cluster.client(0).unwrap();
+        client.publish("SOLO", "", &[], b"early").unwrap();
+        client.flush().unwrap();
+        wait_held(&cluster, 0, "SOLO", last);
+    }
+}
+
+#[test]
 fn a_server_that_was_away_follows_what_happened_meanwhile() {
     let mut cluster = tagged(3).start().unwrap();
     for stream in [config("KEPT", 3), config("GONE", 3), config("AGAIN", 3), solo_on("SOLO", 2), solo_on("MOVED", 2)] {

@@ -1,7 +1,7 @@
 //! [`MetaOwner`]: the inbox of this server's meta replica, and the thread that runs it.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 use std::thread::JoinHandle;
 
 use arc_swap::ArcSwapOption;
@@ -63,6 +63,8 @@ pub(super) struct MetaOwner {
     leader: ArcSwapOption<ServerId>,
     /// Why the replica does not run.
     failure: Mutex<Option<String>>,
+    /// When the replica had done all that it can do with its own files.
+    read_at: OnceLock<Moment>,
 }
 
 impl MetaOwner {
@@ -89,6 +91,10 @@ impl MetaOwner {
 
     pub(super) fn leader(&self) -> Option<ServerId> {
         self.leader.load().as_deref().copied()
+    }
+
+    pub(super) fn read_at(&self) -> Option<Moment> {
+        self.read_at.get().copied()
     }
 
     pub(super) fn failure(&self) -> Option<String> {
@@ -244,6 +250,7 @@ impl Driver {
         inputs.push(MetaInput::ServersChanged);
         loop {
             let deadline = self.turn(inputs, is_last);
+            owner.read_at.get_or_init(|| clock.mono());
             if is_last {
                 break;
             }

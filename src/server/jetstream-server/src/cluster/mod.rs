@@ -6,6 +6,7 @@
 mod health;
 mod listener;
 mod meta_owner;
+mod opening;
 mod reconciler;
 mod reconciliation;
 mod shared_usage;
@@ -80,6 +81,8 @@ pub(crate) struct Cluster {
     is_draining: AtomicBool,
     removal: OnceLock<Removal>,
     balance_delay: OnceLock<Duration>,
+    /// Whether the start has found a stream with one replica.
+    has_standalone_files: OnceLock<bool>,
     threads: Mutex<Threads>,
 }
 
@@ -105,6 +108,7 @@ impl Cluster {
             is_draining: AtomicBool::new(false),
             removal: OnceLock::new(),
             balance_delay: OnceLock::new(),
+            has_standalone_files: OnceLock::new(),
             threads: Mutex::default(),
         })
     }
@@ -121,6 +125,7 @@ impl Cluster {
     ) -> std::io::Result<()> {
         tracing::info!("Starting JetStream cluster");
         self.balance_delay.get_or_init(|| options.jetstream.balance_delay);
+        self.has_standalone_files.get_or_init(|| opening::has_standalone_files(&context.directory));
         let mut threads = self.threads.lock();
         threads.push(meta_owner::start(self, context, options)?);
         threads.push(reconciler::start(self, context, accounts)?);

@@ -261,6 +261,9 @@ impl Driver {
                 cluster.notify(|listener| listener.handle_lost_quorum(&owner));
             }
         }
+        if !reconciler.core().has_started() {
+            self.context.recovery_progress.record_found(round.names.len());
+        }
         for names in round.names.chunks(ROUND_MAX) {
             if reconciler.has_stopped() {
                 return;

@@ -48,6 +48,7 @@ impl Pass<'_> {
     pub(super) fn reconcile(&self, name: &StreamName, batch: &mut Batch) {
         let reconciliation = self.cluster.reconciler.core().begin(name.clone(), Arc::clone(self.metadata));
         self.perform(reconciliation, batch, &mut |_| None);
+        self.context.recovery_progress.record_done();
     }
 
     /// Performs all actions of a reconciliation. A panic keeps only its name offline.

@@ -240,7 +240,8 @@ impl Reports {
     /// Adds to a probe that fails during the recovery how far that is.
     fn with_progress(&self, mut probe: Probe) -> Probe {
         if !probe.error.is_empty()
-            && let Some(progress) = self.jetstream.get().and_then(|jetstream| jetstream.recovery_progress())
+            && (self.readiness() == Readiness::Starting || self.is_recovering())
+            && let Some(progress) = self.jetstream.recovery_progress()
         {
             probe.error = format!("{}: {progress}", probe.error);
         }
