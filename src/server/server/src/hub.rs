@@ -127,12 +127,7 @@ impl Hub {
         let options = Arc::new(options);
         let identity = Identity::new(options.server.name.as_deref(), clock.wall(), start.git_commit);
         log_banner(&identity, start.file.as_deref(), &digest);
-        for warning in warnings {
-            tracing::warn!("{warning}");
-        }
-        for warning in options::start_warnings(&options) {
-            tracing::warn!("{warning}");
-        }
+        log_warnings(warnings, &options);
         let registry = Registry::new(usize::try_from(options.limits.closed_clients_max).unwrap_or(usize::MAX));
         let tls = PublishedTls::default();
         tls.publish(PreparedTls::read(&options, &clock)?);
@@ -512,6 +507,16 @@ fn start_accepting(
         threads::tasks::spawn_local("accept", async move {
             crate::accept::accept(&acceptor, listener, doors, setup, closed).await
         });
+    }
+}
+
+/// Logs what is doubtful in the configuration file, and in the options that it leads to.
+fn log_warnings(of_file: impl IntoIterator<Item = impl std::fmt::Display>, options: &Options) {
+    for warning in of_file {
+        tracing::warn!("{warning}");
+    }
+    for warning in options::start_warnings(options) {
+        tracing::warn!("{warning}");
     }
 }
 

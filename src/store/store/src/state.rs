@@ -31,6 +31,8 @@ pub struct StreamState {
 pub struct Lost {
     /// Their sequences, as far as they are known.
     pub seqs: SequenceSet,
+    /// How many of them were given up before this start, so that no block has their damage any more.
+    pub earlier_msgs: u64,
     /// Whether some of them may have been deleted before: a block was cut, and the content of the rest is unknown.
     pub is_upper_bound: bool,
     /// Bytes that belong to no valid record. They are kept.

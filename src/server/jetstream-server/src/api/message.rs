@@ -62,8 +62,10 @@ fn remove(call: &mut Call<'_>, stream: &str) -> Outcome<MsgDeleted> {
     let first = call.defer();
     let strictness = call.strictness();
     let mut following = Vec::new();
+    let mut is_erased_by_log = false;
     let (mut outcomes, receipt) = call.run_with_receipt(&owner, |stream, turn| {
         let is_erased = !request.no_erase && stream.config().storage == StorageType::File;
+        is_erased_by_log = is_erased && stream.store().holds_rounds_together();
         let mut deletions = Deletions::new(request);
         let mut add = |next: ApiRequest<'_>, body: &[u8]| {
             let ApiRequest::Stream(StreamVerb::MsgDelete, name) = next else { return None };
@@ -79,6 +81,10 @@ fn remove(call: &mut Call<'_>, stream: &str) -> Outcome<MsgDeleted> {
         outcomes.map(|(deleted, stamp)| deleted.map(|_| stamp)).collect::<Vec<_>>()
     })?;
     let own = outcomes.remove(0);
+    if own.is_err() && is_erased_by_log {
+        // Replicas also erase a message that is not found. The client would not repeat its request if that entry were lost.
+        call.record_change(&owner, receipt, ChangeKind::Stream);
+    }
     for (next, deleted) in following.into_iter().zip(outcomes) {
         next.resume(call.batch, |call| Some(deletion_answer(finish_deletion(call, &owner, deleted, receipt))));
     }

@@ -198,7 +198,11 @@ impl Backup {
                 }
             }
         }
-        let lost = self.owner.follow_up(batch, |stream, _| stream.store().lost().seqs.len()).ok_or_else(ended)?;
+        let lost = self.owner.follow_up(batch, |stream, _| {
+            let lost = stream.store().lost();
+            lost.seqs.len().saturating_sub(lost.earlier_msgs)
+        });
+        let lost = lost.ok_or_else(ended)?;
         let found = || failed(format!("snapshot check detected {lost} bad messages"));
         if lost == 0 { Ok(()) } else { Err(found()) }
     }

@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 use std::ops::{Deref, DerefMut};
 use std::sync::LazyLock;
 
+use store_format::SequenceSet;
 use store_scan::block_scan::Edge;
+use store_scan::lost_record::LostRecord;
 use store_scan::quarantine::Note;
 use store_scan::runs::Runs;
 
@@ -20,7 +22,7 @@ struct Known {
     lost: Lost,
     /// The lost messages that may have been deleted before.
     doubtful: Runs,
-    /// Those that the [`LostRecord`](store_scan::lost_record::LostRecord) has been given.
+    /// Those that the [`LostRecord`] has been given.
     recorded: Runs,
     /// Whether that record has messages that a repair could revive.
     has_record: bool,
@@ -36,6 +38,21 @@ impl Losses {
     pub(super) fn add_doubtful(&mut self, seqs: &Runs) {
         let known = self.0.get_or_insert_default();
         known.doubtful = known.doubtful.union(seqs);
+    }
+
+    /// Reports the messages again that earlier runs have lost, unless they are back.
+    pub(super) fn add_recorded(&mut self, record: &LostRecord, is_live: impl Fn(u64) -> bool) {
+        let known = self.0.get_or_insert_default();
+        let mut recorded = SequenceSet::new();
+        record.sequences.add_to(&mut recorded);
+        let mut earlier = SequenceSet::new();
+        for seq in recorded.iter().filter(|seq| !is_live(*seq) && !known.lost.seqs.contains(*seq)) {
+            earlier.insert(seq);
+        }
+        known.lost.seqs.insert_all(&earlier);
+        known.lost.earlier_msgs = earlier.len();
+        known.lost.is_upper_bound |= !record.doubtful.is_empty();
+        known.recorded = known.recorded.union(&earlier.ranges().collect());
     }
 
     pub(super) fn uncopied(&self, number: u64) -> Option<&Note> {

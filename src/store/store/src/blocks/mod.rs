@@ -17,6 +17,7 @@ mod checkpoint;
 pub(crate) mod compaction;
 mod content;
 mod damage;
+mod dead_record;
 mod durable;
 pub(crate) mod enforcement;
 pub(crate) mod full_disk;

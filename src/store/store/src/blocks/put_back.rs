@@ -23,7 +23,7 @@ use crate::error::Result;
 use crate::file::backing::FileBacking;
 
 impl BlockStore<FileBacking> {
-    /// Keeps those blocks, and continues the record that a start has found. Due before limits or maintenance remove a block.
+    /// Keeps those blocks, and continues and reports the record that a start has found. Due before limits or maintenance remove a block.
     pub(crate) fn resume_lost_record(&mut self) -> Result<()> {
         let files = self.backing.files();
         let read = LostRecord::read(files).and_then(|record| Ok((given_up(files, record.as_ref())?, record)));
@@ -69,6 +69,7 @@ impl BlockStore<FileBacking> {
             }
         }
         self.lost.set_has_record();
+        self.lost.add_recorded(&record, |seq| self.catalog.is_live(seq));
         Ok(())
     }
 

@@ -8,6 +8,7 @@ use store_format::record::{RECORD_LEN_MIN, Record, RecordKind};
 use store_scan::block_scan::Edge;
 
 use super::compaction::last_placeholder;
+use super::dead_record::DeadRecord;
 use super::enforcement::Enforcer;
 use super::limit_tombstones::{LimitTombstones, RemovedBy};
 use super::{Backing, Block, BlockStore, RetiredBlock};
@@ -17,7 +18,8 @@ use crate::removed_ids::RemovedIds;
 use crate::state::Removal;
 
 impl<B: Backing> BlockStore<B> {
-    /// Removes a message; `None` if there is none with this sequence.
+    /// Removes a message; `None` if there is none with this sequence. An erasure still overwrites the record of one that was
+    /// removed before.
     ///
     /// With a full disk the message is gone from memory at once, and the position becomes durable when space returns. A request
     /// calls [`StreamStore::check_removal`](crate::StreamStore::check_removal) first.
@@ -33,6 +35,12 @@ impl<B: Backing> BlockStore<B> {
         let Some(index) = self.catalog.live_index(seq) else {
             if let Some(snapshots) = &mut self.snapshots {
                 snapshots.repair.remove_missing(seq, seq);
+            }
+            if how == Removal::Erase {
+                self.message_holds.erase(seq);
+                if let Some(record) = DeadRecord::find(self, seq)? {
+                    record.erase()?;
+                }
             }
             return Ok(None);
         };
@@ -94,7 +102,7 @@ impl<B: Backing> BlockStore<B> {
     /// The tombstone is synced first. Without it, a crash during the overwrite would leave an invalid record of a
     /// message that still counts as live, and the next start would report a loss. It also outdates the written state,
     /// which lists the message. And the tombstones before it keep away the values that the message has replaced.
-    fn erase(&mut self, number: u64, seqs: &[u64]) -> Result<()> {
+    pub(super) fn erase(&mut self, number: u64, seqs: &[u64]) -> Result<()> {
         if !B::IS_VOLATILE {
             self.sync_now()?;
         }

@@ -90,7 +90,7 @@ fn check_reported(disk: &SimDisk, what: &str) {
     store.stop().expect("the disk works");
     let mut again = open(disk);
     assert_eq!((again.state().last_seq, again.state().msgs), (25, found.len() as u64 + 1), "{what}");
-    assert!(again.lost().seqs.is_empty(), "{what}: it is reported once");
+    assert_eq!(again.lost().seqs.iter().collect::<Vec<u64>>(), missing, "{what}: the report survives a restart");
     assert_eq!(live(&mut again).len(), found.len() + 1, "{what}");
 }
 

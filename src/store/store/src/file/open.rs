@@ -81,7 +81,7 @@ pub(super) fn open(location: StoreLocation, config: StoreConfig, now: Timestamp)
         store.removed_ids = Some(ids).filter(|ids| store.catalog().msgs() > 0 || !ids.is_empty());
     }
     let lost = store.lost();
-    let is_intact = lost.seqs.is_empty() && lost.places.is_empty() && lost.put_back.is_empty();
+    let is_intact = lost.seqs.len() == lost.earlier_msgs && lost.places.is_empty() && lost.put_back.is_empty();
     Enforcer::of(&mut store).enforce_at_start(found.has_ordered_tombstones && is_intact)?;
     store.expire(now)?;
     let limits = AppliedLimits {

@@ -322,6 +322,40 @@ fn an_erased_message_is_not_counted_on_its_subject_after_a_kill() {
 }
 
 #[test]
+fn an_erasure_overwrites_a_message_that_was_removed_before() {
+    let disk = SimDisk::new(1);
+    let location =
+        |disk: &SimDisk| StoreLocation::plain(Arc::new(disk.clone()), Path::new("/js/jetstream/A/streams/S"));
+    let limits = Limits { msgs_max: Some(7), ..Limits::default() };
+    let config = StoreConfig { block_len: 200, limits, ..StoreConfig::new("S") };
+    let mut store = FileStore::open(location(&disk), config.clone(), Timestamp::EPOCH).expect("opens");
+    for seq in 1..=8 {
+        let payload = format!("secret {seq}");
+        let message = NewMessage { subject: b"a", headers: b"", payload: payload.as_bytes() };
+        store.append(message, Timestamp::EPOCH).expect("there is space");
+    }
+    for seq in [3, 8] {
+        store.remove(seq, Removal::Tombstone).expect("the disk works").expect("it was there");
+    }
+    store.stop().expect("the disk works");
+    drop(store);
+    let mut store = FileStore::open(location(&disk), config.clone(), Timestamp::EPOCH).expect("opens again");
+    let holds = |disk: &SimDisk, seq: u64| {
+        let secret = format!("secret {seq}");
+        disk.files().iter().any(|(_, bytes)| bytes.windows(secret.len()).any(|part| part == secret.as_bytes()))
+    };
+    // The limit has removed the first one.
+    for seq in [1, 3, 8] {
+        assert!(holds(&disk, seq), "{seq}");
+        assert_eq!(store.remove(seq, Removal::Erase).expect("the disk works"), None);
+        let after = disk.after_crash(CrashOutcome::Lost);
+        assert!(!holds(&after, seq), "{seq}");
+        let found = FileStore::open(location(&after), config.clone(), Timestamp::EPOCH).expect("opens after a crash");
+        assert_eq!((found.state().msgs, found.state().last_seq, found.lost()), (5, 8, &crate::Lost::default()));
+    }
+}
+
+#[test]
 fn messages_are_found_by_time_beside_blocks_of_erased_ones() {
     let at = |seq: u64| Timestamp::from_nanos(i64::try_from(seq).expect("small") * 1_000_000_000);
     let location = StoreLocation::plain(Arc::new(SimDisk::new(1)), Path::new("/js/jetstream/A/streams/S"));
@@ -611,8 +645,14 @@ fn a_damaged_block_is_kept_beside_before_it_is_handed_over_without_the_damage() 
         }
         let (store, found) = survivors(&location, &config, "handed over");
         assert_eq!((found.len(), store.state().last_seq), (23, 24));
-        assert!(store.lost().seqs.is_empty() && store.lost().places.is_empty(), "{:?}", store.lost());
+        assert!(store.lost().seqs == lost && store.lost().places.is_empty(), "{:?}", store.lost());
     }
+    let (mut store, _) = survivors(&location, &config, "before a purge");
+    store.purge(&crate::Purge::All).expect("the disk works");
+    store.stop().expect("the disk works");
+    drop(store);
+    let store = FileStore::open(location, config, Timestamp::EPOCH).expect("opens");
+    assert!(store.lost().seqs.is_empty(), "the purge would have removed it: {:?}", store.lost());
 }
 
 #[test]
