@@ -24,7 +24,6 @@
 mod consumer;
 mod environment;
 mod header_block;
-mod id_pages;
 mod input;
 #[cfg(test)]
 mod instant_log;
@@ -40,7 +39,6 @@ pub use consumer::{
     REDELIVER_ALL, RESUME_PULLS, Upstream, ack_route, consumer_store_config, is_discarded, switches_info,
 };
 pub use environment::{BatchKind, Environment, Footprint, InterestWatch, PublishLimits, StreamContext};
-pub use id_pages::{IdEntry, IdPages};
 pub use input::{Input, InputKind};
 pub use late_responses::LateResponses;
 pub use occurrence::{Content, Occurrence};

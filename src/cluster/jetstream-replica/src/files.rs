@@ -16,6 +16,7 @@ use store::{
     ConsumerStore, ConsumerStoreConfig, Durability, FileConsumerStore, FileStore, FoundAsset, Label, MemoryStore,
     ReplicaStore, StoreConfig, StoreDirectory, StoreLocation,
 };
+use store_format::message_ids::{FRAME_IDS_MAX, MessageId};
 
 use crate::applied::{Applied, AppliedConsumer, FoundSnapshot, Group, configured};
 use crate::error::LocalFault;
@@ -162,7 +163,7 @@ impl ReplicaFiles {
         let consumers = handed.consumers.into_iter();
         applied.take_over(
             consumers.map(|(config, created, state)| AppliedConsumer::of(&config, created, state)).chain(unsupported),
-            &handed.ids,
+            handed.ids,
         );
         applied.fast_batches = Some(OpenFastBatches::of(handed.fast_batches));
         Ok((applied, handed.subscription_changes))
@@ -181,7 +182,6 @@ impl ReplicaFiles {
         context: &mut StreamContext<'_>,
     ) -> Result<Stream, LocalFault> {
         let config = applied.config().clone();
-        let ids: Vec<_> = applied.message_ids().collect();
         let fast_batches = OpenFastBatches::take(&mut applied.fast_batches);
         let mut unfiled = Vec::new();
         for (_, consumer) in applied.consumers() {
@@ -205,6 +205,7 @@ impl ReplicaFiles {
         let mut stream = match self.location() {
             None => {
                 keep_release_note(&mut applied)?;
+                let ids = applied.id_pages();
                 let mut store = applied.into_store();
                 store.end_applying();
                 store.set_memory_sizes(true);
@@ -212,7 +213,7 @@ impl ReplicaFiles {
                 let account = self.account.clone();
                 let mut stream =
                     Stream::open(StreamParts { config, created, account, domain, store }, context.now.wall)?;
-                stream.set_message_ids(&ids);
+                stream.set_message_ids(ids);
                 stream
             }
             Some(_) => {
@@ -334,14 +335,21 @@ impl ReplicaFiles {
 
     /// Gives the store the IDs of messages that it no longer has, which only the snapshot and the log know.
     fn write_left_ids(&self, applied: &mut Applied, now: Timestamp) -> Result<(), LocalFault> {
-        let mut left: Vec<_> = applied.message_ids().collect();
+        let ids = applied.id_pages();
         let store = applied.store_mut();
-        left.retain(|id| !store.contains(id.seq));
-        // The stream ignores IDs from before its creation, which another server's clock has dated.
-        for id in &mut left {
-            id.time = id.time.max(self.created);
-        }
         store.age_message_ids().and_then(|()| store.age_message_ids())?;
+        let mut left = Vec::new();
+        for id in ids.message_ids() {
+            if store.contains(id.seq) {
+                continue;
+            }
+            if left.len() == FRAME_IDS_MAX {
+                // The last append syncs these too.
+                store.append_message_ids(&std::mem::take(&mut left), now, false)?;
+            }
+            // The stream ignores IDs from before its creation, which another server's clock has dated.
+            left.push(MessageId { time: id.time.max(self.created), ..id });
+        }
         if !left.is_empty() {
             store.append_message_ids(&left, now, true)?;
         }

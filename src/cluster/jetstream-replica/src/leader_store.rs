@@ -13,6 +13,7 @@ use store::{
     UsageChange,
 };
 use store_format::SequenceSet;
+use store_format::id_pages::IdPages;
 use store_format::message_ids::{KeptMessageIds, MessageId};
 use store_format::record::SEQUENCE_MAX;
 use store_format::schedule::{ScheduleEntry, Schedules};
@@ -425,6 +426,10 @@ impl StreamStore for LeaderStore {
         let store = self.applied.store_mut();
         let exists = store.contains(seq) || is_missing || (store.last_seq() < seq && seq <= self.last.0);
         if !exists || self.in_flight.has_removal(seq) {
+            if how == Removal::Erase && (1..=self.last.0).contains(&seq) {
+                // The blocks and the logs of any replica may still have its bytes.
+                self.record(&Change::Remove(seq, how));
+            }
             return Ok(None);
         }
         let is_counted =
@@ -578,8 +583,12 @@ impl StreamStore for LeaderStore {
         self.record(&Change::RevokeIds(from));
     }
 
-    fn message_ids(&mut self) -> Result<KeptMessageIds> {
-        Ok(KeptMessageIds { ids: self.applied.message_ids().collect(), since: None })
+    fn recorded_message_ids(&self) -> IdPages {
+        self.applied.id_pages()
+    }
+
+    fn message_ids(&mut self, _from: Timestamp) -> Result<KeptMessageIds> {
+        Ok(KeptMessageIds::default())
     }
 
     /// Replicas keep every ID of the window, whether or not its message has left.

@@ -3,18 +3,18 @@
 use std::time::Duration;
 
 use clock::Timestamp;
-use jetstream::IdPages;
 use store_format::FormatError;
-use store_format::cursor::{Cursor, put_uvarint};
+use store_format::cursor::Cursor;
+use store_format::id_pages::IdPages;
 use store_format::message_ids::MessageId;
 
-use crate::change::{number, put_time, time};
+use crate::change::number;
 
 /// A queue of IDs, oldest first, including those of messages that were removed. An ID takes its bytes and 24 more.
 ///
 /// Only a leader looks IDs up; it builds its own lookup table from these.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct MessageIds(IdPages);
+pub(crate) struct MessageIds(pub(crate) IdPages);
 
 impl MessageIds {
     /// Adds an ID; sequences and times must not go back.
@@ -45,29 +45,17 @@ impl MessageIds {
         }
     }
 
-    /// Appends their number, then sequence, time, length and bytes of each.
-    pub(crate) fn encode(&self, out: &mut Vec<u8>) {
-        put_uvarint(out, self.0.len() as u64);
-        for (entry, id) in self.0.iter() {
-            put_uvarint(out, entry.seq);
-            put_time(out, entry.time);
-            put_uvarint(out, id.len() as u64);
-            out.extend_from_slice(id);
-        }
-    }
-
+    /// Reads their number, then each of them.
     pub(crate) fn decode(cursor: &mut Cursor<'_>) -> Result<Self, FormatError> {
-        let mut ids = Self::default();
+        let mut ids = IdPages::default();
         for _ in 0..number(cursor)? {
-            let seq = number(cursor)?;
-            let time = time(cursor)?;
-            ids.push(cursor.counted("a message ID")?, seq, time);
+            ids.push_encoded(cursor)?;
         }
-        Ok(ids)
+        Ok(Self(ids))
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = MessageId> + '_ {
-        self.0.iter().map(|(entry, id)| MessageId { id: id.to_vec(), seq: entry.seq, time: entry.time })
+        self.0.message_ids()
     }
 }
 

@@ -5,9 +5,8 @@ use std::time::Duration;
 
 use clock::Timestamp;
 use hashbrown::{DefaultHashBuilder, HashTable};
+use store_format::id_pages::{IdEntry, IdPages};
 use store_format::message_ids::MessageId;
-
-use crate::id_pages::{IdEntry, IdPages};
 
 /// Message ids within a window of time, oldest first.
 ///
@@ -55,6 +54,25 @@ impl Dedupe {
     /// Remembers ids for `window`; not at all if that is zero.
     pub(super) fn new(window: Duration) -> Self {
         Self { window, ..Self::default() }
+    }
+
+    /// Continues with the ids of a replica, whose pages it shares. Only the table takes more memory.
+    pub(super) fn with_ids(window: Duration, entries: IdPages) -> Self {
+        if window.is_zero() {
+            return Self::default();
+        }
+        let left = entries.iter().filter(|(entry, _)| entry.has_left).count();
+        let by_id = HashTable::with_capacity(entries.len());
+        let mut dedupe = Self { window, by_id, entries, left, ..Self::default() };
+        for place in 0..dedupe.entries.len() {
+            dedupe.enter(place);
+        }
+        dedupe
+    }
+
+    /// Returns all ids, oldest first.
+    pub(super) fn into_ids(self) -> IdPages {
+        self.entries
     }
 
     pub(super) fn set_window(&mut self, window: Duration) {
@@ -110,16 +128,21 @@ impl Dedupe {
             **unread = Unread { last_seq: seq, time };
             return;
         }
-        self.remove_id(id);
         let time = self.entries.last().map_or(time, |last| last.time.max(time));
-        let number = number_of(self.entries.len(), self.forgotten);
         // The numbers of all entries must differ in their low bits.
         if self.entries.len() >= u32::MAX as usize || !self.entries.push(id, seq, time) {
             return;
         }
+        self.enter(self.entries.len() - 1);
+    }
+
+    /// Puts an entry into the table, in place of an earlier one with its id. The bytes of that one go when their time has come.
+    fn enter(&mut self, place: usize) {
         let Self { by_id, hasher, entries, forgotten, .. } = self;
+        let id = entries.id(place);
+        let is_same = |number: &u32| entries.id(place_of(*number, *forgotten)) == id;
         let rehash = |number: &u32| hasher.hash_one(entries.id(place_of(*number, *forgotten)));
-        by_id.insert_unique(hasher.hash_one(id), number, rehash);
+        by_id.entry(hasher.hash_one(id), is_same, rehash).insert(number_of(place, *forgotten));
         debug_assert!(by_id.len() <= entries.len(), "the table has no forgotten ID");
     }
 
@@ -148,8 +171,8 @@ impl Dedupe {
     }
 
     fn leave_at(&mut self, place: usize) -> Option<MessageId> {
-        let entry = self.entries.get_mut(place).filter(|entry| !entry.has_left)?;
-        entry.has_left = true;
+        self.entries.get(place).filter(|entry| !entry.has_left)?;
+        self.entries.set_left(place);
         self.left += 1;
         debug_assert!(self.left <= self.entries.len(), "a message leaves the stream once");
         self.message_id(place)
@@ -163,11 +186,6 @@ impl Dedupe {
     /// How many remembered ids are those of messages that have left the stream.
     pub(super) fn left_len(&self) -> usize {
         self.left
-    }
-
-    /// All ids, oldest first.
-    pub(super) fn all(&self) -> Vec<MessageId> {
-        (0..self.entries.len()).filter_map(|place| self.message_id(place)).collect()
     }
 
     /// Forgets the ids of messages from a sequence on, which were not stored after all.
@@ -209,15 +227,6 @@ impl Dedupe {
             found.remove();
         }
         self.left -= usize::from(entry.has_left);
-    }
-
-    /// Takes an id out of the table; its bytes go when their time has come.
-    fn remove_id(&mut self, id: &[u8]) {
-        let hash = self.hasher.hash_one(id);
-        let Self { by_id, entries, forgotten, .. } = self;
-        if let Ok(found) = by_id.find_entry(hash, |number| entries.id(place_of(*number, *forgotten)) == id) {
-            found.remove();
-        }
     }
 }
 

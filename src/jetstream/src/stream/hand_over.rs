@@ -7,7 +7,7 @@ use clock::Timestamp;
 use jetstream_api::{ConsumerConfig, StreamConfig};
 use store::StreamStore;
 use store_format::consumer::ConsumerState;
-use store_format::message_ids::MessageId;
+use store_format::id_pages::IdPages;
 
 use super::{FastBatchProgress, Stream, SubscriptionChange};
 use crate::environment::StreamContext;
@@ -21,7 +21,7 @@ pub struct HandedOver {
     /// The consumers with their creation times, and their states if they have any.
     pub consumers: Vec<(ConsumerConfig, Timestamp, Option<ConsumerState>)>,
     /// The message IDs of the duplicate window, oldest first.
-    pub ids: Vec<MessageId>,
+    pub ids: IdPages,
     /// The open fast batches by ID.
     pub fast_batches: BTreeMap<Vec<u8>, FastBatchProgress>,
     /// The subscriptions of mirrors and sources that end.
@@ -57,17 +57,14 @@ impl Stream {
             config: Arc::unwrap_or_clone(self.config),
             store: self.store,
             consumers,
-            ids: self.dedupe.all(),
+            ids: self.dedupe.into_ids(),
             fast_batches,
             subscription_changes,
         })
     }
 
     /// Replaces the message IDs of a stream in memory by those of the replica that it continues, oldest first.
-    pub fn set_message_ids(&mut self, ids: &[MessageId]) {
-        self.dedupe = super::Dedupe::new(self.dedupe.window());
-        for id in ids.iter() {
-            self.dedupe.insert(&id.id, id.seq, id.time);
-        }
+    pub fn set_message_ids(&mut self, ids: IdPages) {
+        self.dedupe = super::Dedupe::with_ids(self.dedupe.window(), ids);
     }
 }

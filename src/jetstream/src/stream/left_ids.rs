@@ -9,7 +9,7 @@
 
 use clock::Timestamp;
 use store::{RemovedId, StreamStore};
-use store_format::message_ids::{KeptMessageIds, MessageId};
+use store_format::message_ids::MessageId;
 
 use super::dedupe::Dedupe;
 use crate::header_block::Fields;
@@ -25,23 +25,21 @@ pub(super) struct LeftIds {
 }
 
 impl LeftIds {
-    /// Returns the ids of all messages that have left, in the order of their sequences.
+    /// Returns the ids of all messages that have left, in the order of their sequences. Of those that the store keeps, it leaves out
+    /// the ones from before `from`.
     pub(super) fn read(
         &mut self,
         store: &mut dyn StreamStore,
         last_seq: u64,
-        created: Timestamp,
-    ) -> store::Result<Vec<MessageId>> {
-        let KeptMessageIds { mut ids, since } = store.message_ids()?;
-        self.aged = since;
-        // Another server may have deleted the stream and created one of the same name.
-        ids.retain(|id| id.seq <= last_seq && id.time >= created);
+        from: Timestamp,
+    ) -> store::Result<impl Iterator<Item = MessageId> + use<>> {
+        let mut kept = store.message_ids(from)?;
+        self.aged = kept.since;
         self.add_removed(store);
-        ids.extend_from_slice(&self.new);
-        ids.sort_unstable_by_key(|id| id.seq);
-        // After a kill, the limits remove some messages a second time.
-        ids.dedup_by_key(|id| id.seq);
-        Ok(ids)
+        for MessageId { id, seq, time } in &self.new {
+            kept.add(id, *seq, *time);
+        }
+        Ok(kept.into_ordered().take_while(move |id| id.seq <= last_seq))
     }
 
     /// Takes the ids of messages that have left the stream. [`Self::keep`] is due before the removals are written.

@@ -54,9 +54,7 @@ impl Stream {
 
     /// Takes the message ids of the window from a replica, which knows all of them without reading messages.
     fn recover_from_replica(&mut self, schedules_from: u64, now: Timestamp) -> Result<(), store::Error> {
-        for id in self.store.message_ids()?.ids {
-            self.dedupe.insert(&id.id, id.seq, id.time);
-        }
+        self.set_message_ids(self.store.recorded_message_ids());
         let mut next = schedules_from.max(1);
         while next <= self.last.seq
             && let Some(message) = self.store.load_next(&[], next)?
@@ -86,7 +84,9 @@ impl Stream {
             return Ok(());
         }
         let created = self.config.first_created().unwrap_or(self.created);
-        let mut left = self.left_ids.read(self.store.as_mut(), self.last.seq, created)?.into_iter().peekable();
+        // Another server may have deleted the stream and created one of the same name.
+        let from = created.max(now - window);
+        let mut left = self.left_ids.read(self.store.as_mut(), self.last.seq, from)?.peekable();
         let mut dedupe = Dedupe::new(window);
         let loaded = &mut self.loaded;
         while next <= last_seq && self.store.load_next_into(&[], next, loaded)? {

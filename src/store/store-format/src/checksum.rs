@@ -74,6 +74,25 @@ impl Hasher {
         }
         hasher.finalize64().to_le_bytes()
     }
+
+    /// Begins a checksum of parts that are not in memory at the same time.
+    pub(crate) fn begin(&self) -> RunningChecksum {
+        RunningChecksum(HighwayHasher::new(self.key))
+    }
+}
+
+/// [`Hasher::checksum`] of the parts so far.
+#[derive(Debug)]
+pub(crate) struct RunningChecksum(HighwayHasher);
+
+impl RunningChecksum {
+    pub(crate) fn append(&mut self, part: &[u8]) {
+        self.0.append(part);
+    }
+
+    pub(crate) fn finish(self) -> Checksum {
+        self.0.finalize64().to_le_bytes()
+    }
 }
 
 #[cfg(test)]

@@ -15,7 +15,7 @@ use std::fmt;
 use aes::Aes256;
 use aes_gcm::AesGcm;
 use aes_gcm::aead::consts::U16;
-use aes_gcm::aead::{Aead, KeyInit};
+use aes_gcm::aead::{AeadInOut, KeyInit};
 use chacha20::XChaCha20;
 use chacha20::cipher::{KeyIvInit, StreamCipher, StreamCipherSeek};
 use chacha20poly1305::XChaCha20Poly1305;
@@ -32,6 +32,8 @@ pub const LOG_KEY_FILES: [&str; 2] = ["log.key", "log.key.copy"];
 pub const LOG_KEY_CONTEXT: (&str, &str) = ("$SYS", "raft log");
 const TAG_LEN: usize = 16;
 const NONCE_LEN_MAX: usize = 24;
+/// The most that sealing adds to a file.
+pub(crate) const SEALING_LEN_MAX: usize = NONCE_LEN_MAX + TAG_LEN;
 
 /// The ciphers of a store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,32 +61,32 @@ impl Cipher {
         self.nonce_len() + SEED_LEN + TAG_LEN
     }
 
-    fn seal(self, key: &[u8; SEED_LEN], nonce: &[u8], plain: &[u8]) -> Result<Vec<u8>, FormatError> {
+    fn seal(self, key: &[u8; SEED_LEN], nonce: &[u8], mut bytes: Vec<u8>) -> Result<Vec<u8>, FormatError> {
         let sealed = match self {
             Self::ChaCha => {
                 let nonce: &[u8; 24] = nonce.try_into().map_err(|_| FormatError::Decrypt)?;
-                XChaCha20Poly1305::new(key.into()).encrypt(nonce.into(), plain)
+                XChaCha20Poly1305::new(key.into()).encrypt_in_place(nonce.into(), &[], &mut bytes)
             }
             Self::Aes => {
                 let nonce: &[u8; 16] = nonce.try_into().map_err(|_| FormatError::Decrypt)?;
-                AesGcm::<Aes256, U16>::new(key.into()).encrypt(nonce.into(), plain)
+                AesGcm::<Aes256, U16>::new(key.into()).encrypt_in_place(nonce.into(), &[], &mut bytes)
             }
         };
-        sealed.map_err(|_| FormatError::Decrypt)
+        sealed.map(|()| bytes).map_err(|_| FormatError::Decrypt)
     }
 
-    fn open(self, key: &[u8; SEED_LEN], nonce: &[u8], sealed: &[u8]) -> Result<Vec<u8>, FormatError> {
-        let plain = match self {
+    fn open(self, key: &[u8; SEED_LEN], nonce: &[u8], mut bytes: Vec<u8>) -> Result<Vec<u8>, FormatError> {
+        let opened = match self {
             Self::ChaCha => {
                 let nonce: &[u8; 24] = nonce.try_into().map_err(|_| FormatError::Decrypt)?;
-                XChaCha20Poly1305::new(key.into()).decrypt(nonce.into(), sealed)
+                XChaCha20Poly1305::new(key.into()).decrypt_in_place(nonce.into(), &[], &mut bytes)
             }
             Self::Aes => {
                 let nonce: &[u8; 16] = nonce.try_into().map_err(|_| FormatError::Decrypt)?;
-                AesGcm::<Aes256, U16>::new(key.into()).decrypt(nonce.into(), sealed)
+                AesGcm::<Aes256, U16>::new(key.into()).decrypt_in_place(nonce.into(), &[], &mut bytes)
             }
         };
-        plain.map_err(|_| FormatError::Decrypt)
+        opened.map(|()| bytes).map_err(|_| FormatError::Decrypt)
     }
 }
 
@@ -143,7 +145,7 @@ impl AssetKey {
     ) -> Result<Self, FormatError> {
         let truncated = FormatError::Truncated { part: "the key file" };
         let (nonce_bytes, sealed) = file.split_at_checked(cipher.nonce_len()).ok_or(truncated)?;
-        let plain = cipher.open(&server_key.wrapping_key(account, context), nonce_bytes, sealed)?;
+        let plain = cipher.open(&server_key.wrapping_key(account, context), nonce_bytes, sealed.to_vec())?;
         let seed = plain.try_into().map_err(|_| FormatError::Decrypt)?;
         let mut nonce = [0; NONCE_LEN_MAX];
         if let Some(target) = nonce.get_mut(..nonce_bytes.len()) {
@@ -157,7 +159,7 @@ impl AssetKey {
     /// # Errors
     /// [`FormatError::Decrypt`] if the cipher refuses, which it does for no input of this length.
     pub fn to_file(&self, server_key: &ServerKey, account: &str, context: &str) -> Result<Vec<u8>, FormatError> {
-        let sealed = self.cipher.seal(&server_key.wrapping_key(account, context), self.nonce(), &self.seed)?;
+        let sealed = self.cipher.seal(&server_key.wrapping_key(account, context), self.nonce(), self.seed.to_vec())?;
         Ok([self.nonce(), &sealed].concat())
     }
 
@@ -174,11 +176,19 @@ impl AssetKey {
     /// # Errors
     /// [`FormatError::Decrypt`] if the cipher refuses the length (beyond 64 GiB).
     pub fn seal(&self, plain: &[u8]) -> Result<Vec<u8>, FormatError> {
+        let mut bytes = Vec::with_capacity(plain.len() + SEALING_LEN_MAX);
+        bytes.extend_from_slice(plain);
+        self.seal_in_place(bytes)
+    }
+
+    /// As [`AssetKey::seal`], without a copy if `plain` has room for [`SEALING_LEN_MAX`] more bytes.
+    pub(crate) fn seal_in_place(&self, plain: Vec<u8>) -> Result<Vec<u8>, FormatError> {
         let mut nonce = [0; NONCE_LEN_MAX];
         clock::Rng::secret_bytes(&mut nonce);
         let nonce = nonce.get(..self.cipher.nonce_len()).unwrap_or(&nonce);
-        let sealed = self.cipher.seal(&self.seed, nonce, plain)?;
-        Ok([nonce, &sealed].concat())
+        let mut sealed = self.cipher.seal(&self.seed, nonce, plain)?;
+        sealed.splice(..0, nonce.iter().copied());
+        Ok(sealed)
     }
 
     /// Opens what [`AssetKey::seal`] made.
@@ -186,9 +196,16 @@ impl AssetKey {
     /// # Errors
     /// [`FormatError`]: too short, damaged, or sealed with another key.
     pub fn unseal(&self, file: &[u8]) -> Result<Vec<u8>, FormatError> {
-        let truncated = FormatError::Truncated { part: "the nonce" };
-        let (nonce, sealed) = file.split_at_checked(self.cipher.nonce_len()).ok_or(truncated)?;
-        self.cipher.open(&self.seed, nonce, sealed)
+        self.unseal_in_place(file.to_vec())
+    }
+
+    /// As [`AssetKey::unseal`], without a copy.
+    pub(crate) fn unseal_in_place(&self, mut file: Vec<u8>) -> Result<Vec<u8>, FormatError> {
+        if file.len() < self.cipher.nonce_len() {
+            return Err(FormatError::Truncated { part: "the nonce" });
+        }
+        let nonce: Vec<u8> = file.drain(..self.cipher.nonce_len()).collect();
+        self.cipher.open(&self.seed, &nonce, file)
     }
 
     /// Encrypts or decrypts a part of a block file in place; `offset` is where the part starts in the file.

@@ -28,6 +28,7 @@ pub mod cursor;
 mod error;
 pub mod high_water;
 pub mod home;
+pub mod id_pages;
 pub mod index;
 mod index_subjects;
 pub mod inventory;

@@ -1,7 +1,7 @@
 //! Our own files `message-ids` and `message-ids.old`: the ids of messages that left a stream inside its duplicate window.
 //!
 //! New ids are appended to `message-ids`. When that has grown for as long as the window lasts, it becomes `message-ids.old`,
-//! and the ids in the file that it replaces no longer count. Both have frames, each appended by one write:
+//! and the ids in the file that it replaces no longer count. Both consist of frames:
 //!
 //! | part | content |
 //! |---|---|
@@ -12,13 +12,22 @@
 //! An entry is the id (uvarint length, bytes), the sequence (uvarint) and the time when the message was stored (varint,
 //! nanoseconds since 1970). Reading ends at the first frame that is not whole: a crash has cut it off.
 
+use std::collections::BTreeMap;
+
 use clock::Timestamp;
 
 use crate::FormatError;
 use crate::checksum::{CHECKSUM_LEN, Hasher};
 use crate::cursor::{Cursor, put_uvarint, put_varint};
+use crate::id_pages::IdPages;
 
 const FRAME_HEAD_LEN: usize = 4 + CHECKSUM_LEN;
+
+/// How many IDs belong into one frame at most. A reader holds a frame in memory twice.
+pub const FRAME_IDS_MAX: usize = 256;
+
+/// [`KeptMessageIds`] sorts the IDs of so many sequences at a time.
+const SORTED_SEQS: u64 = 256;
 
 /// The id of a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,10 +49,27 @@ pub struct MessageIds {
 /// What both files hold.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KeptMessageIds {
-    /// The ids, as they were given.
-    pub ids: Vec<MessageId>,
+    /// The ids by their range of sequences. Messages leave a stream in any order, and sorting all ids would take a copy of them.
+    ranges: BTreeMap<u64, IdPages>,
     /// When `message-ids` was begun; without it, when the last ids of `message-ids.old` were written.
     pub since: Option<Timestamp>,
+}
+
+impl KeptMessageIds {
+    pub fn add(&mut self, id: &[u8], seq: u64, time: Timestamp) {
+        self.ranges.entry(seq / SORTED_SEQS).or_default().push(id, seq, time);
+    }
+
+    /// Returns the ids in the order of their sequences, and frees their memory on the way.
+    pub fn into_ordered(self) -> impl Iterator<Item = MessageId> {
+        self.ranges.into_values().flat_map(|range| {
+            let mut ids: Vec<_> = range.message_ids().collect();
+            ids.sort_by_key(|id| id.seq);
+            // After a kill, the limits remove some messages a second time.
+            ids.dedup_by_key(|id| id.seq);
+            ids
+        })
+    }
 }
 
 /// The checksums of a stream's files.
@@ -111,6 +137,15 @@ fn next_body<'a>(cursor: &mut Cursor<'a>, hasher: &Hasher) -> Option<&'a [u8]> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn kept_ids_come_in_the_order_of_their_sequences_and_once() {
+        let mut kept = KeptMessageIds::default();
+        for seq in [9000, 7, 4096, 4095, 7, 8000] {
+            kept.add(b"id", seq, Timestamp::EPOCH);
+        }
+        assert_eq!(Vec::from_iter(kept.into_ordered().map(|id| id.seq)), [7, 4095, 4096, 8000, 9000]);
+    }
 
     #[test]
     fn a_file_that_is_cut_anywhere_keeps_its_whole_frames() {

@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use store_format::checksum::Hasher;
-use store_format::snapshot::StoreSnapshot;
+use store_format::snapshot::{SnapshotIds, SnapshotPieces, StoreSnapshot};
 
 use crate::blocks::{Content, Hold, Parsed, verify_block};
-use crate::error::{Error, Result};
+use crate::error::Result;
 use crate::file::FileBacking;
 use crate::location::StoreLocation;
-use crate::snapshot_write::SNAPSHOT;
+use crate::snapshot_write::snapshot_pieces;
 
 /// A snapshot that is not written to a file, with access to its blocks from any thread. The store continues meanwhile.
 #[derive(Debug)]
@@ -26,16 +26,15 @@ impl HeldSnapshot {
         &self.snapshot
     }
 
-    /// The snapshot's bytes, not encrypted.
-    pub fn encode(&self) -> Result<Vec<u8>> {
-        let bytes = self.snapshot.encode(&Hasher::named(&self.stream), None);
-        bytes.map_err(|source| Error::Format { file: SNAPSHOT.to_owned(), source })
+    /// The snapshot's bytes, not encrypted, with the message IDs that the replica has left out of its own.
+    pub fn encode(&self, ids: SnapshotIds) -> Result<SnapshotPieces> {
+        snapshot_pieces(&self.snapshot, Some(ids), &self.stream, None)
     }
 
     /// The records of a block, decrypted, uncompressed and verified. `copy` is from [`crate::ReplicaStore::copy_block`].
     ///
     /// # Errors
-    /// [`Error::Format`] if the snapshot has no such block, or the block is damaged; the disk fails.
+    /// [`crate::Error::Format`] if the snapshot has no such block, or the block is damaged; the disk fails.
     pub fn read_block(&self, number: u64, copy: Option<Vec<u8>>) -> Result<Vec<u8>> {
         let hasher = Hasher::for_block(&self.stream, number);
         let len_max = usize::try_from(self.snapshot.tail_len).ok().filter(|_| number == self.snapshot.index.last_block);

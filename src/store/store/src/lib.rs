@@ -54,6 +54,7 @@ mod meta_pair;
 mod model_tests;
 mod per_subject;
 mod permit;
+mod pieces;
 mod placement;
 mod removed_ids;
 mod replica_store;

@@ -7,12 +7,13 @@ use disk::Disk;
 use store_format::FormatError;
 use store_format::checksum::Hasher;
 use store_format::cipher::AssetKey;
-use store_format::snapshot::StoreSnapshot;
+use store_format::snapshot::{SnapshotIds, SnapshotPieces, StoreSnapshot};
 use store_scan::paths::{META, SUM};
 
 use crate::error::{Error, Result};
 use crate::location::StoreLocation;
 use crate::permit::Permit;
+use crate::pieces::replace_file;
 use crate::sync_request::{SyncRequest, Unsynced, sync_side_by_side};
 
 /// The name of the file, in our own directory of the stream.
@@ -52,6 +53,13 @@ pub(crate) enum SnapshotFailure {
 }
 
 impl SnapshotWrite {
+    /// Adds the message IDs that the replica has left out of its bytes.
+    #[must_use]
+    pub fn with_ids(mut self, ids: SnapshotIds) -> Self {
+        self.snapshot.ids = Some(ids);
+        self
+    }
+
     /// Syncs the blocks, writes the snapshot to a temporary file, syncs and renames that, and syncs the directory.
     #[must_use]
     pub fn run(mut self) -> SnapshotOutcome {
@@ -61,14 +69,25 @@ impl SnapshotWrite {
     }
 
     fn write(&self) -> Result<u64> {
-        let bytes = self.snapshot.encode(&Hasher::named(&self.stream), self.key.as_ref());
-        let bytes = bytes.map_err(|source| Error::Format { file: SNAPSHOT.to_owned(), source })?;
+        let pieces = snapshot_pieces(&self.snapshot, self.snapshot.ids.clone(), &self.stream, self.key.as_ref())?;
+        let len = pieces.file_len();
         if self.is_first {
             sync_new_replica(&*self.disk, &self.stream_dir, &self.dir)?;
         }
-        self.disk.replace(&self.dir.join(SNAPSHOT), &bytes)?;
-        Ok(bytes.len() as u64)
+        replace_file(&*self.disk, &self.dir.join(SNAPSHOT), pieces.map(Ok))?;
+        Ok(len)
     }
+}
+
+/// As [`SnapshotPieces::new`], for the file of `stream`.
+pub(crate) fn snapshot_pieces(
+    snapshot: &StoreSnapshot,
+    ids: Option<SnapshotIds>,
+    stream: &str,
+    key: Option<&AssetKey>,
+) -> Result<SnapshotPieces> {
+    let pieces = SnapshotPieces::new(snapshot, ids, &Hasher::named(stream), key);
+    pieces.map_err(|source| Error::Format { file: SNAPSHOT.to_owned(), source })
 }
 
 /// Makes the directories and the metadata of a replica durable, before it gets a snapshot of its own or of its leader.

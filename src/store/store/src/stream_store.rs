@@ -2,6 +2,7 @@
 
 use clock::Timestamp;
 use store_format::SequenceSet;
+use store_format::id_pages::IdPages;
 use store_format::message_ids::{KeptMessageIds, MessageId};
 use store_format::schedule::{ScheduleEntry, Schedules};
 use store_format::sources::{SourceEntry, Sources};
@@ -203,8 +204,13 @@ macro_rules! stream_store {
             /// Records the stream's configuration, after [`StreamStore::update_config`].
             fn record_config(&mut self, _json: &[u8]) {}
 
-            /// Records the message ID of the last sequence. [`StreamStore::message_ids`] returns all of the duplicate window.
+            /// Records the message ID of the last sequence.
             fn record_message_id(&mut self, _id: &[u8], _now: Timestamp) {}
+
+            /// Returns the recorded message IDs of the duplicate window, oldest first.
+            fn recorded_message_ids(&self) -> IdPages {
+                IdPages::default()
+            }
 
             /// Takes back the message IDs from a sequence on, because their messages were rejected after all.
             fn revoke_message_ids(&mut self, _from: u64) {}
@@ -364,7 +370,7 @@ stream_store! {
     fn set_source(&mut self, name: &[u8], seq: u64, identity: &[u8]);
     fn append_message_ids(&mut self, ids: &[MessageId], now: Timestamp, is_synced: bool) -> Result<()>;
     fn age_message_ids(&mut self) -> Result<()>;
-    fn message_ids(&mut self) -> Result<KeptMessageIds>;
+    fn message_ids(&mut self, from: Timestamp) -> Result<KeptMessageIds>;
     read fn load_seq(&mut self, seq: u64) -> Result<Option<StoredMessage>>;
     read fn load_next(&mut self, filters: &[Filter], from: u64) -> Result<Option<StoredMessage>>;
     read fn load_previous(&mut self, filters: &[Filter], from: u64) -> Result<Option<StoredMessage>>;

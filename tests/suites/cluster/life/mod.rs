@@ -5,6 +5,7 @@ mod adoption;
 mod going_back;
 mod growth;
 mod leaving;
+mod message_ids;
 mod moves;
 mod mqtt;
 mod orphans;

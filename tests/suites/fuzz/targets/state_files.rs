@@ -7,7 +7,7 @@ use store_format::checksum::Hasher;
 use store_format::consumer::ConsumerState;
 use store_format::index::Index;
 use store_format::schedule::Schedules;
-use store_format::snapshot::StoreSnapshot;
+use store_format::snapshot::{SnapshotReader, StoreSnapshot};
 use store_format::sources::Sources;
 use store_format::ttl::Expiries;
 use store_format::{message_ids, meta, sequence_set};
@@ -32,7 +32,14 @@ pub fn run_snapshot(body: &[u8]) {
         return;
     };
     let again = snapshot.encode(&hasher, None).expect("nothing is sealed");
-    assert_eq!(StoreSnapshot::decode(&again, &hasher, None), Ok(snapshot), "the mark comes back");
+    assert_eq!(StoreSnapshot::decode(&again, &hasher, None), Ok(snapshot.clone()), "the mark comes back");
+    let mut reader =
+        SnapshotReader::new(again.len() as u64, hasher, |replica| replica.first().copied().map(usize::from));
+    again.chunks(7).for_each(|piece| reader.push(piece));
+    if let Ok(apart) = reader.finish(None) {
+        assert_eq!(apart.index, snapshot.index, "only the message IDs are kept apart");
+        apart.encode(&hasher, None).expect("nothing is sealed");
+    }
 }
 
 /// An entry of a stream's log.

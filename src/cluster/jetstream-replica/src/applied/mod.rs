@@ -18,6 +18,7 @@ use store::{
     StoreConfig, StoredMessage, StreamStore,
 };
 use store_format::consumer::ConsumerState;
+use store_format::id_pages::IdPages;
 use store_format::message_ids::MessageId;
 
 use crate::change::{Change, ConsumerChange, StreamEntry, later};
@@ -29,7 +30,7 @@ pub use digest::Digest;
 pub(crate) use digest::hash;
 pub(crate) use lineage::{GroupPoint, Lineage};
 pub use snapshot::{FoundSnapshot, Group};
-pub(crate) use snapshot::{describe_snapshot, snapshotted_consumers};
+pub(crate) use snapshot::{describe_snapshot, find_ids, snapshotted_consumers};
 
 /// The place of an entry in a log.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -278,16 +279,16 @@ impl Applied {
     }
 
     /// Takes the consumers and message IDs of a stream that had one replica.
-    pub(crate) fn take_over(&mut self, consumers: impl Iterator<Item = AppliedConsumer>, ids: &[MessageId]) {
+    pub(crate) fn take_over(&mut self, consumers: impl Iterator<Item = AppliedConsumer>, ids: IdPages) {
         self.store.set_reports_removed(false);
         while self.store.next_removed().is_some() {}
         for (slot, consumer) in (1..).zip(consumers) {
             self.put_consumer(slot, consumer);
         }
-        for id in ids {
-            self.time = self.time.max(id.time);
-            self.ids.push(&id.id, id.seq, self.time);
+        if let Some(newest) = ids.last() {
+            self.time = self.time.max(newest.time);
         }
+        self.ids = MessageIds(ids);
     }
 
     pub(crate) fn into_store(self) -> Box<dyn ReplicaStore> {
@@ -531,6 +532,11 @@ impl Applied {
     /// The message IDs of the duplicate window, oldest first.
     pub fn message_ids(&self) -> impl Iterator<Item = MessageId> + '_ {
         self.ids.iter()
+    }
+
+    /// The same without a copy: the result shares their pages.
+    pub(crate) fn id_pages(&self) -> IdPages {
+        self.ids.0.clone()
     }
 
     /// The memory of the message IDs.

@@ -29,7 +29,8 @@ use store::{
 };
 use store_format::consumer::ConsumerState;
 use store_format::cursor::{Cursor, put_counted, put_uvarint};
-use store_format::snapshot::StoreSnapshot;
+use store_format::id_pages::IdPages;
+use store_format::snapshot::{SnapshotIds, StoreSnapshot};
 use store_format::{FormatError, SequenceSet};
 
 use super::{Applied, AppliedConsumer, EntryId, Lineage, configured, read_config};
@@ -145,7 +146,8 @@ impl Applied {
         if self.snapshots.making.is_some() {
             return Ok(None);
         }
-        let request = self.store.start_snapshot(self.encode(group))?;
+        let (bytes, ids) = self.encode(group);
+        let request = self.store.start_snapshot(bytes)?.map(|request| request.with_ids(ids));
         if request.is_some() {
             self.snapshots.making = Some(Box::new((self.settled, self.snapshots.entry_bytes)));
             self.snapshots.started_at = now;
@@ -197,9 +199,12 @@ impl Applied {
     }
 
     /// Takes the state after [`Applied::settled`] for a transfer, and keeps its blocks. It writes no snapshot.
-    pub(crate) fn hold_snapshot(&mut self, group: &Group) -> Result<HeldSnapshot, LocalFault> {
+    ///
+    /// The message IDs are apart, so that those which expire need not stay for the whole transfer.
+    pub(crate) fn hold_snapshot(&mut self, group: &Group) -> Result<(HeldSnapshot, SnapshotIds), LocalFault> {
         self.check_running()?;
-        Ok(self.store.hold_snapshot(self.encode(group))?)
+        let (bytes, ids) = self.encode(group);
+        Ok((self.store.hold_snapshot(bytes)?, ids))
     }
 
     /// Passes the log's own entries up to that of a snapshot. Returns whether the state is the one of the snapshot: not within a round.
@@ -215,6 +220,19 @@ impl Applied {
     pub fn at_snapshot(stream: &str, bytes: &[u8], store: Box<dyn ReplicaStore>) -> Result<Self, LocalFault> {
         let (_, entry, config, rest) = decode(bytes).map_err(LocalFault::Snapshot)?;
         Self::resume(read_config(stream, config)?, store, entry, rest)
+    }
+
+    /// The same for a snapshot whose message IDs may be apart from those bytes.
+    pub(crate) fn at_fetched(
+        stream: &str,
+        snapshot: &StoreSnapshot,
+        store: Box<dyn ReplicaStore>,
+    ) -> Result<Self, LocalFault> {
+        let mut applied = Self::at_snapshot(stream, &snapshot.replica, store)?;
+        if let Some(ids) = &snapshot.ids {
+            applied.ids = MessageIds(ids.pages.clone());
+        }
+        Ok(applied)
     }
 
     fn resume(
@@ -271,7 +289,8 @@ impl Applied {
         self.handle_snapshot_written(request.run()).map(|_| ())
     }
 
-    fn encode(&self, group: &Group) -> Vec<u8> {
+    /// Returns the replica's bytes with an empty list of message IDs, and the IDs that belong there.
+    fn encode(&self, group: &Group) -> (Vec<u8>, SnapshotIds) {
         let mut bytes = vec![self.level().0 | self.inexact_index.map_or(0, |_| INEXACT)];
         let out = &mut bytes;
         if let Some(index) = self.inexact_index {
@@ -302,11 +321,9 @@ impl Applied {
         }
         // The IDs cannot be read from the blocks, since their messages may be removed already. A replica without them would,
         // as the leader, store a repeated message a second time.
-        if Bug::IdsNotInSnapshot.is_on() {
-            MessageIds::default().encode(out)
-        } else {
-            self.ids.encode(out)
-        }
+        let pages = if Bug::IdsNotInSnapshot.is_on() { IdPages::default() } else { self.id_pages() };
+        let ids = SnapshotIds { offset: out.len(), pages };
+        put_uvarint(out, 0);
         if self.level() >= Level::FOURTH {
             out.push(u8::from(self.store.config().has_memory_sizes) | if self.is_releasing { IS_RELEASING } else { 0 });
             let mut reprieve = Vec::new();
@@ -314,7 +331,7 @@ impl Applied {
             put_counted(out, &reprieve);
         }
         self.lineage.encode(out);
-        bytes
+        (bytes, ids)
     }
 }
 
@@ -340,6 +357,7 @@ pub struct FoundSnapshot {
 /// What only [`Applied`] needs of a snapshot.
 #[derive(Debug)]
 struct Rest {
+    level: Level,
     inexact_index: Option<u64>,
     hash: u64,
     erasures: u64,
@@ -358,9 +376,12 @@ impl FoundSnapshot {
     /// # Errors
     /// It is damaged or from a newer version, the key does not fit, or the disk fails.
     pub fn read(location: StoreLocation, stream: &str) -> Result<Option<Self>, LocalFault> {
-        let Some(mut snapshot) = FileStore::read_snapshot(&location, stream)? else { return Ok(None) };
+        let Some(mut snapshot) = FileStore::read_snapshot(&location, stream, find_ids)? else { return Ok(None) };
         let bytes = std::mem::take(&mut snapshot.replica);
-        let (group, entry, config, rest) = decode(&bytes).map_err(LocalFault::Snapshot)?;
+        let (group, entry, config, mut rest) = decode(&bytes).map_err(LocalFault::Snapshot)?;
+        if let Some(ids) = snapshot.ids.take() {
+            rest.ids = MessageIds(ids.pages);
+        }
         Ok(Some(Self { group, entry, config: read_config(stream, config)?, location, snapshot, rest }))
     }
 
@@ -423,8 +444,29 @@ pub(crate) fn snapshotted_consumers(
     Ok((GroupId(group.number), entry, rest.consumers.into_iter().collect(), rest.config_version.is_some()))
 }
 
+/// The [`FindIds`](store_format::snapshot::FindIds) of replicas.
+pub(crate) fn find_ids(bytes: &[u8]) -> Option<usize> {
+    let cursor = &mut Cursor::new(bytes);
+    decode_before_ids(cursor).ok()?;
+    Some(bytes.len() - cursor.remaining())
+}
+
 fn decode(bytes: &[u8]) -> Result<(Group, EntryId, &[u8], Rest), FormatError> {
     let cursor = &mut Cursor::new(bytes);
+    let (group, entry, config, mut rest) = decode_before_ids(cursor)?;
+    rest.ids = MessageIds::decode(cursor)?;
+    if rest.level >= Level::FOURTH {
+        rest.flags = cursor.u8("the flags of the stream")?;
+        rest.reprieve = reprieve(&mut Cursor::new(cursor.counted("the reprieve")?))?.map(Box::new);
+    }
+    if rest.level >= Level::THIRD {
+        rest.lineage = Lineage::decode(cursor)?;
+    }
+    Ok((group, entry, config, rest))
+}
+
+/// Leaves the message IDs and the later fields empty.
+fn decode_before_ids<'a>(cursor: &mut Cursor<'a>) -> Result<(Group, EntryId, &'a [u8], Rest), FormatError> {
     let first = cursor.u8("the level")?;
     let level = first & !INEXACT;
     check_level(level)?;
@@ -457,20 +499,17 @@ fn decode(bytes: &[u8]) -> Result<(Group, EntryId, &[u8], Rest), FormatError> {
         entry,
         config,
         Rest {
+            level: Level(level),
             inexact_index,
             hash,
             erasures,
             config_version,
             time: last_time,
             consumers,
-            ids: MessageIds::decode(cursor)?,
-            flags: if level >= Level::FOURTH.0 { cursor.u8("the flags of the stream")? } else { 0 },
-            reprieve: if level >= Level::FOURTH.0 {
-                reprieve(&mut Cursor::new(cursor.counted("the reprieve")?))?.map(Box::new)
-            } else {
-                None
-            },
-            lineage: if level >= Level::THIRD.0 { Lineage::decode(cursor)? } else { Lineage::default() },
+            ids: MessageIds::default(),
+            flags: 0,
+            reprieve: None,
+            lineage: Lineage::default(),
         },
     ))
 }
@@ -480,6 +519,16 @@ mod tests {
     use store::MemoryStore;
 
     use super::*;
+
+    /// The replica's bytes as the file has them.
+    fn encoded(applied: &Applied) -> Vec<u8> {
+        let (mut bytes, SnapshotIds { offset, pages }) = applied.encode(&Group { number: 21, members: b"m".to_vec() });
+        assert_eq!(find_ids(&bytes), Some(offset));
+        let mut ids = vec![u8::try_from(pages.len()).expect("they are few")];
+        (0..pages.len()).for_each(|place| pages.encode_at(place, &mut ids));
+        bytes.splice(offset..=offset, ids);
+        bytes
+    }
 
     #[test]
     fn the_bytes_of_a_replica_in_its_snapshot_stay() {
@@ -505,7 +554,7 @@ mod tests {
             assert_eq!((slot, found.name.as_str(), found.state().delivered.stream_seq), (7, "C", 4));
             let head = found.state().ordered().map(|it| (&*it.positions, &*it.heads[&4], &*it.dying[&4]));
             assert_eq!(head, (!switches.is_empty()).then_some((&[2][..], &b"k"[..], &b"r"[..])));
-            assert_eq!(applied.encode(&Group { number: 21, members: b"m".to_vec() }), bytes);
+            assert_eq!(encoded(&applied), bytes);
         }
         assert!(decode(&[Level::SUPPORTED.0 + 1]).is_err_and(|error| error.is_newer()));
     }
@@ -524,7 +573,7 @@ mod tests {
             assert_eq!(applied.consumers().next().map(|(_, found)| found.skipped_to), Some(17));
             let last = applied.lineage.last().expect("it has two");
             assert_eq!((last.group.0, last.point.term, last.point.index), (21, 5, 9));
-            assert_eq!(applied.encode(&Group { number: 21, members: b"m".to_vec() }), bytes);
+            assert_eq!(encoded(&applied), bytes);
         }
     }
 
@@ -543,7 +592,7 @@ mod tests {
                 Applied::at_snapshot("S", &bytes, Box::new(MemoryStore::new(StoreConfig::new("S")))).expect("known");
             let delay = applied.reprieve.as_ref().map(|reprieve| reprieve.delay.as_nanos());
             assert_eq!((applied.store.config().has_memory_sizes, applied.is_releasing, delay), meaning);
-            assert_eq!(applied.encode(&Group { number: 21, members: b"m".to_vec() }), bytes);
+            assert_eq!(encoded(&applied), bytes);
         }
     }
 }

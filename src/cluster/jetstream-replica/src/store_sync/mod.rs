@@ -29,7 +29,7 @@ use comparison::Comparison;
 use raft_group::{Lane, Member, RaftGroup, RaftSnapshot, Role, ServerId};
 use receiver::Receiver;
 use repair::Repair;
-use sender::Sender;
+use sender::{Part, Sender};
 use store::Staging;
 use store_format::SequenceSet;
 use work::Job;
@@ -41,7 +41,7 @@ pub use message::{Chunk, DeletedResponse, RepairMessage, RepairResponse, Step};
 pub use settings::{SyncSettings, TransferSlots};
 pub(crate) use work::{SyncDone, SyncWork};
 
-/// How many blocks of a transfer are under way at once.
+/// How many blocks of a transfer are under way at once, at most.
 const BLOCKS_AHEAD_MAX: usize = 3;
 /// A transfer ends when nothing has happened for this long. A receiver with a slow disk gets more time.
 const SILENCE_MAX: Duration = Duration::from_secs(30);
@@ -228,7 +228,12 @@ impl StoreSync {
                     receiver.handle_interruption(server, context);
                 }
             }
-            SyncInput::Done(SyncDone::Read(id, part, read)) => self.sender.handle_read(id, part, read, context),
+            SyncInput::Done(SyncDone::Encoded(id, pieces)) => {
+                self.sender.handle_read(id, message::SNAPSHOT_PART, pieces.map(Part::of_snapshot), context)
+            }
+            SyncInput::Done(SyncDone::Read(id, block, read)) => {
+                self.sender.handle_read(id, block, read.map(|(kept, rest)| Part::of_block(block, kept, rest)), context)
+            }
             SyncInput::Done(SyncDone::Stored(id, stored)) => {
                 if let Some(receiver) = &mut self.receiver {
                     receiver.handle_stored(id, stored, context);

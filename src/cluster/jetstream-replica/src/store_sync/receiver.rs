@@ -7,7 +7,8 @@
 //! - Fetching blocks: up to three are requested at a time, and written to a staging area.
 //! - Fetched: all blocks are durable, and the leader is notified. Its Raft message `Install` then replaces the store.
 //!
-//! Silence, a lost connection, a fault or a new peer ID ends the transfer. The staged blocks stay for ten minutes, so
+//! Silence, a lost connection, a fault or a new peer ID ends the transfer. So does a log that has caught up with the
+//! snapshot, after which no `Install` comes. The staged blocks stay for ten minutes, so
 //! that the next transfer need not fetch them again. The old store is untouched until the installation: it may be
 //! needed for quorum recovery if the leader dies meanwhile.
 
@@ -18,13 +19,15 @@ use std::time::Duration;
 use clock::Moment;
 use raft_group::{DataLossCause, PeerId, RaftSnapshot, ServerId};
 use store::{Base, DiskFill, Hold, Staging};
+use store_format::checksum::Hasher;
 use store_format::compression::BLOCK_LEN_MAX;
+use store_format::snapshot::SnapshotReader;
 
 use super::message::{Chunk, SNAPSHOT_PART, Step};
 use super::settings::Slot;
 use super::work::{Fetching, Job, Progressed, Stored};
-use super::{BLOCKS_AHEAD_MAX, Context, Progress, SyncOutput};
-use crate::applied::{GroupPoint, configured};
+use super::{Context, Progress, SyncOutput};
+use crate::applied::{GroupPoint, configured, find_ids};
 use crate::{Applied, LocalFault, ReplicaFiles};
 
 /// How long the blocks of an interrupted transfer wait for the next one.
@@ -78,9 +81,11 @@ struct Incoming {
     /// The blocks of this replica that the new store takes over must stay as they are.
     hold: Option<Arc<Hold>>,
     deadline: Moment,
+    /// From the first chunk of the snapshot to its last one.
+    arriving: Option<Box<SnapshotReader>>,
     /// `None` until the snapshot has arrived and was read.
     fetching: Option<Arc<Fetching>>,
-    /// The parts that were requested, with what this server had of them and what has arrived.
+    /// The blocks that were requested, with what this server had of them and what has arrived.
     awaited: BTreeMap<u64, (Base, Vec<u8>)>,
     /// How many of the snapshot's blocks were begun, and how many are stored.
     blocks: (usize, usize),
@@ -111,8 +116,9 @@ impl Receiver {
             slot: Some(slot),
             hold: context.applied.as_mut().map(|applied| applied.store_mut().hold_files()),
             deadline: context.silence_end(context.turn.servers.server()),
+            arriving: None,
             fetching: None,
-            awaited: BTreeMap::from([(SNAPSHOT_PART, Default::default())]),
+            awaited: BTreeMap::new(),
             blocks: (0, 0),
             received_bytes: 0,
             progress: Progress { done_bytes: 0, total_bytes: bytes },
@@ -137,32 +143,26 @@ impl Receiver {
         let Some(incoming) = self.incoming.as_mut().filter(|incoming| incoming.origin == origin) else {
             return context.send_step(origin.0, origin.1, Step::Refuse);
         };
-        let len_max = if chunk.part == SNAPSHOT_PART { SNAPSHOT_LEN_MAX } else { BLOCK_LEN_MAX as u64 };
-        let fits = |(base, rest): &(Base, Vec<u8>)| {
-            chunk.offset == rest.len() as u64
-                && (chunk.offset + chunk.bytes.len() as u64..=len_max).contains(&chunk.len)
-                && chunk.kept <= base.bytes.len() as u64
-        };
-        let Some((base, mut rest)) = incoming.awaited.remove(&chunk.part).filter(fits) else {
+        let is_snapshot = chunk.part == SNAPSHOT_PART;
+        let is_taken =
+            if is_snapshot { incoming.take_snapshot_chunk(&chunk, context) } else { incoming.take_block_chunk(&chunk) };
+        if !is_taken {
             return self.end(context);
-        };
-        // Growing step by step would copy the block again and again, on a thread that clients need.
-        if rest.is_empty() {
-            rest.reserve_exact(chunk.len.min(RESERVED_MAX) as usize);
         }
-        rest.extend_from_slice(chunk.bytes);
         incoming.deadline = context.silence_end(context.turn.servers.server());
         incoming.received_bytes += chunk.bytes.len() as u64;
         context.send_step(origin.0, origin.1, Step::Credit(incoming.received_bytes));
-        if (rest.len() as u64) < chunk.len {
-            incoming.awaited.insert(chunk.part, (base, rest));
+        if chunk.offset + (chunk.bytes.len() as u64) < chunk.len {
             return;
         }
-        let job = match incoming.fetching.clone() {
-            None => Job::Begin { files: Box::new(context.files.clone()), access: self.staging.grant(), snapshot: rest },
-            Some(fetching) => Job::PutBlock { fetching, block: chunk.part, base, kept: chunk.kept, rest },
-        };
-        context.work(incoming.id, job);
+        if let Some(snapshot) = incoming.arriving.take() {
+            let files = Box::new(context.files.clone());
+            context.work(incoming.id, Job::Begin { files, access: self.staging.grant(), snapshot });
+        } else if let Some((fetching, (base, rest))) =
+            incoming.fetching.clone().zip(incoming.awaited.remove(&chunk.part))
+        {
+            context.work(incoming.id, Job::PutBlock { fetching, block: chunk.part, base, kept: chunk.kept, rest });
+        }
     }
 
     pub(super) fn handle_stored(&mut self, id: u64, stored: Result<Stored, LocalFault>, context: &mut Context<'_>) {
@@ -215,12 +215,7 @@ impl Receiver {
     /// Requests more blocks, or ends the transfer. Returns whether there is a transfer or something that the next one can use.
     pub(super) fn review(&mut self, context: &mut Context<'_>) -> bool {
         let now = context.turn.now;
-        let peer = context.group.identity().peer;
-        if self
-            .incoming
-            .as_ref()
-            .is_some_and(|it| now >= it.deadline || it.peer != peer || !context.is_live(it.origin.0))
-        {
+        if self.incoming.as_ref().is_some_and(|incoming| incoming.is_over(context)) {
             self.end(context);
         }
         let unfinished = self.incoming.as_ref().filter(|incoming| !incoming.is_fetched);
@@ -242,7 +237,7 @@ impl Receiver {
             incoming.hold = context.applied.as_mut().map(|applied| applied.store_mut().hold_files());
         }
         while let Some(fetching) = incoming.fetching.clone()
-            && incoming.blocks.0 - incoming.blocks.1 < BLOCKS_AHEAD_MAX
+            && incoming.blocks.0 - incoming.blocks.1 < context.settings.blocks_ahead()
             && let Some(block) =
                 fetching.fetch.snapshot().index.blocks.get(incoming.blocks.0).map(|listed| listed.number)
         {
@@ -268,7 +263,7 @@ impl Receiver {
         let incoming = self.incoming.take().filter(|incoming| incoming.is_fetched)?;
         let Fetching { fetch, config, .. } = &*incoming.fetching.filter(|fetching| fetching.snapshot == *snapshot)?;
         let store = self.staging.install(fetch, configured(&files.local, config)).map_err(LocalFault::from);
-        Some(store.and_then(|store| Applied::at_snapshot(files.name(), &fetch.snapshot().replica, store)))
+        Some(store.and_then(|store| Applied::at_fetched(files.name(), fetch.snapshot(), store)))
     }
 
     pub(super) fn next_deadline(&self) -> Option<Moment> {
@@ -294,4 +289,51 @@ impl Receiver {
 fn exceeds_room(bytes: u64, growth_max: u64, context: &Context<'_>) -> bool {
     let held_bytes = context.applied.as_ref().map_or(0, |applied| applied.store().held_bytes());
     context.disk_room.fill >= DiskFill::Reserve && bytes.saturating_sub(held_bytes) > growth_max
+}
+
+impl Incoming {
+    /// Returns false if the chunk is not the next one of the snapshot, which precedes all blocks.
+    fn take_snapshot_chunk(&mut self, chunk: &Chunk<'_>, context: &Context<'_>) -> bool {
+        if chunk.bytes.is_empty() || !continues(chunk, self.received_bytes, SNAPSHOT_LEN_MAX) {
+            return false;
+        }
+        if chunk.offset == 0 {
+            let hasher = Hasher::named(context.files.name());
+            self.arriving = Some(Box::new(SnapshotReader::new(chunk.len, hasher, find_ids)));
+        }
+        let Some(reader) = &mut self.arriving else { return false };
+        reader.push(chunk.bytes);
+        true
+    }
+
+    /// Returns false if the chunk is not the next one of a block that was requested.
+    fn take_block_chunk(&mut self, chunk: &Chunk<'_>) -> bool {
+        let Some((base, rest)) = self.awaited.get_mut(&chunk.part) else { return false };
+        if !continues(chunk, rest.len() as u64, BLOCK_LEN_MAX as u64) || chunk.kept > base.bytes.len() as u64 {
+            return false;
+        }
+        // Growing step by step would copy the block again and again, on a thread that clients need.
+        if rest.is_empty() {
+            rest.reserve_exact(chunk.len.min(RESERVED_MAX) as usize);
+        }
+        rest.extend_from_slice(chunk.bytes);
+        true
+    }
+
+    /// Whether the transfer can no longer end with an installation.
+    fn is_over(&self, context: &Context<'_>) -> bool {
+        if let Some(Fetching { snapshot, .. }) = self.fetching.as_deref()
+            && snapshot.group == context.group.identity().group
+            && snapshot.point.index <= context.group.applied_index()
+        {
+            return true;
+        }
+        let is_abandoned = context.turn.now >= self.deadline || !context.is_live(self.origin.0);
+        is_abandoned || self.peer != context.group.identity().peer
+    }
+}
+
+/// Whether a chunk follows the first `arrived_len` bytes of its part, and that part has at most `len_max`.
+fn continues(chunk: &Chunk<'_>, arrived_len: u64, len_max: u64) -> bool {
+    chunk.offset == arrived_len && (chunk.offset + chunk.bytes.len() as u64..=len_max).contains(&chunk.len)
 }

@@ -9,7 +9,8 @@
 //! - `Ended`: the result goes to the Raft group, which has the snapshot installed or requests another transfer.
 //!
 //! Any state leads to `Ended` without a snapshot if the leadership ends, the member is removed or goes offline, or its
-//! connection is interrupted. So do a timeout, and a log that has outrun the transfer.
+//! connection is interrupted. So do a timeout, a log that has outrun the transfer, and a member that the log can serve
+//! after all.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -19,6 +20,7 @@ use bytes::Bytes;
 use clock::Moment;
 use raft_group::{Member, RaftSnapshot, ServerId, Term};
 use store::HeldSnapshot;
+use store_format::snapshot::SnapshotPieces;
 
 use super::message::{Chunk, SNAPSHOT_PART, Step};
 use super::repair::Repair;
@@ -81,11 +83,39 @@ struct Sending {
 
 /// The snapshot or a block, as far as the receiver lacks it.
 #[derive(Debug)]
-struct Part {
+pub(super) struct Part {
     number: u64,
     kept: u64,
-    rest: Bytes,
-    offset: usize,
+    len: u64,
+    /// How many bytes are sent.
+    offset: u64,
+    /// The next bytes; of a block, all that are left.
+    ready: Bytes,
+    /// Those of a snapshot that follow.
+    pieces: Option<Box<SnapshotPieces>>,
+}
+
+impl Part {
+    pub(super) fn of_snapshot(pieces: Box<SnapshotPieces>) -> Self {
+        let len = pieces.file_len();
+        Self { number: SNAPSHOT_PART, kept: 0, len, offset: 0, ready: Bytes::new(), pieces: Some(pieces) }
+    }
+
+    pub(super) fn of_block(number: u64, kept: u64, rest: Bytes) -> Self {
+        Self { number, kept, len: rest.len() as u64, offset: 0, ready: rest, pieces: None }
+    }
+
+    /// Returns up to `len_max` of the bytes that are not sent yet.
+    fn take(&mut self, len_max: usize) -> Bytes {
+        if self.ready.is_empty()
+            && let Some(piece) = self.pieces.as_mut().and_then(Iterator::next)
+        {
+            self.ready = piece.into();
+        }
+        let bytes = self.ready.split_to(len_max.min(self.ready.len()));
+        self.offset += bytes.len() as u64;
+        bytes
+    }
 }
 
 impl Sender {
@@ -144,16 +174,16 @@ impl Sender {
         &mut self,
         id: u64,
         number: u64,
-        read: Result<(u64, Bytes), LocalFault>,
+        read: Result<Part, LocalFault>,
         context: &mut Context<'_>,
     ) {
         let Some(transfer) = self.transfers.iter_mut().find(|transfer| transfer.id == id) else { return };
         let Phase::Sending(sending) = &mut transfer.phase else { return };
         match read {
-            Ok((kept, rest)) => {
+            Ok(part) => {
                 sending.reading -= 1;
-                context.group.handle_snapshot_progress(transfer.to.peer, kept);
-                sending.parts.push_back(Part { number, kept, rest, offset: 0 });
+                context.group.handle_snapshot_progress(transfer.to.peer, part.kept);
+                sending.parts.push_back(part);
                 transfer.progress.add(sending.held.snapshot(), number);
                 transfer.deadline = context.silence_end(transfer.to.server);
             }
@@ -170,7 +200,7 @@ impl Sender {
     pub(super) fn review(&mut self, repair: Option<&Repair>, context: &mut Context<'_>) {
         self.transfers.retain_mut(|transfer| {
             let is_leading = context.group.leadership().is_some_and(|leadership| leadership.term == transfer.term);
-            let is_wanted = is_leading && context.group.membership().member(transfer.to.peer).is_some();
+            let is_wanted = is_leading && context.group.lacks_snapshot(transfer.to.peer);
             if is_wanted && context.is_live(transfer.to.server) {
                 transfer.advance(repair, context);
             } else {
@@ -247,11 +277,11 @@ impl Outgoing {
         let Some(snapshot) = context.group.snapshot().filter(|snapshot| applied.settles_at(snapshot)) else { return };
         let spacing = Spacing::new(applied.applied_bytes());
         match applied.hold_snapshot(&Group::of(&snapshot)) {
-            Ok(held) => {
+            Ok((held, ids)) => {
                 let held = Arc::new(held);
                 let parts = VecDeque::new();
                 self.progress.total_bytes = held.snapshot().index.bytes;
-                context.work(self.id, Job::EncodeSnapshot(Arc::clone(&held)));
+                context.work(self.id, Job::EncodeSnapshot(Arc::clone(&held), ids));
                 self.phase = Phase::Sending(Box::new(Sending {
                     snapshot,
                     held,
@@ -288,15 +318,13 @@ impl Sending {
             if len_max == 0 {
                 return;
             }
-            let bytes = &part.rest[part.offset..part.rest.len().min(part.offset + len_max)];
-            let len = part.rest.len() as u64;
-            let offset = part.offset as u64;
+            let Part { len, offset, .. } = *part;
+            let bytes = &part.take(len_max)[..];
             context.send_step(to, id, Step::Data(Chunk { part: part.number, kept: part.kept, len, offset, bytes }));
             debug_assert!(bytes.len() as u64 <= credit, "a chunk stays within the receiver's credit");
             self.sent_bytes += bytes.len() as u64;
-            part.offset += bytes.len();
             self.spacing.record_chunk(now + context.settings.busy_pause(bytes.len()));
-            self.parts.pop_front_if(|part| part.offset == part.rest.len());
+            self.parts.pop_front_if(|part| part.offset == part.len);
         }
     }
 }

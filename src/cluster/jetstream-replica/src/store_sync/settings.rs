@@ -9,6 +9,9 @@ use parking_lot::Mutex;
 /// So many transfers of at most one chunk run in each direction, beside the larger ones.
 const SMALL_TRANSFERS_MAX: usize = 64;
 
+/// The blocks of a stream without a limit of bytes.
+const LARGE_BLOCK_BYTES: u64 = 8 << 20;
+
 /// A transfer may send at least this many bytes a second, also while clients write to its stream.
 const BUSY_RATE_MIN: u64 = 64 << 20;
 
@@ -19,6 +22,8 @@ pub struct SyncSettings {
     pub chunk_len: usize,
     /// How many bytes all outgoing transfers may have sent without a confirmation (`max_outstanding_catchup`).
     pub bytes_in_transit_max: u64,
+    /// The server's memory for transfers.
+    pub memory_bytes: u64,
     /// How many transfers run at once, in each direction.
     pub transfers_max: usize,
     /// How long after a change the replicas of a stream compare their digests.
@@ -58,6 +63,7 @@ impl Default for SyncSettings {
         Self {
             chunk_len: 256 << 10,
             bytes_in_transit_max: 64 << 20,
+            memory_bytes: u64::MAX,
             transfers_max: 4,
             check_interval: Duration::from_secs(20),
             slots: TransferSlots::default(),
@@ -69,6 +75,11 @@ impl SyncSettings {
     /// Returns how many bytes one transfer may have sent without a confirmation.
     pub(super) fn credit_bytes(&self) -> u64 {
         (self.bytes_in_transit_max / self.transfers_max.max(1) as u64).max(1)
+    }
+
+    /// Returns how many blocks an incoming transfer requests at a time. Each is in memory as a whole, here and on the leader.
+    pub(super) fn blocks_ahead(&self) -> usize {
+        (self.memory_bytes / LARGE_BLOCK_BYTES).clamp(1, super::BLOCKS_AHEAD_MAX as u64) as usize
     }
 
     /// Returns the pause after a chunk while clients write to the stream. More bytes in transit also allow a higher rate.

@@ -22,8 +22,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use jetstream_api::StreamConfig;
 use store::{Base, Fetch, HeldSnapshot, StagingAccess};
-use store_format::checksum::Hasher;
-use store_format::snapshot::StoreSnapshot;
+use store_format::snapshot::{SnapshotIds, SnapshotPieces, SnapshotReader};
 
 use crate::applied::{Lineage, configured, describe_snapshot, hash};
 use crate::{LocalFault, ReplicaFiles};
@@ -44,8 +43,10 @@ pub(crate) struct SyncWork(pub(super) u64, pub(super) Job);
 /// The result of [`SyncWork`].
 #[derive(Debug)]
 pub(crate) enum SyncDone {
-    /// The leader has read something to send. The fields are the number of the transfer, the number of the block (or
-    /// `SNAPSHOT_PART`), and the result: how many bytes of its base the receiver can keep, and the bytes that follow.
+    /// The leader has prepared the snapshot of the transfer with this number.
+    Encoded(u64, Result<Box<SnapshotPieces>, LocalFault>),
+    /// The leader has read a block. The fields are the number of the transfer, the number of the block, and the result: how
+    /// many bytes of its base the receiver can keep, and the bytes that follow.
     Read(u64, u64, Result<(u64, Bytes), LocalFault>),
     /// The receiver has run a job. The fields are the number of the transfer and the result.
     Stored(u64, Result<Stored, LocalFault>),
@@ -53,7 +54,7 @@ pub(crate) enum SyncDone {
 
 #[derive(Debug)]
 pub(super) enum Job {
-    EncodeSnapshot(Arc<HeldSnapshot>),
+    EncodeSnapshot(Arc<HeldSnapshot>, SnapshotIds),
     /// Reads a block for the receiver. `had` is the length and the hash of the receiver's base.
     ReadBlock {
         held: Arc<HeldSnapshot>,
@@ -64,7 +65,7 @@ pub(super) enum Job {
     Begin {
         files: Box<ReplicaFiles>,
         access: StagingAccess,
-        snapshot: Vec<u8>,
+        snapshot: Box<SnapshotReader>,
     },
     FindBase {
         fetching: Arc<Fetching>,
@@ -100,16 +101,12 @@ impl SyncWork {
         let Self(id, job) = self;
         let stored = |result: Result<Progressed, LocalFault>| SyncDone::Stored(id, result.map(Stored));
         match job {
-            Job::EncodeSnapshot(held) => SyncDone::Read(
-                id,
-                super::message::SNAPSHOT_PART,
-                held.encode().map(|bytes| (0, bytes.into())).map_err(Into::into),
-            ),
+            Job::EncodeSnapshot(held, ids) => SyncDone::Encoded(id, held.encode(ids).map(Box::new).map_err(Into::into)),
             Job::ReadBlock { held, block, copy, had } => {
                 let bytes = held.read_block(block, copy).map_err(Into::into);
                 SyncDone::Read(id, block, bytes.map(|bytes| difference(bytes.into(), had)))
             }
-            Job::Begin { files, access, snapshot } => stored(begin(&files, access, &snapshot)),
+            Job::Begin { files, access, snapshot } => stored(begin(&files, access, *snapshot)),
             Job::FindBase { fetching, block, copy } => {
                 let base = fetching.fetch.find_base(block, copy);
                 let hash = hash(&[&base.bytes]);
@@ -132,8 +129,8 @@ fn difference(block: Bytes, (len, its_hash): (u64, u64)) -> (u64, Bytes) {
     (kept as u64, block.slice(kept..))
 }
 
-fn begin(files: &ReplicaFiles, access: StagingAccess, bytes: &[u8]) -> Result<Progressed, LocalFault> {
-    let stored = StoreSnapshot::decode(bytes, &Hasher::named(files.name()), None).map_err(LocalFault::Snapshot)?;
+fn begin(files: &ReplicaFiles, access: StagingAccess, reader: SnapshotReader) -> Result<Progressed, LocalFault> {
+    let stored = reader.finish(None).map_err(LocalFault::Snapshot)?;
     let (snapshot, config, lineage) = describe_snapshot(files.name(), &stored.replica)?;
     let is_compressed = configured(&files.local, &config).is_compressed;
     let fetch = access.begin(stored, is_compressed, || files.mend_directory(&config, true))?;

@@ -5,7 +5,7 @@ use std::time::Duration;
 use jetstream::{Input, InputKind};
 use jetstream_api::request::MsgDeleteRequest;
 use jetstream_api::{ConsumerConfig, Nanos};
-use raft_group::{RaftLog, Settings};
+use raft_group::{HostInput, RaftLog, Settings};
 use store_format::compression::is_compressed;
 
 use crate::cluster::{START, config, consumer};
@@ -63,6 +63,26 @@ fn an_interrupted_transfer_resumes() {
         assert_eq!(trio.wait_until_equal().messages.len(), 600);
         assert!(trio.counts.block_bytes < 7 * HUNDRED_LEN, "{:?}", trio.counts);
     }
+}
+
+#[test]
+fn a_transfer_ends_when_the_log_has_caught_up_first() {
+    let mut trio = Trio::new(config(""));
+    trio.late_responses = Some(Vec::new());
+    trio.publish(40);
+    trio.send(0, HostInput::SnapshotWanted);
+    trio.pass(TICK);
+    trio.cut_power(2);
+    trio.narrow_link = Some(100);
+    trio.start(2);
+    trio.wait_until(|trio| trio.status(2).receiving.is_some());
+    for response in trio.late_responses.take().unwrap() {
+        trio.send(0, response);
+    }
+    trio.narrow_link = None;
+    trio.pass(Duration::from_secs(2));
+    assert_eq!((trio.status(0).sending, trio.status(2).receiving), (vec![], None));
+    assert_eq!(trio.wait_until_equal().messages.len(), 40);
 }
 
 #[test]
@@ -203,11 +223,26 @@ fn a_restart_does_not_keep_an_erased_message_in_the_log() {
 
 #[test]
 fn an_erased_message_leaves_blocks_and_logs_also_on_a_member_that_was_away() {
+    check_erasure(false);
+}
+
+#[test]
+fn a_message_that_was_removed_before_is_erased_on_every_replica() {
+    check_erasure(true);
+}
+
+fn check_erasure(is_removed_before: bool) {
     let mut trio = Trio::new(config(""));
     trio.publish(5);
+    if is_removed_before {
+        let request = MsgDeleteRequest { seq: 3, no_erase: true };
+        trio.lead(|leader, context| leader.stream().delete_message(request, context)).expect("it exists");
+        trio.pass(Duration::from_secs(1));
+    }
     trio.stop(1);
     let request = MsgDeleteRequest { seq: 3, no_erase: false };
-    trio.lead(|leader, context| leader.stream().delete_message(request, context)).unwrap();
+    let deleted = trio.lead(|leader, context| leader.stream().delete_message(request, context));
+    assert_eq!(deleted.is_err(), is_removed_before);
     let holds = |trio: &Trio, at: usize| {
         let (server, secret) = (&trio.servers[at], payload(3));
         let logs = server.log.states().into_iter().map(|state| server.log.load(state));

@@ -217,8 +217,10 @@ fn no_part_of_what_a_replica_adds_to_a_snapshot_is_accepted() {
     let replica_files = replica_files(&disk, &config, false);
     let mut applied = with_context(|context| filled(&replica_files, &config, context)).0;
     snapshot(&mut applied).unwrap();
-    let bytes =
-        FileStore::read_snapshot(&replica_files.directory.stream_location("A", "S"), "S").unwrap().unwrap().replica;
+    let bytes = FileStore::read_snapshot(&replica_files.directory.stream_location("A", "S"), "S", |_| None)
+        .unwrap()
+        .unwrap()
+        .replica;
     let open = |bytes| Applied::at_snapshot("S", bytes, Box::new(MemoryStore::new(replica_files.local.clone())));
     assert_eq!(open(&bytes).unwrap().digest().hash, applied.digest().hash);
     assert!((0..bytes.len()).all(|len| open(&bytes[..len]).is_err()));

@@ -31,7 +31,7 @@ fn a_crash_leaves_the_old_replica_or_the_new_one_and_the_next_transfer_succeeds(
         let (leader_disk, mut leader) = from.create();
         from.run(&mut leader, &mut Rng::seeded(seed), &mut 0, false).unwrap();
         let (old, new) = (to.log.len() as u64 * 2 / 3, snapshot(&mut leader).unwrap().index);
-        let bytes = FileStore::read_snapshot(&from.location(&leader_disk), "S").unwrap().unwrap().replica;
+        let bytes = FileStore::read_snapshot(&from.location(&leader_disk), "S", |_| None).unwrap().unwrap().replica;
         let held = leader.store_mut().hold_snapshot(bytes).unwrap();
         let local = store_config(leader.config(), false, Durability::Synced);
         let (before, mut follower) = to.create();
@@ -79,7 +79,7 @@ fn a_new_replica_that_was_created_without_syncs_is_durable_when_its_transfer_is_
     let (leader_disk, mut leader) = case.create();
     case.run(&mut leader, &mut Rng::seeded(0), &mut 0, false).unwrap();
     let index = snapshot(&mut leader).unwrap().index;
-    let bytes = FileStore::read_snapshot(&case.location(&leader_disk), "S").unwrap().unwrap().replica;
+    let bytes = FileStore::read_snapshot(&case.location(&leader_disk), "S", |_| None).unwrap().unwrap().replica;
     let held = leader.store_mut().hold_snapshot(bytes).unwrap();
     let disk = SimDisk::new(0);
     case.directory(&disk).with_durability(Durability::Written).create_stream("A", "S", b"{}").unwrap();

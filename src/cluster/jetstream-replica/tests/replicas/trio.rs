@@ -74,6 +74,8 @@ pub(crate) struct Trio {
     pub(crate) spec: StreamSpec,
     /// The last server receives only so many bytes of entries and control messages in a tick.
     pub(crate) narrow_link: Option<usize>,
+    /// While this is set, it collects what the last server confirms to the first one.
+    pub(crate) late_responses: Option<Vec<HostInput>>,
     /// What waits for that link, and the bytes that it has let through in advance.
     jam: (VecDeque<HostInput>, usize),
     raft: Arc<Settings>,
@@ -130,6 +132,7 @@ impl Trio {
             standalone_msgs: None,
             spec,
             narrow_link: None,
+            late_responses: None,
             jam: Default::default(),
             raft: Arc::new(Settings { lag_bytes_max: 2000, ..raft }),
             queue: VecDeque::new(),
@@ -385,7 +388,7 @@ impl Trio {
         }
     }
 
-    fn send(&mut self, to: usize, input: HostInput) {
+    pub(crate) fn send(&mut self, to: usize, input: HostInput) {
         if to == 2 && (self.narrow_link.is_some() || !self.jam.0.is_empty()) {
             self.jam.0.push_back(input);
         } else {
@@ -446,7 +449,14 @@ impl Trio {
         let slot = |id| ids.iter().position(|known| *known == id).expect("one of the three");
         let Server { log, log_trust, .. } = &mut self.servers[at];
         match effect {
-            HostEffect::Send(to, message) => self.send(slot(to), HostInput::Message(ids[at], message)),
+            HostEffect::Send(to, message) => {
+                let is_confirmation = matches!(message, Message::Raft(RaftMessage { body: Body::Appended { .. }, .. }));
+                let input = HostInput::Message(ids[at], message);
+                match self.late_responses.as_mut().filter(|_| at == 2 && is_confirmation) {
+                    Some(late) => late.push(input),
+                    None => self.send(slot(to), input),
+                }
+            }
             HostEffect::Control(to, _, bytes) => {
                 match RepairMessage::decode(&bytes) {
                     Ok(RepairMessage::RepairResponse(..)) if self.drops_supplies => return,

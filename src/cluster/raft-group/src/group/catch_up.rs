@@ -8,6 +8,7 @@ use std::time::Duration;
 use clock::Moment;
 use raft::{ProgressState, SnapshotStatus};
 
+use super::RaftGroup;
 use super::driver::Driver;
 use super::throttle::CatchUpThrottle;
 use crate::ids::{LogIndex, PeerId, ServerId};
@@ -39,6 +40,16 @@ struct Transfer {
     throttle: CatchUpThrottle,
     /// Held while the member is likely to catch up.
     claim: Option<LogClaim>,
+}
+
+impl RaftGroup {
+    /// Whether a member cannot continue from this leader's log. A late response can show that it has more than the leader had
+    /// assumed when it asked for a transfer.
+    pub fn lacks_snapshot(&self, peer: PeerId) -> bool {
+        let node = &self.driver.node;
+        let Some(progress) = node.raft.prs().get(peer.0) else { return false };
+        progress.pending_request_snapshot != raft::INVALID_INDEX || progress.matched < node.store().start().index
+    }
 }
 
 impl CatchUp {

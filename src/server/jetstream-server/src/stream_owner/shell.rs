@@ -485,8 +485,9 @@ impl Host for Shell<'_> {
         let context = &self.owner.context;
         let settings = self.owner.account.replica_settings.get_or_init(|| {
             let server = context.settings();
-            let bytes_in_transit_max = server.catchup_bytes_max.min(context.published.memory.replication().max());
-            let transfers = || SyncSettings { bytes_in_transit_max, ..Default::default() };
+            let memory_bytes = context.published.memory.replication().max();
+            let bytes_in_transit_max = server.catchup_bytes_max.min(memory_bytes);
+            let transfers = || SyncSettings { bytes_in_transit_max, memory_bytes, ..Default::default() };
             Arc::new(ReplicaSettings {
                 raft: self.node().group_settings(stream),
                 directory: context.directory.clone(),

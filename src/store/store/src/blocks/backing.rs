@@ -205,7 +205,7 @@ pub trait Backing: std::fmt::Debug + Send + 'static {
     }
 
     /// The ids that are kept.
-    fn message_ids(&mut self) -> Result<KeptMessageIds> {
+    fn message_ids(&mut self, _from: Timestamp) -> Result<KeptMessageIds> {
         Ok(KeptMessageIds::default())
     }
 

@@ -336,12 +336,12 @@ impl<B: Backing> BlockStore<B> {
         self.backing.age_message_ids()
     }
 
-    /// The ids that are kept.
+    /// The ids that are kept, without those of messages from before `from`.
     ///
     /// # Errors
     /// Their files cannot be read now.
-    pub fn message_ids(&mut self) -> Result<KeptMessageIds> {
-        self.backing.message_ids()
+    pub fn message_ids(&mut self, from: Timestamp) -> Result<KeptMessageIds> {
+        self.backing.message_ids(from)
     }
 
     /// Forgets, on disk too, what holds of messages above the sequence to which the store is taken back. Positions of

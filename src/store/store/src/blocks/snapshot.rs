@@ -183,7 +183,7 @@ impl<B: Backing> BlockStore<B> {
         // An index has the lengths of records, also in memory.
         let index = Index { bytes: self.catalog.bytes(), ..self.catalog.to_index(&self.state()) };
         let side = self.side.to_snapshot(self.catalog.last().seq);
-        Ok(StoreSnapshot { index, tail_len, side, erasing, missing, lost, replica })
+        Ok(StoreSnapshot { index, tail_len, side, erasing, missing, lost, replica, ids: None })
     }
 
     /// How many of the first blocks maintenance may change.

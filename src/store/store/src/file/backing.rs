@@ -677,8 +677,8 @@ impl Backing for FileBacking {
         self.replace_old_message_ids()
     }
 
-    fn message_ids(&mut self) -> Result<KeptMessageIds> {
-        self.read_message_ids()
+    fn message_ids(&mut self, from: Timestamp) -> Result<KeptMessageIds> {
+        self.read_message_ids(from)
     }
 
     fn remove_side_files(&mut self) -> Result<()> {

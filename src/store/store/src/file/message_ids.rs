@@ -14,6 +14,7 @@ use store_format::message_ids::{self, KeptMessageIds, MessageId, MessageIds};
 use super::backing::FileBacking;
 use crate::blocks::IdSync;
 use crate::error::{Error, Result};
+use crate::pieces::FilePieces;
 use crate::sync_request::sync_closed;
 
 pub(crate) const MESSAGE_IDS: &str = "message-ids";
@@ -40,14 +41,17 @@ impl FileBacking {
 
     pub(super) fn put_message_ids(&mut self, ids: &[MessageId], now: Timestamp, sync: IdSync) -> Result<()> {
         let Some(path) = self.message_ids_path(MESSAGE_IDS) else { return Ok(()) };
-        let mut body = message_ids::encode(ids, now);
-        if let Some(key) = &self.stream_key {
-            body = key.seal(&body).map_err(format_error)?;
+        let mut frames = Vec::new();
+        for ids in ids.chunks(message_ids::FRAME_IDS_MAX) {
+            let mut body = message_ids::encode(ids, now);
+            if let Some(key) = &self.stream_key {
+                body = key.seal(&body).map_err(format_error)?;
+            }
+            frames.extend(message_ids::frame(&body, &message_ids::hasher(self.stream())).map_err(format_error)?);
         }
-        let frame = message_ids::frame(&body, &message_ids::hasher(self.stream())).map_err(format_error)?;
         let end = match self.id_file.end {
             Some(end) => end,
-            None => self.read_message_ids_of(MESSAGE_IDS)?.1,
+            None => self.read_message_ids_of(MESSAGE_IDS, |_| {})?,
         };
         let disk = self.disk();
         let place = path.parent().unwrap_or(&path);
@@ -58,8 +62,8 @@ impl FileBacking {
             }
             opened => opened?,
         };
-        file.write_end_at(&frame, end)?;
-        self.id_file.end = Some(end + frame.len() as u64);
+        file.write_end_at(&frames, end)?;
+        self.id_file.end = Some(end + frames.len() as u64);
         self.id_file.is_unsynced |= sync != IdSync::Never;
         match sync {
             IdSync::Next if self.id_file.is_name_synced => self.record_closed(&*file),
@@ -98,25 +102,54 @@ impl FileBacking {
     }
 
     /// Ids that are damaged are forgotten: in the worst case, the stream stores a message twice.
-    pub(super) fn read_message_ids(&mut self) -> Result<KeptMessageIds> {
-        let (old, _) = self.read_message_ids_of(OLD_MESSAGE_IDS)?;
-        let (current, end) = self.read_message_ids_of(MESSAGE_IDS)?;
+    pub(super) fn read_message_ids(&mut self, from: Timestamp) -> Result<KeptMessageIds> {
+        let mut kept = KeptMessageIds::default();
+        let mut last_old = None;
+        self.read_message_ids_of(OLD_MESSAGE_IDS, |frame| {
+            last_old = Some(frame.written);
+            keep_ids(&mut kept, &frame, from);
+        })?;
+        let mut first_current = None;
+        let end = self.read_message_ids_of(MESSAGE_IDS, |frame| {
+            first_current.get_or_insert(frame.written);
+            keep_ids(&mut kept, &frame, from);
+        })?;
         self.id_file.end = Some(end);
-        let since = current.first().or(old.last()).map(|written| written.written);
-        Ok(KeptMessageIds { ids: old.into_iter().chain(current).flat_map(|written| written.ids).collect(), since })
+        kept.since = first_current.or(last_old);
+        Ok(kept)
     }
 
-    /// Returns the intact frames of a file, and where they end. The stream has had all of these IDs in memory, so any length is read.
-    fn read_message_ids_of(&self, name: &str) -> Result<(Vec<MessageIds>, u64)> {
-        let file = match self.message_ids_path(name).map(|path| self.disk().read_past_damage(&path, u64::MAX)) {
-            Some(Err(error)) if error.is_not_found() || error.is_device_fault() => Vec::new(),
-            read => read.transpose()?.unwrap_or_default(),
+    /// Passes on the intact frames of a file, one at a time. Returns where they end.
+    fn read_message_ids_of(&self, name: &str, mut take: impl FnMut(MessageIds)) -> Result<u64> {
+        let Some(path) = self.message_ids_path(name) else { return Ok(0) };
+        let pieces = match FilePieces::open(self.disk(), &path) {
+            Err(error) if error.is_not_found() || error.is_device_fault() => return Ok(0),
+            opened => opened?,
         };
-        let (bodies, end) = message_ids::frames(&file, &message_ids::hasher(self.stream()));
-        let decode = |body: &[u8]| match &self.stream_key {
-            Some(key) => key.unseal(body).and_then(|body| message_ids::decode(&body)),
-            None => message_ids::decode(body),
-        };
-        Ok((bodies.into_iter().filter_map(|body| decode(body).ok()).collect(), end))
+        let hasher = message_ids::hasher(self.stream());
+        let mut unread = Vec::new();
+        let mut end = 0;
+        for piece in pieces {
+            unread.extend(piece?);
+            let (bodies, len) = message_ids::frames(&unread, &hasher);
+            for body in bodies {
+                let decoded = match &self.stream_key {
+                    Some(key) => key.unseal(body).and_then(|body| message_ids::decode(&body)),
+                    None => message_ids::decode(body),
+                };
+                if let Ok(frame) = decoded {
+                    take(frame);
+                }
+            }
+            unread.drain(..len as usize);
+            end += len;
+        }
+        Ok(end)
+    }
+}
+
+fn keep_ids(kept: &mut KeptMessageIds, frame: &MessageIds, from: Timestamp) {
+    for MessageId { id, seq, time } in frame.ids.iter().filter(|id| id.time >= from) {
+        kept.add(id, *seq, *time);
     }
 }

@@ -1,7 +1,7 @@
 //! Opening the store of a replica in the state that its snapshot describes.
 
 use store_format::checksum::Hasher;
-use store_format::snapshot::StoreSnapshot;
+use store_format::snapshot::{FindIds, SnapshotReader, StoreSnapshot};
 use store_scan::paths::INDEX;
 
 use super::backing::FileBacking;
@@ -12,25 +12,30 @@ use crate::blocks::{Backing, BlockStore, RecoveredState};
 use crate::config::StoreConfig;
 use crate::error::{Error, Result};
 use crate::location::{StoreLocation, stream_key};
+use crate::pieces::FilePieces;
 use crate::replica_store::ReplicaStore;
 use crate::snapshot_write::{SNAPSHOT, snapshot_dir, unfit};
 
 impl FileStore {
     /// Reads the snapshot of a stream, which is durable on return; `None` if it has none. It finishes an installation that a crash has
-    /// cut, and changes nothing else.
+    /// cut, and changes nothing else. The message IDs are kept apart if `find_ids` finds them.
     ///
     /// # Errors
     /// [`Error::Format`] if it is damaged, [`Error::Key`], or the disk fails.
-    pub fn read_snapshot(location: &StoreLocation, stream: &str) -> Result<Option<StoreSnapshot>> {
+    pub fn read_snapshot(location: &StoreLocation, stream: &str, find_ids: FindIds) -> Result<Option<StoreSnapshot>> {
         let dir = snapshot_dir(location)?;
         StagedFiles::new(location.clone(), stream).finish_installation()?;
-        let file = match location.disk.read_past_damage(&dir.join(SNAPSHOT), u64::MAX) {
+        let pieces = match FilePieces::open(&*location.disk, &dir.join(SNAPSHOT)) {
             Err(error) if error.is_not_found() => return Ok(None),
             read => read?,
         };
+        let mut reader = SnapshotReader::new(pieces.file_len(), Hasher::named(stream), find_ids);
+        for piece in pieces {
+            reader.push(&piece?);
+        }
         // The process may have ended before it synced the name, and a power failure would bring back the snapshot before.
         location.disk.sync_dir(&dir)?;
-        let snapshot = StoreSnapshot::decode(&file, &Hasher::named(stream), stream_key(location, stream)?.as_ref());
+        let snapshot = reader.finish(stream_key(location, stream)?.as_ref());
         snapshot.map(Some).map_err(|source| Error::Format { file: SNAPSHOT.to_owned(), source })
     }
 

@@ -17,7 +17,8 @@ use crate::blocks::{Backing, Parsed, verify_block};
 use crate::error::{Error, Result};
 use crate::location::{StoreLocation, stream_key};
 use crate::meta_pair::create_dir_durably;
-use crate::snapshot_write::{SNAPSHOT, snapshot_dir, sync_new_replica};
+use crate::pieces::{FilePieces, replace_file};
+use crate::snapshot_write::{SNAPSHOT, snapshot_dir, snapshot_pieces, sync_new_replica};
 use crate::staged::sealed;
 use crate::staging::{Base, Origin};
 
@@ -144,12 +145,12 @@ impl StagedFiles {
     }
 
     pub(crate) fn put_snapshot(&self, snapshot: &StoreSnapshot) -> Result<()> {
-        let bytes = snapshot.encode(&Hasher::named(&self.stream), stream_key(&self.location, &self.stream)?.as_ref());
-        let bytes = bytes.map_err(|source| Error::Format { file: SNAPSHOT.to_owned(), source })?;
+        let key = stream_key(&self.location, &self.stream)?;
+        let pieces = snapshot_pieces(snapshot, snapshot.ids.clone(), &self.stream, key.as_ref())?;
         sync_new_replica(self.disk(), &self.location.dir, &snapshot_dir(&self.location)?)?;
         self.disk().sync_dir(&self.staged().msgs_dir())?;
         self.disk().sync_dir(&self.stored().msgs_dir())?;
-        Ok(self.disk().replace(&self.dir().join(SNAPSHOT), &bytes)?)
+        Ok(replace_file(self.disk(), &self.dir().join(SNAPSHOT), pieces.map(Ok))?)
     }
 
     /// Makes the fetched snapshot and blocks those of the store; returns where that is.
@@ -164,7 +165,7 @@ impl StagedFiles {
         let disk = self.disk();
         let staged = self.staged();
         let mut stored = self.stored();
-        let snapshot = match disk.read_past_damage(&self.dir().join(INSTALLING), u64::MAX) {
+        let snapshot = match FilePieces::open(disk, &self.dir().join(INSTALLING)) {
             Err(error) if error.is_not_found() => return Ok(()),
             read => read?,
         };
@@ -187,7 +188,7 @@ impl StagedFiles {
         disk.sync_dir(&stored.msgs_dir())?;
         let own = snapshot_dir(&self.location)?;
         create_dir_durably(disk, &own)?;
-        disk.replace(&own.join(SNAPSHOT), &snapshot)?;
+        replace_file(disk, &own.join(SNAPSHOT), snapshot)?;
         disk.remove_file(&self.dir().join(INSTALLING))?;
         disk.sync_dir(&self.dir())?;
         Ok(disk.remove_tree(&self.dir())?)

@@ -2,10 +2,18 @@
 //!
 //! One buffer for all IDs would have up to twice their size, and need that much again while it is copied to grow. Pages are never copied
 //! once they are full, have no spare room then, and are freed as soon as their IDs have left.
+//!
+//! IDs may fill most of a server's memory, so there is no room for a second copy of them. A clone therefore shares the pages, and
+//! copies only one that it changes. Snapshots, transfers and new leaders all work on such clones.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 
 use clock::Timestamp;
+
+use crate::FormatError;
+use crate::cursor::{Cursor, put_counted, put_uvarint, put_varint};
+use crate::message_ids::MessageId;
 
 /// The first page can keep so many IDs that have left: 5 KiB of UUIDs.
 const PAGE_LEN: usize = 64;
@@ -16,7 +24,7 @@ pub struct IdEntry {
     pub time: Timestamp,
     pub seq: u64,
     /// Whether its message has left the stream.
-    pub(crate) has_left: bool,
+    pub has_left: bool,
     /// Where its bytes end in its page.
     end: u32,
 }
@@ -29,7 +37,7 @@ struct Page {
 
 impl Page {
     fn capacity_bytes(&self) -> usize {
-        self.entries.capacity() * size_of::<IdEntry>() + self.bytes.capacity()
+        size_of::<Self>() + self.entries.capacity() * size_of::<IdEntry>() + self.bytes.capacity()
     }
 
     /// Where the bytes of an entry begin.
@@ -41,7 +49,7 @@ impl Page {
 /// IDs by their place, from 0 for the oldest. All pages but the last are full, and none is empty.
 #[derive(Clone, Debug, Default)]
 pub struct IdPages {
-    pages: VecDeque<Page>,
+    pages: VecDeque<Arc<Page>>,
     /// How many entries of the first page have left.
     skipped: usize,
     len: usize,
@@ -60,14 +68,29 @@ impl IdPages {
 
     /// Lets IDs from the future begin their window now. Later IDs would otherwise stay for as long as they do.
     pub fn set_time_back(&mut self, now: Timestamp) {
-        for entry in self.pages.iter_mut().flat_map(|page| &mut page.entries) {
-            entry.time = entry.time.min(now);
+        for number in 0..self.pages.len() {
+            if self.pages[number].entries.iter().all(|entry| entry.time <= now) {
+                continue;
+            }
+            self.change_page(number, |page| {
+                for entry in &mut page.entries {
+                    entry.time = entry.time.min(now);
+                }
+            });
         }
     }
 
-    /// The memory that it has allocated.
+    /// Changes a page, after copying it if it is shared.
+    fn change_page(&mut self, number: usize, change: impl FnOnce(&mut Page)) {
+        let page = &mut self.pages[number];
+        self.page_bytes -= page.capacity_bytes();
+        change(Arc::make_mut(page));
+        self.page_bytes += page.capacity_bytes();
+    }
+
+    /// The memory that it keeps allocated, shared or not.
     pub fn capacity_bytes(&self) -> usize {
-        self.page_bytes + self.pages.capacity() * size_of::<Page>()
+        self.page_bytes + self.pages.capacity() * size_of::<Arc<Page>>()
     }
 
     /// Returns the number of the page, and the index in it.
@@ -79,8 +102,11 @@ impl IdPages {
         self.locate(place).map(|(page, index)| self.pages[page].entries[index])
     }
 
-    pub(crate) fn get_mut(&mut self, place: usize) -> Option<&mut IdEntry> {
-        self.locate(place).map(|(page, index)| &mut self.pages[page].entries[index])
+    /// Sets [`IdEntry::has_left`], if there is an ID in that place.
+    pub fn set_left(&mut self, place: usize) {
+        if let Some((number, index)) = self.locate(place) {
+            self.change_page(number, |page| page.entries[index].has_left = true);
+        }
     }
 
     pub fn last(&self) -> Option<IdEntry> {
@@ -99,8 +125,33 @@ impl IdPages {
         (0..self.len).filter_map(|place| Some((self.get(place)?, self.id(place))))
     }
 
+    /// Copies the IDs one at a time, in the order of their places.
+    pub fn message_ids(&self) -> impl Iterator<Item = MessageId> {
+        self.iter().map(|(entry, id)| MessageId { id: id.to_vec(), seq: entry.seq, time: entry.time })
+    }
+
+    /// Appends sequence, time, length and bytes of the ID in a place, as a snapshot has them.
+    pub fn encode_at(&self, place: usize, out: &mut Vec<u8>) {
+        if let Some(entry) = self.get(place) {
+            put_uvarint(out, entry.seq);
+            put_varint(out, entry.time.nanos());
+            put_counted(out, self.id(place));
+        }
+    }
+
+    /// Reverses [`Self::encode_at`], and adds that ID.
+    ///
+    /// # Errors
+    /// The bytes end early, or a number is too large. Nothing is added then.
+    pub fn push_encoded(&mut self, cursor: &mut Cursor<'_>) -> Result<(), FormatError> {
+        let seq = cursor.uvarint("a sequence")?;
+        let time = Timestamp::from_nanos(cursor.varint("a time")?);
+        self.push(cursor.counted("a message ID")?, seq, time);
+        Ok(())
+    }
+
     /// How many entries have a lower sequence. They must be in the order of their sequences.
-    pub(crate) fn count_below(&self, seq: u64) -> usize {
+    pub fn count_below(&self, seq: u64) -> usize {
         let begun = self.pages.partition_point(|page| page.entries[0].seq < seq);
         let Some(page) = begun.checked_sub(1) else { return 0 };
         let in_page = self.pages[page].entries.partition_point(|entry| entry.seq < seq);
@@ -113,18 +164,20 @@ impl IdPages {
             return false;
         }
         if self.pages.back().is_none_or(|page| page.entries.len() == PAGE_LEN) {
-            self.pages.push_back(Page::default());
+            self.pages.push_back(Arc::default());
+            self.page_bytes += Page::default().capacity_bytes();
         }
-        let page = self.pages.back_mut().expect("there is a page with room");
-        self.page_bytes -= page.capacity_bytes();
-        page.bytes.extend_from_slice(id);
-        page.entries.push(IdEntry { time, seq, has_left: false, end: page.bytes.len() as u32 });
-        if page.entries.len() == PAGE_LEN {
-            // Allocators have four sizes for each doubling, and the capacity must show what they really take.
-            let len = page.bytes.len();
-            page.bytes.shrink_to(len.next_multiple_of((len.next_power_of_two() / 8).max(1)));
-        }
-        self.page_bytes += page.capacity_bytes();
+        self.change_page(self.pages.len() - 1, |page| {
+            page.bytes.extend_from_slice(id);
+            page.entries.push(IdEntry { time, seq, has_left: false, end: page.bytes.len() as u32 });
+            if page.entries.len() == PAGE_LEN {
+                // Allocators have four sizes for each doubling, and the capacity must show what they really take.
+                let len = page.bytes.len();
+                page.bytes.shrink_to(len.next_multiple_of((len.next_power_of_two() / 8).max(1)));
+                // The copy of a shared page has grown from another capacity.
+                page.entries.shrink_to_fit();
+            }
+        });
         self.len += 1;
         debug_assert_eq!((self.skipped + self.len).div_ceil(PAGE_LEN), self.pages.len(), "all but the last are full");
         true
@@ -149,9 +202,12 @@ impl IdPages {
     /// Removes the newest ID. There must be one.
     pub fn pop_last(&mut self) {
         self.len -= 1;
-        let page = self.pages.back_mut().expect("the ID is in a page");
-        page.entries.pop();
-        page.bytes.truncate(page.start(page.entries.len()));
+        let number = self.pages.len() - 1;
+        self.change_page(number, |page| {
+            page.entries.pop();
+            page.bytes.truncate(page.start(page.entries.len()));
+        });
+        let page = &self.pages[number];
         if self.len == 0 {
             *self = Self::default();
         } else if page.entries.is_empty() {
@@ -161,6 +217,15 @@ impl IdPages {
         debug_assert_eq!((self.skipped + self.len).div_ceil(PAGE_LEN), self.pages.len(), "no page is empty");
     }
 }
+
+/// Compares sequences, times and bytes.
+impl PartialEq for IdPages {
+    fn eq(&self, other: &Self) -> bool {
+        self.message_ids().eq(other.message_ids())
+    }
+}
+
+impl Eq for IdPages {}
 
 #[cfg(test)]
 mod tests {
@@ -173,6 +238,7 @@ mod tests {
         fn pages_behave_like_one_queue(runs in proptest::collection::vec((0..4_u8, 1..150_usize), 1..20)) {
             let (mut pages, mut model, mut last) = (IdPages::default(), VecDeque::new(), 0_u64);
             for (kind, count) in runs {
+                let (clone, cloned) = (pages.clone(), model.clone());
                 for _ in 0..count {
                     match kind {
                         0 => model.pop_front().into_iter().for_each(|_| pages.pop_first()),
@@ -184,8 +250,9 @@ mod tests {
                         }
                     }
                 }
+                prop_assert_eq!(VecDeque::from_iter(clone.iter().map(|(entry, _)| entry.seq)), cloned);
                 prop_assert_eq!(pages.len(), model.len());
-                prop_assert_eq!(pages.page_bytes, pages.pages.iter().map(Page::capacity_bytes).sum::<usize>());
+                prop_assert_eq!(pages.page_bytes, pages.pages.iter().map(|page| page.capacity_bytes()).sum::<usize>());
                 for (place, seq) in model.iter().enumerate() {
                     prop_assert_eq!(pages.id(place).to_vec(), seq.to_string().into_bytes());
                     prop_assert_eq!([pages.count_below(*seq), pages.count_below(seq + 1)], [place, place + 1]);

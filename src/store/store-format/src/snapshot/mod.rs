@@ -14,18 +14,31 @@
 //! | blocks that still have the bytes of erased messages | list of numbers |
 //! | messages that are damaged here; those that are damaged on every replica | lists of first and last sequence |
 //! | what the replica adds | bytes |
+//!
+//! The replica's bytes have its message IDs, which may fill most of a server's memory. So [`SnapshotPieces`] and [`SnapshotReader`]
+//! never hold their bytes as a whole, except in a sealed file: its cipher takes the body in one piece.
+
+mod pieces;
+mod reader;
 
 use clock::Timestamp;
 
 use crate::FormatError;
-use crate::checksum::{CHECKSUM_LEN, Hasher};
+use crate::checksum::Hasher;
 use crate::cipher::AssetKey;
 use crate::cursor::{Cursor, put_counted, put_uvarint, put_varint};
+use crate::id_pages::IdPages;
 use crate::index::Index;
 use crate::record::SEQUENCE_MAX;
 use crate::schedule::{ScheduleEntry, Schedules};
 use crate::sequence_set::SequenceSet;
 use crate::sources::{SourceEntry, Sources};
+
+pub use pieces::SnapshotPieces;
+pub use reader::{FindIds, SnapshotReader};
+
+/// About how many bytes of a snapshot are written or read at a time.
+pub const PIECE_LEN: usize = 256 << 10;
 
 const MAGIC: u8 = 77;
 const VERSION: u8 = 1;
@@ -47,6 +60,17 @@ pub struct StoreSnapshot {
     pub lost: SequenceSet,
     /// What the replica adds: its place in the log, its consumers, its message IDs.
     pub replica: Vec<u8>,
+    /// The message IDs, if they are not in `replica`.
+    pub ids: Option<SnapshotIds>,
+}
+
+/// Message IDs that are kept apart from the replica's bytes. In the file, they are their number, then each as in
+/// [`IdPages::encode_at`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SnapshotIds {
+    /// Where they belong in [`StoreSnapshot::replica`]. That has an empty list there, which is one zero byte.
+    pub offset: usize,
+    pub pages: IdPages,
 }
 
 /// Expiries, schedules and sources in a snapshot.
@@ -71,6 +95,11 @@ impl StoreSnapshot {
     /// # Errors
     /// [`FormatError`] if sealing fails.
     pub fn encode(&self, hasher: &Hasher, key: Option<&AssetKey>) -> Result<Vec<u8>, FormatError> {
+        Ok(SnapshotPieces::new(self, self.ids.clone(), hasher, key)?.collect::<Vec<_>>().concat())
+    }
+
+    /// Returns the body up to the length of the replica's bytes.
+    fn encode_fields(&self, hasher: &Hasher) -> Result<Vec<u8>, FormatError> {
         let SnapshotSide { aging, expiries, schedules, are_schedules_current, sources, are_sources_current } =
             &self.side;
         let mut body = Vec::new();
@@ -99,12 +128,7 @@ impl StoreSnapshot {
         put_list(&mut body, &self.erasing, |out, number| put_uvarint(out, *number));
         put_ranges(&mut body, &self.missing);
         put_ranges(&mut body, &self.lost);
-        put_counted(&mut body, &self.replica);
-        if let Some(key) = key {
-            body = key.seal(&body)?;
-        }
-        let head = [MAGIC, VERSION, key.is_some().into()];
-        Ok([head.as_slice(), &body, &hasher.checksum(&[&head, &body])].concat())
+        Ok(body)
     }
 
     /// Whether a file that begins with these bytes is a snapshot that is not sealed.
@@ -112,35 +136,34 @@ impl StoreSnapshot {
         start.starts_with(&[MAGIC, VERSION, 0])
     }
 
-    /// Reads a file; `key` is the stream's in an encrypted store.
+    /// Reads a file; `key` is the stream's in an encrypted store. The message IDs stay in the replica's bytes.
     ///
     /// # Errors
     /// [`FormatError`]. Any error makes the whole file worthless.
     pub fn decode(file: &[u8], hasher: &Hasher, key: Option<&AssetKey>) -> Result<Self, FormatError> {
-        let truncated = FormatError::Truncated { part: "the snapshot" };
-        let (summed, checksum) = file.split_last_chunk::<CHECKSUM_LEN>().ok_or(truncated.clone())?;
-        let (&[magic, version, is_sealed], body) = summed.split_first_chunk().ok_or(truncated)?;
-        if hasher.checksum(&[summed]) != *checksum {
-            return Err(FormatError::Checksum);
-        }
-        if magic != MAGIC {
-            return Err(FormatError::Magic { got: magic, expected: MAGIC });
-        }
-        if version != VERSION {
-            return Err(FormatError::Version { got: version, known_max: VERSION });
-        }
-        match is_sealed {
-            0 => Self::decode_body(body, hasher),
-            _ => Self::decode_body(&key.ok_or(FormatError::Decrypt)?.unseal(body)?, hasher),
-        }
+        let mut reader = SnapshotReader::new(file.len() as u64, *hasher, |_| None);
+        reader.push(file);
+        reader.finish(key)
     }
+}
 
-    fn decode_body(body: &[u8], hasher: &Hasher) -> Result<Self, FormatError> {
-        let cursor = &mut Cursor::new(body);
+/// The fields of a body before the replica's bytes.
+struct Fields<'a> {
+    index: &'a [u8],
+    tail_len: u64,
+    side: SnapshotSide,
+    erasing: Vec<u64>,
+    missing: SequenceSet,
+    lost: SequenceSet,
+    replica_len: u64,
+}
+
+impl<'a> Fields<'a> {
+    fn decode(cursor: &mut Cursor<'a>) -> Result<Self, FormatError> {
         let time = |cursor: &mut Cursor<'_>| cursor.varint("a time").map(Timestamp::from_nanos);
         let bytes = |cursor: &mut Cursor<'_>| cursor.counted("a name").map(<[u8]>::to_vec);
         let number = |cursor: &mut Cursor<'_>| cursor.uvarint("a number");
-        let index = Index::decode(cursor.counted("the index")?, hasher, None)?;
+        let index = cursor.counted("the index")?;
         let tail_len = number(cursor)?;
         let aging = (number(cursor)?, time(cursor)?);
         let expiries = list(cursor, |cursor| Ok((time(cursor)?, number(cursor)?)))?;
@@ -160,11 +183,8 @@ impl StoreSnapshot {
         let erasing = list(cursor, number)?;
         let missing = ranges(cursor)?;
         let lost = ranges(cursor)?;
-        let replica = cursor.counted("the replica")?.to_vec();
-        if cursor.remaining() > 0 {
-            return Err(FormatError::Inconsistent { what: "the snapshot is longer than its fields" });
-        }
-        Ok(Self { index, tail_len, side, erasing, missing, lost, replica })
+        let replica_len = cursor.uvarint("the replica")?;
+        Ok(Self { index, tail_len, side, erasing, missing, lost, replica_len })
     }
 }
 
@@ -239,7 +259,16 @@ mod tests {
         let (mut missing, mut lost) = (SequenceSet::new(), SequenceSet::new());
         missing.insert_range(3, 5);
         lost.insert(1);
-        StoreSnapshot { index, tail_len: 70, side, erasing: vec![1, 2], missing, lost, replica: b"secret".to_vec() }
+        StoreSnapshot {
+            index,
+            tail_len: 70,
+            side,
+            erasing: vec![1, 2],
+            missing,
+            lost,
+            replica: b"secret".to_vec(),
+            ids: None,
+        }
     }
 
     #[test]
@@ -251,6 +280,42 @@ mod tests {
         file.extend([2, 1, 2, 1, 3, 5, 1, 1, 1, 6].iter().chain(b"secret"));
         file.extend(hasher.checksum(&[&file]));
         assert_eq!(snapshot().encode(&hasher, None), Ok(file));
+    }
+
+    #[test]
+    fn message_ids_pass_in_pieces_and_make_the_same_file() {
+        let hasher = Hasher::named("S");
+        let mut pages = IdPages::default();
+        let mut inline = b"head".to_vec();
+        put_uvarint(&mut inline, 20_000);
+        for seq in 1..=20_000_u64 {
+            let id = format!("{seq:036}");
+            pages.push(id.as_bytes(), seq, Timestamp::from_nanos(3));
+            put_uvarint(&mut inline, seq);
+            inline.extend([6, 36].iter().chain(id.as_bytes()));
+        }
+        inline.extend(b"tail");
+        let whole = StoreSnapshot { replica: inline, ..snapshot() };
+        let ids = Some(SnapshotIds { offset: 4, pages });
+        let apart = StoreSnapshot { replica: b"head\0tail".to_vec(), ids: ids.clone(), ..snapshot() };
+        let pieces = SnapshotPieces::new(&apart, ids, &hasher, None).expect("it is plain");
+        let len = pieces.file_len();
+        let pieces: Vec<_> = pieces.collect();
+        assert!(pieces.iter().all(|piece| piece.len() < PIECE_LEN + 100));
+        assert_eq!(pieces.concat().len() as u64, len);
+        assert!(whole.encode(&hasher, None) == Ok(pieces.concat()));
+
+        for key in [None, Some(AssetKey::generate(Cipher::Aes))] {
+            let file = apart.encode(&hasher, key.as_ref()).expect("it is short");
+            for piece_len in [7, 100_000, file.len()] {
+                let mut reader = SnapshotReader::new(file.len() as u64, hasher, |bytes| bytes.get(4).map(|_| 4));
+                for piece in file.chunks(piece_len) {
+                    reader.push(piece);
+                }
+                assert!(key.is_some() || reader.kept_len() < 200, "{} bytes", reader.kept_len());
+                assert!(reader.finish(key.as_ref()).as_ref() == Ok(&apart), "pieces of {piece_len}");
+            }
+        }
     }
 
     #[test]

@@ -1,0 +1,102 @@
+//! [`SnapshotPieces`]: the file of a snapshot, one piece at a time.
+
+use super::{MAGIC, PIECE_LEN, SnapshotIds, StoreSnapshot, VERSION};
+use crate::FormatError;
+use crate::checksum::{CHECKSUM_LEN, Hasher, RunningChecksum};
+use crate::cipher::{AssetKey, SEALING_LEN_MAX};
+use crate::cursor::put_uvarint;
+use crate::id_pages::IdPages;
+
+/// Encodes the message IDs only when their piece is due, and lets go of their pages then.
+#[derive(Debug)]
+pub struct SnapshotPieces {
+    file_len: u64,
+    /// What comes before the IDs, until the first piece takes it.
+    head: Vec<u8>,
+    ids: IdPages,
+    /// What follows them, without the checksum.
+    tail: Vec<u8>,
+    /// `None` after the last piece.
+    checksum: Option<RunningChecksum>,
+}
+
+impl SnapshotPieces {
+    /// Prepares the file of `snapshot` with these `ids`; sealed with `key` in an encrypted store.
+    ///
+    /// # Errors
+    /// [`FormatError`] if sealing fails.
+    pub fn new(
+        snapshot: &StoreSnapshot,
+        ids: Option<SnapshotIds>,
+        hasher: &Hasher,
+        key: Option<&AssetKey>,
+    ) -> Result<Self, FormatError> {
+        let mut replica = snapshot.replica.clone();
+        let mut tail = Vec::new();
+        let mut pages = IdPages::default();
+        if let Some(ids) = ids {
+            assert_eq!(replica.get(ids.offset), Some(&0), "the IDs replace an empty list");
+            tail = replica.split_off(ids.offset + 1);
+            replica.pop();
+            put_uvarint(&mut replica, ids.pages.len() as u64);
+            pages = ids.pages;
+        }
+        let mut later_len = encoded_len(&pages) + tail.len();
+        let mut head = snapshot.encode_fields(hasher)?;
+        put_uvarint(&mut head, (replica.len() + later_len) as u64);
+        head.append(&mut replica);
+        let start = [MAGIC, VERSION, key.is_some().into()];
+        if let Some(key) = key {
+            head.reserve_exact(std::mem::take(&mut later_len) + SEALING_LEN_MAX + start.len() + CHECKSUM_LEN);
+            move_ids(&mut pages, &mut head, usize::MAX);
+            head.append(&mut tail);
+            head = key.seal_in_place(head)?;
+        }
+        head.splice(..0, start);
+        let file_len = (head.len() + later_len + CHECKSUM_LEN) as u64;
+        Ok(Self { file_len, head, ids: pages, tail, checksum: Some(hasher.begin()) })
+    }
+
+    /// The length of all pieces together.
+    pub fn file_len(&self) -> u64 {
+        self.file_len
+    }
+}
+
+impl Iterator for SnapshotPieces {
+    type Item = Vec<u8>;
+
+    fn next(&mut self) -> Option<Vec<u8>> {
+        let mut checksum = self.checksum.take()?;
+        let mut piece = std::mem::take(&mut self.head);
+        move_ids(&mut self.ids, &mut piece, PIECE_LEN);
+        if self.ids.is_empty() {
+            piece.append(&mut self.tail);
+            checksum.append(&piece);
+            piece.extend(checksum.finish());
+        } else {
+            checksum.append(&piece);
+            self.checksum = Some(checksum);
+        }
+        Some(piece)
+    }
+}
+
+fn encoded_len(ids: &IdPages) -> usize {
+    let mut one = Vec::new();
+    let mut len = 0;
+    for place in 0..ids.len() {
+        one.clear();
+        ids.encode_at(place, &mut one);
+        len += one.len();
+    }
+    len
+}
+
+/// Encodes and removes the oldest IDs, until `out` has `len` bytes or none is left.
+fn move_ids(ids: &mut IdPages, out: &mut Vec<u8>, len: usize) {
+    while !ids.is_empty() && out.len() < len {
+        ids.encode_at(0, out);
+        ids.pop_first();
+    }
+}
