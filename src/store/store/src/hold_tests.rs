@@ -46,7 +46,11 @@ fn change(store: &mut dyn ReplicaStore, rng: &mut Rng) -> Option<u64> {
         0 => _ = store.purge(&Purge::All).unwrap(),
         1..3 => _ = store.purge(&Purge::Below(seq)).unwrap(),
         3..8 => _ = store.purge(&Purge::Matching { filter, below: None }).unwrap(),
-        8..16 => return store.remove(seq, Removal::Erase).unwrap().map(|_| seq),
+        8..16 => {
+            // It also erases a message that has left the stream, and that a backup still holds.
+            store.remove(seq, Removal::Erase).unwrap();
+            return Some(seq);
+        }
         16..24 => _ = store.remove(seq, Removal::Tombstone).unwrap(),
         24..28 => store.drop_caches(),
         28..60 => sync(store),

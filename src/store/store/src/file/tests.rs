@@ -334,6 +334,8 @@ fn an_erasure_overwrites_a_message_that_was_removed_before() {
         let message = NewMessage { subject: b"a", headers: b"", payload: payload.as_bytes() };
         store.append(message, Timestamp::EPOCH).expect("there is space");
     }
+    store.sync_now().expect("the disk works");
+    assert_eq!(store.state().first_seq, 2);
     for seq in [3, 8] {
         store.remove(seq, Removal::Tombstone).expect("the disk works").expect("it was there");
     }
