@@ -359,6 +359,9 @@ impl Trio {
                     let change = receiver.liveness.handle_heartbeat(id, &heartbeat);
                     changes.extend(change.into_iter().chain(change.map(|_| ServerChange::Connected(id))));
                     changes.extend(receiver.liveness.handle_traffic(id, now.mono));
+                } else if !receiver.liveness.is_heard(sender.liveness.server(), now.mono) {
+                    // The others find out after a second that it has ended, so a quick restart goes unnoticed.
+                    changes.extend(receiver.liveness.handle_refused(sender.liveness.server()));
                 }
                 self.queue.extend(changes.into_iter().map(|change| (to, HostInput::Server(change))));
             }
