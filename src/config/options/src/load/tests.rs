@@ -566,7 +566,7 @@ fn mistakes_come_with_place_and_advice() {
         ),
         (
             "authorization {user: a, password: 123}",
-            "test.conf:1:35: \"password\" takes text, not an integer (put it in quotes)",
+            "test.conf:1:35: \"password\" takes text or an array of text, not an integer (put it in quotes)",
         ),
         (
             "lame_duck_duration: 60",

@@ -8,6 +8,7 @@ use clock::Now;
 use monitor_api::Symptom;
 use protocol::{ClosedReason, ConnectOptions, ServerError};
 
+use super::renewal::Review;
 use super::{ClientSession, LogLine, Phase, SessionOutput};
 use crate::batch::Batch;
 use crate::connection::ConnectionCommand;
@@ -109,7 +110,7 @@ impl ClientSession {
         }
         if std::mem::take(&mut self.identity.is_judged_anew) {
             self.phase = Phase::Active;
-            let verdict = self.verdict_of(&self.view, decision);
+            let verdict = Review::new(self, &self.view).verdict_of(decision);
             self.follow(batch, verdict);
         } else {
             self.phase = Phase::AwaitingConnect;

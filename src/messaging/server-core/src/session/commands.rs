@@ -4,7 +4,7 @@ use account::{DenyReason, Grant, SubscribeVerdict};
 use protocol::{ClosedReason, ServerError};
 
 use super::connect::InfoCause;
-use super::renewal::{Ending, Verdict, recheck};
+use super::renewal::{Ending, Review, Verdict, recheck};
 use super::{ClientSession, Phase, SessionOutput};
 use crate::LogLine;
 use crate::batch::Batch;
@@ -65,7 +65,8 @@ impl ClientSession {
             ConnectionCommand::Reauthorize => self.refresh_view(batch),
             ConnectionCommand::Preview(preview) => {
                 if let Some(preview) = preview.upgrade() {
-                    preview.answer(self.connection.id, self.forecast(&preview.view, batch.now.wall));
+                    let forecast = Review::new(self, &preview.view).forecast(batch.now.wall);
+                    preview.answer(self.connection.id, forecast);
                 }
             }
         }
@@ -96,7 +97,7 @@ impl ClientSession {
             cache.clear();
         }
         if self.phase == Phase::Active
-            && let Some(verdict) = self.review_login(&self.view, batch.now.wall)
+            && let Some(verdict) = Review::new(self, &self.view).verdict(batch.now.wall)
         {
             self.follow(batch, verdict);
         }
