@@ -124,7 +124,7 @@ pub struct Check {
     #[serde(rename = "perf_data")]
     metrics: Vec<Metric>,
     #[serde(skip)]
-    series: Vec<finding_series::FindingLabels>,
+    series: finding_series::FindingCounts,
 }
 
 impl Check {
@@ -138,7 +138,7 @@ impl Check {
             criticals: Vec::new(),
             oks: Vec::new(),
             metrics: Vec::new(),
-            series: Vec::new(),
+            series: BTreeMap::new(),
         }
     }
 

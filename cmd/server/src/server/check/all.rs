@@ -1,6 +1,6 @@
 //! `nats-rs server check all`: the findings of `doctor` for monitoring systems.
 
-use client::diagnosis::Severity;
+use client::diagnosis::{About, Finding, Severity};
 use client::{Check, CheckStatus};
 use cmd_base::invocation::Invocation;
 
@@ -16,7 +16,8 @@ pub(super) async fn check(args: &Examination, invocation: &Invocation) -> Check 
         Ok(diagnosis) => diagnosis,
         Err(error) => {
             check.critical(error.summary());
-            check.add_failure_series();
+            // Without this series, the alerts about earlier findings would just end.
+            count_unread(&mut check, Severity::Critical, "check_failed");
             return check;
         }
     };
@@ -27,13 +28,23 @@ pub(super) async fn check(args: &Examination, invocation: &Invocation) -> Check 
             Severity::Notice => {}
         }
     }
-    check.add_series(&diagnosis);
+    for Finding { rule, severity, about, .. } in &diagnosis.findings {
+        let About { server, account, stream, consumer, cause } = about;
+        let rule = serde_json::to_value(rule).unwrap_or_default();
+        let rule = rule.as_str().unwrap_or_default();
+        check.count_finding([rule, cause, severity.name(), server, account, stream, consumer]);
+    }
     gauge(&mut check, "servers", "Servers that responded", diagnosis.servers.len());
     gauge(&mut check, "findings_critical", "Critical findings", diagnosis.count(Severity::Critical));
     gauge(&mut check, "findings_warning", "Warnings", diagnosis.count(Severity::Warning));
     check.ok_if_clean(format!("no problems in {}", coverage(&diagnosis)));
     if !diagnosis.not_checked.is_empty() {
+        count_unread(&mut check, Severity::Notice, "needs_system_account");
         check.ok_if_clean(format!("only the system account can check {}", diagnosis.not_checked));
     }
     check
+}
+
+fn count_unread(check: &mut Check, severity: Severity, cause: &str) {
+    check.count_finding(["unread", cause, severity.name(), "", "", "", ""]);
 }
