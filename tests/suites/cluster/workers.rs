@@ -220,7 +220,7 @@ fn the_request_of_a_worker_that_has_left_an_importing_account_ends() {
     let accounts = r#"
         accounts {
           APP { jetstream: enabled, users: [{user: app, password: app}], exports: [{service: "$JS.API.>", response_type: stream}] }
-          CREW { users: [{user: crew, password: crew}], imports: [{service: {account: APP, subject: "$JS.API.CONSUMER.MSG.NEXT.S.C"}}] }
+          CREW { users: [{user: crew, password: crew}], imports: [{service: {account: APP, subject: "$JS.API.CONSUMER.MSG.NEXT.S.C"}, to: next}] }
           SYS { users: [{user: sys, password: sys}] }
         }
         system_account: SYS
@@ -234,22 +234,26 @@ fn the_request_of_a_worker_that_has_left_an_importing_account_ends() {
     let follower = (leader + 1) % 3;
     let mut behind_leaf = Client::connect(leaf.address(), "").unwrap();
     let is_served = || {
-        let status = behind_leaf.request(PULL, &[], br#"{"no_wait":true}"#)?.headers;
+        let status = behind_leaf.request("next", &[], br#"{"no_wait":true}"#)?.headers;
         Ok(status.contains("404").then_some(()).ok_or(status)?)
     };
     retry("the import on the leafnode", is_served).unwrap();
 
-    let mut stays = cluster.client_as(follower, "crew").unwrap();
-    let reply = pull(&cluster, &mut stays, 1);
-    for mut leaves in [cluster.client_as(follower, "crew").unwrap(), cluster.client_as(3, "crew").unwrap(), behind_leaf]
-    {
-        pull(&cluster, &mut leaves, 2);
-        drop(leaves);
-        let has_ended = || {
+    let await_waiting = |count: usize| {
+        let has_count = || {
             let info = cluster.api("CONSUMER.INFO.S.C", &Value::Null)?;
-            Ok((info["num_waiting"] == 1).then_some(()).ok_or_else(|| info.to_string())?)
+            Ok((info["num_waiting"] == count).then_some(()).ok_or_else(|| info.to_string())?)
         };
-        retry("the end of the request", has_ended).unwrap();
+        retry("the waiting requests", has_count).unwrap();
+    };
+    let [mut stays, on_follower, without_jetstream] =
+        [follower, follower, 3].map(|it| cluster.client_as(it, "crew").unwrap());
+    let reply = stays.send_request("next", &[], REQUEST).unwrap();
+    for mut leaves in [on_follower, without_jetstream, behind_leaf] {
+        leaves.send_request("next", &[], REQUEST).unwrap();
+        await_waiting(2);
+        drop(leaves);
+        await_waiting(1);
     }
     let mut publisher = cluster.client(leader).unwrap();
     for job in ["1", "2", "3"] {
