@@ -188,7 +188,9 @@ impl Flows {
     pub fn notes(&self) -> Vec<String> {
         let mut notes = Vec::new();
         if self.is_of_system {
-            notes.push("The system account sees only the first token of each subject.".to_owned());
+            notes.push(
+                "The system account sees only first tokens, and the receivers of all that follows them.".to_owned(),
+            );
         }
         if self.flows.iter().any(|flow| flow.row.to.is_folded) {
             notes.push("A folded subject stands for several, because its publisher has used too many.".to_owned());

@@ -313,7 +313,7 @@ mod tests {
     fn an_acknowledgement_counts_for_the_receiver_of_its_delivery() {
         let mut clients = Clients::default();
         for seq in 11..=1010 {
-            let inbox = if seq % 4 == 0 { format!("local.7.{seq}") } else { format!("_INBOX.remote.{seq}") };
+            let inbox = if seq % 4 == 0 { format!("local.7.{seq}") } else { format!("_INBOX.remote42.{seq}") };
             let id = clients.record_pull(inbox.as_bytes(), b"", at(1), &Server);
             clients.record_pulled(id, seq, Some(0));
         }
@@ -322,7 +322,7 @@ mod tests {
             clients.record_ack(&kind, seq, at(2));
         }
         assert_eq!(counts_of(&clients, &ClientOrigin::Connection(7)), Some([250, 0, 250]));
-        let remote = ClientOrigin::Inbox(b"_INBOX.remote.11".as_slice().into());
+        let remote = ClientOrigin::Inbox(b"_INBOX.remote42.11".as_slice().into());
         assert_eq!(counts_of(&clients, &remote), Some([750, 750, 0]));
         assert_eq!(counts_of(&clients, &ClientOrigin::Unknown), Some([0, 8, 2]));
     }
