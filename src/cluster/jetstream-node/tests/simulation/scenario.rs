@@ -144,7 +144,7 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
         world.heal();
         world.examine();
     }
-    if seed % 10 == 7 && world.outlast_silence(seed / 10).is_some() {
+    if matches!(seed % 10, 1 | 7) && world.outlast_silence(seed / 5).is_some() {
         world.heal();
         world.examine();
     }
