@@ -123,7 +123,7 @@ fn secrets_are_told_to_nobody() {
 fn a_refused_configuration_does_not_tell_its_secrets() {
     for config in [
         "authorization { user: u, password: \"canary-password-of-a\", unknown: 1 }",
-        "authorization { user: u, password: [\"canary-password-of-a\"] }",
+        "authorization { user: u, password: [\"canary-password-of-a\", \"\"] }",
         "authorization { users: [{user: u, password: \"canary-password-of-a\"}, {user: u, password: \"canary-token\"}] }",
         "authorization { user: u, password: \"canary-password-of-a\", token: \"canary-token\" }",
         "authorization { token: {a: \"canary-token\"} }",

@@ -113,7 +113,8 @@ fn a_client_with_the_token_of_the_port_stays_after_a_reload() {
         let mut peer = stream(&server, None, "")?;
         assert_eq!(log_in(&mut peer, r#""auth_token":"web""#)?, ACCEPTED);
         assert!(server.reload(block, "authorization { token: new, timeout: 60 }")?);
-        assert!(!server.reload("authorization { token: other }", "authorization { token: new, timeout: 60 }")?);
+        let listed = "authorization { token: [other, web] }";
+        assert!(server.reload(listed, "authorization { token: new, timeout: 60 }")?);
         assert_eq!(accepted(&server, r#""auth_token":"web""#)?, [true, false]);
         flush(&mut peer)
     });

@@ -67,7 +67,6 @@ def a_reload_of_other_options_is_rejected(scene):
         'js_api_timeout: "1s"',
         "reject_qos2_publish: true",
         "downgrade_qos2_subscribe: true",
-        "authorization { token: t }",
     ]:
         assert not broker.try_reload(mqtt=mqtt), mqtt
     broker.port = scene.reserve_port()
