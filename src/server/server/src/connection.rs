@@ -118,6 +118,8 @@ pub(crate) struct Driver {
     has_hung_up: bool,
     /// See [`SocketLink::limit_unsent_bytes`].
     has_short_socket: bool,
+    /// Whether the socket has been full since the last timer.
+    pub(crate) has_backlog: bool,
     pub(crate) room: RoomWait,
     pub(crate) receive_buffer: ReceiveBuffer,
 }
@@ -159,6 +161,7 @@ impl Driver {
             newcomer: None,
             has_hung_up: false,
             has_short_socket: false,
+            has_backlog: false,
             room: RoomWait::default(),
             receive_buffer: ReceiveBuffer::default(),
         }
@@ -422,6 +425,9 @@ impl Driver {
         if self.connection.outbound.paced_queue().is_some() && !std::mem::replace(&mut self.has_short_socket, true) {
             self.link.limit_unsent_bytes();
         }
+        if !std::mem::replace(&mut self.has_backlog, true) {
+            self.limit_retransmission_pause();
+        }
         self.blocked = Some(self.write_period());
     }
 
@@ -538,7 +544,7 @@ impl Driver {
         if self.write_deadline_passed() {
             return Some(ClosedReason::SlowConsumerWriteDeadline);
         }
-        // The round trip changes with the load of the line.
+        self.has_backlog = self.blocked.is_some();
         self.limit_retransmission_pause();
         self.with_batch(Session::handle_deadline);
         self.flush_now();

@@ -231,11 +231,11 @@ impl PeerSession {
     ///
     /// Without a limit, a connection stays stuck after an outage for about as long again as that has lasted. The limit has a
     /// price: if the receiver has dropped bytes for lack of room, Linux ends a connection that is silent for twice the limit.
-    /// So a connection with the messages of clients gets a higher one, with which it survives an outage of 2.5 s in that state too.
+    /// So while the messages of clients wait for the socket, the limit is high enough to survive an outage of 2.5 s in that state.
     ///
     /// Source: `tcp_rtx_probe0_timed_out` in `net/ipv4/tcp_timer.c` of Linux.
-    pub fn retransmission_pause_max(&self, round_trip: Duration) -> Duration {
-        let seconds = if matches!(self.role, Role::ReplicationLink(_)) { 1 } else { 3 };
+    pub fn retransmission_pause_max(&self, round_trip: Duration, has_backlog: bool) -> Duration {
+        let seconds = if has_backlog && !matches!(self.role, Role::ReplicationLink(_)) { 3 } else { 1 };
         Duration::from_secs(seconds).max(round_trip.saturating_mul(4))
     }
 

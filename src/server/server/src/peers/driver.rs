@@ -4,10 +4,13 @@ use crate::connection::Driver;
 
 impl Driver {
     /// Lets a connection with another server resume soon after an outage. If that fails, it only resumes later.
+    ///
+    /// It is due with each timer, because the round trip changes with the load of the line.
     pub(crate) fn limit_retransmission_pause(&self) {
         let Some(peer) = self.session.peer() else { return };
         self.link.with_socket(|socket| {
-            let pause = peer.retransmission_pause_max(platform::round_trip(socket.as_ref()).ok()?);
+            let round_trip = platform::round_trip(socket.as_ref()).ok()?;
+            let pause = peer.retransmission_pause_max(round_trip, self.has_backlog);
             platform::limit_retransmission_pause(socket.as_ref(), pause).ok()
         });
     }
