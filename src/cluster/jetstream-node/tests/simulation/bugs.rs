@@ -49,7 +49,7 @@ const BUGS: [(Bug, u64, &[&str]); 39] = [
     (Bug::FailedOpenForgetsLogs, 4, &["forgets its logs"]),
     (Bug::HangingLeaderKeepsClaims, 2, &["while the leader hangs"]),
     (Bug::ClockJumpFollowed, 0, &["the jump of one clock"]),
-    (Bug::OldImageTrusted, 2, &["should be in doubt"]),
+    (Bug::OldImageTrusted, 56, &["should be in doubt"]),
 ];
 
 #[test]
