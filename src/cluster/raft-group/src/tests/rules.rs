@@ -203,6 +203,8 @@ fn amid_many_elections_a_group_has_one_candidate_unless_that_lacks_entries() {
         world.kill(leader);
         // Its other groups keep it busy.
         world.pause(late, 600 * MS);
+        // It also finds the leader gone if its connection had broken before.
+        world.input(late, Input::Refused(world.servers[leader].id));
         let winner = if is_behind { other } else { first };
         world.expect("the winner serves", 1200 * MS, |world| world.servers[winner].is_serving());
         assert_eq!(world.counts["election"], elections + 1);
