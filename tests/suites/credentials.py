@@ -322,7 +322,9 @@ def tokens_of_websocket_and_mqtt_change_by_a_reload() -> None:
 
         def accepts(token: str) -> list[bool]:
             browser = tool(space, "pub", "a", "b", "-s", f"ws://{HOST}:{websocket}", "--token", token, status=None)
-            return [browser.returncode == 0, bool(log_in("probe", token)), not is_refused(server, auth_token=token)]
+            # Without a client ID, no probe takes over the session of an earlier one.
+            device = log_in("", token)
+            return [browser.returncode == 0, bool(device), not is_refused(server, auth_token=token)]
 
         def is_connected(device: socket.socket) -> bool:
             with contextlib.suppress(ConnectionError):
