@@ -16,9 +16,12 @@ fn serving() -> Trio {
     trio
 }
 
-/// Whether the last replica responds to a direct get at once. No entry is in flight.
+/// Whether the last replica takes a direct get, and does not defer it. Its response may wait for an entry.
 fn serves(trio: &mut Trio) -> bool {
-    trio.get(2, r#"{"seq":1}"#).contains("Nats-Sequence: 1\r\n")
+    let response = trio.get(2, r#"{"seq":1}"#);
+    let is_current = trio.is_current_follower(2);
+    assert!(is_current || !response.contains("Nats-Sequence"), "it responds although it is not current");
+    is_current && !response.starts_with("NATS/1.0 503")
 }
 
 #[test]

@@ -296,6 +296,11 @@ impl Trio {
         self.with(at, get).expect("it runs")
     }
 
+    pub(crate) fn is_current_follower(&self, at: usize) -> bool {
+        let role = self.servers[at].replica.as_ref().map(StreamReplica::role);
+        role == Some(jetstream_replica::ReplicaRole::Following { is_current: true })
+    }
+
     pub(crate) fn applied(&mut self, at: usize) -> &mut Applied {
         self.servers[at].replica.as_mut().and_then(StreamReplica::applied_mut).expect("its files are open")
     }
