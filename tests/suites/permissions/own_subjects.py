@@ -87,6 +87,7 @@ ENDPOINTS = {
     "JszOptions::disk": "/jsz?disk=1",
     "JszOptions::latency": "/jsz?streams=1&latency=1",
     "JszOptions::history": "/jsz?consumers=1&config=1&history=1",
+    "JszOptions::is_scrape": "/metrics",
 }
 
 # The first tokens of subjects, each with what outsiders subscribe to while a message becomes a dead letter.

@@ -6,23 +6,20 @@ use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use account::ConnectionType;
 use clock::{Clock, Moment, Rng};
 use jetstream_server::{JetStreamSwitch, Recovery};
 use options::{Loaded, LoggingOptions, Options};
 use protocol::ClosedReason;
-use server_core::{
-    Batch, Connection, ConnectionCommand, ConnectionKind, Peer, Ping, Published, install_services, sweep_replies,
-};
+use server_core::{Batch, ConnectionCommand, Published, install_services, sweep_replies};
 use server_links::{PeerSettings, PeerSetup, Peering, PortKind};
 use threads::fault::{self, Fault};
 use tokio::sync::{Notify, mpsc, oneshot, watch};
 
 use crate::accounts::Accounts;
-use crate::client_label::ClientLabel;
 use crate::client_port::ClientPort;
 use crate::client_sockets::ClientPorts;
-use crate::events::{ClientEvent, Events, HUB_BATCH, Requests};
+use crate::closing::{close_peers, end_mqtt_sessions, publish_disconnects, wait_for_grace};
+use crate::events::{Events, Requests};
 use crate::hub_command::{HubCommand, JetStreamState};
 use crate::identity::{EMULATED_VERSION, IMPLEMENTATION, IMPLEMENTATION_VERSION, Identity};
 use crate::monitor_http::MonitorHttp;
@@ -46,17 +43,11 @@ use crate::tls::{PreparedTls, PublishedTls};
 /// The target of the events in the log that end the server.
 pub const FATAL: &str = "fatal";
 
-/// How long connections have for what is still to be written when the server stops.
-const STOP_GRACE: Duration = Duration::from_secs(2);
-
 /// How often overdue replies are forgotten.
 const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The number of the batches that tell of overdue replies.
 const SWEEP_BATCH: u16 = u16::MAX - 2;
-
-/// How often the hub looks whether they are gone.
-const STOP_POLL: Duration = Duration::from_millis(5);
 
 /// How often the hub looks whether clients still wait for streams.
 const OPENING_POLL: Duration = Duration::from_millis(10);
@@ -734,82 +725,5 @@ impl Drop for Hub {
 fn request_account(resolver: Option<&mpsc::Sender<AccountRequest>>, account: &str) {
     if let Some(resolver) = resolver {
         drop(resolver.try_send((account::AccountName::new(account), oneshot::channel().0)));
-    }
-}
-
-/// Closes the MQTT connections, and waits until their sessions have stored their wills. JetStream must still be running.
-async fn end_mqtt_sessions(shared: &Shared) {
-    let open = || {
-        let mut open = shared.registry.open();
-        open.retain(|it| matches!(it.connection_type, ConnectionType::Mqtt | ConnectionType::MqttWs));
-        open
-    };
-    for connection in open() {
-        connection.send(ConnectionCommand::Close(ClosedReason::ServerShutdown));
-    }
-    wait_for_grace(|| open().is_empty()).await;
-    wait_for_grace(|| shared.mqtt.unstored().is_empty()).await;
-    let count = shared.mqtt.unstored().into_iter().filter(|it| *it == mqtt::Unstored::Messages).count();
-    if count > 0 {
-        tracing::warn!(
-            "JetStream has not confirmed the wills or last messages of {count} MQTT clients; they may be lost"
-        );
-    }
-}
-
-/// Publishes the disconnect events of all clients and leafnodes, which are about to be closed.
-///
-/// A connection publishes its own event when it has ended. That would be too late for the subscribers on this server, and a client
-/// that does not read may not end before the threads do.
-async fn publish_disconnects(shared: &Shared) {
-    let mut leafnodes = shared.peering.connections();
-    leafnodes.retain(|it| it.kind == ConnectionKind::Leafnode && it.account().is_some());
-    let mut batch = Batch::new(HUB_BATCH, Rng::from_system());
-    let until = tokio::time::Instant::now() + STOP_GRACE;
-    for connection in shared.registry.open().into_iter().chain(leafnodes) {
-        // The events of 100,000 clients take about 70 MB, which is more than a route may queue.
-        while tokio::time::Instant::now() < until && Events::is_disconnect_congested(&shared.published, &connection) {
-            tokio::time::sleep(STOP_POLL).await;
-        }
-        batch.begin(shared.clock.now());
-        let event = ClientEvent::Disconnected(ClosedReason::ServerShutdown);
-        shared.events.tell(&mut batch, &shared.published, &connection, event);
-        batch.flush();
-    }
-}
-
-/// Closes the connections to other servers, and logs what they have not read in time.
-///
-/// What the socket has taken is not safe yet: a server that is behind closes the connection at its next write, without reading
-/// the rest. Only a PONG shows that it has read all.
-async fn close_peers(peering: &Peering) {
-    let receivers = peering.records().into_iter().filter(|it| it.peer.connection.outbound.totals().messages > 0);
-    let mut unread: Vec<_> = receivers.map(|it| (it.peer.ping(), it.peer)).collect();
-    let is_unread = |(ping, peer): &(Ping, Arc<Peer>)| !ping.is_answered() && !peer.is_closed();
-    wait_for_grace(|| !unread.iter().any(is_unread)).await;
-    unread.retain(is_unread);
-    for (_, peer) in &unread {
-        let label = ClientLabel(&peer.connection);
-        match peer.connection.outbound.totals().pending {
-            0 => tracing::warn!(
-                "{label} - The other server has not confirmed the last messages before the shutdown; they may be lost"
-            ),
-            pending => {
-                tracing::warn!(
-                    "{label} - Dropping {pending} bytes that the other server has not read before the shutdown"
-                );
-            }
-        }
-    }
-    peering.stop();
-    let is_given_up = |connection: &Arc<Connection>| unread.iter().any(|(_, peer)| peer.connection.id == connection.id);
-    wait_for_grace(|| peering.connections().iter().all(is_given_up)).await;
-}
-
-/// Waits until connections are closed, but not for longer than [`STOP_GRACE`].
-async fn wait_for_grace(are_closed: impl Fn() -> bool) {
-    let until = tokio::time::Instant::now() + STOP_GRACE;
-    while !are_closed() && tokio::time::Instant::now() < until {
-        tokio::time::sleep(STOP_POLL).await;
     }
 }

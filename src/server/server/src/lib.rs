@@ -13,6 +13,7 @@ mod callout_window;
 mod client_label;
 mod client_port;
 mod client_sockets;
+mod closing;
 mod connection;
 mod events;
 mod handle;
