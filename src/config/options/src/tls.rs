@@ -265,10 +265,9 @@ pub(crate) fn read(entry: &ConfEntry, reader: &mut Reader<'_>, usage: TlsUse) ->
         return None;
     };
     let mut draft = Draft::default();
-    if usage == TlsUse::Server {
-        draft.options.verification.verify = true;
-    }
     reader.map(&mut draft, map, &[TLS]);
+    // As in nats-server, `verify: false` does not switch that off.
+    draft.options.verification.verify |= usage == TlsUse::Server;
     finish(draft, entry, reader, usage)
 }
 
@@ -368,7 +367,7 @@ fn read_min_version(draft: &mut Draft, text: String, entry: &ConfEntry, reader: 
     }
 }
 
-/// `optional` does not withdraw what the use of the block or another key requires.
+/// `optional` does not withdraw what another key requires.
 fn read_verify(draft: &mut Draft, entry: &ConfEntry, reader: &mut Reader<'_>) {
     let verification = &mut draft.options.verification;
     match (boolean(&entry.value), entry.value.kind.as_text()) {

@@ -345,6 +345,8 @@ fn an_optional_certificate_must_be_valid_and_servers_and_mapped_users_need_one()
         (loaded(&format!("leafnodes {{ port: 1, {optional} }}")).leafnodes.tls, true),
         (loaded(&format!("cluster {{ port: 1, {optional} }}")).cluster.tls, false),
         (loaded(&format!("gateway {{ name: G, port: 1, {optional} }}")).gateway.tls, false),
+        (loaded(&format!("cluster {{ port: 1, tls {{ {files}, verify: false }} }}")).cluster.tls, false),
+        (loaded(&format!("gateway {{ name: G, port: 1, tls {{ {files}, verify: false }} }}")).gateway.tls, false),
         (loaded(&format!("tls {{ {files}, verify: optional, verify_and_map: true }}")).tls.block, false),
         (loaded(&format!("tls {{ {files}, verify_and_map: true, verify: optional }}")).tls.block, false),
     ];
