@@ -41,7 +41,7 @@ const BUGS: [(Bug, u64, &[&str]); 39] = [
     (Bug::PositionZeroIsNoState, 7, &["is not delivered by d"]),
     (Bug::SuccessorTakesAllCopies, 0, &["stored twice"]),
     (Bug::SuccessorOvertakes, 8, &["reorders messages"]),
-    (Bug::HandOverEndsEarly, 28, &["acknowledgements after a step-down"]),
+    (Bug::HandOverEndsEarly, 38, &["acknowledgements after a step-down"]),
     (Bug::InterimLeaderOverlooked, 1, &["shares its subjects with a later"]),
     (Bug::LostPullsForgotten, 1, &["silent worker"]),
     (Bug::RedeliversBeforeCommit, FIRST_TRIAL_SEED + 5, &["before its commit"]),

@@ -66,8 +66,8 @@ impl World {
     /// Lets a healthy cluster meet the kind of silence with this number.
     pub(crate) fn outlast_silence(&mut self, number: u64) -> Option<()> {
         let record = self.pick(self.records()).filter(|record| record.assignment.voters.len() >= 3)?;
-        // What earlier faults have left is over.
-        self.run_for(SECOND + 300 * MS);
+        // What earlier faults have left is over, including the scheduled end of their longest pause.
+        self.run_for(6 * SECOND);
         let leader = self.pick(self.leaders_of(record.id))?;
         let others: Vec<_> = self.slots().filter(|slot| *slot != leader).collect();
         self.oracle.healthy_since = None;
