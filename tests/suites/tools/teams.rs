@@ -89,6 +89,20 @@ fn a_team_changes_and_prunes_only_its_own_assets() {
 }
 
 #[test]
+fn one_run_replaces_a_stream_and_a_consumer_of_a_work_queue() {
+    let js = JetStream::start();
+    let file = |name: &str| {
+        let queue = json!({"name": "JOBS", "retention": "workqueue", "consumers": [{"name": name}]});
+        json!({"streams": [{"name": name, "subjects": ["orders.>"]}, queue]}).to_string()
+    };
+    apply(&js, "", &file("OLD")).succeeds();
+    assert_eq!(apply(&js, "--prune --dry-run", &file("NEW")).status, 4);
+    apply(&js, "--prune", &file("NEW")).succeeds();
+    assert_eq!(streams(&js), json!(["JOBS", "NEW"]));
+    assert_eq!(js.json(&["consumer", "ls", "JOBS", "--names"]), json!(["NEW"]));
+}
+
+#[test]
 fn the_owner_survives_the_requests_of_an_application() {
     let js = JetStream::start_ours();
     apply(&js, "--owner shop", "streams: [{name: S, consumers: [{name: C}]}]").succeeds();

@@ -6,7 +6,9 @@ use client::{Error, JetStream, Listed, describe_interest_removals};
 use cmd_base::edit::changes;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use jetstream_api::switches::{ACTIVE_KEY, MIGRATION_KEY, name_removed, resolve};
-use jetstream_api::{AccountInfo, ApiError, ConsumerConfig, ConsumerInfo, ErrorCode, StreamConfig, StreamInfo};
+use jetstream_api::{
+    AccountInfo, ApiError, ConsumerConfig, ConsumerInfo, ErrorCode, RetentionPolicy, StreamConfig, StreamInfo,
+};
 use serde_json::{Map, Value, json};
 
 use super::Rules;
@@ -115,6 +117,7 @@ impl<'a> Planner<'a> {
         wanted: &[Map<String, Value>],
         there: Vec<ConsumerInfo>,
     ) -> Result<(), CommandError> {
+        let first_step = self.plan.steps.len();
         for settings in wanted {
             let old = there.iter().find(|info| info.name == consumer_name(settings));
             self.add_consumer(stream, settings.clone(), old.map(|info| info.config.clone().unwrap_or_default()))
@@ -123,6 +126,7 @@ impl<'a> Planner<'a> {
         if !self.is_pruning(&stream.name) {
             return Ok(());
         }
+        let setting_count = self.plan.steps.len() - first_step;
         let names: BTreeSet<&str> = wanted.iter().map(consumer_name).collect();
         for info in there.into_iter().filter(|info| !names.contains(info.name.as_str())) {
             let Some(old) = info.config.filter(is_declarable) else { continue };
@@ -134,6 +138,11 @@ impl<'a> Planner<'a> {
             let config = Box::new(ConsumerConfig { name: info.name, ..ConsumerConfig::default() });
             let target = Target::Consumer { stream: stream.name.clone(), config };
             self.plan.steps.push(Step::deletion("consumer", name, removals, target));
+        }
+        // A work queue allows no second consumer for a subject, so the deletions come first. An interest stream would lose
+        // messages in that order.
+        if stream.retention == RetentionPolicy::WorkQueue {
+            self.plan.steps[first_step..].rotate_left(setting_count);
         }
         Ok(())
     }
@@ -201,7 +210,10 @@ impl<'a> Planner<'a> {
                 .push(format!("Keeping the {kind} {name}, whose consumer {} belongs to {other:?}", consumer.name));
             return Ok(());
         }
-        self.plan.steps.push(Step::deletion(kind, name, None, Target::Stream(Box::new(info.config))));
+        // Another stream can take its subjects only when it is gone.
+        let successor = self.plan.steps.iter().position(|step| step.needs_subjects_of(&info.config));
+        let index = successor.unwrap_or(self.plan.steps.len());
+        self.plan.steps.insert(index, Step::deletion(kind, name, None, Target::Stream(Box::new(info.config))));
         Ok(())
     }
 

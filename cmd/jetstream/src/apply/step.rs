@@ -6,6 +6,7 @@ use cmd_base::error::CommandError;
 use jetstream_api::request::ConsumerAction;
 use jetstream_api::{ConsumerConfig, StreamConfig};
 use serde::Serialize;
+use subject::overlap::filters_overlap;
 
 use crate::consumer::dead_letter_stream::{has_dead_letters, warnings};
 use crate::consumer::filter_check::filter_warning;
@@ -79,6 +80,12 @@ impl Step {
 
     pub(super) fn deletion(kind: &'static str, name: String, removals: Option<String>, target: Target) -> Self {
         Self { kind, name, action: Action::Delete, changes: Vec::new(), removals, target }
+    }
+
+    /// Whether it gives a stream a subject that `other` stores.
+    pub(super) fn needs_subjects_of(&self, other: &StreamConfig) -> bool {
+        let Target::Stream(config) = &self.target else { return false };
+        config.subjects.iter().any(|subject| other.subjects.iter().any(|taken| filters_overlap(subject, taken)))
     }
 
     /// Does it.
