@@ -351,6 +351,32 @@ def tokens_of_websocket_and_mqtt_change_by_a_reload() -> None:
         assert SECRET not in server.log()
 
 
+def a_password_without_a_user_opens_no_port() -> None:
+    with Workspace() as space:
+        (space.directory / "secret").write_text(f"{OLD}\n")
+        file = space.directory / "checked.conf"
+        for block in (
+            "LOGIN",
+            "cluster { port: 1, LOGIN }",
+            "gateway { name: G, port: 1, LOGIN }",
+            "leafnodes { port: 1, LOGIN }",
+            "websocket { port: 1, no_tls: true, LOGIN }",
+            "jetstream {}, mqtt { port: 1, LOGIN }",
+        ):
+            for password in ("password_file: secret", f"password: [{OLD}, {NEW}]"):
+                file.write_text(block.replace("LOGIN", f"authorization {{ {password} }}"))
+                done = tool(space, "config", "check", file, status=None)
+                assert done.returncode != 0 and "a password but no user" in done.stdout + done.stderr, done
+            file.write_text(block.replace("LOGIN", "authorization { user: u, password_file: secret }"))
+            tool(space, "config", "check", file)
+
+        server = Server(space, OURS)
+        server.configure(f"authorization {{ password: {OLD}, timeout: 50 }}")
+        server.spawn("--user", "app")
+        wait_until("the server is ready", lambda: "Server is ready" in server.log())
+        assert is_refused(server, user="app") and not is_refused(server, user="app", **{"pass": OLD})
+
+
 def hashed(space: Workspace, password: str) -> str:
     return json.dumps(tool(space, "server", "passwd", "--cost", "4", "--pass", password).stdout.strip())
 
@@ -489,6 +515,7 @@ if __name__ == "__main__":
         passwords_and_nkeys_change_under_load,
         a_credentials_file_changes_under_load,
         tokens_of_websocket_and_mqtt_change_by_a_reload,
+        a_password_without_a_user_opens_no_port,
         the_dry_run_lists_what_the_reload_then_does,
         the_dry_run_finds_a_user_whom_resolver_preload_revokes,
         can_i_answers_as_the_server_does,

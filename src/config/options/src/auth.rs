@@ -26,6 +26,8 @@ pub struct AuthOptions {
     pub config: AuthConfig,
     /// The file has an `authorization` block, even if it is empty.
     pub has_block: bool,
+    /// The password of a block that has no user. `--user` takes it.
+    pub(crate) lone_password: Option<Passwords>,
 }
 
 pub(crate) const FIELDS: &[Field<Options>] = &[
@@ -36,6 +38,7 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
             Some(map) => r.map(&mut draft, map, &[AUTHORIZATION, crate::oidc::FIELDS]),
             None => r.wrong_type(e, FieldKind::Map),
         }
+        o.auth.lone_password = draft.password.clone().filter(|_| draft.user.is_none());
         finish(&mut o.auth.config, draft, e, r);
     }),
     Field::optional_text(&["no_auth_user"], "User of clients without credentials.", |o| {
@@ -125,7 +128,8 @@ fn finish(config: &mut AuthConfig, draft: AuthDraft, entry: &ConfEntry, reader: 
         reader.contradiction(position, "Can not have a token and a users array");
     }
     if draft.password.is_some() && draft.user.is_none() && !draft.is_password_for_others {
-        let message = "a password without a user is ignored, so that clients need no credentials";
+        let message =
+            "a password without a user is ignored, so that clients need no credentials unless --user is given";
         reader.warn(Some(position.clone()), message, false);
     }
     config.single_user = draft.user.map(|user| (user, draft.password.unwrap_or_default()));

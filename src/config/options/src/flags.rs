@@ -95,7 +95,8 @@ impl FlagOverrides {
     fn apply_user(&self, options: &mut Options) {
         let config = &mut options.auth.config;
         if self.user.is_some() || self.password.is_some() {
-            let (user, password) = config.single_user.take().unwrap_or_default();
+            let lone_password = options.auth.lone_password.clone().unwrap_or_default();
+            let (user, password) = config.single_user.take().unwrap_or((String::new(), lone_password));
             let user = self.user.clone().unwrap_or(user);
             let password = self.password.clone().map_or(password, Into::into);
             config.single_user = (!user.is_empty()).then_some((user, password));

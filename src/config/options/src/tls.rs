@@ -188,10 +188,7 @@ pub(crate) const TLS: &[Field<Draft>] = &[
         &["verify_and_map"],
         FieldKind::Boolean,
         "Require client certificates, and take the user name from them (false).",
-        |d, e, r| {
-            r.boolean_to(e, &mut d.options.verification.maps_to_user);
-            d.options.verification.verify |= d.options.verification.maps_to_user;
-        },
+        |d, e, r| r.boolean_to(e, &mut d.options.verification.maps_to_user),
     ),
     Field::new(
         &["verify_cert_and_check_known_urls"],
@@ -200,7 +197,6 @@ pub(crate) const TLS: &[Field<Draft>] = &[
         |d, e, r| {
             r.boolean_to(e, &mut d.has_known_urls);
             d.options.verification.checks_known_urls = d.has_known_urls;
-            d.options.verification.verify |= d.has_known_urls;
         },
     ),
     Field::boolean(&["insecure"], "Do not verify certificates on outgoing connections (false).", |d| {
@@ -266,8 +262,9 @@ pub(crate) fn read(entry: &ConfEntry, reader: &mut Reader<'_>, usage: TlsUse) ->
     };
     let mut draft = Draft::default();
     reader.map(&mut draft, map, &[TLS]);
-    // As in nats-server, `verify: false` does not switch that off.
-    draft.options.verification.verify |= usage == TlsUse::Server;
+    // `verify: false` switches neither off, wherever it is in the block.
+    let verification = &mut draft.options.verification;
+    verification.verify |= usage == TlsUse::Server || verification.maps_to_user;
     finish(draft, entry, reader, usage)
 }
 

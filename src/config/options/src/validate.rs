@@ -27,6 +27,7 @@ pub fn validate(options: &Options, origins: &Origins) -> Result<(), Errors> {
     check.operator();
     check.leafnodes();
     check.users();
+    check.passwords_without_users();
     check.gateway();
     check.cluster();
     check.account_names();
@@ -309,6 +310,28 @@ impl Check<'_> {
             && name.as_str() != AccountName::GLOBAL
         {
             self.fail(&["system_account"], "error resolving system account: account missing");
+        }
+    }
+
+    /// A password without a user protects nothing. nats-server accepts a single one, so only lists and files are errors.
+    fn passwords_without_users(&mut self) {
+        let Options { auth, cluster, gateway, leafnodes, websocket, mqtt, .. } = self.options;
+        // Listed users can refer to the password of their block as a variable.
+        let has_clients = auth.config.single_user.is_some() || !auth.config.users.is_empty();
+        let has_leafnodes = leafnodes.auth.user.is_some() || !leafnodes.auth.users.is_empty();
+        for (block, has_user, password) in [
+            ("authorization", has_clients, &auth.lone_password),
+            ("cluster.authorization", cluster.auth.user.is_some(), &cluster.auth.password),
+            ("gateway.authorization", gateway.auth.user.is_some(), &gateway.auth.password),
+            ("leafnodes.authorization", has_leafnodes, &leafnodes.auth.password),
+            ("websocket.authorization", websocket.auth.user.is_some(), &websocket.auth.password),
+            ("mqtt.authorization", mqtt.auth.user.is_some(), &mqtt.auth.password),
+        ] {
+            let Some(password) = password.as_ref().filter(|_| !has_user) else { continue };
+            let is_of_file = self.origins.get(&format!("{block}.password_file")).is_some();
+            if is_of_file || password.entries().len() > 1 {
+                self.fail(&[block], format!("{block} has a password but no user, so it would be ignored; add a user"));
+            }
         }
     }
 

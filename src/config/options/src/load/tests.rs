@@ -359,8 +359,6 @@ pub(super) fn sample(key: &KeyHelp) -> String {
 
 /// Keys that mean nothing without others in their block, or say what is so anyway.
 const WITHOUT_EFFECT: &[&str] = &[
-    "authorization: { password: [ some-text ] }",
-    "authorization: { password_file: secret }",
     "accounts: { NAME: { exports: [ { accounts: [ some-text ] } ] } }",
     "accounts: { NAME: { exports: [ { response: stream } ] } }",
     "accounts: { NAME: { exports: [ { threshold: 7s } ] } }",

@@ -349,6 +349,7 @@ fn an_optional_certificate_must_be_valid_and_servers_and_mapped_users_need_one()
         (loaded(&format!("gateway {{ name: G, port: 1, tls {{ {files}, verify: false }} }}")).gateway.tls, false),
         (loaded(&format!("tls {{ {files}, verify: optional, verify_and_map: true }}")).tls.block, false),
         (loaded(&format!("tls {{ {files}, verify_and_map: true, verify: optional }}")).tls.block, false),
+        (loaded(&format!("tls {{ {files}, verify_and_map: true, verify: false }}")).tls.block, false),
     ];
     for (index, (block, accepts_none)) in blocks.into_iter().enumerate() {
         let block = block.expect("it has TLS");
