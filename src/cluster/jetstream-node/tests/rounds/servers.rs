@@ -276,6 +276,15 @@ impl Servers {
         (server.log_trust, server.liveness) = start_log_trust(&server.disk, &server.log, now, &mut self.rng);
     }
 
+    /// Lets all servers know that one lacks the reserve of its disk, as its server heartbeats would.
+    pub(crate) fn report_lack_of_space(&mut self, at: usize) {
+        let full = self.all[at].id();
+        let eligibility = raft_group::LeaderEligibility { avoids_leadership: false, lacks_space: true };
+        for server in &mut self.all {
+            server.liveness.set_eligibility(full, eligibility);
+        }
+    }
+
     /// Ends the faults of the disks, opens what does not run, and waits until all replicas are current.
     pub(crate) fn recover(&mut self) {
         for server in &self.all {

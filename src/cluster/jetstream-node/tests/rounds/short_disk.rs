@@ -112,6 +112,28 @@ fn a_follower_without_space_stores_a_purge_but_no_message_that_the_quorum_has() 
     assert_eq!(run.messages_on(follower), 1);
 }
 
+#[test]
+fn a_follower_without_space_fetches_a_stream_that_has_shrunk() {
+    let mut run = bucket(3);
+    let follower = (run.servers.leader().expect("the stream runs") + 1) % 3;
+    for key in 0..5 {
+        assert_eq!(run.put(key, "", 5000), 0);
+    }
+    run.servers.pass(Duration::from_secs(1));
+    run.set_fill(follower, DiskFill::LastQuarter);
+    run.servers.report_lack_of_space(follower);
+
+    assert_eq!(run.put(5, "", 1), 0);
+    run.servers.pass(Duration::from_secs(8));
+    assert_eq!(run.messages_on(follower), 5);
+
+    for key in 0..5 {
+        assert_eq!(run.put(key, "", 1), 0);
+    }
+    run.servers.pass(Duration::from_secs(8));
+    assert_eq!(run.messages_on(follower), 6);
+}
+
 /// The bucket with three keys fits into its last block many times.
 #[test]
 fn replaced_values_take_little_of_a_short_disk() {

@@ -7,6 +7,7 @@ use store::Position;
 
 use super::contents::Contents;
 use super::ending::Stage;
+use super::full_followers::FullFollowers;
 use super::last_rounds::LastRounds;
 use super::{ReplicaOutput, StreamReplica, snapshots};
 use crate::applied::GroupPoint;
@@ -49,8 +50,16 @@ impl StreamReplica {
             return self.close_untrusted(context).map(|()| Delivered::More);
         }
         let is_closing = self.review_ending();
-        self.start_snapshot(context.now.mono)?;
         let raft_context = raft_group::RaftContext { now: context.now.mono, servers };
+        if self.contents.leader().is_some()
+            && !self.is_in_memory()
+            && let Some(held_bytes) = self.applied().map(|applied| applied.store().held_bytes())
+            && let Some(group) = self.local_peer.as_ref().and_then(|it| it.group())
+            && FullFollowers::review(&mut self.full_followers, group, held_bytes, raft_context)
+        {
+            self.snapshots.want(Retention::Nothing);
+        }
+        self.start_snapshot(context.now.mono)?;
         self.lacks_quorum = self.group().is_some_and(|it| it.check_serving(raft_context) == Err(Refusal::NoQuorum));
         if self.lacks_space {
             // The timers of the stream store messages too, and may be all that happens.

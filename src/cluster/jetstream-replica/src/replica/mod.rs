@@ -30,6 +30,7 @@ mod contents;
 mod disk_space;
 mod ending;
 mod follower_reads;
+mod full_followers;
 mod last_copy;
 mod last_rounds;
 mod leading;
@@ -135,6 +136,7 @@ pub struct StreamReplica {
     position: Position,
     /// Whether this server or a quorum lacked disk space at the last review.
     lacks_space: bool,
+    full_followers: Option<Box<full_followers::FullFollowers>>,
     /// Whether it has led without hearing a quorum in the last step. Its stream then neither delivers nor runs timers.
     lacks_quorum: bool,
     /// Exists while this replica is about to be the only one.
@@ -235,6 +237,7 @@ impl StreamReplica {
             maintenance,
             position: Position::default(),
             lacks_space: false,
+            full_followers: None,
             lacks_quorum: false,
             last_copy: None,
             last_rounds: None,
