@@ -161,13 +161,13 @@ impl Flows {
         patterns: &[AccountPattern],
         patience: Duration,
     ) -> Result<BTreeMap<AccountPattern, Vec<FlowReceiver>>, Error> {
-        let parts = patterns.chunks(FlowsOptions::PATTERNS_MAX);
-        let requests = parts.clone().map(|part| {
-            let options = FlowsOptions { patterns: part.to_vec(), ..FlowsOptions::default() };
+        let parts = split_into_requests(patterns, connection.payload_max().await);
+        let requests = parts.iter().map(|part| {
+            let options = FlowsOptions { patterns: part.clone(), ..FlowsOptions::default() };
             Responses::ask(connection, ("", ""), options, patience)
         });
         let mut all = BTreeMap::new();
-        for (part, responses) in parts.zip(try_join_all(requests).await?) {
+        for (part, responses) in parts.iter().zip(try_join_all(requests).await?) {
             let responses = responses.unwrap_or_default();
             for (place, pattern) in part.iter().enumerate() {
                 let mut parties = BTreeMap::<Party, u64>::new();
@@ -182,6 +182,11 @@ impl Flows {
             self.silent.extend(responses.silent);
         }
         Ok(all)
+    }
+
+    /// Whether each known server has reported its publishers and receivers.
+    pub fn has_all_servers(&self) -> bool {
+        self.silent.is_empty() && self.older.is_empty()
     }
 
     /// Returns a sentence for each thing that the rows lack.
@@ -215,6 +220,31 @@ impl Flows {
         }
         notes.iter().map(|note| one_line(note)).collect()
     }
+}
+
+/// Returns the patterns of each request. Publishers choose their subjects, so their number alone does not bound its size.
+fn split_into_requests(patterns: &[AccountPattern], payload_max: usize) -> Vec<Vec<AccountPattern>> {
+    /// Half of the largest request that the system account takes.
+    const REQUEST_BYTES_MAX: usize = 32 * 1024;
+    /// For the other members of a request.
+    const OTHER_BYTES: usize = 512;
+    let room = payload_max.min(REQUEST_BYTES_MAX).saturating_sub(OTHER_BYTES);
+    let mut parts: Vec<Vec<AccountPattern>> = Vec::new();
+    let mut used = 0;
+    for pattern in patterns {
+        let bytes = serde_json::to_vec(pattern).unwrap_or_default().len() + ",".len();
+        match parts.last_mut() {
+            Some(part) if part.len() < FlowsOptions::PATTERNS_MAX && used + bytes <= room => {
+                part.push(pattern.clone());
+                used += bytes;
+            }
+            Some(_) | None => {
+                parts.push(vec![pattern.clone()]);
+                used = bytes;
+            }
+        }
+    }
+    parts
 }
 
 /// The latest messages of a flow that continues are not counted yet, so its time ends with the last one that is.

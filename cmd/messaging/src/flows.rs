@@ -85,11 +85,15 @@ impl View for Report {
             .text("Outcome", |flow| flow.row.outcome.text())
             .text("Receivers now", |flow| receivers_text(&flow.receivers))
             .untitled();
-        let mut blocks =
-            vec![if flows.is_empty() { Block::sentence("No such messages were published.") } else { table }];
+        let (no_messages, no_receiver) = if self.0.has_all_servers() {
+            ("No such messages were published.", "The subject has no receiver now.")
+        } else {
+            ("The servers that reported have no such messages.", "The subject has no receiver on those servers.")
+        };
+        let mut blocks = vec![if flows.is_empty() { Block::sentence(no_messages) } else { table }];
         match receivers.as_deref() {
             None => {}
-            Some([]) => blocks.push(Block::sentence("The subject has no receiver now.")),
+            Some([]) => blocks.push(Block::sentence(no_receiver)),
             Some(receivers) => blocks.push(Block::sentence(format!("Receivers now: {}", receivers_text(receivers)))),
         }
         let notes = self.0.notes();

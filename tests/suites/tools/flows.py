@@ -235,6 +235,8 @@ def a_cluster_counts_each_message_once_and_names_the_worker_that_terminates() ->
         assert [row["count"] for row in scene.json("events --since 1h --filter terminated")["events"]] == [25]
         spare.kill()
         assert scene.json(f"flows {login(near, 'app')}")["silent"] == [spare.name]
+        text = scene.ok(f"flows unused {login(near, 'app')}").stdout
+        assert "servers that reported" in text and "no receiver on those servers" in text, text
 
 
 def a_leafnode_is_one_publisher_unless_it_responds() -> None:
@@ -261,6 +263,31 @@ def a_leafnode_is_one_publisher_unless_it_responds() -> None:
         assert await_flows(scene, login(hub, "admin"), {("sensor", "t.>", "forwarded", 20)}) == {"t.>": {"reader"}}
 
 
+def no_subjects_make_the_request_for_receivers_too_large() -> None:
+    with Scene() as scene:
+        names = [first + second for first in "abcdefghij" for second in "abcdefghij"]
+        # JSON needs six bytes for a control character.
+        for payload_max, end in (2048, ""), (1 << 20, f".{chr(1) * 60}" * 2):
+            server = start(scene, f"limit{payload_max}", f"{ACCOUNTS}max_payload: {payload_max}")
+            connect(server, "a", "reader").subscribe("t.>")
+            shop = connect(server, "a", "shop")
+            for name in names:
+                shop.publish(f"t.{name}{end}")
+            shop.flush()
+            shop.close()
+            expected = {("shop", f"t.{name}{end}", "delivered", 1) for name in names}
+            assert list(await_flows(scene, login(server, "a"), expected).values()) == [{"reader"}] * len(names)
+
+
+def a_queue_subscriber_learns_why_a_consumer_ignores_it() -> None:
+    with Scene() as scene:
+        scene.stream("S", subjects=["s"])
+        scene.consumer("S", "C", deliver_subject="to")
+        connect(scene.members[0], "app", "worker").subscribe("to", "workers")
+        scene.publish("s", "job")
+        scene.fails("consumer why S C", 4, "deliver_group")
+
+
 def nats_server_gets_hints() -> None:
     with Scene(GO) as scene:
         scene.stream("S", subjects=["s"])
@@ -277,5 +304,7 @@ if __name__ == "__main__":
         an_account_learns_nothing_of_another,
         a_cluster_counts_each_message_once_and_names_the_worker_that_terminates,
         a_leafnode_is_one_publisher_unless_it_responds,
+        no_subjects_make_the_request_for_receivers_too_large,
+        a_queue_subscriber_learns_why_a_consumer_ignores_it,
         nats_server_gets_hints,
     )

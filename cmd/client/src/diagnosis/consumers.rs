@@ -339,7 +339,12 @@ fn delivery_reasons(stream: &StreamInfo, info: &ConsumerInfo, is_advancing: bool
         reasons.push(Reason::new(Cause::NoPullRequests, text, advice));
     } else if !config.is_pull() && !info.push_bound {
         let text = format!("has {work}, but no client subscribes to {}", config.deliver_subject);
-        reasons.push(Reason::new(Cause::NoSubscriber, text, "Start its clients, or delete it if it is unused."));
+        let advice = if config.deliver_group.is_empty() {
+            "Start its clients, or delete it if it is unused. It has no deliver_group, so subscribers in a queue group do not count."
+        } else {
+            "Start its clients, or delete it if it is unused. Only subscribers in the queue group of its deliver_group count."
+        };
+        reasons.push(Reason::new(Cause::NoSubscriber, text, advice));
     }
     let advice = "Its clients fail on the messages in 'nats-rs consumer pending'; --max-deliver limits the attempts.";
     if with_clients > 0 && !config.backoff.is_empty() {
