@@ -224,7 +224,9 @@ impl Pull {
     /// The next message; none when all have come that were asked for, or the server has ended the request.
     pub async fn next(&mut self) -> Result<Option<Message>, Error> {
         while self.missing > 0 && self.end.is_none() {
-            let answer = match (self.connection.patiently(self.patience, 0, self.answers.next()).await, self.ends_at) {
+            let waiting = self.connection.patiently(self.patience, 0, self.answers.next());
+            let waited = self.connection.unless_denied(&self.subject, waiting).await?;
+            let answer = match (waited, self.ends_at) {
                 (Some(Some(answer)), _) => answer,
                 (Some(None), _) => return Err(Error::ConnectionLost),
                 (None, Some(ends_at)) => {

@@ -96,9 +96,11 @@ def a_filter_finds_rows_behind_many_changes() -> None:
 def a_denied_inbox_is_named() -> None:
     with Scene() as scene:
         scene.stream("S")
+        scene.consumer("S", "C")
         change_config(scene.members[0], "password: app", 'password: app, permissions { subscribe: ["_INBOX_app.>"] }')
         for command in "stream info S", "request S hello", "pub -J S hello", "events --since 1h", "doctor":
             scene.fails(command, 7, "--inbox-prefix")
+        scene.fails("consumer next S C", 7, "--inbox-prefix")
         scene.ok("stream info S --inbox-prefix _INBOX_app")
 
 
