@@ -97,7 +97,9 @@ def a_denied_inbox_is_named() -> None:
     with Scene() as scene:
         scene.stream("S")
         scene.consumer("S", "C")
-        change_config(scene.members[0], "password: app", 'password: app, permissions { subscribe: ["_INBOX_app.>"] }')
+        # With a denied request as well, either refusal could be the first that a command sees.
+        rules = 'publish: [">", "$SYS.REQ.ACCOUNT.PING.EVENTS"], subscribe: ["_INBOX_app.>"]'
+        change_config(scene.members[0], "password: app", f"password: app, permissions {{ {rules} }}")
         for command in "stream info S", "request S hello", "pub -J S hello", "events --since 1h", "doctor":
             scene.fails(command, 7, "--inbox-prefix")
         scene.fails("consumer next S C", 7, "--inbox-prefix")
