@@ -112,14 +112,15 @@ fn an_emptied_stream_goes_on_behind_what_its_consumers_were_delivered() {
         deliver(&disk, &location.dir, consumer_seq, stream_seq);
         let what = format!("{consumer_seq} {stream_seq}");
         let expected = if last > 0 { vec![(1, last)] } else { Vec::new() };
-        assert_told(&disk, (&location, &config), &(last, expected), &what);
+        let told = (last, expected);
+        assert_told(&disk, (&location, &config), &told, &what);
         let (root, scope) = StoreRoot::find(Arc::new(disk.clone()), Path::new("/js")).expect("a store");
         let (streams, keys) = (root.streams(&scope).expect("reads"), KeyRing::default());
         let plan = plan_repair(&root, &streams, &keys, Extent::All, NOW, &mut |_| {}).expect("plans");
         assert_eq!(plan.is_empty(), last == 0, "{what}");
         apply(&changer(&root, &keys), &plan).expect("applies");
         disk.remove_tree(&location.dir.join("obs")).expect("it is there");
-        assert_eq!(served(&disk, &location, &config), (last, Vec::new()), "{what}: the repair has noted it");
+        assert_eq!(served(&disk, &location, &config), told, "{what}: the repair has noted it");
     }
 }
 
