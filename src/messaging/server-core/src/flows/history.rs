@@ -4,7 +4,7 @@
 //! other half is for the publisher *others*, which counts for all that find no room, and for those that a sweep has found idle.
 //! What finds no room even there is dropped, and reports then say that they are complete only since that time.
 //!
-//! **Invariant:** the meter counts exactly the [`bytes`] of all publishers.
+//! **Invariant:** the meter counts exactly the [`bytes()`] of all publishers.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
