@@ -105,3 +105,23 @@ fn stream_info_shows_a_silent_replica_and_does_not_wait_for_it() {
     .unwrap();
     cluster.kill(silent).unwrap();
 }
+
+/// An update that waited until the server is offline would undo the updates that were made meanwhile.
+#[test]
+fn adding_replicas_does_not_wait_for_the_usage_of_a_silent_server() {
+    let mut cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
+    let mut config = json!({"name": "S", "subjects": ["s"], "num_replicas": 1});
+    let leader = cluster.create_stream(&config).unwrap();
+    let mut client = cluster.client(leader).unwrap();
+    store(&mut client, "s", "first");
+    let meta_leader = cluster.meta_leader().unwrap();
+    let silent = (0..3).find(|index| ![leader, meta_leader].contains(index)).unwrap();
+    cluster.pause(silent).unwrap();
+
+    config["num_replicas"] = json!(3);
+    let info = client.api("STREAM.UPDATE.S", &config).unwrap();
+    let replicas = info["cluster"]["replicas"].as_array().unwrap();
+    let replica = replicas.iter().find(|replica| replica["name"] == Cluster::name(silent)).unwrap();
+    assert_ne!(replica["offline"], true, "{info}");
+    cluster.kill(silent).unwrap();
+}

@@ -41,7 +41,7 @@ pub(super) fn list(call: &mut Call<'_>) -> Result<(), ApiError> {
     let question = Question { account, deleted: Some(stream), ..Question::default() };
     let questions =
         metadata.servers().filter(|it| cluster.is_live(it.id)).map(|it| (it.id, question.clone())).collect();
-    call.api.survey(cluster, call.batch, questions, move |findings, batch| {
+    call.api.survey(cluster, call.batch, questions, raft_group::SILENCE_MAX, move |findings, batch| {
         let names = metadata.servers().map(|server| server.info.name.clone());
         let missing: Vec<_> = names.filter(|name| !findings.deleted.contains_key(name)).collect();
         // A server that has just returned may not know of the purge yet.

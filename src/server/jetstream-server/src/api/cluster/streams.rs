@@ -172,7 +172,8 @@ fn begin_update(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Result<()
 
 /// Asks the servers what they hold if an update needs room for new replicas, and then passes the update to `submit`.
 ///
-/// Their server heartbeats are not enough. A script may fill streams and scale them before the next one arrives.
+/// Their server heartbeats are not enough. A script may fill streams and scale them before the next one arrives. The update waits
+/// only until that is due. If it waited for a server that has just crashed, it would be made seconds later, and undo later updates.
 pub(super) fn with_current_usage(
     call: &mut Call<'_>,
     cluster: &Cluster,
@@ -191,7 +192,7 @@ pub(super) fn with_current_usage(
     let servers = metadata.servers().filter(|it| it.info.cluster == wanted_cluster && cluster.node().is_live(it.id));
     let questions = servers.map(|server| (server.id, question.clone())).collect();
     let deferred = call.defer();
-    call.api.survey(cluster, call.batch, questions, move |findings, batch| {
+    call.api.survey(cluster, call.batch, questions, raft_group::HEARTBEAT_INTERVAL, move |findings, batch| {
         update.usage = findings.usage;
         deferred.resume(batch, |call| {
             let api = call.api;

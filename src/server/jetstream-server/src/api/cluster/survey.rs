@@ -12,7 +12,7 @@ use jetstream_api::{StorageType, StreamInfo, json};
 use jetstream_meta::ServerUsage;
 use jetstream_meta::take_over::InventoryMessage;
 use parking_lot::Mutex;
-use raft_group::{LinkKind, SILENCE_MAX, ServerId, StreamId};
+use raft_group::{LinkKind, ServerId, StreamId};
 use serde::{Deserialize, Serialize};
 use server_core::{Batch, Shares};
 
@@ -136,20 +136,20 @@ impl std::fmt::Debug for Surveys {
 }
 
 impl Api {
-    /// Asks servers, this one included, and calls `finish` on an API thread when all have answered. It waits as long
-    /// as a server may be silent.
+    /// Asks servers, this one included, and calls `finish` on an API thread when all have answered or `wait` has passed.
     pub(in crate::api) fn survey(
         &self,
         cluster: &Cluster,
         batch: &mut Batch,
         questions: BTreeMap<ServerId, Question>,
+        wait: Duration,
         finish: impl FnOnce(Findings, &mut Batch) + Send + 'static,
     ) {
         let number = batch.rng.next_u64();
         let account =
             questions.values().next().map_or_else(Shares::unknown_account, |it| AccountName::new(&it.account));
         let timeout =
-            self.requests().hold(Held::Task, &account, SILENCE_MAX, 0, move |api, batch| api.end_survey(number, batch));
+            self.requests().hold(Held::Task, &account, wait, 0, move |api, batch| api.end_survey(number, batch));
         let awaited = questions.keys().copied().collect();
         let survey = Survey { awaited, findings: Findings::default(), finish: Box::new(finish), timeout };
         self.surveys().0.lock().insert(number, survey);
