@@ -1,4 +1,4 @@
-//! The accounts in which a subject has subscribers. A publisher in the wrong account is the usual cause of a message that nobody gets.
+//! The accounts in which a subject has subscribers. A publisher in the wrong account is the usual cause of a message without a receiver.
 
 use std::collections::BTreeSet;
 

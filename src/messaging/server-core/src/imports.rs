@@ -709,7 +709,7 @@ pub fn sweep_replies(batch: &mut Batch, counters: &ServerCounters, view: &Server
     cancel_abandoned_pulls(batch, counters, view, account, b">");
 }
 
-/// Cancels the pull requests of `account` whose responses would reach nobody, among those whose inboxes may match `filter`. What
+/// Cancels the pull requests of `account` whose inboxes have no subscriber, among those that may match `filter`. What
 /// was touched is still to be flushed.
 pub(crate) fn cancel_abandoned_pulls(
     batch: &mut Batch,

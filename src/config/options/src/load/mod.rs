@@ -99,7 +99,7 @@ fn load_map(name: &str, map: &Map, inputs: ConfigInputs<'_>) -> Result<Loaded, E
     })
 }
 
-/// The monitoring port shows the digest, and whoever knows the rest of a file can test guesses with it. It must equal that of
+/// The monitoring port shows the digest, and a reader who knows the rest of a file can test guesses with it. It must equal that of
 /// nats-server, which covers single passwords. But nats-server takes no lists, so their entries are left out wherever they occur.
 fn digest(map: &Map, listed: &BTreeSet<String>) -> String {
     if listed.is_empty() {
