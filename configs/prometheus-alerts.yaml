@@ -1,7 +1,7 @@
 # Alert rules for /metrics of nats-rs, and the last one for 'nats-rs server check exporter'.
 # Add this file to rule_files in prometheus.yml.
 # The durations and thresholds are starting points. 'nats-rs doctor' names the cause of most alerts, and the label
-# 'runbook' a section of docs/runbooks.md. Patterns match the names of /metrics and of /metrics?prefix=nats, which the Helm
+# 'runbook' a section of docs/guide/runbooks.md. Patterns match the names of /metrics and of /metrics?prefix=nats, which the Helm
 # values request.
 groups:
   - name: nats-rs

@@ -1,4 +1,4 @@
-# A JetStream cluster of three servers. docs/install.md has the commands.
+# A JetStream cluster of three servers. docs/topics/install.md has the commands.
 # Clients and routes need no credentials, so the ports are published only on this host.
 
 x-server: &server

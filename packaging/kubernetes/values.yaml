@@ -1,4 +1,4 @@
-# Values for the official Helm chart (nats/nats 2.14): three servers of nats-rs with JetStream. docs/kubernetes.md has the
+# Values for the official Helm chart (nats/nats 2.14): three servers of nats-rs with JetStream. docs/topics/kubernetes.md has the
 # commands and the reasons.
 
 config:

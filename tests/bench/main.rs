@@ -77,7 +77,7 @@ struct Arguments {
     /// Also write the table of ratios as Markdown (`-` for the standard output, in place of the table).
     #[arg(long, value_name = "FILE")]
     markdown: Option<PathBuf>,
-    /// Run the scenarios of these parts of the manual, and write their figures. `performance` is docs/performance.md and the
+    /// Run the scenarios of these parts of the manual, and write their figures. `performance` is docs/topics/performance.md and the
     /// README; the others are sections of docs/internals/measurements.md. Without a name: `performance` and `latency`.
     #[arg(long, value_name = "PART", num_args = 0.., conflicts_with_all = ["only", "sides", "slow_syncs"])]
     #[arg(value_parser = PossibleValuesParser::new(manual::parts()), default_missing_values = ["performance", "latency"])]

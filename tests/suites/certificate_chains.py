@@ -91,7 +91,7 @@ CHANGES: dict[str, Change] = {
 # The levels of a chain, from the certificate in `ca_file` to the peer's own.
 SHAPES = [("own",), ("root", "own"), ("root", "middle", "own"), ("root", "upper", "middle", "own")]
 
-# What docs/configuration.md lists as rejected, although nats-server accepts it.
+# What docs/topics/configuration.md lists as rejected, although nats-server accepts it.
 STRICTER = {
     "root-middle-own, own: CA:TRUE",
     "root-middle-own, own: path length 0",

@@ -1,4 +1,4 @@
-"""The procedures of docs/credentials.md on a cluster under load, the dry run of a reload, and `auth can-i`.
+"""The procedures of docs/topics/credentials.md on a cluster under load, the dry run of a reload, and `auth can-i`.
 
 NATS_RS_BIN=… tests/suites/credentials.py [PART_OF_A_NAME]
 """

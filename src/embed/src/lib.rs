@@ -19,7 +19,7 @@
 //!   wrong number. Cargo's release profile lacks these checks. The decoders are also tested without them; we recommend them anyway.
 //! - The server confines a panic to its connection or stream. With `panic = "abort"`, a panic ends your program instead.
 //!
-//! `docs/embedding.md` in the repository has examples and the limits.
+//! `docs/topics/embedding.md` in the repository has examples and the limits.
 #![deny(missing_docs)]
 
 mod builder;

@@ -1,4 +1,4 @@
-"""What a server and each stream, consumer, message and subject cost: the figures of docs/sizing.md."""
+"""What a server and each stream, consumer, message and subject cost: the figures of docs/guide/sizing.md."""
 
 import time
 from collections.abc import Iterator

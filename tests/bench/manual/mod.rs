@@ -1,4 +1,4 @@
-//! The figures of the manual: which rows it shows, and how their results become the tables of `docs/performance.md` and
+//! The figures of the manual: which rows it shows, and how their results become the tables of `docs/topics/performance.md` and
 //! `docs/internals/measurements.md`, and the chart of the README.
 //!
 //! A page has its generated text between the lines `<!-- bench: NAME -->` and `<!-- bench: end -->`.
@@ -19,7 +19,7 @@ use self::sections::{SECTIONS, Section};
 use crate::js::ReplicatedTask;
 use crate::scenario::{self, Scenario, Work};
 
-/// The part that consists of `docs/performance.md` and the README.
+/// The part that consists of `docs/topics/performance.md` and the README.
 const PERFORMANCE: &str = "performance";
 const MEASUREMENTS: &str = "docs/internals/measurements.md";
 
@@ -253,14 +253,19 @@ pub fn write(parts: &[String], json: &str) -> Result<(), Box<dyn Error>> {
 }
 
 fn files(root: &Path, results: &Results) -> Result<[(&'static str, String); 3], Box<dyn Error>> {
-    let page = fs::read_to_string(root.join("docs/performance.md"))?;
+    let page = fs::read_to_string(root.join("docs/topics/performance.md"))?;
     let page = replace(&page, "results", &tables::results(results)?)?;
     let page = replace(&page, "losses", &tables::losses(results)?)?;
-    let image = "![Throughput and CPU time of nats-rs and nats-server under several loads](docs/performance.svg)\n";
+    let image =
+        "![Throughput and CPU time of nats-rs and nats-server under several loads](docs/topics/performance.svg)\n";
     let readme = replace(&fs::read_to_string(root.join("README.md"))?, "chart", image)?;
     let readme = replace(&readme, "headline", &tables::headline(results)?)?;
     let readme = replace(&readme, "waiting", &tables::waiting(results)?)?;
-    Ok([("docs/performance.md", page), ("docs/performance.svg", chart::draw(results)?), ("README.md", readme)])
+    Ok([
+        ("docs/topics/performance.md", page),
+        ("docs/topics/performance.svg", chart::draw(results)?),
+        ("README.md", readme),
+    ])
 }
 
 fn measurements(root: &Path, parts: &[String], results: &Results) -> Result<String, Box<dyn Error>> {
@@ -335,7 +340,7 @@ mod tests {
             "- JetStream on one server, 1 waiting publisher: lower throughput and more CPU time.\n\
              - More memory for a server with 1 stream and 1 waiting publisher.\n"
         );
-        assert!(chart.contains(">3,090<") && readme.contains("(docs/performance.svg)"));
+        assert!(chart.contains(">3,090<") && readme.contains("(docs/topics/performance.svg)"));
         assert!(readme.contains("| 1 | 0.50 | 2.00 | 2.00 |"), "{readme}");
         assert!(readme.contains("| pause after a leader is killed | 0.50 |"), "{readme}");
         results.rows[0].go = None;

@@ -1,4 +1,4 @@
-//! The generated parts of `docs/performance.md` and of the README.
+//! The generated parts of `docs/topics/performance.md` and of the README.
 
 use super::{Comparison, FAILOVER, GROUPS, MEMORY, ONE_PUBLISHER, Results, WAITING, rounded};
 

@@ -23,7 +23,9 @@ from device import Device
 
 def runbook(heading: str) -> list[list[str]]:
     """Returns the arguments of each command that a section of the runbooks prints."""
-    section = re.search(rf"^#+ {heading}\n(.*?)(?=^#|\Z)", (ROOT / "docs/runbooks.md").read_text(), re.M | re.S)[1]
+    section = re.search(rf"^#+ {heading}\n(.*?)(?=^#|\Z)", (ROOT / "docs/guide/runbooks.md").read_text(), re.M | re.S)[
+        1
+    ]
     blocks = "".join(re.findall(r"```\w+\n(.*?)```", section, re.S)).replace("\\\n", "")
     return [shlex.split(line, comments=True)[1:] for line in blocks.splitlines()]
 

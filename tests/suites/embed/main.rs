@@ -60,7 +60,7 @@ fn read_reports(directory: &Path) -> Result {
     Ok(())
 }
 
-/// The host has the default provider of rustls, and the server adds ring. docs/embedding.md says what that needs.
+/// The host has the default provider of rustls, and the server adds ring. docs/topics/embedding.md says what that needs.
 fn configure_tls() {
     let hook = std::panic::take_hook();
     std::panic::set_hook(Box::new(|_| {}));

@@ -65,11 +65,11 @@ def output(directory: Path, *command: str) -> str:
 
 
 def manifest() -> str:
-    """Returns the manifest, with the lines of docs/embedding.md and the dependencies of the tests, except tools."""
+    """Returns the manifest, with the lines of docs/topics/embedding.md and the dependencies of the tests, except tools."""
     commit = output(ROOT, "git", "rev-parse", "HEAD")
     source = f'git = "{ROOT.as_uri()}", rev = "{commit}"'
     workspace = dict(re.findall(r"^([\w-]+) = (.*)$", (ROOT / "Cargo.toml").read_text(), re.MULTILINE))
-    of_page = (ROOT / "docs/embedding.md").read_text().split("```toml\n")[1].split("```")[0]
+    of_page = (ROOT / "docs/topics/embedding.md").read_text().split("```toml\n")[1].split("```")[0]
     dependencies, patch = re.sub(r'git = "[^"]*"', source, of_page).split("\n\n")
     text = MANIFEST.format(root=ROOT, of_page=f"{patch}\n{dependencies}")
     of_fuzz = (ROOT / "tests/suites/fuzz/Cargo.toml").read_text().partition("[dev-dependencies]")[2]

@@ -4,7 +4,7 @@
 
 NATS_SERVER, NODE and NPM name other programs than those of tests/.venv and the PATH.
 
-What is expected stands in scenarios.py and websocket.py, what each client does in its own folder. Where `clients.SCENARIO` stands in docs/differences-reference.md,
+What is expected stands in scenarios.py and websocket.py, what each client does in its own folder. Where `clients.SCENARIO` stands in docs/reference/differences-reference.md,
 nats-server must come to something else. A client is one process (the runner), which is told line by line, as
 JSON, which scenario to run on which server; see nats_py/runner.py. A scenario that fails on nats-server is a fault of the scenario, and
 fails too.
@@ -140,8 +140,8 @@ def expectation(client, scenario):
 
 
 def meant_differences():
-    """The scenarios in which nats-server differs from what is expected of ours, as docs/differences-reference.md lists them."""
-    ids = re.findall(r"^\| `clients\.([^`]+)` \|", (ROOT / "docs/differences-reference.md").read_text(), re.MULTILINE)
+    """The scenarios in which nats-server differs from what is expected of ours, as docs/reference/differences-reference.md lists them."""
+    ids = re.findall(r"^\| `clients\.([^`]+)` \|", (ROOT / "docs/reference/differences-reference.md").read_text(), re.MULTILINE)
     for scenario in ids:
         if scenario not in SCENARIOS:
             sys.exit(f"tests/suites/interop: differences-reference.md names clients.{scenario}, which is no scenario")

@@ -1,7 +1,7 @@
 //! Conversations with JetStream: the same requests to our server and to Go's, the answers compared field by field.
 //!
 //! The conversations stand in `corpus/`, see [`script`]. Each begins with accounts that hold nothing. What is meant to differ
-//! stands in `docs/differences-reference.md`: `jetstream.<file>/<title>` for a conversation, which must differ then,
+//! stands in `docs/reference/differences-reference.md`: `jetstream.<file>/<title>` for a conversation, which must differ then,
 //! and `jetstream.<field>` for a field that is left out.
 
 mod backups;
@@ -87,8 +87,8 @@ fn conversations(corpus: &str) -> Vec<Conversation> {
 
 /// What stands in the first column of the tables of differences.
 fn allowed() -> Vec<String> {
-    let text =
-        fs::read_to_string(folder("../docs/differences-reference.md")).expect("the list of differences is there");
+    let text = fs::read_to_string(folder("../docs/reference/differences-reference.md"))
+        .expect("the list of differences is there");
     let first = |line: &str| {
         line.strip_prefix("| `jetstream.").and_then(|rest| rest.split_once("` |")).map(|(id, _)| id.to_owned())
     };

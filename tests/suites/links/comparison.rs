@@ -1,4 +1,4 @@
-//! Compares what our servers and nats-server do in the same scenario. `docs/differences-reference.md` lists the
+//! Compares what our servers and nats-server do in the same scenario. `docs/reference/differences-reference.md` lists the
 //! exceptions.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -56,8 +56,10 @@ impl Observations {
 
     /// Returns a line for each path that differs and is not listed as `links.PATH`, where `*` stands for any text.
     pub fn differences(&self, reference: &Self) -> Vec<String> {
-        let list =
-            fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/differences-reference.md")).unwrap();
+        let list = fs::read_to_string(
+            Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/reference/differences-reference.md"),
+        )
+        .unwrap();
         let ids = list.lines().filter_map(|line| line.split('|').nth(1)).flat_map(|cell| cell.split('`'));
         let intended: Vec<&str> = ids.filter_map(|id| id.strip_prefix("links.")).collect();
         let paths: BTreeSet<&String> = self.0.keys().chain(reference.0.keys()).collect();

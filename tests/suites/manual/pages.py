@@ -9,7 +9,7 @@ from functools import cache
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[3]
-FOR_USERS = [ROOT / "README.md", *sorted(ROOT.glob("docs/*.md"))]
+FOR_USERS = [ROOT / "README.md", *sorted(set(ROOT.glob("docs/**/*.md")) - set(ROOT.glob("docs/internals/*.md")))]
 INDEX = ROOT / "docs/README.md"
 FORBIDDEN = {
     r"\b(pkill|killall)\b": "ends all servers of the machine; use a pid file",
@@ -65,7 +65,7 @@ def faults():
         for pattern, reason in FORBIDDEN.items():
             for found in re.finditer(pattern, page.read_text()):
                 yield f"{page}: {found[0]} {reason}"
-    runbooks = anchors(ROOT / "docs/runbooks.md")
+    runbooks = anchors(ROOT / "docs/guide/runbooks.md")
     for name in re.findall(r"runbook: ([\w-]+)", (ROOT / "configs/prometheus-alerts.yaml").read_text()):
         if name not in runbooks:
             yield f"an alert names the runbook {name}, which does not exist"

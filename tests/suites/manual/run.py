@@ -1,6 +1,6 @@
 """Runs the commands of the manual as they are written. "The manual" in docs/internals/testing.md has the rules.
 
-    NATS_RS_BIN=PROGRAM run.py [PAGE...]     only the sessions with these pages, such as docs/runbooks.md
+    NATS_RS_BIN=PROGRAM run.py [PAGE...]     only the sessions with these pages, such as docs/guide/runbooks.md
 
 A session is one shell in a terminal, with its own directory, network, mounts and processes. That needs root.
 """
@@ -24,13 +24,13 @@ from support.programs import ROOT, program
 from support.size import is_long
 
 # The pages of a session continue each other.
-SAMPLE = [["README.md"], ["docs/quick-start.md"], ["docs/production.md", "docs/backups.md", "docs/runbooks.md"]]
+SAMPLE = [["README.md"], ["docs/guide/quick-start.md"], ["docs/guide/production.md", "docs/guide/backups.md", "docs/guide/runbooks.md"]]
 SAMPLE.append(["tests/suites/manual/installations.md"])
 SESSIONS = [
     *SAMPLE,
-    ["docs/production.md", "docs/upgrades.md"],
-    ["docs/jetstream-cluster.md", "docs/cluster-changes.md"],
-    *([f"docs/{name}.md"] for name in "apply clustering dead-letters disks encryption order-by-key rate-limits roles store".split()),
+    ["docs/guide/production.md", "docs/guide/upgrades.md"],
+    ["docs/topics/jetstream-cluster.md", "docs/topics/cluster-changes.md"],
+    *([f"docs/topics/{name}.md"] for name in "apply clustering dead-letters disks encryption order-by-key rate-limits roles store".split()),
 ]
 # A sample ends here. The remaining runbooks wait for a lost quorum and for a new cluster.
 END_OF_SAMPLE = "scene runbooks no-leader"
@@ -52,7 +52,7 @@ class Step:
         return {0, 4} if re.match(r"nats-rs .*\bdoctor\b", self.command) else {0}
 
     def missing_line(self, printed: str) -> str | None:
-        if self.place.startswith("docs/runbooks.md") and self.command.startswith("nats-rs ") and not self.output:
+        if self.place.startswith("docs/guide/runbooks.md") and self.command.startswith("nats-rs ") and not self.output:
             patterns = [pattern for part, pattern in shown() if part in self.command] or ["a row in shown.txt"]
             return next((pattern for pattern in patterns if not re.search(pattern, printed, re.DOTALL)), None)
         for line in filter(str.strip, self.output):

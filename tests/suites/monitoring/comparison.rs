@@ -58,9 +58,9 @@ const UNORDERED: [&str; 7] = [
     "approved_accounts",
 ];
 
-/// Differences that are meant: ids of `docs/differences-reference.md` that begin with `monitoring.`.
+/// Differences that are meant: ids of `docs/reference/differences-reference.md` that begin with `monitoring.`.
 pub fn meant() -> BTreeSet<String> {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/differences-reference.md");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/reference/differences-reference.md");
     let text = fs::read_to_string(path).expect("the list of differences is there");
     let ids = text.lines().filter_map(|line| line.strip_prefix("| `monitoring.")?.split_once("` |"));
     ids.map(|(id, _)| id.to_owned()).collect()

@@ -1,4 +1,4 @@
-//! Generates `docs/metrics.md` from the text of `/metrics`, and the table of `docs/symptoms.md`. `UPDATE_GOLDEN=1` rewrites
+//! Generates `docs/reference/metrics.md` from the text of `/metrics`, and the table of `docs/reference/symptoms.md`. `UPDATE_GOLDEN=1` rewrites
 //! the pages.
 //!
 //! Many metrics appear only with a feature or while they are not 0. So recorded reports that have every field supply those
@@ -13,8 +13,8 @@ use serde::de::DeserializeOwned;
 use serde_json::json;
 use support::{Client, Cluster, Implementation, Launch, Server, retry};
 
-const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/metrics.md");
-const SYMPTOMS_PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/symptoms.md");
+const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/metrics.md");
+const SYMPTOMS_PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/symptoms.md");
 
 /// The text before this line is written by hand.
 const MARKER: &str = "<!-- The rest is generated: UPDATE_GOLDEN=1 ./tests/run -- reference_is_current -->\n";

@@ -88,7 +88,7 @@ impl Drop for Background {
 
 #[test]
 fn the_ten_commands_of_the_manual() {
-    let page = include_str!("../../../docs/operator.md");
+    let page = include_str!("../../../docs/topics/operator.md");
     let mut blocks = page.split("```sh\n").skip(1).map(|block| block.split("```").next().unwrap());
     let (setup, attempts) = (blocks.next().unwrap(), blocks.next().unwrap());
     assert_eq!(setup.lines().count(), 10);

@@ -137,7 +137,7 @@ def a_proof_is_resumed_and_goes_stale() -> None:
         assert {name for name, state in it.gaps().items() if state == "stale"} == {"manual", "embed", "containers"}
         it.run("tests/run prove 100")
         assert not it.gaps() and (it.proof()["unit"][0], it.proof()["manual"][0]) == (first, second)
-        for name in "docs/differences-reference.md", "code.rs":
+        for name in "docs/reference/differences-reference.md", "code.rs":
             it.commit(name, "changed")
             assert it.gaps() == dict.fromkeys(stages, "stale"), name
             # Their last durations are known now.

@@ -200,7 +200,7 @@ const SETTINGS_OF_OPTIONS: [&str; 14] = [
     "verifies_if_given",
 ];
 
-/// Settings without effect, each with its key, which `docs/supported.md` must list.
+/// Settings without effect, each with its key, which `docs/reference/supported.md` must list.
 const SETTINGS_WITHOUT_EFFECT: [(&str, &str); 6] = [
     ("concurrent_io_max", "max_concurrent_io"),
     ("meta_compact_bytes", "meta_compact_size"),
@@ -231,7 +231,7 @@ fn each_setting_is_used_or_listed_as_having_no_effect() {
             );
         }
     }
-    let listed = fs::read_to_string(root().join("docs/supported.md")).expect("it exists");
+    let listed = fs::read_to_string(root().join("docs/reference/supported.md")).expect("it exists");
     for (field, key) in SETTINGS_WITHOUT_EFFECT {
         assert!(fields.remove(field) && listed.contains(&format!("`{key}`")), "{key} is not listed");
     }

@@ -39,7 +39,7 @@ def suggested() -> set[str]:
     lines = [" ".join(re.findall(r'"([^"]*)"', words)) for words in re.findall(rf'\[\s*("(?:{NOUNS})"[^]]*)]', code)]
     lines += [f"server report {name}" for name in re.findall(r'\breport\("(\w+)"\)', code)]
     lines += re.findall(r"'nats-rs ([^']*)'", code)
-    sentences = re.sub(r"```.*?```", "", (ROOT / "docs/runbooks.md").read_text(), flags=re.S)
+    sentences = re.sub(r"```.*?```", "", (ROOT / "docs/guide/runbooks.md").read_text(), flags=re.S)
     lines += re.findall(rf"`((?:{NOUNS}) [^`]*)`", sentences)
     verbs = {re.match(r"[a-z][a-z-]*( [a-z][a-z-]*)*", line)[0] for line in lines}
     # The code chooses the word in the middle.

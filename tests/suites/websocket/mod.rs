@@ -61,12 +61,13 @@ impl Running {
         Ok(counts()[0] > before[0])
     }
 
-    /// Compares the result of a case. That of nats-server must differ exactly if `docs/differences-reference.md` lists
+    /// Compares the result of a case. That of nats-server must differ exactly if `docs/reference/differences-reference.md` lists
     /// the case.
     #[track_caller]
     fn judge(&self, title: &str, got: &str, expected: &str) {
         if !self.is_ours()
-            && include_str!("../../../docs/differences-reference.md").contains(&format!("`websocket.{title}`"))
+            && include_str!("../../../docs/reference/differences-reference.md")
+                .contains(&format!("`websocket.{title}`"))
         {
             assert_ne!(got, expected, "{title} is listed as a difference");
         } else {

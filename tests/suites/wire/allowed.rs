@@ -1,4 +1,4 @@
-//! The list of differences that are meant: `docs/differences-reference.md`.
+//! The list of differences that are meant: `docs/reference/differences-reference.md`.
 
 use std::collections::BTreeSet;
 use std::path::Path;

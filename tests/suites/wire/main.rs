@@ -4,7 +4,7 @@
 //! servers; what every connection received and whether it was closed is compared after ids, addresses and nonces are
 //! removed. Cases marked `split` are played again with every send cut in two at every byte. There are no expected
 //! answers in the corpus: Go's nats-server is the judge. Differences that are meant stand in
-//! `docs/differences-reference.md`.
+//! `docs/reference/differences-reference.md`.
 //!
 //! ```text
 //! cargo run -p tests --bin wire                          ours against Go
@@ -92,7 +92,7 @@ fn run(arguments: &Arguments) -> Result<usize, Box<dyn std::error::Error>> {
     let allowed = if left == right {
         Allowed::default()
     } else {
-        Allowed::read(&folder.join("../docs/differences-reference.md"))?
+        Allowed::read(&folder.join("../docs/reference/differences-reference.md"))?
     }
     .and(&arguments.allow);
     let cases: Vec<Case> = read_corpus(&folder.join("suites/wire/corpus"))?

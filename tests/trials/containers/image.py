@@ -1,4 +1,4 @@
-"""Builds packaging/Dockerfile with Podman and without a registry, and checks what docs/install.md says of the image."""
+"""Builds packaging/Dockerfile with Podman and without a registry, and checks what docs/topics/install.md says of the image."""
 
 import hashlib
 import os

@@ -1,4 +1,4 @@
-"""The procedures of docs/kubernetes.md, with the commands of that page and the official chart."""
+"""The procedures of docs/topics/kubernetes.md, with the commands of that page and the official chart."""
 
 import json
 import os

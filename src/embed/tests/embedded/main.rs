@@ -1,4 +1,4 @@
-//! The API as a host uses it. `fixture.rs` and `edge.rs` are the examples of `docs/embedding.md`.
+//! The API as a host uses it. `fixture.rs` and `edge.rs` are the examples of `docs/topics/embedding.md`.
 #![cfg(test)]
 
 mod cluster;

@@ -10,7 +10,7 @@ use crate::support::{PATIENCE, Port, connect, create_stream, request};
 
 #[test]
 fn the_page_shows_the_tested_examples() {
-    let page = include_str!("../../../../docs/embedding.md");
+    let page = include_str!("../../../../docs/topics/embedding.md");
     let blocks: Vec<_> = page.split("```").filter_map(|block| block.strip_prefix("rust\n")).collect();
     assert_eq!(blocks, [include_str!("fixture.rs"), include_str!("edge.rs")]);
 }

@@ -3,7 +3,7 @@
 //! After each step, the responses, the stored and republished messages, and the states of the stream and its consumers must
 //! be equal. A list that fails is shrunk and printed with its seed, which `TEST_SEED` repeats.
 //!
-//! Each exemption has a comment that begins with "Listed", and quotes its row in `docs/differences-reference.md`.
+//! Each exemption has a comment that begins with "Listed", and quotes its row in `docs/reference/differences-reference.md`.
 
 mod comparison;
 mod generator;

@@ -1,4 +1,4 @@
-//! Generates `docs/configuration-reference.md` from the tables of keys. `UPDATE_GOLDEN=1` rewrites the page.
+//! Generates `docs/reference/configuration-reference.md` from the tables of keys. `UPDATE_GOLDEN=1` rewrites the page.
 //!
 //! No table says whether a reload applies a key. So the test sets each key, and passes the result to [`ReloadPlan`].
 
@@ -10,7 +10,7 @@ use crate::keys::{KeyHelp, known_keys};
 use crate::reload::ReloadPlan;
 use crate::unbuilt::Subsystem;
 
-const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs/configuration-reference.md");
+const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs/reference/configuration-reference.md");
 
 /// The text before this line is written by hand.
 const MARKER: &str = "<!-- The rest is generated: UPDATE_GOLDEN=1 ./tests/run -- reference_is_current -->\n";
