@@ -1,4 +1,7 @@
 //! [`Adaptation`]: how a backup is changed on its way to the server. The tool does that, so it works with every server.
+//!
+//! With `until`, a stream can end before the `opt_start_seq` of a consumer. That becomes the sequence of the stream's next
+//! message.
 
 use std::collections::BTreeMap;
 use std::io::Write;

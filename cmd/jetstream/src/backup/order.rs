@@ -2,6 +2,13 @@
 //!
 //! Streams are saved one after the other, while messages move between them. A message that *leaves* one stream for another
 //! is in at least one backup only if the stream that it leaves is saved first.
+//!
+//! No order is right for all streams:
+//!
+//! - A mirror is saved before its origin. A message is in neither backup if it reaches the mirror and leaves the origin in
+//!   between, as in a work queue or under a tight limit. The same holds for a source whose origin has such a limit.
+//! - If a work queue sources from one stream, and a third sources from the work queue, the restored third stream gets a second
+//!   copy of what passed through the work queue during the backup.
 
 use std::collections::{BTreeMap, BTreeSet};
 

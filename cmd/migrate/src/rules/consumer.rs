@@ -1,4 +1,8 @@
 //! Which consumers move, and how each gets its position on the target.
+//!
+//! A consumer whose first delivery is still unacknowledged delivers all its messages again, and with the policies `new` and
+//! `last` perhaps some from before its start. One with `last_per_subject` may deliver every message after its position, also
+//! those that are no longer the last of their subject.
 
 use client::switches;
 use clock::Timestamp;

@@ -4,6 +4,9 @@
 //! from that. So the forwarder publishes to a subject that the target maps to the received one.
 //!
 //! An account cannot read its mappings. Each is derived from the results for a number of [`sample`]s.
+//!
+//! That happens once, at the cutover, and needs nats-rs or nats-server 2.11 on one side. If no subject is certain to give the
+//! right result, as with weighted mappings, the message is not forwarded, and its publisher gets "no responders".
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;

@@ -1,4 +1,12 @@
 //! The configurations that a stream has during a migration.
+//!
+//! A copy differs from its original in these ways:
+//!
+//! - It has only the IDs of the messages that were copied. A cluster of nats-servers, and a single one before 2.14, reads them
+//!   only at its next start.
+//! - If messages were removed from a stream with sources, each source gets an `opt_start_seq`. It may still fetch some of the
+//!   removed messages again.
+//! - A work queue keeps the jobs that a mirror or source had copied, but not acknowledged, at the cutover.
 
 use jetstream_api::{
     DiscardPolicy, ExternalStream, Nanos, RetentionPolicy, StreamConfig, StreamInfo, StreamSource, fit_mqtt_stream,

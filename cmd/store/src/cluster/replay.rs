@@ -2,6 +2,10 @@
 //!
 //! A running replica keeps its consumers, and the latest changes of its messages, only in its snapshot and its log. It writes them
 //! to the files of nats-server's format when it stops cleanly. So each replica is started and stopped here, in memory.
+//!
+//! That applies all entries, also those that the server did not know to be committed. So a command can show a message that was
+//! never acknowledged. Nor can it recognise a disk that was restored from an image. It needs memory of up to twice the entries
+//! after the last snapshot.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -9,6 +9,8 @@
 //! Rescued metadata may also be from before a move, and the stream then continues without its newest messages. So each
 //! assignment names the groups whose history may be lost. Their files, and files without a snapshot, stay as orphans or
 //! are set aside. The price is that the operator compares and removes them, also if they were only outdated.
+//!
+//! The files of an orphan get no entries from its Raft log. So after a power cut, its last messages may be only in that log.
 
 use clock::Timestamp;
 use jetstream_api::{StreamConfig, read_stored_stream};

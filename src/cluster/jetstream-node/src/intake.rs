@@ -9,6 +9,10 @@
 //! | `Fenced` | all but the publishes that other servers have routed before the fence, unless the queue group has chosen it | subscribing, and [`Sharing::End`] |
 //! | `Chosen` | those for which the queue group of a hand-over chooses it | [`Sharing::TakeChosen`] |
 //! | `Nothing` | none | [`Sharing::TakeNone`] |
+//!
+//! The fence guards only the last connection on a message's way, and no gateway. If a gateway, or a route inside the hub of a
+//! leafnode, stalls during a change of leader, a message can arrive after its publisher has repeated it. Only a message ID then
+//! keeps the stream from storing both.
 
 use jetstream::InputKind;
 

@@ -4,6 +4,10 @@
 //! Applications that bind to them by name would stop for good. So the leader of such a stream reports their definitions to the
 //! meta group. No request waits for that. The stream decides which consumers exist, and the copy is read only where the stream
 //! cannot know: when it starts empty, and for consumers in memory when it is opened from its files.
+//!
+//! So the copy lacks each change of a consumer that the meta group had not stored when the stream was lost: the last ones, or
+//! all since the meta group lost its quorum. A replicated stream in files has no copy, and loses its consumers with its last
+//! disk.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

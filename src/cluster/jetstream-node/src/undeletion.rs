@@ -2,6 +2,9 @@
 //!
 //! In a cluster, the stream gets a new time of creation, because servers recognise the files of the deleted stream by
 //! the old one. `StreamConfig::first_created` keeps the old time for clients, mirrors and sources.
+//!
+//! nats-server does not know that field. If it gets the store, its mirrors and sources take the stream for a replaced one.
+//! Consumers in memory do not return, nor do the messages of an interest stream that only they needed.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;

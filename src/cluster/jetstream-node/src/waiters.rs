@@ -1,4 +1,10 @@
 //! [`Waiters`]: the responses and requests that wait until a change of a stream is durable.
+//!
+//! On a disk without a free byte, acknowledgements count at once, but are durable only when they have emptied a block or the
+//! stream. A restart before then delivers their messages again. Until all removals are recorded, other responses wait too: to
+//! the deletion of a consumer, to a request that changes nothing, and to a publisher whose message has just fitted. So does
+//! that to a purge of the whole stream, if it has freed less than a new file needs. On XFS, that can be more than a small
+//! stream has.
 
 use std::sync::Arc;
 

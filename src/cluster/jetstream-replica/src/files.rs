@@ -458,7 +458,7 @@ pub fn log_problems(account: &str, opened: &OpenedStream) {
 /// Stands for a damaged consumer of an interest stream that has to become a replica, for example to leave its server.
 ///
 /// Without it, the stream would remove the messages that only this consumer needs. Its setting is unknown to every build, so it
-/// stays offline and keeps them until it is deleted.
+/// stays offline and keeps them until it is deleted. Other streams move without their damaged consumers, and log an error.
 fn placeholder(name: &str, created: Timestamp) -> AppliedConsumer {
     let rest = br#","ack_policy":"explicit","its_files_were_damaged":true}"#;
     let json = [br#"{"durable_name":"#, &jetstream_api::json::encode(&name)[..], rest].concat();

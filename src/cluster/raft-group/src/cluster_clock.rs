@@ -6,6 +6,9 @@
 //!
 //! A clock that was wrong before the start shows no jump. So the time is *in doubt* until most servers have agreed on it. A server
 //! then runs by the earliest clock that it knows, with which nothing is due too soon.
+//!
+//! A server that reaches only a minority stays in doubt until it reaches a majority. A leafnode that reaches no server at all
+//! trusts its own clock after a minute, unless another server has contradicted that clock since the start.
 
 use std::time::Duration;
 

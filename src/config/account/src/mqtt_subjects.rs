@@ -3,6 +3,8 @@
 //! Rules name topics, such as `secret.>`. A message with that topic also travels as `$MQTT.msgs.secret.x` and in the subjects
 //! of sessions, where the rules must still apply to it.
 //!
+//! Routes are the exception: their deny lists apply to these subjects, and their allow lists do not.
+//!
 //! Observed: nats-server 2.15.1. Its stores continue under nats-rs and the reverse, so these names are fixed.
 
 use subject::overlap::filters_overlap;

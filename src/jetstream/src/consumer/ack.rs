@@ -1,4 +1,7 @@
 //! Acknowledgements: what clients say of what they were sent.
+//!
+//! Observed: nats-server keeps a message of an interest stream that has reached `max_deliver`, even if a consumer with the
+//! policy `all` acknowledges a later one. So do we.
 
 use std::time::Duration;
 

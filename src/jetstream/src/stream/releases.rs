@@ -5,6 +5,9 @@
 //! messages that the pass has not reached, as with nats-server.
 //!
 //! A release that fails is repeated. In a replicated stream, the same note covers it, because a new leader knows nothing else of it.
+//!
+//! If the disk has no room for the note, the pass runs before the consumer goes, and other API requests of the account may wait
+//! for it. After a kill meanwhile, the consumer may still exist without its older messages.
 
 use std::collections::BTreeSet;
 

@@ -21,6 +21,13 @@
 //! In doubt, this server's clock may be hours ahead, and expiry by it would empty the stream. It may also be behind, and a replica,
 //! mirror or backup with the right time would expire messages with its stamps early. If even the latest clock turns out to have been
 //! behind, the messages are younger than their times say, and the reprieve delays their expiry by the difference.
+//!
+//! These gaps remain:
+//!
+//! - If the latest clock was right, the duplicate window of the messages from the doubt can end as soon as the doubt does.
+//! - Mirrors have no reprieve, so those messages can expire early there. So can they if `max_age` is changed afterwards, or if
+//!   the server of a stream with one replica restarts.
+//! - While a stream is ahead, no message expires before those with earlier sequences, which wait for the wall clock.
 
 use std::time::Duration;
 

@@ -139,7 +139,8 @@ impl Gateway {
     /// Whether interest of the other cluster shows that it runs the JetStream of nats-server.
     ///
     /// A tenant must not be able to cause this. Only a nats-server is believed for an account that is unknown here: its system
-    /// account may have another name, except in operator mode, and it has no other way to show its JetStream.
+    /// account may have another name, except in operator mode, and it has no other way to show its JetStream. So an unknown
+    /// account can be mistaken for it. No JetStream traffic passes the gateway then, and the log names the account.
     pub(crate) fn shows_nats_jetstream(
         &self,
         settings: &PeerSettings,

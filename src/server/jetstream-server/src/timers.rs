@@ -2,6 +2,9 @@
 //!
 //! There are two of them: one for what has to be on time, such as redeliveries, and one for maintenance, which may wait for the
 //! disk. A stream that comes too early is asked again for its time, so that times need not be taken back.
+//!
+//! All streams share them, as they do the API threads. So a disk that hangs can also delay the expiry in memory streams, and
+//! requests about streams on other servers.
 
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashSet};

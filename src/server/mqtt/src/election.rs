@@ -3,6 +3,9 @@
 //!
 //! Only a leader subscribes to the subjects of its stream. A message that is published without one, or to one that has failed,
 //! is lost. No later message may overtake it.
+//!
+//! With `js_domain`, a leafnode may not notice that a leader in the hub's cluster hangs. Later messages can then be stored
+//! before earlier ones that their publisher has to repeat.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::time::Duration;

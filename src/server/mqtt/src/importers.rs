@@ -1,4 +1,7 @@
 //! The other accounts that a message reaches through imports, and the subjects that it has there.
+//!
+//! In operator mode, a server that has just started may not have loaded an importing account. That account then gets no stored
+//! copy, and receives the message with QoS 0.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;

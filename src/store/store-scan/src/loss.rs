@@ -12,6 +12,9 @@
 //! **A flipped bit.** The record fails its checksum, and the scan continues with the next valid one. The sequences between the two
 //! valid neighbours are lost, unless they were deleted. In the last record of the stream, the full length tells it from a torn one.
 //!
+//! One false alarm remains. With `sync_interval`, a power cut can keep the removal of messages and lose its record. The stream then
+//! reports messages as lost that were deleted on purpose.
+//!
 //! Nothing here changes a file. The engine keeps damaged bytes where they are, until it has copied their block to the quarantine.
 
 use std::time::Duration;

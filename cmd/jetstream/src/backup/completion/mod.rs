@@ -6,6 +6,9 @@
 //! tool lists the subjects, and requests the last message of those that it lacks.
 //!
 //! Consumers keep their earlier positions, so they receive the added messages after a restore.
+//!
+//! Each key has a value that it had during the backup, but the values are not all from the same moment. Chunks that belong to
+//! no object are left out.
 
 mod merged;
 mod versions;

@@ -7,6 +7,8 @@
 //!
 //! Applying uncommitted entries in place would leave replicas that their Raft groups cannot continue. The price of the
 //! copy is that both passes read all messages, and that the old blocks stay until the operator deletes them.
+//!
+//! nats-server forgets the IDs of removed messages, and release 2.10 lets no stored message of MQTT 5 expire.
 
 mod assembly;
 mod layout;

@@ -3,6 +3,9 @@
 //! A server of the hub joins first and offers its streams afterwards, and those that the cluster refuses become orphans. On a
 //! leafnode, that would stop a stream that has served until now, and hand its publishers to the hub's stream of the same subjects.
 //! So a leafnode names its streams first, and is admitted only if the cluster can adopt all of them.
+//!
+//! The servers of a leafnode cluster are admitted one by one. If none is, they run a JetStream of their own. But once one has
+//! joined, a server that is refused keeps all its streams offline, until the stream that collides is deleted on the hub.
 
 use std::collections::BTreeMap;
 

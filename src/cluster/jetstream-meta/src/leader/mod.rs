@@ -165,7 +165,7 @@ impl MetaLeader {
     }
 
     /// Whether an update comes too early. A new stream begins at the `first_seq` that its record has when it starts, and an update
-    /// must not move that.
+    /// must not move that. It still can if the creation has timed out, or the meta leader has changed since.
     fn awaits_start(&self, request: &Request) -> bool {
         let Request::Update(update) = request else { return false };
         let record = self.draft.metadata.find(&update.account, &update.name);

@@ -45,7 +45,8 @@ const TICK_UNSETTLED: Duration = Duration::from_millis(100);
 const TICK: Duration = Duration::from_secs(1);
 
 /// After this time without a change, an empty entry takes the commit index to all logs. A server that then restarts
-/// knows that its metadata is current, and runs its streams without a meta leader.
+/// knows that its metadata is current, and runs its streams without a meta leader. One that is cut off within this time and
+/// then killed keeps its streams offline until it reaches a leader. For a leafnode, that is until its hub is back.
 const SEAL_DELAY: Duration = Duration::from_millis(100);
 /// The same while a new group is about to report its members. On a slow disk, that report would wait for the empty entry.
 const BOOTSTRAP_SEAL_DELAY: Duration = Duration::from_millis(500);

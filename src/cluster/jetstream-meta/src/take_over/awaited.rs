@@ -1,4 +1,6 @@
 //! [`AwaitedStreams`]: the streams of a cluster of nats-servers that cannot be entered while some of its servers are missing.
+//!
+//! Lists of streams omit them meanwhile.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -24,6 +24,20 @@
 //!
 //! Only the next leader accepts passed messages, and only until it takes all copies. Any other leader may have stored its own
 //! copies of them.
+//!
+//! # Gaps
+//!
+//! None of these loses an acknowledged message:
+//!
+//! - A stream that moves to another cluster has no hand-over, so its subjects have no interest for some milliseconds.
+//! - After an abort, a publisher can get "no responders" for a message that the successor has stored.
+//! - A stage continues without a server that is offline, a silent route or a slow hub. What their clients publish meanwhile may
+//!   reach neither leader, and gets no response.
+//! - A nats-server's PONG does not cover all its threads. So messages that its clients send less than a round trip apart can
+//!   change their order.
+//!
+//! Publishers wait for up to three round trips of the slowest route, and until the successor has stored the backlog. Consumers
+//! deliver nothing meanwhile, pull requests can get "no responders", and API requests can time out.
 
 mod backlog;
 mod watch;

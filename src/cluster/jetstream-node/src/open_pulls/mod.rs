@@ -13,7 +13,7 @@
 //! - it came through a gateway, a leafnode or a server without JetStream, and its leader died just after serving it.
 //!
 //! A request on those ways gets no status if its last message was lost with the leader, but the notice of its end was
-//! not.
+//! not. A request can also miss the status if several clients share its reply subject. Only missing heartbeats end its wait then.
 
 mod filter;
 mod owed;

@@ -332,6 +332,9 @@ impl Reconciliation {
     /// [`Self::has_never_run`] does not help if this server has restarted since the standalone stream was placed on it. But the
     /// creation of a stream removes any snapshot, and one that has never had a group writes none. And a replica without a snapshot
     /// has a log, which goes only after its files: see [`RoundEnd::stale_logs`](super::RoundEnd::stale_logs).
+    ///
+    /// Nothing identifies the unreadable files of an earlier standalone stream. They keep the new stream offline, until a user deletes
+    /// it and creates it again.
     fn is_of_earlier_replica(&self, stored: &StoredStream, local: &impl LocalState) -> bool {
         let Some(record) = self.record().filter(|record| !local.has_logs(record.id)) else { return false };
         let has_had_group = record.assignment.version > 0 || record.assignment.reported.is_some();

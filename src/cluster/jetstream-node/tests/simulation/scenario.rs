@@ -344,7 +344,7 @@ impl World {
         })
     }
 
-    /// Does what docs/reference/edge-cases.md tells an operator about a new stream with one replica that the unreadable
+    /// Does what docs/topics/cluster-recovery.md tells an operator about a new stream with one replica that the unreadable
     /// files of its predecessor keep offline, because its server has restarted since the placement.
     fn delete_blocked_streams(&mut self, deleted: &mut BTreeSet<StreamId>) {
         for record in self.records().iter().filter(|record| record.is_standalone) {

@@ -3,6 +3,9 @@
 //! A server may return with entries that a restore of the others from images has taken from the stream. While the leader has its log,
 //! Raft compares the terms. A snapshot would replace that store unseen, and with it the only copy of those messages. So the snapshot
 //! says up to which entry each term is part of its history, and the receiver looks for its own last entry there.
+//!
+//! If the stream has had more leaders since the restore than a lineage has terms, nothing can be compared, and the store is
+//! replaced.
 
 use raft_group::{GroupId, LogPoint};
 use store_format::FormatError;

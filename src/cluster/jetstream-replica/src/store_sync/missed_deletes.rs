@@ -3,6 +3,10 @@
 //! Limits and purges do not count a missing message, so entries that are applied meanwhile may leave older messages
 //! that the other replicas have removed. After the repair, the replica asks each voter which messages it has deleted. A
 //! removal is final, so a response holds from its entry on.
+//!
+//! A purge by subject can still miss a message. The replicas on which its record is damaged cannot read its subject, and keep
+//! it. If the only replica with an intact record is offline during the purge, and catches up by a snapshot, it never applies
+//! the purge either.
 
 use std::time::Duration;
 

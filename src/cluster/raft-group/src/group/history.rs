@@ -24,6 +24,13 @@
 //!
 //! Safety needs no clock for this, since Raft allows a candidate any higher term. The price is that terms have 13
 //! digits after a restart, and do not count elections.
+//!
+//! Which history wins does need the clocks. The restored servers must start at a later time than any server's clock showed at a
+//! start since the images were taken, plus 10 s for each such start with a clock that was behind. Otherwise the returning
+//! replicas may win elections, and the restored ones are set aside. Clocks that were always right meet this condition.
+//!
+//! The meta group notices its own conflict only while its log has the entries from the time of the restore. Without those, the
+//! returning server may delete a replica that had moved to it after the images were taken.
 
 use clock::Rng;
 

@@ -3,6 +3,10 @@
 //! The record has an entry for each source from the moment it is added, with the sequence 0 until it sends a message, and keeps it when
 //! the source is removed. Its entry [`SOURCES_SINCE`] and its stamp say which messages it covers. None of those is ever read for a
 //! position.
+//!
+//! A backup that nats-server has made or restored has no record. If the stream has no message of a source left either, the
+//! source starts at the time at which the stream last stored a message, and skips what its origin had before. An
+//! `opt_start_seq`, or a later `opt_start_time`, takes precedence.
 
 use std::collections::BTreeMap;
 use std::ops::Range;

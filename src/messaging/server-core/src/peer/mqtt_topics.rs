@@ -2,6 +2,10 @@
 //!
 //! A client with rules gets none of the subjects of sessions. A leafnode needs them if its sessions are stored on the
 //! other side, so each message is judged by the topic that it carries.
+//!
+//! A leafnode whose streams of MQTT are on its hub cannot store a topic that its connection to the hub forbids. It denies such
+//! publishes with QoS 1 or 2, retains nothing for the topic, and logs both. The streams are on the hub with `js_domain`, with
+//! `default_js_domain`, and if the account maps both `$JS.API.>` and `$MQTT.sess.OWN_DOMAIN.>` to the hub's domain.
 
 use account::mqtt_subjects::{
     MESSAGE_DELIVERIES, MESSAGES, MESSAGES_STREAM, RESERVED, RESPONSES, UNRELEASED, UNRELEASED_TOPIC, topic_of,

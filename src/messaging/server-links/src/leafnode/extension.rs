@@ -9,6 +9,13 @@
 //! Messages follow logins, and JetStream follows the names of accounts. The two must agree, or one tenant would reach the streams of
 //! another. So both ends close a login under another name ([`Sharing::check_names`]), and the leafnode replicates only when all its
 //! accounts with JetStream have logged in ([`AccountLogins`]).
+//!
+//! The check of names has these limits:
+//!
+//! - A cluster with the leafnode's domain refuses another name even if it is not the hub. If neither has a domain, that
+//!   includes a cluster without JetStream.
+//! - Each server of a leafnode cluster checks only its own remotes. One without a store may use other names, although its
+//!   clients reach the streams of its neighbours.
 
 use account::Permissions;
 use options::{Options, RemoteLeafOptions};

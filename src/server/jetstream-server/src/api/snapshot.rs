@@ -1,6 +1,8 @@
 //! `STREAM.SNAPSHOT`: a stream is sent piece by piece, as fast as its receiver acknowledges.
 //!
 //! The backup has the messages and consumers of the moment at which it starts, except messages that are erased before they are sent.
+//!
+//! It continues if the stream's leader changes, and fails if this server stops or loses its replica.
 
 use std::io::{self, Write};
 use std::sync::Arc;

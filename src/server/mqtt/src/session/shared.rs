@@ -4,6 +4,9 @@
 //! same queue name, whereas in MQTT each filter has a group of its own. So a filter with wildcards has a separate name. It
 //! takes the plain name as soon as a queue group with that name matches it: NATS subscribers and the members on servers of
 //! earlier releases know no other.
+//!
+//! A claim keeps a message with QoS 2 with the member that first got it, and the message ends with that member's session. It
+//! may reach a second member if the first is offline until its claims end, or if the first member's server is lost.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -7,6 +7,8 @@
 //! subscribed in the exporting account, it could not acknowledge to the publisher, and a failure would lose an
 //! acknowledged message. The price is that an importer can delay acknowledgements by up to `js_api_timeout`, and that
 //! the session does not know the imports beyond a leafnode connection.
+//!
+//! After an overdue copy, this server waits for no copy in that account for a while, so the account may miss more messages.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;

@@ -12,6 +12,8 @@
 //!
 //! The price is that nats-server misses the subscriptions which do not fit into the record, and that a login in a
 //! cluster writes a large record twice.
+//!
+//! After a kill, nats-server also misses the changes that the record had not got yet.
 
 use std::time::Duration;
 

@@ -3,6 +3,9 @@
 //! It is stored among the unreleased messages and has their headers, so that the rules about its topic apply on leafnode
 //! connections. Its subject is `$MQTT.qos2.in.<session hash>.will.<server hash>`, which no packet ID leads to; nats-server and
 //! earlier releases never read it.
+//!
+//! Of its user, it has only the name. After a restart, the permissions of that name in the configuration decide. A user with a
+//! JWT cannot be checked, so its will is published even if the JWT was revoked.
 
 use clock::Timestamp;
 use jetstream_api::StoredMessage;

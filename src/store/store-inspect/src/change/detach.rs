@@ -2,6 +2,9 @@
 //!
 //! A replica writes its consumers to their directories only at a clean stop. After a kill, those are outdated or missing, and
 //! the last messages may be only in the log.
+//!
+//! The files have no place for order by key or dead letters. Such a consumer continues after its ack floor, and a dead letter
+//! that waited is unacknowledged again. So messages may be delivered twice, and none is lost.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,7 @@
 //! Completes the replicas of a stopped nats-server from their Raft logs, and makes its [`Inventory`].
+//!
+//! After a kill, a log can have messages and acknowledgements that nats-server had not confirmed yet. They take effect, and an
+//! interest stream may keep its last messages although no consumer wants them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
