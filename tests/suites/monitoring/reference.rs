@@ -1,5 +1,5 @@
-//! Generates `docs/reference/metrics.md` from the text of `/metrics`, and the table of `docs/reference/symptoms.md`. `UPDATE_GOLDEN=1` rewrites
-//! the pages.
+//! Generates `docs/reference/metrics.md` from the text of `/metrics`, the table of `docs/reference/symptoms.md`, and the findings
+//! of `docs/reference/doctor.md`. `UPDATE_GOLDEN=1` rewrites the pages.
 //!
 //! Many metrics appear only with a feature or while they are not 0. So recorded reports that have every field supply those
 //! that come from reports, and running servers supply the rest.
@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 
+use client::diagnosis::Problem;
 use monitor_api::metrics::{DEFAULT_ASSET_SERIES_MAX, MetricsSource, exposition};
 use monitor_api::{Accountz, Symptom, Threshold, Varz};
 use serde::de::DeserializeOwned;
@@ -15,6 +16,7 @@ use support::{Client, Cluster, Implementation, Launch, Server, retry};
 
 const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/metrics.md");
 const SYMPTOMS_PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/symptoms.md");
+const DOCTOR_PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/doctor.md");
 
 /// The text before this line is written by hand.
 const MARKER: &str = "<!-- The rest is generated: UPDATE_GOLDEN=1 ./tests/run -- reference_is_current -->\n";
@@ -242,6 +244,33 @@ fn the_symptoms_reference_is_current() {
         );
     }
     check_page(SYMPTOMS_PAGE, &table);
+}
+
+#[test]
+fn the_doctor_reference_is_current() {
+    let mut problems: Vec<Problem> = Problem::all().collect();
+    problems.sort_by_key(|problem| problem.rule);
+    let mut text = String::new();
+    for of_rule in problems.chunk_by(|a, b| a.rule == b.rule) {
+        let rule = json!(of_rule[0].rule);
+        text += &format!("\n### `{}`\n", rule.as_str().unwrap());
+        for problem in of_rule {
+            text += &format!("\n#### {}\n\n", problem.title);
+            for line in problem.description {
+                text += &format!("{}\n", line.trim());
+            }
+            if !problem.cause.is_empty() {
+                text += &format!("The cause is `{}`.\n", problem.cause);
+            }
+            if !problem.advice.is_empty() {
+                text += &format!("\n> {}\n", problem.advice);
+            }
+            if !problem.page.is_empty() {
+                text += &format!("\n[Details](../{})\n", problem.page);
+            }
+        }
+    }
+    check_page(DOCTOR_PAGE, &text);
 }
 
 #[test]

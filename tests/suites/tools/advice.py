@@ -29,7 +29,7 @@ DOCTOR = "doctor --interval 50ms --ignore slow_server --ignore cpu --ignore disk
 def suggested() -> set[str]:
     """Returns the verbs of each suggested command."""
     sources = [
-        *(ROOT / "cmd/client/src/diagnosis").glob("*.rs"),
+        *(ROOT / "cmd/client/src/diagnosis").rglob("*.rs"),
         ROOT / "src/wire/monitor-api/src/symptom/catalogue.rs",
     ]
     code = "".join(

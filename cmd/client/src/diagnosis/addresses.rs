@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use futures_util::future::join_all;
 
-use super::{Diagnosis, Finding, RollCall, Rule, Severity};
+use super::{Diagnosis, Finding, Problem, RollCall, Rule, Severity};
 use crate::address::ServerAddress;
 use crate::connection::Connection;
 use crate::context::redact_servers;
@@ -117,13 +117,10 @@ impl Diagnosis {
         }
         let addresses = listed(failures.iter().map(|(address, _)| address));
         let summary = format!("servers advertise addresses that this machine cannot reach: {addresses}");
-        let advice = "A client here cannot move to them when its server fails. Correct client_advertise, or give the clients \
-                      the addresses of all servers.";
-        let finding = Finding::new(Severity::Notice, Rule::SetUp, one_line(&summary))
-            .with_cause("unreachable_address")
+        let finding = Finding::new(Severity::Notice, Problem::UNREACHABLE_ADDRESS, one_line(&summary))
             .because(failures.iter().map(|(address, reason)| one_line(&format!("{address}: {reason}"))));
         let place = self.findings.partition_point(|it| it.severity < Severity::Notice || it.rule <= Rule::SetUp);
-        self.findings.insert(place, finding.advise(advice));
+        self.findings.insert(place, finding);
     }
 
     /// Adds a finding for each address whose server is not among the `reached` ones, which the first server leads to.
@@ -146,15 +143,13 @@ impl Diagnosis {
                 Ok(Side { server, .. }) => {
                     let summary =
                         format!("not checked: server {server} at {url}, which requests to all servers do not reach");
-                    let advice = "If it should be in their cluster, correct its cluster block. Otherwise, check it with --server.";
-                    let finding = Finding::new(Severity::Notice, Rule::Unread, one_line(&summary));
-                    self.findings.push(finding.on_server(server).advise(advice));
+                    let finding = Finding::new(Severity::Notice, Problem::FOREIGN_ADDRESS, one_line(&summary));
+                    self.findings.push(finding.on_server(server));
                 }
                 Err(_) if is_offline => {}
                 Err(reason) => self.findings.push(
-                    Finding::new(Severity::Notice, Rule::Unread, format!("not checked: the address {url}"))
-                        .because([one_line(reason)])
-                        .advise("Start its server, or remove the address from the context."),
+                    Finding::new(Severity::Notice, Problem::DEAD_ADDRESS, format!("not checked: the address {url}"))
+                        .because([one_line(reason)]),
                 ),
             }
         }
@@ -193,14 +188,10 @@ fn split(url: &str, side: &Side, reached: &[String]) -> Finding {
     let summary = format!("the cluster {cluster} is split: server {server} is cut off from {}", listed(reached));
     let leaders =
         side.meta_leaders.iter().map(|(_, leader)| one_line(&format!("on its side, {leader} leads the meta group")));
-    let advice = "Their clients do not receive each other's messages. Check the network between them, and the routes, \
-                  credentials and tls blocks of each. Their logs have the reason.";
-    Finding::new(Severity::Critical, Rule::Link, one_line(&summary))
+    Finding::new(Severity::Critical, Problem::SPLIT_CLUSTER, one_line(&summary))
         .on_server(server)
-        .with_cause("split_cluster")
         .because([format!("it accepts clients at {url}, but requests to all servers do not reach it")])
         .because(leaders)
-        .advise(advice)
 }
 
 #[cfg(test)]

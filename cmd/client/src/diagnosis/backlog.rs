@@ -8,7 +8,7 @@ use clock::Timestamp;
 use jetstream_api::{ConsumerInfo, RetentionPolicy, StreamInfo};
 
 use super::consumers::{Cause, Reason};
-use super::{Finding, Observation, Rule, Scope, Severity};
+use super::{Finding, Observation, Problem, Scope, Severity};
 use crate::quantity::{count, counted, span};
 use crate::shell::Command;
 use crate::survey::LedStream;
@@ -50,8 +50,7 @@ pub(super) fn falls_behind(
     );
     // Two queries may both fall between two batches of a worker that is catching up.
     let severity = if age >= WAIT_MAX && by_leader.is_some() { Severity::Warning } else { Severity::Notice };
-    let advice = "Add workers or make them faster. If they are idle, raise --max-pending with 'nats-rs consumer edit'.";
-    Some((severity, Reason::new(Cause::FallsBehind, text, advice)))
+    Some((severity, Reason::new(Cause::FallsBehind, text)))
 }
 
 /// nats-server does not report the time of the next message. This assumes that the messages have arrived evenly.
@@ -78,7 +77,7 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
         let severity = if age >= WAIT_MAX && is_sure { Severity::Warning } else { Severity::Notice };
         let summary =
             format!("stream {} has jobs that no consumer will take, the oldest from {} ago", stream.title(), span(age));
-        let mut advice = "Add a consumer for their subjects.".to_owned();
+        let mut advice = Problem::NEVER_TAKEN.advice.to_owned();
         if let Some(reset) = reset_command(stream) {
             let reset = now.directed(&reset.to_string(), now.domain_of(stream));
             advice += &format!(
@@ -86,7 +85,7 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
             );
         }
         let next = Command::new(["stream", "get"]).name(&stream.info.config.name).name(&state.first_seq.to_string());
-        let finding = Finding::new(severity, Rule::Consumer, summary).of_stream(stream).with_cause("never_taken");
+        let finding = Finding::new(severity, Problem::NEVER_TAKEN, summary).of_stream(stream);
         let next = if now.scope == Scope::OneAccount { next } else { now.stream_info(stream) };
         found.push(finding.because([fact]).advise(advice).run(next).in_domain(now, now.domain_of(stream)));
     }

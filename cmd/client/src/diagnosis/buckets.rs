@@ -10,7 +10,7 @@ use jetstream_api::request::MsgGetRequest;
 use protocol::HeaderBlock;
 use serde_json::Value;
 
-use super::{Finding, Rule, Severity};
+use super::{Finding, Problem, Severity};
 use crate::error::Error;
 use crate::jetstream::JetStream;
 use crate::quantity::{count, counted, one_line};
@@ -71,14 +71,13 @@ async fn delete_markers(jetstream: &JetStream, stream: &LedStream, bucket: &str)
     }
     let summary = one_line(&format!("the bucket {bucket} consists mostly of delete markers"));
     let fact = format!("{markers} of {} that were read from its {} messages", markers + others, count(state.messages));
-    let advice = "Each listing of its keys and each new watcher reads them. Remove them regularly.";
-    let finding = Finding::new(Severity::Notice, Rule::SetUp, summary).with_cause("delete_markers").because([fact]);
+    let finding = Finding::new(Severity::Notice, Problem::DELETE_MARKERS, summary).because([fact]);
     if !has_old_markers {
         let advice = "Each listing of its keys and each new watcher reads them. They are younger than 30 minutes, so \
                       'nats-rs kv compact' keeps them for watchers, unless you lower --older-than.";
         return Ok(Some(finding.advise(advice)));
     }
-    Ok(Some(finding.advise(advice).run(Command::new(["kv", "compact"]).name(bucket))))
+    Ok(Some(finding.run(Command::new(["kv", "compact"]).name(bucket))))
 }
 
 async fn orphaned_chunks(jetstream: &JetStream, stream: &LedStream, bucket: &str) -> Result<Option<Finding>, Error> {
@@ -93,9 +92,8 @@ async fn orphaned_chunks(jetstream: &JetStream, stream: &LedStream, bucket: &str
         0
     };
     let summary = format!("the object store {bucket} has orphaned chunks of at least {}", counted(orphans, "upload"));
-    let advice = "Uploads that were interrupted leave them, and they take space until they are purged.";
-    let finding = Finding::new(Severity::Notice, Rule::SetUp, one_line(&summary)).with_cause("orphaned_chunks");
-    Ok((orphans > 0).then(|| finding.advise(advice).run(Command::new(["object", "verify"]).name(bucket))))
+    let finding = Finding::new(Severity::Notice, Problem::ORPHANED_CHUNKS, one_line(&summary));
+    Ok((orphans > 0).then(|| finding.run(Command::new(["object", "verify"]).name(bucket))))
 }
 
 /// Counts the uploads that no description names and that have stopped. It creates no consumer, which a limit might refuse.

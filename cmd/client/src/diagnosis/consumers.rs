@@ -8,8 +8,8 @@ use jetstream_api::switches::{DEAD_LETTER_KEY, dead_letter};
 use jetstream_api::{ConsumerConfig, ConsumerInfo, CopyFailure, PriorityPolicy, ReplayPolicy, StreamInfo};
 use serde::{Deserialize, Serialize};
 
-use super::history::{DEAD_LETTER_ADVICE, by_age, troubles};
-use super::{Finding, Observation, Rule, Severity, leaks};
+use super::history::{by_age, troubles};
+use super::{Finding, Observation, Problem, Severity, leaks};
 use crate::health::is_at_ack_limit;
 use crate::quantity::{count, counted, date, listed, one_line, span};
 use crate::shell::Command;
@@ -87,6 +87,36 @@ pub enum Cause {
 }
 
 impl Cause {
+    /// Returns what `doctor` reports for it; `None` if only `consumer why` names it.
+    pub(super) const fn problem(self) -> Option<Problem> {
+        Some(match self {
+            Self::Paused => Problem::PAUSED,
+            Self::NoPullRequests => Problem::NO_PULL_REQUESTS,
+            Self::NoSubscriber => Problem::NO_SUBSCRIBER,
+            Self::PullsRefused => Problem::PULLS_REFUSED,
+            Self::MaxAckPending => Problem::MAX_ACK_PENDING,
+            Self::DelayedNaks => Problem::DELAYED_NAKS,
+            Self::Redelivering => Problem::REDELIVERING,
+            Self::Backoff => Problem::BACKOFF,
+            Self::FilterMatchesNothing => Problem::FILTER_MATCHES_NOTHING,
+            Self::StartsLater => Problem::STARTS_LATER,
+            Self::StuckKey => Problem::STUCK_KEY,
+            Self::DeadLettersWait => Problem::DEAD_LETTERS_WAIT,
+            Self::FallsBehind => Problem::FALLS_BEHIND,
+            Self::PoisonMessage => Problem::POISON_MESSAGE,
+            Self::LosesMessages => Problem::LOSES_MESSAGES,
+            Self::LateAcks => Problem::LATE_ACKS,
+            Self::Repeats => Problem::REPEATS,
+            Self::GaveUp => Problem::GAVE_UP,
+            Self::Terminates => Problem::TERMINATES,
+            Self::StoredDeadLetters => Problem::STORED_DEAD_LETTERS,
+            Self::KeepsChanging => Problem::KEEPS_CHANGING,
+            Self::Recreated => Problem::RECREATED,
+            Self::SwitchIgnored => Problem::SWITCH_IGNORED,
+            Self::NoQuorum | Self::AwaitingAcks | Self::HeldBack | Self::Advancing | Self::CaughtUp => return None,
+        })
+    }
+
     /// Whether the consumer needs something to change before it advances, or delivers all its messages.
     pub const fn is_obstacle(self) -> bool {
         !matches!(
@@ -132,14 +162,19 @@ impl Reason {
         advice
     }
 
-    pub(super) const fn new(cause: Cause, text: String, advice: &'static str) -> Self {
-        Self { cause, text, advice }
+    /// Returns a reason with the usual advice for its cause.
+    pub(super) fn new(cause: Cause, text: String) -> Self {
+        Self { cause, text, advice: cause.problem().map_or("", |problem| problem.advice) }
+    }
+
+    pub(super) fn advise(self, advice: &'static str) -> Self {
+        Self { advice, ..self }
     }
 
     /// Returns the reason for a consumer without a leader.
     pub fn no_quorum(detail: &str) -> Self {
         let advice = "Start the offline servers; 'nats-rs doctor' names them.";
-        Self::new(Cause::NoQuorum, format!("has no quorum or no leader: {detail}"), advice)
+        Self::new(Cause::NoQuorum, format!("has no quorum or no leader: {detail}")).advise(advice)
     }
 
     /// Returns the reason for a consumer whose filters match no stored message.
@@ -147,7 +182,7 @@ impl Reason {
         let filters = listed(config.filters());
         let subjects = listed(subjects);
         let text = format!("has a filter that matches nothing: {filters}, while the stream has {subjects}");
-        Self::new(Cause::FilterMatchesNothing, text, "Correct the filter with 'nats-rs consumer edit --filter'.")
+        Self::new(Cause::FilterMatchesNothing, text)
     }
 }
 
@@ -197,14 +232,13 @@ fn present_reasons(
     let ignored = switches::inactive(info);
     if !ignored.is_empty() {
         let text = format!("has {} in its metadata, which its server ignores", ignored.join(" and "));
-        let advice = "This needs a current nats-rs as the server.";
-        reasons.push(Reason::new(Cause::SwitchIgnored, text, advice));
+        reasons.push(Reason::new(Cause::SwitchIgnored, text));
     }
     let mistyped = switches::mistyped(info);
     if !mistyped.is_empty() {
         let text = format!("has the unknown metadata key {}, which has no effect", one_line(&mistyped.join(" and ")));
         let advice = "The keys are nats-rs.dead_letter, nats-rs.nak_backoff and nats-rs.order_by; order by key needs a new consumer.";
-        reasons.push(Reason::new(Cause::SwitchIgnored, text, advice));
+        reasons.push(Reason::new(Cause::SwitchIgnored, text).advise(advice));
     }
     reasons
 }
@@ -226,9 +260,7 @@ fn poison_message(info: &ConsumerInfo, earlier: Option<&ConsumerInfo>) -> Option
         repeated.checked_div(info.num_redelivered).filter(|each| *each >= 4 * POISON_DELIVERIES)?;
         format!("fails on a message after sequence {floor}: it has repeated {} deliveries since", count(repeated))
     };
-    let advice = "Let its clients terminate a message that they cannot process, or limit the attempts with 'nats-rs consumer \
-                  edit --max-deliver'.";
-    Some(Reason::new(Cause::PoisonMessage, text, advice))
+    Some(Reason::new(Cause::PoisonMessage, text))
 }
 
 fn waiting_dead_letters(info: &ConsumerInfo, is_advancing: bool) -> Option<Reason> {
@@ -252,9 +284,9 @@ fn waiting_dead_letters(info: &ConsumerInfo, is_advancing: bool) -> Option<Reaso
         Some(CopyFailure::TooLarge) => {
             "Raise max_payload, or save the message with 'nats-rs stream get' and delete it with 'nats-rs stream rmm'."
         }
-        None => "Create the stream for its $DLQ subjects, or give that room and a leader; nothing is lost meanwhile.",
+        None => Problem::DEAD_LETTERS_WAIT.advice,
     };
-    Some(Reason::new(Cause::DeadLettersWait, text, advice))
+    Some(Reason::new(Cause::DeadLettersWait, text).advise(advice))
 }
 
 /// Other keys continue beside a stuck one, so the consumer as a whole may be advancing.
@@ -272,9 +304,9 @@ fn waiting_key(info: &ConsumerInfo, earlier: Option<&ConsumerInfo>, is_advancing
     let advice = if switches::dying(info) > 0 {
         "If 'nats-rs consumer pending' lists that message as a dead letter, the key continues when its copy is stored."
     } else {
-        "The key continues when that message is acknowledged, terminated or deleted, or exceeds --max-deliver."
+        Problem::STUCK_KEY.advice
     };
-    Some(Reason::new(Cause::StuckKey, text, advice))
+    Some(Reason::new(Cause::StuckKey, text).advise(advice))
 }
 
 fn delivery_reasons(stream: &StreamInfo, info: &ConsumerInfo, is_advancing: bool, now: Timestamp) -> Vec<Reason> {
@@ -283,14 +315,14 @@ fn delivery_reasons(stream: &StreamInfo, info: &ConsumerInfo, is_advancing: bool
     let waiting = format!("{} to deliver", counted(info.num_pending, "message"));
     if info.paused {
         let text = format!("is paused until {}, with {waiting}", date(config.paused_until()));
-        reasons.push(Reason::new(Cause::Paused, text, "Resume it with 'nats-rs consumer resume'."));
+        reasons.push(Reason::new(Cause::Paused, text));
     } else if is_advancing {
-        return vec![Reason::new(Cause::Advancing, format!("is advancing, with {waiting}"), "")];
+        return vec![Reason::new(Cause::Advancing, format!("is advancing, with {waiting}"))];
     }
     if info.num_pending == 0 && info.num_ack_pending == 0 {
         reasons.extend(without_messages(stream, config, now));
         if reasons.is_empty() {
-            reasons.push(Reason::new(Cause::CaughtUp, "is caught up: it has nothing to deliver".to_owned(), ""));
+            reasons.push(Reason::new(Cause::CaughtUp, "is caught up: it has nothing to deliver".to_owned()));
         }
         return reasons;
     }
@@ -302,17 +334,13 @@ fn delivery_reasons(stream: &StreamInfo, info: &ConsumerInfo, is_advancing: bool
             "is stalled by delayed NAKs: {delayed} of its {all} wait for their delay, the first for another {due} (max ack \
              pending reached)"
         );
-        let advice = "Delayed messages count as unacknowledged, so new ones wait too. Raise --max-pending with 'nats-rs \
-                      consumer edit', or use shorter delays.";
-        reasons.push(Reason::new(Cause::DelayedNaks, text, advice));
+        reasons.push(Reason::new(Cause::DelayedNaks, text));
         return reasons;
     }
     if is_at_ack_limit(info) {
         let unacknowledged = counted(info.num_ack_pending, "unacknowledged message");
         let text = format!("is stalled: {unacknowledged} (max ack pending reached)");
-        let advice = "Check that its clients acknowledge messages, or raise --max-pending with 'nats-rs consumer edit'. A \
-                      message also counts during the delay of a NAK.";
-        reasons.push(Reason::new(Cause::MaxAckPending, text, advice));
+        reasons.push(Reason::new(Cause::MaxAckPending, text));
     }
     // Dead letters count as unacknowledged, but no client receives them again.
     let with_clients = info.num_ack_pending.saturating_sub(switches::dying(info));
@@ -325,8 +353,7 @@ fn delivery_reasons(stream: &StreamInfo, info: &ConsumerInfo, is_advancing: bool
     let refusal = info.history.as_deref().filter(is_pulled).map_or("", |history| &history.pull_refusal);
     if !refusal.is_empty() && info.num_waiting == 0 {
         let text = format!("has {work}, but refuses the pull requests of its clients: {}", one_line(refusal));
-        let advice = "Correct the requests of its workers, or its limits with 'nats-rs consumer edit'.";
-        reasons.push(Reason::new(Cause::PullsRefused, text, advice));
+        reasons.push(Reason::new(Cause::PullsRefused, text));
     } else if config.is_pull() && info.num_waiting == 0 {
         let text = format!("has {work}, but no client pulls");
         // nats-server does not report refused requests.
@@ -334,32 +361,31 @@ fn delivery_reasons(stream: &StreamInfo, info: &ConsumerInfo, is_advancing: bool
         let advice = if info.history.is_none() && (has_limits || !config.priority_groups.is_empty()) {
             "Start its clients. If they run, check that its settings allow their pull requests."
         } else {
-            "Start its clients, or delete it if it is unused."
+            Problem::NO_PULL_REQUESTS.advice
         };
-        reasons.push(Reason::new(Cause::NoPullRequests, text, advice));
+        reasons.push(Reason::new(Cause::NoPullRequests, text).advise(advice));
     } else if !config.is_pull() && !info.push_bound {
         let text = format!("has {work}, but no client subscribes to {}", config.deliver_subject);
         let advice = if config.deliver_group.is_empty() {
             "Start its clients, or delete it if it is unused. It has no deliver_group, so subscribers in a queue group do not count."
         } else {
-            "Start its clients, or delete it if it is unused. Only subscribers in the queue group of its deliver_group count."
+            Problem::NO_SUBSCRIBER.advice
         };
-        reasons.push(Reason::new(Cause::NoSubscriber, text, advice));
+        reasons.push(Reason::new(Cause::NoSubscriber, text).advise(advice));
     }
-    let advice = "Its clients fail on the messages in 'nats-rs consumer pending'; --max-deliver limits the attempts.";
     if with_clients > 0 && !config.backoff.is_empty() {
         let delays = listed(config.backoff.iter().map(|delay| plain_duration(delay.to_duration())));
         let text = format!("has {unacknowledged} in backoff, with delays of {delays}");
-        reasons.push(Reason::new(Cause::Backoff, text, advice));
+        reasons.push(Reason::new(Cause::Backoff, text));
     } else if with_clients > 0 && info.num_redelivered > 0 {
         let again = counted(info.num_redelivered, "message");
         let floor = count(info.ack_floor.stream_seq);
         let text = format!("redelivers {again}, and its ack floor stays at sequence {floor}");
-        reasons.push(Reason::new(Cause::Redelivering, text, advice));
+        reasons.push(Reason::new(Cause::Redelivering, text));
     } else if with_clients > 0 && !is_at_ack_limit(info) {
         let ack_wait = plain_duration(config.ack_wait.to_duration());
         let text = format!("has {unacknowledged}, for redelivery after {ack_wait} or the delay of a NAK");
-        reasons.push(Reason::new(Cause::AwaitingAcks, text, "Check that its clients acknowledge messages."));
+        reasons.push(Reason::new(Cause::AwaitingAcks, text).advise("Check that its clients acknowledge messages."));
     }
     if reasons.is_empty() {
         reasons.push(held_back(config, &waiting));
@@ -398,7 +424,7 @@ fn without_messages(stream: &StreamInfo, config: &ConsumerConfig, now: Timestamp
         None => return None,
     };
     let text = format!("starts at {start}, after the stream's last message {last}");
-    Some(Reason::new(Cause::StartsLater, text, "Create it again with an earlier start, if that is not intended."))
+    Some(Reason::new(Cause::StartsLater, text))
 }
 
 fn held_back(config: &ConsumerConfig, waiting: &str) -> Reason {
@@ -415,7 +441,7 @@ fn held_back(config: &ConsumerConfig, waiting: &str) -> Reason {
     } else {
         ("its report shows no cause", "Look again. If this lasts, read the log of its leader.")
     };
-    Reason::new(Cause::HeldBack, format!("has {waiting} and a client that waits, but {what}"), advice)
+    Reason::new(Cause::HeldBack, format!("has {waiting} and a client that waits, but {what}")).advise(advice)
 }
 
 pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
@@ -458,7 +484,7 @@ fn past_troubles(
 ) -> Vec<Finding> {
     let finding = |(severity, reason): (Severity, Reason)| {
         let summary = format!("consumer {} > {} {}", stream.title(), info.name, reason.text);
-        let finding = Finding::new(severity, Rule::Consumer, summary).with_cause(reason.cause).advise(reason.advice);
+        let finding = Finding::new(severity, reason.cause.problem()?, summary).advise(reason.advice);
         let target = (reason.cause == Cause::StoredDeadLetters).then(|| target_of(now, stream, info)).flatten();
         match target {
             // They were sent again, or deleted.
@@ -499,7 +525,7 @@ fn new_dead_letters(now: &Observation, target: &LedStream) -> Option<Finding> {
     }
     let letters = counted(state.messages, "dead letter");
     let summary = format!("stream {} has {letters}, the last one from {} ago", target.title(), span(age));
-    Some(Finding::new(by_age(age), Rule::Consumer, summary).advise(DEAD_LETTER_ADVICE).run(now.stream_info(target)))
+    Some(Finding::new(by_age(age), Problem::NEW_DEAD_LETTERS, summary).run(now.stream_info(target)))
 }
 
 fn target_of<'a>(now: &'a Observation, stream: &LedStream, info: &ConsumerInfo) -> Option<&'a LedStream> {
@@ -518,33 +544,27 @@ fn unfit_target(now: &Observation, stream: &LedStream, info: &ConsumerInfo) -> O
     info.config.as_ref().filter(|config| config.metadata.contains_key(DEAD_LETTER_KEY) && info.nats_rs.is_some())?;
     let filter = switches::dead_letter_filter(&stream.info.config.name, &info.name);
     let title = format!("consumer {} > {}", stream.title(), info.name);
-    let (summary, advice, facts, next) = match target_of(now, stream, info).map(|target| &target.info.config) {
+    let (summary, problem, facts, next) = match target_of(now, stream, info).map(|target| &target.info.config) {
         Some(target) => {
             let faults = switches::target_faults(target).into_iter().map(|fault| format!("it {fault}"));
             let facts = Some(faults.collect::<Vec<_>>()).filter(|facts| !facts.is_empty())?;
             let summary = format!("{title} has an unsuitable stream for its dead letters: {}", target.name);
-            (
-                summary,
-                "Change that stream, unless this is intended.",
-                facts,
-                Command::new(["stream", "info"]).name(&target.name),
-            )
+            (summary, Problem::UNFIT_TARGET, facts, Command::new(["stream", "info"]).name(&target.name))
         }
         // The error of the waiting dead letters says the same.
         None if switches::dead_letter_error(info).is_some() => return None,
         None => {
             let summary = format!("{title} has dead letters, but no stream of its account stores {filter}");
-            let advice = "Create one, unless another account or domain stores them.";
             (
                 summary,
-                advice,
+                Problem::NO_TARGET,
                 Vec::new(),
                 Command::new(["consumer", "info"]).name(&stream.info.config.name).name(&info.name),
             )
         }
     };
     let next = next.option("--account", now.account_to_name(stream));
-    Some(Finding::new(Severity::Notice, Rule::Consumer, summary).because(facts).advise(advice).run(next))
+    Some(Finding::new(Severity::Notice, problem, summary).because(facts).run(next))
 }
 
 /// Returns for how long the messages of a consumer have waited at most, if that is known.
@@ -658,9 +678,9 @@ fn stuck(now: &Observation, stream: &LedStream, info: &ConsumerInfo, before: Opt
     let (severity, main) = reasons.iter().filter_map(|it| Some((severity(it)?, it))).min_by_key(|(it, _)| *it)?;
     let summary = format!("consumer {} > {} {}", stream.title(), info.name, main.text);
     let others = reasons.iter().filter(|reason| reason.cause != main.cause).map(|reason| format!("it {}", reason.text));
-    let finding = Finding::new(severity, Rule::Consumer, summary)
+    let finding = Finding::new(severity, main.cause.problem()?, summary)
         .because(others)
         .because(active.filter(|_| idle > PAUSE_MAX).map(|_| format!("it has not advanced for {}", span(idle))));
     let advice = main.advice_for(now.account_to_name(stream), &stream.info.config.name, &info.name);
-    Some(finding.with_cause(main.cause).advise(advice).run(why(now, stream, info)))
+    Some(finding.advise(advice).run(why(now, stream, info)))
 }

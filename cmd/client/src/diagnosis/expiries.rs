@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use clock::Timestamp;
 use monitor_api::{AccountInfo, OrderedJson, UserJwt, Varz};
 
-use super::{Finding, Observation, Rule, Severity};
+use super::{Finding, Observation, Problem, Severity};
 use crate::check::{CheckStatus, Limits};
 use crate::health::{EXPIRY_CRITICAL, EXPIRY_WARNING, judge_expiry};
 use crate::quantity::{date, listed, one_line, span};
@@ -56,9 +56,10 @@ fn certificates(name: &str, varz: &Varz, found: &mut Vec<Finding>) {
         let start = listed.map(|it| it.not_before).min().unwrap_or_default();
         if let Some((severity, what)) = expiry_of_span(start, end, varz.process.now) {
             let port = if listener == "server" { "client" } else { listener };
-            let finding = Finding::new(severity, Rule::Certificate, format!("the {port} certificate of {name} {what}"))
-                .on_server(name);
-            found.push(finding.advise("Replace its files, then reload.").run(["server", "config", "reload", "--all"]));
+            let finding =
+                Finding::new(severity, Problem::CERTIFICATE, format!("the {port} certificate of {name} {what}"))
+                    .on_server(name);
+            found.push(finding.run(["server", "config", "reload", "--all"]));
         }
     }
 }
@@ -82,10 +83,10 @@ fn chains<'a>(reports: impl Iterator<Item = (&'a str, &'a Varz)>, time: Timestam
     for ((end, start, subject, is_authority), files) in ends {
         let Some((severity, what)) = expiry_of_span(start, end, time) else { continue };
         let kind = if is_authority { "certificate of the authority" } else { "certificate" };
-        let finding = Finding::new(severity, Rule::Certificate, format!("the {kind} {} {what}", one_line(subject)))
-            .because(files.iter().map(|(file, servers)| format!("{file} on {}", listed(servers))));
-        let advice = "New connections that depend on it fail from then on. Replace it in these files, then reload.";
-        found.push(finding.advise(advice).run(["server", "config", "reload", "--all"]));
+        let finding =
+            Finding::new(severity, Problem::OTHER_CERTIFICATE, format!("the {kind} {} {what}", one_line(subject)))
+                .because(files.iter().map(|(file, servers)| format!("{file} on {}", listed(servers))));
+        found.push(finding.run(["server", "config", "reload", "--all"]));
     }
 }
 
@@ -103,10 +104,9 @@ fn jwts(now: &Observation, time: Timestamp, found: &mut Vec<Finding>) {
     }
     for (end, kind, name) in ends {
         if let Some((severity, what)) = expiry(end, time) {
-            let finding = Finding::new(severity, Rule::Jwt, format!("the JWT of the {kind} {name} {what}"))
+            let finding = Finding::new(severity, Problem::JWT, format!("the JWT of the {kind} {name} {what}"))
                 .in_account(if kind == "account" { name } else { "" });
-            let advice = "Issue it again with a later expiry, and give it to the servers.";
-            found.push(finding.advise(advice).run(["auth", kind, "edit", "--help"]));
+            found.push(finding.run(["auth", kind, "edit", "--help"]));
         }
     }
 }
@@ -125,11 +125,10 @@ fn user_jwts(now: &Observation, time: Timestamp, found: &mut Vec<Finding>) {
         } else {
             format!("a leafnode connection of {} logs in with it, from {file}", listed(servers))
         };
-        let finding = Finding::new(severity, Rule::Jwt, format!("the JWT of the user {} {what}", one_line(user)))
-            .in_account(account);
-        let advice =
-            "Its connections are closed then. Issue it again with a later expiry, and replace its credentials.";
-        found.push(finding.because([fact]).advise(advice).run(["auth", "user", "edit", "--help"]));
+        let finding =
+            Finding::new(severity, Problem::USER_JWT, format!("the JWT of the user {} {what}", one_line(user)))
+                .in_account(account);
+        found.push(finding.because([fact]).run(["auth", "user", "edit", "--help"]));
     }
 }
 
@@ -145,11 +144,9 @@ fn activations(account: &AccountInfo, time: Timestamp, found: &mut Vec<Finding>)
             let name = &account.claims.name_tag;
             let subject = text("subject");
             let summary = one_line(&format!("the activation of the import {subject} in account {name} {what}"));
-            let advice = "The import ends then. Get a new token from the exporting account, and add the import again.";
             found.push(
-                Finding::new(severity, Rule::Jwt, summary)
+                Finding::new(severity, Problem::ACTIVATION, summary)
                     .in_account(name)
-                    .advise(advice)
                     .run(["auth", "account", "imports", "--help"]),
             );
         }

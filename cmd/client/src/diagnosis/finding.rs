@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::observation::Observation;
+use super::problems::Problem;
 use crate::shell;
 use crate::survey::LedStream;
 
@@ -136,9 +137,17 @@ pub struct About {
 }
 
 impl Finding {
-    pub(super) fn new(severity: Severity, rule: Rule, summary: String) -> Self {
-        let about = About::default();
-        Self { severity, rule, about, summary, evidence: Vec::new(), advice: String::new(), command: String::new() }
+    /// Returns a finding with the rule, the cause and the usual advice of its problem.
+    pub(super) fn new(severity: Severity, problem: Problem, summary: String) -> Self {
+        Self {
+            severity,
+            rule: problem.rule,
+            about: About { cause: problem.cause.to_owned(), ..About::default() },
+            summary,
+            evidence: Vec::new(),
+            advice: problem.advice.to_owned(),
+            command: String::new(),
+        }
     }
 
     pub(super) fn on_server(mut self, server: &str) -> Self {
@@ -172,9 +181,8 @@ impl Finding {
         self
     }
 
-    /// Takes what is a string in JSON.
-    pub(super) fn with_cause(mut self, cause: impl Serialize) -> Self {
-        self.about.cause = serde_json::to_value(cause).and_then(serde_json::from_value).unwrap_or_default();
+    pub(super) fn with_cause(mut self, cause: &str) -> Self {
+        cause.clone_into(&mut self.about.cause);
         self
     }
 
@@ -183,6 +191,7 @@ impl Finding {
         self
     }
 
+    /// Replaces the usual advice with one that fits the case better.
     pub(super) fn advise(self, advice: impl Into<String>) -> Self {
         Self { advice: advice.into(), ..self }
     }

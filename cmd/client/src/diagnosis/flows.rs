@@ -8,7 +8,7 @@ use subject::overlap::{filters_overlap, matches_filter};
 use subject::transform::destination_filter;
 use subject::{MatchResult, SubjectTransform, Sublist};
 
-use super::{Finding, Observation, Rule, Severity};
+use super::{Finding, Observation, Problem, Severity};
 use crate::quantity::{counted, listed};
 use crate::survey::LedStream;
 
@@ -63,13 +63,11 @@ fn unmatched(now: &Observation, streams: &[LedStream], stream: &LedStream, upstr
     let name = &origin.name;
     let summary =
         format!("stream {title} has a filter that matches no subject of its {kind} {name}: {}", listed(filters));
-    let finding = Finding::new(Severity::Warning, Rule::Upstream, summary)
+    let finding = Finding::new(Severity::Warning, Problem::UNMATCHED_UPSTREAM, summary)
         .of_stream(stream)
         .because([format!("{name} has the subjects {}", listed(&origin.subjects))])
         .because(origin.subject_transform.as_ref().map(|it| format!("it stores them as {}", it.dest)));
-    let advice =
-        "No new message passes it. Correct a source with 'nats-rs stream edit --source'; create a mirror again.";
-    Some(finding.advise(advice).run(now.stream_info(stream)).in_domain(now, now.domain_of(stream)))
+    Some(finding.run(now.stream_info(stream)).in_domain(now, now.domain_of(stream)))
 }
 
 /// Where the streams of an account pass their messages. Streams are named by their index.
@@ -170,12 +168,11 @@ fn loops(now: &Observation, earlier: Option<&Observation>, streams: &[LedStream]
         let others = listed(round[1..round.len() - 1].iter().map(name));
         let summary = format!("stream {} republishes in a loop through {others}", stream.title());
         let way: Vec<String> = round.iter().map(|arrival| format!("{} in {}", arrival.1, name(arrival))).collect();
-        let finding = Finding::new(if added > 0 { Severity::Critical } else { Severity::Warning }, Rule::Loop, summary)
-            .of_stream(stream)
-            .because([format!("a message is stored as {}, and so on", way.join(", then "))])
-            .because((added > 0).then(|| format!("it has stored {} during this check", counted(added, "message"))));
-        let advice =
-            "Change the destination, or end the loop with 'nats-rs stream edit --no-republish'. Then purge the copies.";
-        found.push(finding.advise(advice).run(now.stream_info(stream)).in_domain(now, now.domain_of(stream)));
+        let finding =
+            Finding::new(if added > 0 { Severity::Critical } else { Severity::Warning }, Problem::LOOP, summary)
+                .of_stream(stream)
+                .because([format!("a message is stored as {}, and so on", way.join(", then "))])
+                .because((added > 0).then(|| format!("it has stored {} during this check", counted(added, "message"))));
+        found.push(finding.run(now.stream_info(stream)).in_domain(now, now.domain_of(stream)));
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::{Finding, Observation, Rule, Scope, Severity};
+use super::{Finding, Observation, Problem, Scope, Severity};
 use crate::health::{LAG_ENTRIES_MAX, Member, MemberTrouble};
 use crate::quantity::{bytes, count, counted, listed, span};
 use crate::shell::Command;
@@ -67,7 +67,7 @@ fn offline_servers(now: &Observation, earlier: Option<&Observation>, found: &mut
         let streams = now.placed.iter().filter(|stream| stream.replica(name).is_some());
         let streams: Vec<String> = streams.map(|stream| now.title(&stream.account, &stream.name)).collect();
         let replicas = format!("it has replicas of {}: {}", counted(streams.len() as u64, "stream"), listed(&streams));
-        let finding = Finding::new(Severity::Critical, Rule::ServerOffline, format!("server {name} {what}"))
+        let finding = Finding::new(Severity::Critical, Problem::OFFLINE_SERVER, format!("server {name} {what}"))
             .on_server(name)
             .because(reported.get(name).map(|servers| format!("offline according to {}", listed(servers))))
             .because((!streams.is_empty()).then_some(replicas))
@@ -91,7 +91,7 @@ fn offline_advice(now: &Observation, server: &str) -> &'static str {
     } else if now.placed.iter().any(|stream| stream.replica(server).is_some() && needs_rescue(stream)) {
         "Start it. Only if it is lost for good, run 'nats-rs stream cluster rescue --all', and then remove it with 'nats-rs meta peer-remove'."
     } else {
-        "Start it. If it is lost for good, remove it with 'nats-rs meta peer-remove'."
+        Problem::OFFLINE_SERVER.advice
     }
 }
 
@@ -119,34 +119,31 @@ fn meta_leaders(now: &Observation, earlier: Option<&Observation>, found: &mut Ve
         let has_none = meta.map_or(leaders.contains_key(""), |meta| meta.leader.is_empty() && !is_leader_unread);
         let is_split = |leaders: &BTreeMap<&str, Vec<&str>>| leaders.len() > 1;
         let was_split = before.as_ref().and_then(|before| before.get(domain)).is_none_or(is_split);
-        let critical = |summary: String| Finding::new(Severity::Critical, Rule::MetaLeader, summary);
+        let critical = |problem, summary: String| Finding::new(Severity::Critical, problem, summary);
         if let Some(meta) = meta.filter(|meta| has_none && !meta.waiting_for.is_empty()) {
-            let finding =
-                critical(format!("the cluster is not bootstrapped: it waits for {}", listed(&meta.waiting_for)));
-            let advice = "Start these servers, correct the routes, or bootstrap without them.";
-            found.push(finding.advise(advice).run(["meta", "bootstrap", "--dry-run"]).in_domain(now, domain));
+            let summary = format!("the cluster is not bootstrapped: it waits for {}", listed(&meta.waiting_for));
+            let finding = critical(Problem::NOT_BOOTSTRAPPED, summary);
+            found.push(finding.run(["meta", "bootstrap", "--dry-run"]).in_domain(now, domain));
         } else if let Some(meta) = meta.filter(|meta| has_none && (meta.names(false).len() as u64) < meta.quorum_needed)
         {
             let online = meta.names(false).len();
             let needed = meta.quorum_needed;
-            let finding = critical(format!("{group} has lost its quorum and has no leader"))
+            let finding = critical(Problem::NO_META_QUORUM, format!("{group} has lost its quorum and has no leader"))
                 .because([format!("{online} of {} servers respond, and {needed} are needed", meta.size)])
                 .because(["no stream can be created, changed or deleted".to_owned()]);
-            let advice = "Start the offline servers. Only if they are lost for good, rescue the meta group.";
-            found.push(finding.advise(advice).run(["meta", "rescue", "--dry-run"]).in_domain(now, domain));
+            found.push(finding.run(["meta", "rescue", "--dry-run"]).in_domain(now, domain));
         } else if has_none {
-            let advice =
-                "An election takes a few seconds. If this lasts, check that most servers run and reach each other.";
             found.push(
-                critical(format!("{group} has no leader"))
+                critical(Problem::NO_META_LEADER, format!("{group} has no leader"))
                     .because(views)
-                    .advise(advice)
                     .run(["meta", "info"])
                     .in_domain(now, domain),
             );
         } else if is_split(&leaders) && was_split {
-            let finding = critical(format!("the servers of {group} disagree about its leader")).because(views);
-            found.push(finding.advise("Check the routes between them.").run(["server", "report", "routes"]));
+            let finding =
+                critical(Problem::DISPUTED_META_LEADER, format!("the servers of {group} disagree about its leader"))
+                    .because(views);
+            found.push(finding.run(["server", "report", "routes"]));
         }
     }
 }
@@ -156,22 +153,16 @@ fn meta_members(meta: &MetaGroup, now: &Observation, earlier: Option<&Observatio
     for peer in meta.peers.iter().filter(|peer| peer.state.is_behind()) {
         if before.and_then(|before| before.peer(&peer.name)).is_none_or(|before| before.state.is_behind()) {
             let summary = format!("server {} is not current in the meta group", peer.name);
-            let finding = Finding::new(Severity::Critical, Rule::Replica, summary)
+            let finding = Finding::new(Severity::Critical, Problem::LAGGING_META_MEMBER, summary)
                 .on_server(&peer.name)
                 .because([format!("it is {}, and lacks {} of the entries", peer.state, count(peer.lag))]);
-            found.push(
-                finding
-                    .advise("It catches up after a start. If this lasts, read its log.")
-                    .run(["meta", "info"])
-                    .in_domain(now, &meta.domain),
-            );
+            found.push(finding.run(["meta", "info"]).in_domain(now, &meta.domain));
         }
     }
     if let Some(level) = meta.upgrade_to {
         let summary = format!("all servers support format level {level}, which the cluster does not use yet");
-        let finding = Finding::new(Severity::Notice, Rule::Upgrade, summary);
-        let advice = "Raise the level when you no longer want to go back to the older build.";
-        found.push(finding.advise(advice).run(["meta", "upgrade", "--dry-run"]).in_domain(now, &meta.domain));
+        let finding = Finding::new(Severity::Notice, Problem::UPGRADE, summary);
+        found.push(finding.run(["meta", "upgrade", "--dry-run"]).in_domain(now, &meta.domain));
     }
 }
 
@@ -227,7 +218,7 @@ fn leaderless_streams(now: &Observation, earlier: Option<&Observation>, found: &
             (format!("no quorum and no leader without {servers}"), advice)
         };
         let conditions = first.replicas.iter().filter(|replica| offline.is_empty() && !replica.condition.is_empty());
-        let finding = Finding::new(Severity::Critical, Rule::NoLeader, format!("{subject} {verb} {what}"))
+        let finding = Finding::new(Severity::Critical, Problem::NO_LEADER, format!("{subject} {verb} {what}"))
             .of_streams(streams.iter().map(|it| now.names(it)))
             .because(list)
             .because(conditions.map(|it| format!("{} on {}: {}", first.name, it.server, it.condition)));
@@ -260,11 +251,11 @@ fn leaderless_by_own_view(now: &Observation, earlier: Option<&Observation>, foun
         let titles: Vec<&String> = all.iter().map(|(title, ..)| title).collect();
         if !titles.is_empty() {
             let summary = format!("no leader for {}: {}", counted(titles.len() as u64, noun), listed(&titles));
-            let finding = Finding::new(Severity::Critical, Rule::NoLeader, summary)
+            let finding = Finding::new(Severity::Critical, Problem::NO_LEADER, summary)
                 .of_streams(all.iter().map(|(_, it, _)| (it.account_name.as_str(), it.info.config.name.as_str())))
                 .of_consumer(if let [(.., only)] = all[..] { only } else { "" });
             let next = if now.scope == Scope::OneAccount { ["stream", "report"] } else { ["raft", "ls"] };
-            found.push(finding.advise("Check that most of the replicas are online.").run(next));
+            found.push(finding.run(next));
         }
     }
 }
@@ -306,17 +297,13 @@ fn replicas(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Fi
         let what = if severity == Severity::Critical { "lagging" } else { "not current" };
         let verb = if facts.len() == 1 { "is" } else { "are" };
         let summary = format!("{} on {server} {verb} {what}", counted(facts.len() as u64, "replica"));
-        let advice = format!(
-            "Stop no other server meanwhile. If the lag does not shrink, check the disk and network of {server}."
-        );
         let next =
             Command::new(["raft", "info"]).name(&first.name).option("--account", now.account_name(&first.account));
         found.push(
-            Finding::new(severity, Rule::Replica, summary)
+            Finding::new(severity, Problem::LAGGING_REPLICA, summary)
                 .on_server(server)
                 .of_streams(streams.iter().map(|it| now.names(it)))
                 .because(facts)
-                .advise(advice)
                 .run(next)
                 .in_domain(now, &first.domain),
         );
@@ -340,26 +327,22 @@ fn followers_of_account(now: &Observation, earlier: Option<&Observation>, found:
     }
     for ((server, trouble), streams) in troubled {
         let Some(first) = streams.first() else { continue };
-        let catching_up = "Stop no other server until they are current.";
-        let (severity, rule, summary, advice) = match trouble {
-            MemberTrouble::Offline => (
-                Severity::Critical,
-                Rule::ServerOffline,
-                format!("server {server} is offline"),
-                "Start it, or check its routes if it runs.",
-            ),
+        let (severity, problem, summary) = match trouble {
+            MemberTrouble::Offline => {
+                (Severity::Critical, Problem::OFFLINE_FOLLOWER, format!("server {server} is offline"))
+            }
             MemberTrouble::Lagging => {
-                (Severity::Critical, Rule::Replica, format!("replicas on {server} are lagging"), catching_up)
+                (Severity::Critical, Problem::LAGGING_REPLICA, format!("replicas on {server} are lagging"))
             }
             MemberTrouble::Recovering(_) => {
-                (Severity::Warning, Rule::Replica, format!("replicas on {server} are not current"), catching_up)
+                (Severity::Warning, Problem::LAGGING_REPLICA, format!("replicas on {server} are not current"))
             }
         };
         let titles = listed(streams.iter().map(|it| it.title()));
-        let finding = Finding::new(severity, rule, summary)
+        let finding = Finding::new(severity, problem, summary)
             .on_server(server)
             .because([format!("this concerns {}: {titles}", counted(streams.len() as u64, "stream"))]);
-        found.push(finding.advise(advice).run(now.stream_info(first)));
+        found.push(finding.run(now.stream_info(first)));
     }
 }
 
@@ -369,26 +352,19 @@ fn placements(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<
         let before = earlier.and_then(|it| it.placed_stream(stream));
         if !stream.desired.is_empty() {
             let summary = format!("stream {} is moving to {}", title(), listed(&stream.desired));
-            let finding = Finding::new(Severity::Warning, Rule::Replica, summary)
+            let finding = Finding::new(Severity::Warning, Problem::MOVING_STREAM, summary)
                 .of_streams([now.names(stream)])
                 .because(Some(stream.progress.clone()).filter(|progress| !progress.is_empty()));
-            found.push(
-                finding
-                    .advise("Wait until the new replicas are current.")
-                    .run(["meta", "assignments"])
-                    .in_domain(now, &stream.domain),
-            );
+            found.push(finding.run(["meta", "assignments"]).in_domain(now, &stream.domain));
         } else if stream.lacks_replicas()
             && !stream.leader.is_empty()
             && (earlier.is_none() || before.is_some_and(PlacedStream::lacks_replicas))
         {
             let summary =
                 format!("stream {} has {} of {} replicas", title(), stream.replicas.len(), stream.num_replicas);
-            let advice = "Add a server that fits its placement, or reduce its replicas.";
             found.push(
-                Finding::new(Severity::Critical, Rule::Replica, summary)
+                Finding::new(Severity::Critical, Problem::MISSING_REPLICA, summary)
                     .of_streams([now.names(stream)])
-                    .advise(advice)
                     .run(["meta", "assignments"])
                     .in_domain(now, &stream.domain),
             );
@@ -401,13 +377,11 @@ fn placements(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<
                 Some(format!("{}: {messages}, sequences {} to {}", it.server, content.first_seq, content.last_seq))
             });
             let summary = format!("stream {} differs from its leader on {}", title(), listed(diverged));
-            let finding = Finding::new(Severity::Critical, Rule::Diverged, summary)
+            let finding = Finding::new(Severity::Critical, Problem::DIVERGED, summary)
                 .of_streams([now.names(stream)])
                 .because(contents);
-            let advice = "A user of its account can compare the replicas with 'nats-rs stream check --hash'.";
             found.push(
                 finding
-                    .advise(advice)
                     .run(
                         Command::new(["raft", "info"])
                             .name(&stream.name)
@@ -426,8 +400,6 @@ fn placements(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<
     for (domain, deleted) in by_domain {
         let titles = deleted.iter().map(|(account, stream)| format!("{account} > {stream}"));
         let summary = format!("deleted within the last hour: stream {}", listed(titles));
-        let advice =
-            "The log names who did it. If it was a mistake, a user of its account can run 'nats-rs stream undelete'.";
         let is_own = now.scope == Scope::OneServer && deleted.iter().all(|(account, _)| *account == "$G");
         let next = if is_own {
             Command::new(["stream", "undelete"])
@@ -435,8 +407,7 @@ fn placements(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<
             Command::new(["server", "orphans", "ls", "--deleted"])
         };
         found.push(
-            Finding::new(Severity::Notice, Rule::Deleted, summary)
-                .advise(advice)
+            Finding::new(Severity::Notice, Problem::DELETED_STREAM, summary)
                 .of_streams(deleted)
                 .run(next)
                 .in_domain(now, domain),
@@ -445,11 +416,10 @@ fn placements(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<
     for (server, jsz) in now.survey.servers().iter().filter(|(_, jsz)| !jsz.orphans.is_empty()) {
         let summary = format!("server {} has {}", server.name, counted(jsz.orphans.len() as u64, "orphan"));
         let facts = jsz.orphans.iter().map(|it| format!("{}: {}", now.title(&it.account, &it.name), it.reason));
-        let advice = "These streams are on its disk, but unknown to the cluster. Adopt or remove them.";
-        let finding = Finding::new(Severity::Warning, Rule::Orphan, summary)
+        let finding = Finding::new(Severity::Warning, Problem::ORPHANS, summary)
             .on_server(&server.name)
             .of_streams(jsz.orphans.iter().map(|it| (now.account_name(&it.account), it.name.as_str())))
             .because(facts);
-        found.push(finding.advise(advice).run(["server", "orphans", "diff"]).in_domain(now, &jsz.config.domain));
+        found.push(finding.run(["server", "orphans", "diff"]).in_domain(now, &jsz.config.domain));
     }
 }

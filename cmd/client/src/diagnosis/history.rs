@@ -11,8 +11,8 @@ use jetstream_api::{
     AckPolicy, ConsumerConfig, ConsumerInfo, DiscardPolicy, RetentionPolicy, StreamConfig, StreamInfo,
 };
 
-use super::Severity;
 use super::consumers::{Cause, Reason};
+use super::{Problem, Severity};
 use crate::health::{LIMIT_PERCENT, full_percent, percent};
 use crate::quantity::{bytes, count, counted, one_line, span};
 
@@ -50,13 +50,13 @@ pub(super) fn troubles(
         let advice = if config.metadata.contains_key(DEAD_LETTER_KEY) {
             "Find out why its clients fail."
         } else {
-            "Find out why its clients fail. 'nats-rs consumer edit --dead-letter max_deliver' keeps such messages."
+            Problem::GAVE_UP.advice
         };
-        troubles.push((severity, Reason::new(Cause::GaveUp, text, advice)));
+        troubles.push((severity, Reason::new(Cause::GaveUp, text).advise(advice)));
     }
     if let Some((severity, when)) = recent(history.dead_letters, now) {
         let text = format!("has stored {}, {when}", counted(history.dead_letters.count, "dead letter"));
-        troubles.push((severity, Reason::new(Cause::StoredDeadLetters, text, DEAD_LETTER_ADVICE)));
+        troubles.push((severity, Reason::new(Cause::StoredDeadLetters, text)));
     }
     troubles.extend(super::terminations::find(history, now));
     troubles.extend(super::backlog::falls_behind(stream, info, earlier, now));
@@ -65,18 +65,14 @@ pub(super) fn troubles(
             "keeps changing between two configurations: {}, {when}",
             counted(history.reverts.count, "reversal")
         );
-        let advice = "Two deployments define it differently. Give them the same settings, or a consumer each.";
-        troubles.push((severity, Reason::new(Cause::KeepsChanging, text, advice)));
+        troubles.push((severity, Reason::new(Cause::KeepsChanging, text)));
     }
     if let Some((_, when)) = recent(history.recreations, now).filter(|_| history.recreations.count >= REPETITIONS_MIN) {
         let text = format!("was deleted and created again {}, {when}", counted(history.recreations.count, "time"));
-        let advice = "It loses its position each time, and repeats or skips messages. Let the application update it at a start instead.";
-        troubles.push((Severity::Notice, Reason::new(Cause::Recreated, text, advice)));
+        troubles.push((Severity::Notice, Reason::new(Cause::Recreated, text)));
     }
     troubles
 }
-
-pub(super) const DEAD_LETTER_ADVICE: &str = "Their header Nats-Dead-Reason has the cause. Repair the clients, then send them again with 'nats-rs stream redrive'.";
 
 /// Returns how bad an event of this age is.
 pub(super) fn by_age(age: Duration) -> Severity {
@@ -120,10 +116,9 @@ fn losses(
     let advice = if history.and_then(|it| it.removed_by.as_ref()).is_some_and(|limit| has_changed(limit, config)) {
         "That limit has been changed since. If no further messages are lost, this finding ends by itself."
     } else {
-        "Add workers or make them faster, or raise the limit with 'nats-rs stream edit'. With interest or work retention \
-         and --discard new, a full stream rejects publishers instead."
+        Problem::LOSES_MESSAGES.advice
     };
-    Some((severity, Reason::new(Cause::LosesMessages, text, advice)))
+    Some((severity, Reason::new(Cause::LosesMessages, text).advise(advice)))
 }
 
 /// Describes a loss by the limit that the server has noted at that time.
@@ -211,9 +206,7 @@ fn late_acks(config: &ConsumerConfig, history: &ConsumerHistory, now: Timestamp)
         count(late),
         counted(history.acks, "acknowledgement"),
     );
-    let advice = "Overdue messages are delivered again, so work is done twice. Raise the time with 'nats-rs consumer edit \
-                  --wait', fetch smaller batches, or let the clients report that they are in progress.";
-    Some((severity, Reason::new(Cause::LateAcks, text, advice)))
+    Some((severity, Reason::new(Cause::LateAcks, text)))
 }
 
 /// NAKs and timeouts look the same here, and some applications retry by NAK on purpose.
@@ -229,7 +222,5 @@ fn repetitions(info: &ConsumerInfo, earlier: Option<&ConsumerInfo>) -> Option<(S
     }
     let messages = counted(messages, "message");
     let text = format!("has needed {} deliveries for {messages}", count(deliveries));
-    let advice = "Its clients reject messages, do not acknowledge them, or work for longer than its ack_wait, which 'nats-rs \
-                  consumer edit --wait' raises.";
-    Some((Severity::Notice, Reason::new(Cause::Repeats, text, advice)))
+    Some((Severity::Notice, Reason::new(Cause::Repeats, text)))
 }

@@ -42,12 +42,12 @@ impl Ignored {
 
 #[cfg(test)]
 mod tests {
-    use super::super::Severity;
+    use super::super::{Problem, Severity};
     use super::*;
 
     #[test]
     fn a_name_covers_only_findings_that_are_about_it_alone() {
-        let warning = || Finding::new(Severity::Warning, Rule::NoLeader, String::new());
+        let warning = || Finding::new(Severity::Warning, Problem::NO_LEADER, String::new());
         let one = warning().of_streams([("A", "S")]).of_consumer("c");
         let two = warning().of_streams([("A", "S"), ("A", "T")]);
         for (text, expected) in [

@@ -1,6 +1,6 @@
 //! The rule about the keys of OIDC issuers.
 
-use super::{Finding, Observation, Rule, Severity};
+use super::{Finding, Observation, Problem, Severity};
 use crate::quantity::span;
 
 pub(super) fn find(now: &Observation, found: &mut Vec<Finding>) {
@@ -18,10 +18,9 @@ pub(super) fn find(now: &Observation, found: &mut Vec<Finding>) {
             };
             let summary = format!("server {name} has {what} of the OIDC issuer {}", issuer.issuer);
             found.push(
-                Finding::new(severity, Rule::IssuerKeys, summary)
+                Finding::new(severity, Problem::ISSUER_KEYS, summary)
                     .on_server(name)
-                    .because([issuer.error.clone(), effect.to_owned()])
-                    .advise("Check the issuer, and its jwks_url, jwks_file and ca_file. The server keeps trying."),
+                    .because([issuer.error.clone(), effect.to_owned()]),
             );
         }
     }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use monitor_api::{ConnectionInfo, Connz, ConnzOptions, SizeKind};
 
 use super::growth::{Growth, growing};
-use super::{Finding, Observation, Rule, Scope, Severity, limits};
+use super::{Finding, Observation, Problem, Rule, Scope, Severity, limits};
 use crate::quantity::{count, counted, listed, one_line, span};
 use crate::shell::Command;
 use crate::survey::LedStream;
@@ -47,14 +47,12 @@ impl<'a> UnusedConsumers<'a> {
             worst.map_or(Severity::Notice, |finding| finding.severity)
         };
         let unused = counted(self.names.len() as u64, "consumer");
-        let finding =
-            Finding::new(severity, Rule::Leak, format!("stream {} has {unused} without a client", stream.title()))
-                .because([listed(&self.names)])
-                .because(at_limit.map(|finding| finding.summary))
-                .because(worst.map(|finding| format!("for example, {}", finding.summary)));
-        let advice = "If an application leaks them, let it reuse a name or set an inactive_threshold, and delete them with \
-                      'nats-rs consumer rm'. Otherwise, start their clients.";
-        vec![finding.advise(advice).run(next)]
+        let summary = format!("stream {} has {unused} without a client", stream.title());
+        let finding = Finding::new(severity, Problem::UNUSED_CONSUMERS, summary)
+            .because([listed(&self.names)])
+            .because(at_limit.map(|finding| finding.summary))
+            .because(worst.map(|finding| format!("for example, {}", finding.summary)));
+        vec![finding.run(next)]
     }
 }
 
@@ -92,15 +90,13 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
         let summary = format!("client {cid} of {server} has {}{verdict}", counted(subscriptions, "subscription"));
         let client =
             now.server(server).and_then(|it| it.largest_subscriber.as_ref()).filter(|it| it.identity.cid == cid);
-        let finding = Finding::new(Severity::Notice, Rule::Leak, summary)
+        let finding = Finding::new(Severity::Notice, Problem::SUBSCRIPTION_LEAK, summary)
             .on_server(server)
             .in_account(now.account_name(account))
             .because(client.map(describe))
             .because(growth.map(evidence));
-        let advice =
-            "Let the application unsubscribe when it is done, or use a wildcard. max_subscriptions sets a limit.";
         let noun = if now.scope == Scope::OneAccount { "account" } else { "server" };
-        found.push(finding.advise(advice).run([noun, "report", "connections", "--sort", "subs"]));
+        found.push(finding.run([noun, "report", "connections", "--sort", "subs"]));
     }
     for (_, samples, growth) in growing(now, SizeKind::Consumers) {
         let is_sampled = |it: &&LedStream| {
@@ -115,9 +111,8 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
         }
         let summary =
             format!("{start}{}, and keeps getting more", counted(stream.info.state.consumer_count, "consumer"));
-        let finding = Finding::new(Severity::Notice, Rule::Leak, summary).of_stream(stream);
-        let advice = "If an application leaks them, let it reuse a name, or stop and delete each one when it is done.";
-        let finding = finding.because([evidence(growth)]).advise(advice).run(consumer_report(now, stream));
+        let finding = Finding::new(Severity::Notice, Problem::CONSUMER_LEAK, summary).of_stream(stream);
+        let finding = finding.because([evidence(growth)]).run(consumer_report(now, stream));
         found.push(finding.in_domain(now, now.domain_of(stream)));
     }
 }

@@ -6,7 +6,7 @@ use jetstream_api::{AccountInfo, TierUsage};
 use monitor_api::LimitUse;
 
 use super::storage::nearly_full;
-use super::{Finding, Observation, Rule, Scope, Severity};
+use super::{Finding, Observation, Problem, Scope, Severity};
 use crate::health::{is_near_limit, jwt_limit};
 use crate::quantity::count;
 use crate::shell::Command;
@@ -44,8 +44,8 @@ pub(super) fn find(now: &Observation, _earlier: Option<&Observation>, found: &mu
         let limit = jsz.limits.as_ref().map_or(0, |limits| limits.max_ha_assets);
         if is_near_limit(used, limit) {
             let summary = format!("server {} has {used} of {limit} allowed replicated assets", server.name);
-            let finding = Finding::new(Severity::Warning, Rule::Limit, summary).on_server(&server.name);
-            found.push(finding.advise("Raise max_ha_assets, or add servers.").run(["server", "report", "jetstream"]));
+            let finding = Finding::new(Severity::Warning, Problem::REPLICATED_ASSETS, summary).on_server(&server.name);
+            found.push(finding.run(["server", "report", "jetstream"]));
         }
     }
 }
@@ -63,23 +63,19 @@ fn of_tier(now: &Observation, account: &str, name: &str, tier: &TierUsage) -> Ve
     ] {
         match (nearly_full(used / replicas, limit), nearly_full(reserved, limit)) {
             (Some((severity, share)), _) if !is_judged_elsewhere => {
-                let finding =
-                    Finding::new(severity, Rule::Limit, format!("{account} uses {share} of its {what}{place}"));
-                found.push(finding.advise("Purge its streams or give them limits, or raise the limit of the account."));
+                let summary = format!("{account} uses {share} of its {what}{place}");
+                found.push(Finding::new(severity, Problem::ACCOUNT_STORAGE, summary));
             }
             (None, Some((_, share))) => {
                 let summary = format!("the streams of {account} reserve {share} of its {what}{place}");
-                let advice =
-                    "A further stream needs a lower max_bytes on the others, or a higher limit of the account.";
-                found.push(Finding::new(Severity::Notice, Rule::Limit, summary).advise(advice));
+                found.push(Finding::new(Severity::Notice, Problem::ACCOUNT_RESERVATIONS, summary));
             }
             _ => {}
         }
     }
     if !is_judged_elsewhere && is_near_limit(tier.streams, tier.limits.max_streams) {
         let summary = format!("{account} has {} of {} allowed streams{place}", tier.streams, tier.limits.max_streams);
-        let advice = "Delete streams or buckets, or raise max_streams of the account.";
-        found.push(Finding::new(Severity::Warning, Rule::Limit, summary).advise(advice));
+        found.push(Finding::new(Severity::Warning, Problem::ACCOUNT_STREAMS, summary));
     }
     found
 }
@@ -108,7 +104,7 @@ pub(super) fn consumers(now: &Observation, stream: &LedStream) -> Option<Finding
     let (setting, limit) = limits.into_iter().find(|(_, limit)| is_near_limit(used, *limit))?;
     let summary = format!("stream {} has {used} of {limit} allowed consumers", stream.title());
     Some(
-        Finding::new(Severity::Warning, Rule::Limit, summary)
+        Finding::new(Severity::Warning, Problem::STREAM_CONSUMERS, summary)
             .advise(format!("Delete unused ones, or raise {setting}.")),
     )
 }
@@ -141,8 +137,8 @@ fn connections(now: &Observation, found: &mut Vec<Finding>) {
             next = next.option("--sort", "subs");
         }
         let is_planned = setting == "max_leafnodes" && limit < PLANNED_MAX;
-        let finding = Finding::new(if is_planned { Severity::Notice } else { Severity::Warning }, Rule::Limit, summary)
-            .in_account(name);
+        let severity = if is_planned { Severity::Notice } else { Severity::Warning };
+        let finding = Finding::new(severity, Problem::ACCOUNT_CONNECTIONS, summary).in_account(name);
         found.push(finding.advise(format!("Close those that are not needed, or raise {setting}.")).run(next));
     }
 }

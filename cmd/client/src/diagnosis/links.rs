@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use monitor_api::Varz;
 
-use super::{Finding, Observation, Rule, Scope, ServerReports, Severity};
+use super::{Finding, Observation, Problem, Rule, Scope, ServerReports, Severity};
 use crate::quantity::{counted, listed};
 
 pub(super) fn find(now: &Observation, _: Option<&Observation>, found: &mut Vec<Finding>) {
@@ -20,10 +20,9 @@ pub(super) fn find(now: &Observation, _: Option<&Observation>, found: &mut Vec<F
             let size = configured_size(varz);
             let name = &varz.identity.server_name;
             let summary = format!("cluster {cluster} has {} of the {size} servers in its routes", servers.len());
-            let finding = Finding::new(Severity::Warning, Rule::Link, summary)
+            let finding = Finding::new(Severity::Warning, Problem::SMALL_CLUSTER, summary)
                 .because([format!("the routes of {name}: {}", listed(&varz.cluster.urls))]);
-            let advice = "Start the missing servers, or delete them from the routes.";
-            found.push(finding.advise(advice).run(["server", "report", "routes"]));
+            found.push(finding.run(["server", "report", "routes"]));
         }
     }
     for server in &now.servers {
@@ -50,11 +49,9 @@ fn routes(server: &ServerReports, cluster: &[&ServerReports], found: &mut Vec<Fi
     let missing: Vec<_> = others.filter(|other| topology.routes.iter().all(|route| route.name != **other)).collect();
     if !missing.is_empty() {
         let summary = format!("server {name} has no route to {}", listed(missing));
-        let advice = "Messages do not pass between them. Check the network, and the logs of both.";
         found.push(
-            Finding::new(Severity::Warning, Rule::Link, summary)
+            Finding::new(Severity::Warning, Problem::MISSING_ROUTE, summary)
                 .on_server(name)
-                .advise(advice)
                 .run(["server", "report", "routes"]),
         );
     }
@@ -65,12 +62,10 @@ fn gateways(server: &ServerReports, found: &mut Vec<Finding>) {
     let is_missing = |name: &str| name != varz.gateway.name && topology.gateways.iter().all(|it| it.name != name);
     for remote in varz.gateway.gateways.iter().filter(|remote| is_missing(&remote.name)) {
         let summary = format!("server {} has no gateway to the cluster {}", server.info.name, remote.name);
-        let finding = Finding::new(Severity::Critical, Rule::Link, summary)
+        let finding = Finding::new(Severity::Critical, Problem::MISSING_GATEWAY, summary)
             .on_server(&server.info.name)
             .because((!remote.urls.is_empty()).then(|| format!("configured: {}", listed(&remote.urls))));
-        let advice =
-            "Check that the cluster runs and can be reached. Its servers were not checked unless they responded.";
-        found.push(finding.advise(advice).run(["server", "report", "gateways"]));
+        found.push(finding.run(["server", "report", "gateways"]));
     }
 }
 
@@ -86,13 +81,12 @@ fn leafnodes(server: &ServerReports, found: &mut Vec<Finding>) {
         if connected < urls.len() {
             let name = &server.info.name;
             let missing = counted((urls.len() - connected) as u64, "leafnode connection");
-            let finding =
-                Finding::new(Severity::Critical, Rule::Link, format!("server {name} lacks {missing} of {account}"))
-                    .on_server(name)
-                    .in_account(account)
-                    .because(urls.iter().map(|urls| format!("configured: {}", listed(*urls))));
-            let advice = "Check that the remote server runs and accepts the credentials; the log has the reason.";
-            found.push(finding.advise(advice).run(["server", "report", "leafnodes"]));
+            let summary = format!("server {name} lacks {missing} of {account}");
+            let finding = Finding::new(Severity::Critical, Problem::MISSING_LEAFNODE, summary)
+                .on_server(name)
+                .in_account(account)
+                .because(urls.iter().map(|urls| format!("configured: {}", listed(*urls))));
+            found.push(finding.run(["server", "report", "leafnodes"]));
         }
     }
 }

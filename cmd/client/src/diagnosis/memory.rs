@@ -3,7 +3,7 @@
 use monitor_api::{ConnectionInfo, ConnzOptions};
 
 use super::storage::nearly_full;
-use super::{Finding, Observation, Rule, ServerReports, Severity};
+use super::{Finding, Observation, Problem, ServerReports, Severity};
 use crate::quantity::{bytes, counted, listed, one_line};
 
 pub(super) fn find(now: &Observation, _earlier: Option<&Observation>, found: &mut Vec<Finding>) {
@@ -17,23 +17,23 @@ pub(super) fn find(now: &Observation, _earlier: Option<&Observation>, found: &mu
         let is_measured_low = nearly_full(budget.used, budget.usable.cast_signed()).is_none();
         let full = nearly_full(held, budget.usable.cast_signed()).filter(|_| !is_measured_low);
         let dropped = budget.slowed.iter().fold(0, |sum: u64, it| sum.saturating_add(it.dropped));
-        let (severity, summary, advice) = match full {
+        let (severity, summary, problem) = match full {
             _ if dropped > 0 => (
                 Severity::Critical,
                 // A server lists only some of many streams.
                 format!("streams on {name} have dropped at least {}", counted(dropped, "message")),
-                "For memory_exhausted, give the server more memory. Otherwise, check the disks and the replicas.",
+                Problem::DROPPED_MESSAGES,
             ),
             Some((_, share)) => (
                 Severity::Warning,
                 format!("messages and indexes take {share} of the usable memory of {name}"),
-                "Reduce the largest of these uses, or give the server more memory.",
+                Problem::SHORT_MEMORY,
             ),
             None if budget.slowed.is_empty() => continue,
             None => (
                 Severity::Notice,
                 format!("server {name} has slowed down the publishers or consumers of streams"),
-                "Publishers wait for the disk, and consumers for clients that do not read.",
+                Problem::SLOWED_CLIENTS,
             ),
         };
         let uses = budget.uses().map(|(what, used)| format!("{what} {}", bytes(used)));
@@ -56,10 +56,8 @@ pub(super) fn find(now: &Observation, _earlier: Option<&Observation>, found: &mu
         if !waiting.is_empty() {
             facts.push(format!("of the largest publishers, {}", listed(waiting)));
         }
-        let finding = Finding::new(severity, Rule::StorageLimit, summary).on_server(name).with_cause("memory_budget");
-        found.push(
-            finding.because(facts.iter().map(|it| one_line(it))).advise(advice).run(["server", "report", "storage"]),
-        );
+        let finding = Finding::new(severity, problem, summary).on_server(name);
+        found.push(finding.because(facts.iter().map(|it| one_line(it))).run(["server", "report", "storage"]));
     }
 }
 

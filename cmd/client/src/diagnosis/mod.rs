@@ -30,6 +30,7 @@ mod links;
 mod memory;
 mod mqtt;
 mod observation;
+mod problems;
 mod servers;
 mod set_up;
 mod stopping;
@@ -51,6 +52,7 @@ pub use self::finding::{About, Finding, Rule, Severity};
 pub use self::ignored::Ignored;
 pub use self::leaks::{largest_subscriber, subscribers_options};
 pub use self::observation::{Observation, Scope, ServerReports};
+pub use self::problems::Problem;
 pub use self::stopping::{Obstacle, ObstacleKind, obstacles_to_stopping};
 pub use self::storage::{AccountStorage, ServerStorage, Storage, StreamStorage, growth_text};
 
@@ -92,15 +94,14 @@ impl Diagnosis {
     /// Adds a finding unless this many servers have responded. Nothing else shows that a leafnode or a whole cluster is gone.
     pub fn expect_servers(&mut self, expected: usize) {
         if self.scope == Scope::OneAccount && expected > 0 {
-            let finding =
-                Finding::new(Severity::Warning, Rule::Unread, "not checked: the number of servers".to_owned());
-            let advice = "Log in as a user of the system account (--user, --creds or --context), or omit --expect.";
+            let summary = "not checked: the number of servers".to_owned();
+            let finding = Finding::new(Severity::Warning, Problem::UNCOUNTED_SERVERS, summary);
             let place = self.findings.partition_point(|finding| finding.severity <= Severity::Warning);
-            self.findings.insert(place, finding.advise(advice));
+            self.findings.insert(place, finding);
         } else if self.servers.len() < expected {
             let summary = format!("only {} of {expected} expected servers responded", self.servers.len());
-            let finding = Finding::new(Severity::Critical, Rule::ServerOffline, summary);
-            self.findings.insert(0, finding.advise("Start the missing servers.").run(["server", "ls"]));
+            let finding = Finding::new(Severity::Critical, Problem::MISSING_SERVERS, summary);
+            self.findings.insert(0, finding.run(["server", "ls"]));
         }
     }
 }

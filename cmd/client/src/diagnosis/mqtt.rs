@@ -6,7 +6,7 @@ use clock::Timestamp;
 use jetstream_api::request::MsgGetRequest;
 use monitor_api::MqttRefusals;
 
-use super::{Finding, Observation, Rule, Severity};
+use super::{Finding, Observation, Problem, Severity};
 use crate::jetstream::JetStream;
 use crate::quantity::{counted, one_line, span};
 use crate::survey::LedStream;
@@ -46,13 +46,10 @@ fn judge(refusals: &MqttRefusals, now: Timestamp) -> Option<Finding> {
     let severity = if age <= WARNING_AGE_MAX { Severity::Warning } else { Severity::Notice };
     let summary = format!("server {server} has refused {} in account {account}", counted(*count, "MQTT subscription"));
     let fact = format!("the last one {} ago, of the client {client_id:?}: {reason}", span(age));
-    let advice = "Raise the limit that it names (for consumers: default_max_consumers, or max_consumers of the account), or \
-                  use QoS 0 or wildcards. Then reconnect the clients.";
     Some(
-        Finding::new(severity, Rule::Limit, one_line(&summary))
+        Finding::new(severity, Problem::MQTT_REFUSALS, one_line(&summary))
             .on_server(server)
             .in_account(account)
-            .because([one_line(&fact)])
-            .advise(advice),
+            .because([one_line(&fact)]),
     )
 }

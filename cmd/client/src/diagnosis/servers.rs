@@ -8,7 +8,7 @@ use monitor_api::{HealthFinding, Varz};
 
 use super::examiner::PROBE_PAUSE;
 use super::latency::Measured;
-use super::{Finding, Observation, Rule, ServerReports, Severity};
+use super::{Finding, Observation, Problem, Rule, ServerReports, Severity};
 use crate::health::{LIMIT_PERCENT, has_failed, is_near_limit};
 use crate::quantity::{listed, one_line, span};
 use crate::shell::Command;
@@ -50,12 +50,8 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
         if server.topology.as_ref().is_some_and(|topology| topology.drained) {
             let name = server.info.name.as_str();
             let finding =
-                Finding::new(Severity::Notice, Rule::Drained, format!("server {name} is drained")).on_server(name);
-            found.push(
-                finding
-                    .advise("It takes no clients and leaders until you undrain it.")
-                    .run(Command::new(["server", "undrain"]).name(name)),
-            );
+                Finding::new(Severity::Notice, Problem::DRAINED, format!("server {name} is drained")).on_server(name);
+            found.push(finding.run(Command::new(["server", "undrain"]).name(name)));
         }
         if let Some(varz) = &server.varz {
             found.extend(invalid_file(&server.info.name, varz));
@@ -81,9 +77,8 @@ pub(super) fn invalid_file(name: &str, varz: &Varz) -> Option<Finding> {
     let error = Some(&varz.statistics.config_error).filter(|error| !error.is_empty())?;
     let summary =
         format!("server {name} would not start again: its configuration file is invalid, and a reload was rejected");
-    let finding = Finding::new(Severity::Warning, Rule::Configuration, summary).on_server(name);
-    let advice = "Correct the file before you stop the server; 'nats-rs config check' tests it. Then reload.";
-    Some(finding.with_cause("invalid_file").because(error.lines().map(one_line)).advise(advice))
+    let finding = Finding::new(Severity::Warning, Problem::INVALID_FILE, summary).on_server(name);
+    Some(finding.because(error.lines().map(one_line)))
 }
 
 #[expect(clippy::cast_precision_loss, reason = "a percentage")]
@@ -92,24 +87,16 @@ fn load(name: &str, varz: &Varz, before: Option<&Varz>, found: &mut Vec<Finding>
     let is_busy = |varz: &Varz| cpu(varz) > LIMIT_PERCENT as f64;
     if is_busy(varz) && before.is_none_or(is_busy) {
         let summary = format!("server {name} uses {:.1}% of its {} cores", cpu(varz), varz.process.cores);
-        let advice = "Spread its leaders and clients, or give it more cores.";
         found.push(
-            Finding::new(Severity::Warning, Rule::Cpu, summary)
-                .on_server(name)
-                .advise(advice)
-                .run(["server", "report", "cpu"]),
+            Finding::new(Severity::Warning, Problem::CPU, summary).on_server(name).run(["server", "report", "cpu"]),
         );
     }
     let open = varz.traffic.connections.connections;
     let limit = varz.limits.max_connections;
     if is_near_limit(open, limit) {
         let summary = format!("server {name} has {open} of {limit} allowed connections");
-        let finding = Finding::new(Severity::Warning, Rule::Limit, summary).on_server(name);
-        found.push(finding.advise("Raise max_connections, or spread the clients.").run([
-            "server",
-            "report",
-            "connections",
-        ]));
+        let finding = Finding::new(Severity::Warning, Problem::SERVER_CONNECTIONS, summary).on_server(name);
+        found.push(finding.run(["server", "report", "connections"]));
     }
 }
 
@@ -142,7 +129,7 @@ fn slowness(now: &Observation, earlier: Option<&Observation>, server: &ServerRep
         let longest = span(server.round_trips.iter().max().copied().unwrap_or_default());
         let led = now.placed.iter().filter(|stream| stream.leader == *name).count();
         let may_be_network = server.is_connected && !is_paused;
-        let finding = Finding::new(Severity::Warning, Rule::SlowServer, format!("server {name} is slow"))
+        let finding = Finding::new(Severity::Warning, Problem::SLOW_SERVER, format!("server {name} is slow"))
             .on_server(name)
             .because(pauses)
             .because(
@@ -150,8 +137,6 @@ fn slowness(now: &Observation, earlier: Option<&Observation>, server: &ServerRep
             )
             .because((led > 0).then(|| format!("it leads {led} of the streams")))
             .because(may_be_network.then(|| "this tool is connected to it; its network may be the cause".to_owned()));
-        let advice = "Check its machine for CPU limits, swapping and other load. Move its leaders away meanwhile.";
-        let finding = finding.advise(advice);
         found.push(if is_paused { finding.run(LATENCY_REPORT) } else { finding.run(["server", "ping"]) });
     }
     // A disk that takes seconds completes too few syncs for an average.
@@ -161,8 +146,8 @@ fn slowness(now: &Observation, earlier: Option<&Observation>, server: &ServerRep
     // The syncs of a paused process seem slow, too.
     if let Some(fact) = measured.slow_syncs().or(last).filter(|_| !is_paused) {
         let finding =
-            Finding::new(Severity::Warning, Rule::SlowServer, format!("the disk of {name} is slow")).on_server(name);
-        found.push(finding.because([fact]).advise("Reduce the load on the disk, or replace it.").run(LATENCY_REPORT));
+            Finding::new(Severity::Warning, Problem::SLOW_DISK, format!("the disk of {name} is slow")).on_server(name);
+        found.push(finding.because([fact]).run(LATENCY_REPORT));
     }
 }
 
@@ -170,10 +155,10 @@ fn slowness(now: &Observation, earlier: Option<&Observation>, server: &ServerRep
 fn commits(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
     for name in now.servers.iter().map(|server| &server.info.name) {
         if let Some(fact) = Measured::of(name, now, earlier).slow_commits() {
-            let finding = Finding::new(Severity::Warning, Rule::SlowServer, format!("the commits of {name} are slow"))
-                .on_server(name);
-            let advice = "Publishers wait for them. Check the disks of the replicas, and the network between them.";
-            found.push(finding.because([fact]).advise(advice).run(LATENCY_REPORT));
+            let finding =
+                Finding::new(Severity::Warning, Problem::SLOW_COMMITS, format!("the commits of {name} are slow"))
+                    .on_server(name);
+            found.push(finding.because([fact]).run(LATENCY_REPORT));
         }
     }
 }
@@ -195,11 +180,7 @@ fn clocks(now: &Observation, found: &mut Vec<Finding>) {
             let severity = if distance > CLOCK_CRITICAL { Severity::Critical } else { Severity::Warning };
             let direction = if ahead > behind { "ahead of" } else { "behind" };
             let summary = format!("the clock of {} is {} {direction} the others", server.info.name, span(distance));
-            found.push(
-                Finding::new(severity, Rule::Clock, summary)
-                    .on_server(&server.info.name)
-                    .advise("Synchronize it, for example with NTP."),
-            );
+            found.push(Finding::new(severity, Problem::WRONG_CLOCK, summary).on_server(&server.info.name));
         }
     }
 }
@@ -231,8 +212,9 @@ fn builds(now: &Observation, found: &mut Vec<Finding>) {
         ));
     }
     if !facts.is_empty() {
-        let finding = Finding::new(Severity::Warning, Rule::MixedBuilds, "the servers run different builds".to_owned());
-        found.push(finding.because(facts).advise("Finish the upgrade, one server at a time.").run(["server", "ls"]));
+        let finding =
+            Finding::new(Severity::Warning, Problem::MIXED_BUILDS, "the servers run different builds".to_owned());
+        found.push(finding.because(facts).run(["server", "ls"]));
     }
 }
 
@@ -265,9 +247,8 @@ fn settings(cluster: &str, servers: &[&ServerReports], found: &mut Vec<Finding>)
             differences(servers.iter().filter_map(|it| Some((value(it.varz.as_ref()?)?, it.info.name.as_str()))));
         if !facts.is_empty() {
             let summary = format!("the configurations in cluster {cluster} differ in {setting}");
-            let finding = Finding::new(Severity::Warning, Rule::Configuration, summary).because(facts);
-            let advice = "Give all servers the same value, then reload or restart them.";
-            found.push(finding.advise(advice).run(["server", "config", "reload", "--all"]));
+            let finding = Finding::new(Severity::Warning, Problem::DIFFERENT_SETTINGS, summary).because(facts);
+            found.push(finding.run(["server", "config", "reload", "--all"]));
         }
     }
 }
@@ -289,10 +270,8 @@ fn access(cluster: &str, servers: &[&ServerReports], found: &mut Vec<Finding>) {
     }
     if !differing.is_empty() {
         let summary = format!("the users or permissions in cluster {cluster} differ: {}", listed(differing));
-        let advice =
-            "What a client may do depends on the server that it reaches. Give all servers the same users, then reload.";
-        let finding = Finding::new(Severity::Warning, Rule::Configuration, summary).because(facts);
-        found.push(finding.advise(advice).run(["server", "config", "reload", "--all"]));
+        let finding = Finding::new(Severity::Warning, Problem::DIFFERENT_USERS, summary).because(facts);
+        found.push(finding.run(["server", "config", "reload", "--all"]));
     }
 }
 
@@ -335,8 +314,8 @@ fn health(now: &Observation, server: &ServerReports, before: Option<&ServerRepor
     {
         if let Some((first, others)) = facts.split_first() {
             let finding =
-                Finding::new(severity, Rule::Health, format!("server {name} {what}: {first}")).on_server(name);
-            found.push(finding.because(others.to_vec()).advise("Read its log.").run(["server", "report", "health"]));
+                Finding::new(severity, Problem::UNHEALTHY, format!("server {name} {what}: {first}")).on_server(name);
+            found.push(finding.because(others.to_vec()).run(["server", "report", "health"]));
         }
     }
 }
@@ -345,21 +324,16 @@ fn state_outside_volume(server: &ServerReports) -> Finding {
     let name = &server.info.name;
     let summary =
         format!("server {name} keeps its Raft log and the positions of consumers outside the volume of its streams");
-    let advice = "A new container would lose them, and with them replicated streams. Before you replace it, stop the server, and \
-                  run 'nats-rs store move-state' there with its store_dir.";
-    Finding::new(Severity::Warning, Rule::Disk, summary)
-        .with_cause("state_outside_volume")
-        .on_server(name)
-        .advise(advice)
+    Finding::new(Severity::Warning, Problem::STATE_OUTSIDE_VOLUME, summary).on_server(name)
 }
 
 fn unread(now: &Observation, found: &mut Vec<Finding>) {
-    let warning = |summary: String| Finding::new(Severity::Warning, Rule::Unread, summary);
+    let warning = |summary: String| Finding::new(Severity::Warning, Problem::UNREAD, summary);
     for server in now.servers.iter().filter(|server| !server.unread.is_empty()) {
         let finding =
             warning(format!("server {} was not checked completely", server.info.name)).on_server(&server.info.name);
         let facts = server.unread.iter().map(|what| format!("not read: {what}"));
-        found.push(finding.because(facts).advise("Try again, with a longer --timeout."));
+        found.push(finding.because(facts));
     }
     found.extend(now.unread.iter().map(|what| warning(format!("not checked: {what}"))));
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use jetstream_api::{RetentionPolicy, StorageType};
 use subject::overlap::filters_overlap;
 
-use super::{Finding, Observation, Rule, ServerReports, Severity};
+use super::{Finding, Observation, Problem, ServerReports, Severity};
 use crate::quantity::{bytes, counted, listed, one_line};
 use crate::survey::LedStream;
 
@@ -37,18 +37,16 @@ fn uncompared_services(now: &Observation) -> Option<Finding> {
     let accounts: BTreeSet<&String> = streams.map(|it| &it.account_name).collect();
     accounts.first()?;
     let summary = format!("too many subjects of services to compare all with the streams, in {}", listed(accounts));
-    Some(notice("uncompared_services", &summary).advise("Check that no stream stores the requests of a service."))
+    Some(notice(Problem::UNCOMPARED_SERVICES, &summary))
 }
 
 fn two_replicas(now: &Observation) -> Option<Finding> {
     let streams: Vec<&LedStream> = now.streams.iter().filter(|it| it.info.config.num_replicas == 2).collect();
     let first = streams.first()?;
     let summary = format!("two replicas tolerate no failure: {}", listed(streams.iter().map(|it| it.title())));
-    let advice =
-        "A quorum needs both, so such a stream stops with either server. Use 'nats-rs stream edit --replicas 3'.";
-    let finding = notice("two_replicas", &summary)
+    let finding = notice(Problem::TWO_REPLICAS, &summary)
         .of_streams(streams.iter().map(|it| (it.account_name.as_str(), it.info.config.name.as_str())));
-    Some(finding.advise(advice).run(now.stream_info(first)).in_domain(now, now.domain_of(first)))
+    Some(finding.run(now.stream_info(first)).in_domain(now, now.domain_of(first)))
 }
 
 /// Finds the streams of leafnodes whose subjects a stream of their hub has too. Each pair of names is one finding.
@@ -78,17 +76,15 @@ fn stored_twice(now: &Observation, found: &mut Vec<Finding>) {
                     edge.title(),
                     hub.info.config.name
                 );
-                let advice = "Unless permissions keep it apart, each message is stored twice, and its publisher takes the first of two \
-                              acknowledgements. Let the hub source the stream of the leafnode instead.";
-                let finding = notice("stored_twice", &summary).of_stream(edge).advise(advice);
+                let finding = notice(Problem::STORED_TWICE, &summary).of_stream(edge);
                 found.push(finding.run(now.stream_info(edge)).in_domain(now, now.domain_of(edge)));
             }
         }
     }
 }
 
-fn notice(cause: &str, summary: &str) -> Finding {
-    Finding::new(Severity::Notice, Rule::SetUp, one_line(summary)).with_cause(cause)
+fn notice(problem: Problem, summary: &str) -> Finding {
+    Finding::new(Severity::Notice, problem, one_line(summary))
 }
 
 fn temporary_store(now: &Observation, server: &ServerReports) -> Option<Finding> {
@@ -100,9 +96,7 @@ fn temporary_store(now: &Observation, server: &ServerReports) -> Option<Finding>
     }
     let name = &server.info.name;
     let summary = format!("server {name} stores its streams in the temporary directory: {directory}");
-    let advice = "A reboot or a restart of its service can delete them. Make a backup first, then set store_dir in its jetstream \
-                  block, restart it, and restore.";
-    Some(notice("temporary_store", &summary).on_server(name).advise(advice))
+    Some(notice(Problem::TEMPORARY_STORE, &summary).on_server(name))
 }
 
 fn keeps_nothing(stream: &LedStream) -> Option<Finding> {
@@ -131,9 +125,7 @@ fn keeps_nothing(stream: &LedStream) -> Option<Finding> {
     };
     let summary =
         format!("stream {} has received {} and keeps none: {cause}", stream.title(), counted(received, "message"));
-    let advice =
-        "Its publishers still receive acknowledgements. Unless that is intended, add a consumer or change the stream.";
-    Some(notice("keeps_nothing", &summary).advise(advice))
+    Some(notice(Problem::KEEPS_NOTHING, &summary))
 }
 
 fn captured_requests(now: &Observation, stream: &LedStream) -> Option<Finding> {
@@ -147,7 +139,6 @@ fn captured_requests(now: &Observation, stream: &LedStream) -> Option<Finding> {
         served.flatten().filter(|served| config.subjects.iter().any(|own| filters_overlap(own, served))).collect();
     captured.first()?;
     let summary = format!("stream {} may capture the requests of a service on {}", stream.title(), listed(captured));
-    let advice = "A requester can take the stream's acknowledgement for the response. Narrow the stream's subjects, or set no_ack.";
     let fact = "a client that responds to requests receives messages there".to_owned();
-    Some(notice("captures_requests", &summary).because([fact]).advise(advice))
+    Some(notice(Problem::CAPTURES_REQUESTS, &summary).because([fact]))
 }

@@ -7,7 +7,7 @@ use monitor_api::{Jsz, OrderedJson, SizeKind, StoreDisk, StreamDetail};
 use serde::Serialize;
 
 use super::growth::{SPAN_MIN, growing};
-use super::{Finding, Observation, Rule, Severity};
+use super::{Finding, Observation, Problem, Severity};
 use crate::health::{is_near_limit, percent};
 use crate::quantity::{bytes, count, span};
 use crate::shell::Command;
@@ -280,17 +280,16 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
             };
             streams.into_iter().take(EXAMPLES_MAX).map(fact).collect()
         };
-        let mut add = |severity, rule, summary: String, is_in_memory: bool| {
-            let advice = "Purge streams or give them limits, or add space.";
-            let finding = Finding::new(severity, rule, summary).on_server(name).because(examples(is_in_memory));
-            found.push(finding.advise(advice).run(["server", "report", "storage"]));
+        let mut add = |severity, problem, summary: String, is_in_memory: bool| {
+            let finding = Finding::new(severity, problem, summary).on_server(name).because(examples(is_in_memory));
+            found.push(finding.run(["server", "report", "storage"]));
         };
         let full_in = server.full_in_seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
         let is_half_full = server.room().is_some_and(|room| room <= server.file_bytes);
         let horizon = if is_half_full { SOON_IF_HALF_FULL } else { SOON };
         if let Some(left) = full_in.filter(|left| !left.is_zero() && *left < horizon) {
             let summary = format!("the storage of {name} will be full in {} at the current rate", span(left));
-            add(Severity::Warning, Rule::Disk, summary, false);
+            add(Severity::Warning, Problem::FILLING_STORAGE, summary, false);
         }
         if let Some(disk) = server.disk.filter(|it| it.free_bytes < (it.total_bytes / 10).min(4 * reserve(*it))) {
             let is_full = disk.free_bytes < reserve(disk);
@@ -298,14 +297,16 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
                 if is_full { (Severity::Critical, "full") } else { (Severity::Warning, "nearly full") };
             let free = bytes(disk.free_bytes);
             let total = bytes(disk.total_bytes);
-            add(severity, Rule::Disk, format!("the disk of {name} is {what}: {free} of {total} are free"), false);
+            let summary = format!("the disk of {name} is {what}: {free} of {total} are free");
+            add(severity, Problem::FULL_DISK, summary, false);
         }
         for (setting, used, limit, is_in_memory) in [
             ("max_file_store", server.file_bytes, server.file_bytes_max, false),
             ("max_memory_store", server.memory_bytes, server.memory_bytes_max, true),
         ] {
             if let Some((severity, share)) = nearly_full(used, limit) {
-                add(severity, Rule::StorageLimit, format!("server {name} uses {share} of its {setting}"), is_in_memory);
+                let summary = format!("server {name} uses {share} of its {setting}");
+                add(severity, Problem::STORAGE_LIMIT, summary, is_in_memory);
             }
         }
     }
@@ -335,11 +336,8 @@ fn reservations(now: &Observation, storage: &Storage, found: &mut Vec<Finding>) 
                 "the max_bytes of streams reserve {share} of the {setting} of {name}, which stores {}",
                 bytes(used)
             );
-            let finding =
-                Finding::new(Severity::Notice, Rule::SetUp, summary).on_server(name).with_cause("reserved_storage");
-            let advice =
-                "A further stream can fail with \"insufficient resources\". Lower their max_bytes, or raise the limit.";
-            found.push(finding.because(facts).advise(advice).run(["server", "report", "storage"]));
+            let finding = Finding::new(Severity::Notice, Problem::RESERVED_STORAGE, summary).on_server(name);
+            found.push(finding.because(facts).run(["server", "report", "storage"]));
         }
     }
 }
@@ -351,13 +349,8 @@ fn inodes(server: &ServerStorage) -> Option<Finding> {
     let free = count(disk.free_inodes);
     let total = count(disk.total_inodes);
     let summary = format!("the disk of {} {what} out of inodes: {free} of {total} are free", server.server);
-    let advice = "Each stream, consumer and block needs files. Delete unused ones or other files on that disk; 'df -i' there \
-                  shows the result.";
     Some(
-        Finding::new(severity, Rule::Disk, summary)
-            .on_server(&server.server)
-            .advise(advice)
-            .run(["server", "report", "storage"]),
+        Finding::new(severity, Problem::INODES, summary).on_server(&server.server).run(["server", "report", "storage"]),
     )
 }
 
@@ -386,10 +379,9 @@ fn account_limits(now: &Observation, found: &mut Vec<Finding>) {
     }
     for ((account, what), (used, limit)) in fullest {
         if let Some((severity, share)) = nearly_full(used, limit) {
-            let finding = Finding::new(severity, Rule::Limit, format!("account {account} uses {share} of its {what}"))
-                .in_account(account);
-            let advice = "Purge its streams or give them limits, or raise the limit of the account.";
-            found.push(finding.advise(advice).run(["server", "report", "storage"]));
+            let summary = format!("account {account} uses {share} of its {what}");
+            let finding = Finding::new(severity, Problem::ACCOUNT_STORAGE, summary).in_account(account);
+            found.push(finding.run(["server", "report", "storage"]));
         }
     }
 }
@@ -407,9 +399,8 @@ fn stream_counts(now: &Observation, found: &mut Vec<Finding>) {
         let Some(&limit) = limits.get(&(&first.place, &first.account)) else { continue };
         if is_near_limit(used, limit) {
             let summary = format!("account {} has {used} of {limit} allowed streams", first.account_name);
-            let finding = Finding::new(Severity::Warning, Rule::Limit, summary)
+            let finding = Finding::new(Severity::Warning, Problem::ACCOUNT_STREAMS, summary)
                 .in_account(&first.account_name)
-                .advise("Delete streams or buckets, or raise max_streams of the account.")
                 .run(Command::new(["stream", "ls", "--all"]).option("--account", now.account_to_name(first)));
             found.push(finding.in_domain(now, now.domain_of(first)));
         }

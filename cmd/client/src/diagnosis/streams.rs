@@ -5,7 +5,7 @@ use std::time::Duration;
 use jetstream_api::{DiscardPolicy, StreamSourceInfo};
 
 use super::backlog::without_consumer;
-use super::{Finding, Observation, Rule, Severity};
+use super::{Finding, Observation, Problem, Severity};
 use crate::health::{LIMIT_PERCENT, full_percent};
 use crate::quantity::{counted, span};
 use crate::survey::LedStream;
@@ -27,27 +27,21 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
         let lost = state.lost.as_ref().map_or(0, |lost| lost.msgs.len() as u64);
         if lost > 0 {
             let summary = format!("stream {} lost {} to disk damage", stream.title(), counted(lost, "message"));
-            let advice = "Check the disk. Only a backup or the publishers can bring the messages back.";
-            add(Finding::new(Severity::Warning, Rule::LostMessages, summary).advise(advice));
+            add(Finding::new(Severity::Warning, Problem::LOST_MESSAGES, summary));
         }
         if let Some((first, others)) = state.lost.as_ref().and_then(|lost| lost.faults.split_first()) {
             let summary = format!("stream {} {first}", stream.title());
-            let finding = Finding::new(Severity::Warning, Rule::LostMessages, summary).because(others.to_vec());
-            let advice = "Check the disk and the log of its server.";
-            add(finding.advise(advice));
+            add(Finding::new(Severity::Warning, Problem::STORE_FAULT, summary).because(others.to_vec()));
         }
         let latest = state.first_ts.max(state.last_ts).filter(|_| state.messages > 0);
         let ahead = latest.map(|latest| latest.since(stream.now));
         if let Some(ahead) = ahead.filter(|ahead| *ahead > FUTURE_MAX) {
             let summary = format!("stream {} has messages from {} in the future", stream.title(), span(ahead));
-            let advice = "A clock is or was wrong, so reads by time are too. Check the clocks. \
-                          The stream returns to the right time once it is empty, for example after a purge.";
-            add(Finding::new(Severity::Warning, Rule::Clock, summary).advise(advice));
+            add(Finding::new(Severity::Warning, Problem::FUTURE_MESSAGES, summary));
         }
         if let Some(percent) = rejecting_percent(stream) {
             let summary = format!("stream {} is {percent}% full and rejects messages at its limit", stream.title());
-            let advice = "Consume or purge its messages, or raise its limits.";
-            add(Finding::new(Severity::Warning, Rule::Limit, summary).because(without_consumer(stream)).advise(advice));
+            add(Finding::new(Severity::Warning, Problem::FULL_STREAM, summary).because(without_consumer(stream)));
         }
         let before = earlier.map(|earlier| earlier.stream(stream));
         for (kind, upstream) in upstreams(stream).filter(|_| stream.is_led) {
@@ -60,9 +54,9 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
                 let advice = if upstream.external.is_some() {
                     "Check that the other stream exists and has a leader, and that the exports, imports or leafnodes that lead to it still exist."
                 } else {
-                    "Check that the other stream exists, has a leader, and can be reached from this account."
+                    Problem::SILENT_UPSTREAM.advice
                 };
-                let finding = Finding::new(Severity::Critical, Rule::Upstream, summary).because([fault]);
+                let finding = Finding::new(Severity::Critical, Problem::SILENT_UPSTREAM, summary).because([fault]);
                 add(finding.advise(advice));
             }
         }

@@ -20,7 +20,7 @@ use monitor_api::{
 };
 use protocol::ClosedReason;
 
-use super::{Finding, Observation, Rule, ServerReports, Severity};
+use super::{Finding, Observation, Problem, ServerReports, Severity};
 use crate::quantity::{counted, listed, one_line, span};
 use crate::shell::Command;
 
@@ -205,7 +205,7 @@ fn describe(now: &Observation, report: &SymptomReport, affected: &[Affected<'_>]
     };
 
     let only_account = if affected.len() == 1 { now.account_name(worst.account) } else { "" };
-    let finding = Finding::new(worst.severity, Rule::Symptom, one_line(&summary))
+    let finding = Finding::new(worst.severity, Problem::SYMPTOM, one_line(&summary))
         .on_server(only_server(affected).unwrap_or_default())
         .in_account(only_account)
         .with_cause(&report.reason)

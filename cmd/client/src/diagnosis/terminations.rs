@@ -37,9 +37,7 @@ pub(super) fn find(history: &ConsumerHistory, now: Timestamp) -> Option<(Severit
         count(history.terminated.count),
         span(age),
     );
-    let advice = "A terminated message is not delivered again, and a work queue deletes it. Find out why the clients reject them. \
-                  'nats-rs consumer edit --dead-letter term' keeps such messages.";
-    Some((by_age(age), Reason::new(Cause::Terminates, text, advice)))
+    Some((by_age(age), Reason::new(Cause::Terminates, text)))
 }
 
 impl Diagnosis {
