@@ -18,7 +18,11 @@ const WRITE_DELAY: Duration = Duration::from_millis(100);
 /// Interval of checks for a subscriber: while there is one, and without one where no watch is possible.
 const INTEREST_PAUSE: Duration = Duration::from_secs(1);
 
-/// The shortest of these pauses, right after the consumer was made or used.
+/// Checks of a subscriber that exists are moved forward to a multiple of this. A thousand idle watchers then wake their stream ten
+/// times a second, not a thousand times.
+const INTEREST_TICK: Duration = Duration::from_millis(100);
+
+/// The shortest pause between checks, right after the consumer was made or used.
 const INTEREST_PAUSE_MIN: Duration = Duration::from_millis(2);
 
 /// Whether a consumer stays.
@@ -94,7 +98,7 @@ impl Activity {
     pub(super) fn record_interest(&mut self, is_active: bool, is_watched: bool, now: Moment) {
         self.interest_at = if is_active {
             self.last_used = now;
-            self.inactive_after.map(|_| now + INTEREST_PAUSE)
+            self.inactive_after.map(|_| tick_before(now + INTEREST_PAUSE))
         } else if is_watched {
             None
         } else {
@@ -173,4 +177,10 @@ impl Activity {
     pub(crate) fn kept_from(&self) -> u64 {
         self.leaving_at.map_or(1, u64::from)
     }
+}
+
+/// The last multiple of [`INTEREST_TICK`] up to a moment.
+fn tick_before(moment: Moment) -> Moment {
+    const { assert!(INTEREST_TICK.as_nanos() < INTEREST_PAUSE.as_nanos(), "the next check is in the future") };
+    Moment::from_nanos(moment.nanos() - moment.nanos() % INTEREST_TICK.as_nanos() as u64)
 }
