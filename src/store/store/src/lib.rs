@@ -35,6 +35,8 @@ mod creation_journal;
 mod directory;
 mod disk_room;
 mod error;
+#[cfg(test)]
+mod expansion_tests;
 mod expiry;
 mod file;
 #[cfg(test)]

@@ -263,6 +263,16 @@ impl SubjectIndex {
         }
     }
 
+    /// See [`SubjectTree::try_match_within`]. There must be a filter.
+    pub(crate) fn try_matching_within(
+        &self,
+        filters: &[Filter],
+        edges_left: &mut usize,
+        mut visit: impl FnMut(&[u8], SubjectShare) -> ControlFlow<()>,
+    ) -> ControlFlow<()> {
+        self.shares.try_match_within(filters, edges_left, |subject, share| visit(subject, *share))
+    }
+
     /// As [`SubjectIndex::try_matching`], to the end.
     pub(crate) fn for_matching(&self, filters: &[Filter], mut visit: impl FnMut(&[u8], SubjectShare)) {
         let _ = self.try_matching(filters, |subject, share| {

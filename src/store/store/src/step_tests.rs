@@ -95,11 +95,13 @@ fn removals_between_the_steps_of_a_count_undo_none_of_them() {
 
 #[test]
 fn a_search_for_a_rare_subject_takes_steps() {
-    let mut large = Large::new(|seq| if seq == 1 || seq == MSGS - 1 { "rare.a" } else { "other" }.to_owned());
+    // The filter has too many first tokens to be expanded.
+    let mut large =
+        Large::new(|seq| if seq == 1 || seq == MSGS - 1 { "0.rare".into() } else { format!("{seq}.other") });
     let mut message = StoredMessage::default();
     let mut from = 2;
     loop {
-        match large.step(|store| store.load_next_in_step(&[Filter::new(b"rare.*")], from, &mut message)).0 {
+        match large.step(|store| store.load_next_in_step(&[Filter::new(b"*.rare")], from, &mut message)).0 {
             Ok(Searched::Before(seq)) => from = seq,
             found => break assert_eq!((found.expect("reads"), message.seq), (Searched::Found, MSGS - 1)),
         }

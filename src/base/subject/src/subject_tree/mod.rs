@@ -160,7 +160,20 @@ impl<V: Clone> SubjectTree<V> {
         mut visit: impl FnMut(&[u8], &'t V) -> ControlFlow<()>,
     ) -> ControlFlow<()> {
         let filters: Vec<&[u8]> = filters.iter().map(AsRef::as_ref).collect();
-        walk::visit_matches(&self.root, &filters, after, &mut visit)
+        let mut edges_left = usize::MAX;
+        walk::visit_matches(&self.root, &filters, after, &mut edges_left, &mut visit)
+    }
+
+    /// As [`Self::try_match_any`], but it also breaks when it has used up `edges_left`. Each edge that is compared with the filters
+    /// counts, whether it leads to a match or not. Those below a `>` do not, since all of them lead to the visitor.
+    pub fn try_match_within<'t, F: AsRef<[u8]>>(
+        &'t self,
+        filters: &[F],
+        edges_left: &mut usize,
+        mut visit: impl FnMut(&[u8], &'t V) -> ControlFlow<()>,
+    ) -> ControlFlow<()> {
+        let filters: Vec<&[u8]> = filters.iter().map(AsRef::as_ref).collect();
+        walk::visit_matches(&self.root, &filters, b"", edges_left, &mut visit)
     }
 
     /// Whether each subject matches at least one of several filters. What lies below a `>` is not looked at, so `orders.>`

@@ -268,3 +268,14 @@ fn a_clone_keeps_its_values_and_a_search_continues_after_any_subject() {
     drop(tree);
     assert!(subjects.iter().all(|subject| clone.find(subject) == Some(&1)));
 }
+
+#[test]
+fn a_bounded_search_counts_the_edges_that_lead_to_no_match() {
+    let mut tree = SubjectTree::new();
+    for number in 0..1000 {
+        tree.insert(format!("s.{number}.us"), ());
+    }
+    let search = |filter| tree.try_match_within(&[filter], &mut 100, |_, ()| ControlFlow::Continue(()));
+    assert!(search("s.*.eu").is_break());
+    assert!(search("s.77.*").is_continue());
+}

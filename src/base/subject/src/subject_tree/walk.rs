@@ -108,11 +108,12 @@ fn is_match(alive: &Alive, filters: &[&[u8]]) -> bool {
     alive.iter().any(|(filter, progress)| progress.is_match(filters[*filter as usize]))
 }
 
-/// Visits, once each, the subjects that follow `after` and match at least one of the filters.
+/// Visits, once each, the subjects that follow `after` and match at least one of the filters. It breaks if it has no edges left.
 pub(super) fn visit_matches<'t, V>(
     root: &'t Node<V>,
     filters: &[&[u8]],
     after: &[u8],
+    edges_left: &mut usize,
     visit: &mut impl FnMut(&[u8], &'t V) -> ControlFlow<()>,
 ) -> ControlFlow<()> {
     let mut path = Vec::with_capacity(PATH_CAPACITY);
@@ -124,6 +125,10 @@ pub(super) fn visit_matches<'t, V>(
             frames.pop();
             continue;
         };
+        if *edges_left == 0 {
+            return ControlFlow::Break(());
+        }
+        *edges_left -= 1;
         let alive = alive_after(&frame.alive, edge, filters);
         if alive.is_empty() {
             continue;

@@ -278,18 +278,46 @@ fn a_fetch_with_a_few_matches_in_each_block_takes_steps() {
     };
     let mut bench = Bench::on(|_| {}, open);
     turn(&mut bench, |stream, context| {
-        (0..1500).for_each(|at| publish(stream, if at % 50 == 0 { "s.a.x" } else { "s.b.x" }, &[0; 10_000], context));
+        for at in 0..5000 {
+            let kind = if at % 167 == 0 { "a" } else { "b" };
+            publish(stream, &format!("s.{at}.{kind}"), &[0; 3000], context);
+        }
     });
-    bench.add_consumer("C", "s.a.*");
+    // It passes too many subjects to be expanded.
+    bench.add_consumer("C", "s.*.a");
     bench.stream.store.drop_caches();
     let before = disk.bytes_read();
     let first_step = bench.handle(InputKind::Pull, "$JS.API.CONSUMER.MSG.NEXT.S.C", "30").len();
-    assert!(first_step > 0 && disk.bytes_read() - before < 6 << 20, "{first_step} messages");
+    assert!((1..30).contains(&first_step) && disk.bytes_read() - before < 6 << 20, "{first_step} messages");
     for _ in 0..20 {
         bench.wait(STEP_PAUSE);
         turn(&mut bench, |_, _| {});
     }
     assert_eq!(bench.stream.consumer("C").expect("it exists").store_state().pending.len(), 30);
+}
+
+#[test]
+fn idle_watchers_check_their_subscribers_together() {
+    let mut bench = Bench::new(|_| {});
+    for number in 0..200 {
+        let config = ConsumerConfig {
+            name: number.to_string(),
+            deliver_subject: "to".to_owned(),
+            inactive_threshold: jetstream_api::Nanos::from_secs(300),
+            ..ConsumerConfig::default()
+        };
+        let store = store::MemoryConsumerStore::new(crate::consumer_store_config(&config, Durability::Synced));
+        let parts = crate::ConsumerParts { created: bench.now.wall, config, store: Box::new(store) };
+        turn(&mut bench, |stream, context| stream.add_consumer(parts, context).unwrap());
+        bench.wait(std::time::Duration::from_millis(5));
+    }
+    let start = bench.now.wall;
+    for _ in 0..30 {
+        let (due_at, _) = bench.stream.next_deadline(bench.now).expect("a check is due");
+        bench.wait(due_at.since(bench.now.wall));
+    }
+    assert!(bench.now.wall.since(start).as_secs() >= 2, "30 wake-ups in {:?}", bench.now.wall.since(start));
+    assert_eq!(bench.stream.consumer_counts().all, 200);
 }
 
 #[test]

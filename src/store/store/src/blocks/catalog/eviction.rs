@@ -429,6 +429,7 @@ impl<B: Backing> MessageReader<'_, B> {
         self.evict(Evict::Unused { since: self.catalog.cache.uses, len_max: 0 });
         self.catalog.blocks.iter_mut().for_each(|block| block.counted = None);
         self.catalog.cache.counts.clear();
+        self.catalog.cache.expansions = None;
         self.catalog.cache.purged = PurgedPrefixes::default();
         self.catalog.memory.sweep = None;
     }

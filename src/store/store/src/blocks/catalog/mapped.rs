@@ -6,7 +6,7 @@
 //! file for each block that is larger than a window. A read takes one span of 4 KiB, and a reader in sequence twice as
 //! much each time, up to a window of 128 KiB.
 //!
-//! Whole blocks are also read to rewrite or scrub them, to search by time or backwards by a wildcard, to count or purge
+//! Whole blocks are also read to rewrite or scrub them, to search by time or backwards by a broad wildcard, to count or purge
 //! what no map lists, for the first append after a start, and if nats-server has compressed them.
 
 use std::collections::btree_map::Entry;
@@ -26,6 +26,17 @@ pub(super) enum Wanted {
     First,
     Last,
     All,
+}
+
+impl Wanted {
+    /// The wanted ones of ascending sequences.
+    pub(super) fn take(self, mut seqs: impl DoubleEndedIterator<Item = u64>) -> Vec<u64> {
+        match self {
+            Self::First => Vec::from_iter(seqs.next()),
+            Self::Last => Vec::from_iter(seqs.next_back()),
+            Self::All => seqs.collect(),
+        }
+    }
 }
 
 impl<B: Backing> MessageReader<'_, B> {
@@ -107,12 +118,8 @@ impl<B: Backing> MessageReader<'_, B> {
         for subject in subjects {
             let Some(candidates) = self.candidates(index, subject) else { return Ok(None) };
             let Some(block) = self.catalog.blocks.get(index) else { return Ok(None) };
-            let mut live = candidates.into_iter().filter(|seq| (from..=to).contains(seq) && block.is_live(*seq));
-            let live = match wanted {
-                Wanted::First => Vec::from_iter(live.next()),
-                Wanted::Last => Vec::from_iter(live.next_back()),
-                Wanted::All => live.collect(),
-            };
+            let live =
+                wanted.take(candidates.into_iter().filter(|seq| (from..=to).contains(seq) && block.is_live(*seq)));
             let Some(sample) = live.first().copied() else { continue };
             self.ensure_record(index, sample)?;
             // After a read of the whole block, the map may be the wrong one.
@@ -126,8 +133,11 @@ impl<B: Backing> MessageReader<'_, B> {
         Ok(Some(found))
     }
 
-    /// As [`Self::look_up`] for all matches, including those in the block's end.
+    /// As [`Self::look_up`] for all matches, including those in the block's end, and those of filters that can be expanded.
     pub(super) fn list(&mut self, index: usize, filters: &[Filter], range: (u64, u64)) -> Result<Option<Vec<u64>>> {
+        if let Some(found) = self.look_up_expanded(index, filters, range, Wanted::All)? {
+            return Ok(Some(found));
+        }
         let Some(mut found) = self.look_up(index, filters, range, Wanted::All)? else { return Ok(None) };
         let Some(block) = self.catalog.blocks.get_mut(index) else { return Ok(None) };
         block.index_subjects();

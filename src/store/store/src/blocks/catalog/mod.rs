@@ -7,6 +7,7 @@
 mod change;
 mod count;
 mod eviction;
+mod expansion;
 mod filter_counts;
 pub(crate) mod lasts;
 mod mapped;
@@ -65,6 +66,8 @@ struct Cache {
     block_read: usize,
     /// The matches of recent filters, per block.
     counts: filter_counts::FilterCounts,
+    /// Most streams never need it.
+    expansions: Option<Box<expansion::Expansions>>,
     purged: steps::PurgedPrefixes,
     /// The subject of the message that was taken out last.
     subject: Vec<u8>,
@@ -74,6 +77,7 @@ impl Cache {
     /// Forgets what was found under sequences that are about to be given out again.
     fn forget_sequences(&mut self) {
         self.counts.clear();
+        self.expansions = None;
         self.purged = steps::PurgedPrefixes::default();
     }
 }

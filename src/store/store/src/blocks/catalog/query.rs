@@ -1,5 +1,7 @@
 //! Finding and counting messages. Blocks that cannot hold a match are not read.
 
+use std::ops::ControlFlow;
+
 use clock::Timestamp;
 use store_format::record::Record;
 use store_scan::filter::Filter;
@@ -113,6 +115,10 @@ impl<B: Backing> MessageReader<'_, B> {
         if self.catalog.blocks.get(index).is_none_or(Block::is_empty) {
             return Ok(None);
         }
+        let from = match self.first_by_subjects(index, filters, (from, to))? {
+            ControlFlow::Break(found) => return Ok(found),
+            ControlFlow::Continue(from) => from,
+        };
         let literal = if let [only] = filters { only.literal() } else { None };
         let first_of = literal.filter(|_| from == 0);
         let mut next = from;
@@ -177,8 +183,11 @@ impl<B: Backing> MessageReader<'_, B> {
         Ok(None)
     }
 
-    fn last_match_in(&mut self, index: usize, filters: &[Filter], to: u64) -> Result<Option<u64>> {
+    pub(super) fn last_match_in(&mut self, index: usize, filters: &[Filter], to: u64) -> Result<Option<u64>> {
         self.catalog.cache.is_read = true;
+        if let ControlFlow::Break(found) = self.last_by_subjects(index, filters, to)? {
+            return Ok(found);
+        }
         let in_piece =
             |block: &Block, seq| block.piece(seq)?.content.last_match(filters, block.first.seq, to, &block.deleted);
         if let Some(block) = self.catalog.blocks.get_mut(index).filter(|block| block.content.is_none()) {

@@ -4,8 +4,9 @@ use store_format::block_map::LISTED_MAX;
 use store_format::record::RECORD_LEN_MIN;
 use store_scan::filter::Filter;
 
+use super::mapped::Wanted;
 use super::{Catalog, MessageReader};
-use crate::blocks::Backing;
+use crate::blocks::{Backing, Block};
 use crate::error::Result;
 use crate::message::StoredMessage;
 
@@ -102,24 +103,24 @@ impl<B: Backing> MessageReader<'_, B> {
     ///
     /// A disk without room for all tombstones gets no steps: [`crate::BlockStore::purge_on_request`] then removes all or nothing.
     pub fn purge_step_end(&mut self, filter: &Filter, from: u64, msgs_max: u64) -> Result<Option<u64>> {
+        let expansion = self.catalog.expand(std::slice::from_ref(filter), u64::MAX, Wanted::All, B::IS_VOLATILE);
+        let matches = expansion.map(|expansion| expansion.msgs);
         let has_room = || {
             // Without a filter, whole blocks go, and need none.
             let count =
                 if filter.is_all() { 0 } else { self.catalog.durable_total(std::slice::from_ref(filter), self.ledger) };
             self.backing.check_room(tombstones_len(count)).is_ok()
         };
-        Ok(self.step_end(filter, from, msgs_max).filter(|_| from > 0 || B::IS_VOLATILE || has_room()))
+        Ok(self.step_end(filter, matches, from, msgs_max).filter(|_| from > 0 || B::IS_VOLATILE || has_room()))
     }
 
-    fn step_end(&self, filter: &Filter, from: u64, msgs_max: u64) -> Option<u64> {
+    /// `matches` is the most that a wildcard removes, if that is known.
+    fn step_end(&self, filter: &Filter, mut matches: Option<u64>, from: u64, msgs_max: u64) -> Option<u64> {
         let filters = std::slice::from_ref(filter);
-        let mut msgs_left = msgs_max.max(1);
         if let Some(subject) = filter.literal() {
-            let share = self.catalog.subjects.get(subject).filter(|share| share.only_seq().is_none())?;
-            if share.total <= msgs_max {
-                msgs_left = u64::MAX;
-            }
+            matches = Some(self.catalog.subjects.get(subject).filter(|share| share.only_seq().is_none())?.total);
         }
+        let mut msgs_left = if matches.is_some_and(|matches| matches <= msgs_max) { u64::MAX } else { msgs_max.max(1) };
         let mut index = self.catalog.first_block_with(filters, from, u64::MAX)?;
         let mut read_len = 0;
         loop {
@@ -143,6 +144,24 @@ impl<B: Backing> MessageReader<'_, B> {
     pub(super) fn search_len(&self, index: usize, filters: &[Filter]) -> usize {
         let Some(block) = self.catalog.blocks.get(index).filter(|block| !block.is_empty()) else { return 0 };
         let whole_len = block.raw_len.unwrap_or(self.config.block_len);
+        let expansion = self.catalog.known_expansion(filters, block.last.seq);
+        let Some(expansion) = expansion.filter(|it| it.is_quicker_in(block, Wanted::All, B::IS_VOLATILE)) else {
+            return self.lookup_len(block, filters, whole_len);
+        };
+        let subjects = expansion.subjects_in(block.number, block.first.seq);
+        let mut len: usize =
+            subjects.map(|(subject, _)| self.lookup_len(block, std::slice::from_ref(subject), whole_len)).sum();
+        if block.content.is_none() {
+            // A single message needs no search, but it is read or removed.
+            let singles = expansion.singles_in((block.first.seq, block.last.seq)).len();
+            let message_len = (block.bytes / block.msgs()) as usize;
+            len += singles * if block.is_mapped { message_len.max(LOOKUP_LEN) } else { whole_len };
+        }
+        len.min(whole_len)
+    }
+
+    /// As [`Self::search_len`], for filters that are not expanded.
+    fn lookup_len(&self, block: &Block, filters: &[Filter], whole_len: usize) -> usize {
         let Some(mut subjects) = literals(filters) else { return whole_len };
         if block.content.as_ref().is_some_and(|content| content.is_indexed()) {
             return 0;
