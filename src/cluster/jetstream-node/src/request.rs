@@ -19,7 +19,7 @@ use jetstream_api::api_subjects::{ApiRequest, ConsumerVerb};
 use jetstream_api::{ApiError, ErrorCode, Placement, StreamConfig, changes_consumer_limits, check_consumer_limits};
 use jetstream_meta::{Attempt, ClusterMetadata, Done, Request, StreamRecord};
 use jetstream_replica::can_replicate;
-use raft_group::{HEARD_MAX, Refusal, SILENCE_MAX, ServerId, StreamId};
+use raft_group::{Refusal, SILENCE_MAX, ServerId, StreamId};
 use serde::{Deserialize, Serialize};
 use store::StoreDirectory;
 
@@ -32,9 +32,9 @@ const HOPS_MAX: u8 = 4;
 /// How long a request waits for a leader. The official clients wait for 5 s.
 pub const HOLD_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The same if a server was silent meanwhile. A leader that hears no quorum rejects requests until that is offline, and needs
-/// a moment to notice the end of the silence.
-const SILENCE_TIMEOUT: Duration = SILENCE_MAX.saturating_sub(HEARD_MAX).saturating_add(Duration::from_millis(500));
+/// The same if a server was silent meanwhile. A leader rejects requests from the first second of a silence on, and after an
+/// outage of 2.5 s, that can last for 4.67 s.
+const SILENCE_TIMEOUT: Duration = SILENCE_MAX;
 
 /// How long a request waits for an election or a new replica if it can also get its response without them.
 const ELECTION_TIMEOUT: Duration = Duration::from_secs(1);
@@ -415,6 +415,6 @@ mod tests {
         let mut state = RequestState::default();
         let first = state.hold(true).expect("it has not waited yet");
         let waited = first + std::iter::from_fn(|| state.hold(false)).sum();
-        assert!((Duration::from_secs(3)..Duration::from_secs(4)).contains(&waited), "{waited:?}");
+        assert!((Duration::from_millis(3800)..Duration::from_millis(4500)).contains(&waited), "{waited:?}");
     }
 }

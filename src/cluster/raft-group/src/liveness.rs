@@ -8,6 +8,19 @@
 //! A server that is live but not heard is *silent*. Virtual machines and networks pause for seconds in ordinary operation, and a
 //! leader that is replaced loses the messages that wait for it. So silence only makes messages and requests wait. Evidence that
 //! a server has ended makes it offline at once.
+//!
+//! A silence can last much longer than the outage that has caused it. Before Linux 6.15, TCP retransmits after 1, 3, 7 and 15 times
+//! its timeout, which is 0.25 s at a round trip of 50 ms. An outage of 2.5 s swallows the first three, so the link stays silent for:
+//!
+//! | | up to |
+//! |---|---|
+//! | the time until the next server heartbeat | 0.2 s |
+//! | the probe for a lost tail, after which the timeout begins | 0.25 s |
+//! | 15 timeouts | 3.75 s |
+//! | the kernel's timers, which may be late by an eighth | 0.47 s |
+//!
+//! That is 4.67 s, and a silent leader must have a successor after 4.5 s. No one limit meets both. But a new connection works as
+//! soon as the outage is over, so a server that responds on one gets [`STUCK_LINK_MAX`].
 
 use std::time::Duration;
 
@@ -23,9 +36,12 @@ pub const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(200);
 /// A server from which nothing has arrived for this long is silent.
 pub const HEARD_MAX: Duration = Duration::from_secs(1);
 
-/// After this long, it is offline. TCP retransmits after 0.2, 0.6, 1.4 and 3 s, so an outage of 2.5 s is a silence of over 3 s.
-/// The official clients wait for 5 s.
+/// After this long, it is offline. The official clients wait for 5 s.
 pub const SILENCE_MAX: Duration = Duration::from_secs(4);
+
+/// The same if only its link seems to be stuck. TCP's pauses double, so whatever its timeout is, a link that has had an outage of
+/// 2.5 s resumes within a little more than twice that time.
+const STUCK_LINK_MAX: Duration = Duration::from_secs(6);
 
 /// A round of server heartbeats that takes longer counts only for this long. The rest was a pause of this process, and what
 /// the other servers have sent meanwhile is still unread.
@@ -98,6 +114,8 @@ struct Other {
     heard: Option<Moment>,
     /// How much of the time since then has counted towards [`SILENCE_MAX`].
     silence: Duration,
+    /// Whether [`STUCK_LINK_MAX`] applies instead, until it is heard again.
+    is_link_suspected: bool,
     /// When it was last heard before it last fell silent or went offline.
     lost: Option<Moment>,
     eligibility: LeaderEligibility,
@@ -112,6 +130,12 @@ impl Other {
     fn for_next_incarnation(&self) -> (Incarnation, u64) {
         let is_unrecorded = |(_, position): &(Incarnation, u64)| !self.has_written && *position > self.current.1;
         self.earlier.filter(is_unrecorded).unwrap_or(self.current)
+    }
+
+    /// Returns how much more silence makes it offline.
+    fn silence_left(&self) -> Duration {
+        let limit = if self.is_link_suspected { STUCK_LINK_MAX } else { SILENCE_MAX };
+        limit.saturating_sub(self.silence)
     }
 
     /// Takes the server for offline. Returns whether it was not before.
@@ -320,7 +344,15 @@ impl Liveness {
         other.lost = lost;
         other.heard = Some(now);
         other.silence = Duration::ZERO;
+        other.is_link_suspected = false;
         (!was_live).then_some(ServerChange::Connected(from))
+    }
+
+    /// Blames the link for the silence of a server since it was last heard, and so gives TCP the time to resume.
+    pub(crate) fn suspect_link(&mut self, server: ServerId) {
+        if let Some(other) = self.other_mut(server) {
+            other.is_link_suspected = true;
+        }
     }
 
     /// Records that the connection to a server has closed and that it refuses a new one.
@@ -337,14 +369,14 @@ impl Liveness {
                 other.silence += now.since(heard.max(counted)).min(ROUND_MAX);
             }
         }
-        let other = self.others.iter_mut().find(|other| other.heard.is_some() && other.silence >= SILENCE_MAX)?;
+        let other = self.others.iter_mut().find(|other| other.heard.is_some() && other.silence_left().is_zero())?;
         other.lose();
         Some(ServerChange::Offline(other.server))
     }
 
     /// Returns when the next server is offline at the earliest, unless something arrives from it.
     pub fn next_deadline(&self) -> Option<Moment> {
-        let end_of = |other: &Other| Some(other.heard?.max(self.counted) + SILENCE_MAX.saturating_sub(other.silence));
+        let end_of = |other: &Other| Some(other.heard?.max(self.counted) + other.silence_left());
         self.others.iter().filter_map(end_of).min()
     }
 

@@ -46,6 +46,10 @@ impl ReplicationHost for Node {
         self.with_core(|core, context| core.handle_refused(context, server_id));
     }
 
+    fn handle_reached(&self, server_id: &str) {
+        self.with_core(|core, context| core.handle_reached(context, server_id));
+    }
+
     fn handle_neighbours(&self, neighbours: Neighbours) {
         self.record_neighbours(neighbours);
     }

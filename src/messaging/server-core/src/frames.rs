@@ -109,6 +109,9 @@ pub trait ReplicationHost: Debug + Send + Sync {
     /// Notes that the connection to a server has closed, and that a new one has failed.
     fn handle_refused(&self, server_id: &str);
 
+    /// Notes that a server has responded on a new connection, although its old one is still open.
+    fn handle_reached(&self, server_id: &str);
+
     /// Takes the current state of the configured routes and gateways.
     fn handle_neighbours(&self, neighbours: Neighbours);
 }

@@ -38,6 +38,10 @@ pub(crate) const STOPPED: &str = "JetStream Not Running";
 /// Server heartbeats arrive five times a second. After such a gap, the routes to the server may be stuck.
 const OUTAGE_MIN: Duration = Duration::from_secs(2);
 
+/// After this much silence, one new connection shows whether the server still responds. An outage of 2.5 s is over by then, and the
+/// handshake has a second before JetStream takes the server for offline.
+const DOUBT_AFTER: Duration = Duration::from_secs(3);
+
 /// Whose frames a connection carries.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Load {
@@ -53,6 +57,8 @@ pub(crate) struct ReplicationLink {
     load: Load,
     /// When bytes have last arrived after the handshake.
     last_traffic: Option<Moment>,
+    /// When that new connection is due, unless bytes arrive.
+    doubt_at: Option<Moment>,
     /// Set after the handshake.
     receiver: Option<Box<dyn FrameReceiver>>,
     name: String,
@@ -120,7 +126,13 @@ impl ReplicationLink {
         let id = wire.connection.id;
         let is_solicited = wire.dial.is_some();
         let serial = wire.peering.change(|topology| topology.add_replication(id, info, is_bulk, is_solicited));
-        let serial = serial.ok_or_else(|| quietly(ClosedReason::DuplicateRoute, DUPLICATE))?;
+        let Some(serial) = serial else {
+            // The old connection stays, because TCP still delivers the requests that wait on it.
+            if is_solicited && !is_bulk {
+                host.handle_reached(&info.server_id);
+            }
+            return Err(quietly(ClosedReason::DuplicateRoute, DUPLICATE));
+        };
         if is_solicited {
             let own = PeerInfo { route_frames: LANES[usize::from(is_bulk)].to_owned(), ..wire.own_info() };
             if wire.kind == PortKind::Gateway {
@@ -158,7 +170,11 @@ impl ReplicationLink {
 
     /// Probes the routes to a server that is reached for the first time or after an outage, before JetStream counts it as live.
     fn record_reached(&mut self, wire: &Wire, now: Moment) {
-        if self.load == Load::Log && self.last_traffic.replace(now).is_none_or(|last| now.since(last) >= OUTAGE_MIN) {
+        if self.load != Load::Log {
+            return;
+        }
+        self.doubt_at = Some(now + DOUBT_AFTER);
+        if self.last_traffic.replace(now).is_none_or(|last| now.since(last) >= OUTAGE_MIN) {
             wire.peering.probe(&self.name);
         }
     }
@@ -193,10 +209,13 @@ impl ReplicationLink {
     }
 
     pub(crate) fn next_deadline(&self) -> Option<Moment> {
-        self.period_end
+        [self.period_end, self.doubt_at].into_iter().flatten().min()
     }
 
     pub(crate) fn handle_deadline(&mut self, wire: &mut Wire, batch: &mut Batch) -> Handled {
+        if self.doubt_at.take_if(|at| *at <= batch.now.mono).is_some() {
+            wire.peering.change(|topology| topology.doubt_replication(wire.connection.id, batch.now.mono));
+        }
         if self.period_end.is_none_or(|end| batch.now.mono < end) {
             return Ok(());
         }

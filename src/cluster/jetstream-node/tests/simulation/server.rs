@@ -159,6 +159,8 @@ pub(crate) enum Input {
     Relay(RelayInput),
     /// The server in this slot, which had this `server_id`, refuses connections.
     Refused(usize, String),
+    /// The server with this `server_id` has responded on a second connection.
+    Reached(String),
     RecordLoss(ServerHeartbeat),
     Written,
     Read(StreamId, LogRead),
@@ -499,6 +501,7 @@ impl World {
             }
             Input::Relay(input) => self.relay_input(slot, input),
             Input::Refused(other, nats_id) => self.take_refusal(slot, other, &nats_id),
+            Input::Reached(nats_id) => self.with_node(slot, |core, context| core.handle_reached(context, &nats_id)),
             Input::RecordLoss(heartbeat) => self.record_loss(slot, &heartbeat),
             Input::Written => self.finish_write(slot),
             Input::Read(stream, read) => {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use jetstream_meta::StreamRecord;
 
 use crate::api::Command;
+use crate::server::Input;
 use crate::world::{Event, MS, SECOND, World};
 
 pub(crate) const REFUSED_GETS: &str = "refused direct gets";
@@ -14,6 +15,12 @@ const HARMLESS: u64 = 2500 * MS;
 
 /// A silent leader has a successor after this time.
 const REPLACEMENT: u64 = 4500 * MS;
+
+/// The longest round trip at which such an outage must cost nothing.
+const ROUND_TRIP: u64 = 50 * MS;
+
+/// When a server opens a second connection to one that is silent.
+const DOUBT_AFTER: u64 = 3 * SECOND;
 
 /// What must not happen during a harmless silence.
 const HARMS: [&str; 4] = ["overdue requests", "rejected publishes", REFUSED_GETS, "elections of meta leaders"];
@@ -45,20 +52,24 @@ impl World {
     /// Drops all packets between the two groups of servers for a time.
     ///
     /// Each direction resumes with its first retransmission after that. Its first packet may leave as late as the next server
-    /// heartbeat, and a probe for a lost tail precedes the first timeout.
+    /// heartbeat, and a probe for a lost tail precedes the first timeout. The kernel's timers may be late by an eighth.
     fn drop_packets(&mut self, some: &[usize], others: &[usize], span: u64) {
-        // Only Linux from 6.15 on limits the timeout, and only that covers a round trip of 50 ms.
-        let (timeout_max, round_trip) = if self.one_in(2) { (SECOND, 50 * MS) } else { (120 * SECOND, 20 * MS) };
+        // Only Linux from 6.15 on limits the timeout.
+        let timeout_max = if self.one_in(4) { SECOND } else { 120 * SECOND };
         for (one, other) in some.iter().flat_map(|one| others.iter().map(move |other| (*one, *other))) {
             for (from, to) in [(one, other), (other, one)] {
-                let mut timeout = 200 * MS + round_trip;
+                let mut timeout = 200 * MS + ROUND_TRIP;
                 let mut resumed = self.between(0, timeout);
                 while resumed < span {
-                    resumed += timeout;
+                    resumed += timeout + self.between(0, timeout / 8);
                     timeout = timeout_max.min(2 * timeout);
                 }
                 self.stall_link(from, to, self.now + resumed);
                 self.stall_route(from, to, self.now + resumed);
+                if span < DOUBT_AFTER && DOUBT_AFTER < resumed && self.neighbours(to).contains(&from) {
+                    let reached = Input::Reached(self.servers[from].nats_id.clone());
+                    self.schedule_input(to, DOUBT_AFTER + 2 * ROUND_TRIP, reached);
+                }
             }
         }
     }
@@ -86,12 +97,12 @@ impl World {
                 self.count("pauses of all without a loss");
             }
             2 => {
-                let span = self.between(1500 * MS, HARMLESS);
+                let span = self.between(1500 * MS, 2 * HARMLESS).min(HARMLESS);
                 self.drop_packets(&[leader], &others, span);
                 if self.one_in(2) {
                     self.drop_packets(&others[..1], &others[1..], span);
                 }
-                self.expect_no_harm(&record, 4 * SECOND);
+                self.expect_no_harm(&record, 4500 * MS);
                 self.count("outages without a loss");
             }
             _ => {

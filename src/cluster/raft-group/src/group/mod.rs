@@ -730,7 +730,7 @@ impl RaftGroup {
         debug_assert!(self.leader.is_some() == self.driver.is_leader(), "the role is recorded");
         if self.tick_due.is_some_and(|due| context.now >= due) {
             self.tick_due = Some(context.now + TICK);
-            self.tick();
+            self.tick(context);
             self.record_role();
         }
         if self.leader.is_none() {
@@ -778,7 +778,18 @@ impl RaftGroup {
         self.tick_due = Some(self.tick_due.map_or(due, |earlier| earlier.min(due)));
     }
 
-    fn tick(&mut self) {
+    fn tick(&mut self, context: RaftContext<'_>) {
+        // Liveness decides when a silence has lasted too long. The timeouts of the raft crate could end a leadership before that.
+        let is_amid_silence = match &self.leader {
+            Some(leader) => !leader.hears_quorum(&self.driver, context),
+            None => {
+                let server = self.driver.leader().and_then(|leader| self.driver.server_of(leader));
+                server.is_some_and(|server| !context.is_heard(server))
+            }
+        };
+        if is_amid_silence {
+            self.driver.node.raft.election_elapsed = 0;
+        }
         if let Some(leader) = &mut self.leader {
             leader.handle_tick(&self.driver);
         } else if !self.driver.is_log_written() {

@@ -357,6 +357,14 @@ impl<L: Link> NodeCore<L> {
         }
     }
 
+    /// Notes that a server has responded on a new connection. If its link is silent, that only waits for TCP to retransmit.
+    pub fn handle_reached(&mut self, context: NodeContext<'_>, nats_id: &str) {
+        let found = self.servers().find(|server| server.nats_id == nats_id).map(|server| server.id);
+        if let Some(id) = found.filter(|id| !self.liveness.is_heard(*id, context.now.mono)) {
+            self.liveness.suspect_link(id);
+        }
+    }
+
     /// Opens the links of a server for groups if it belongs to this cluster, and otherwise closes them for groups.
     ///
     /// Each cluster numbers its streams and groups by itself. An append from another one would reach an unrelated stream, and
@@ -407,8 +415,16 @@ impl<L: Link> NodeCore<L> {
         let Some(other) = self.others.get_mut(&from) else { return };
         other.heard = Some(context.now.mono);
         if other.state.has_failed {
-            self.lose(context, from);
-        } else if let Some(change) = self.liveness.handle_traffic(from, context.now.mono) {
+            return self.lose(context, from);
+        }
+        let is_relayed = other.state.link_kind != LinkKind::Direct;
+        let change = self.liveness.handle_traffic(from, context.now.mono);
+        // No second connection can reach a server behind a leafnode connection. It need not be given up as early either, since
+        // the servers of its own cluster replace it.
+        if is_relayed {
+            self.liveness.suspect_link(from);
+        }
+        if let Some(change) = change {
             self.report(context, change);
         }
     }

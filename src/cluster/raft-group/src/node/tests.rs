@@ -309,6 +309,34 @@ fn a_server_is_offline_when_it_is_silent_refuses_connections_or_has_a_failed_log
 }
 
 #[test]
+fn a_silent_server_that_responds_on_a_new_connection_is_offline_after_six_seconds() {
+    let (mut server, others) = Server::with_others();
+    server.call(|core, context| core.handle_reached(context, "c"));
+    server.rounds(16, &[], idle());
+    server.call(|core, context| core.handle_reached(context, "b"));
+    server.rounds(13, &[], idle());
+    assert_eq!(server.take_effects(), "Offline((3))", "it was reached before its silence");
+    assert!(!server.is_heard(2));
+    server.call(|core, context| core.handle_reached(context, "b"));
+    server.rounds(1, &[], idle());
+    assert_eq!(server.take_effects(), "Offline((2))", "a link that stays silent is of no use");
+
+    server.hear(&others[0]).unwrap();
+    server.rounds(20, &[], idle());
+    assert_eq!(server.take_effects(), "Connected((2)) Offline((2))", "the next silence needs new evidence");
+}
+
+#[test]
+fn a_server_behind_a_leafnode_connection_is_offline_after_six_seconds() {
+    let mut server = Server::new();
+    server.connect(&remote_on(handshake("hub", LinkKind::Hub, 0), 2, 5)).unwrap();
+    server.rounds(29, &[], idle());
+    assert!(server.is_live(2));
+    server.rounds(1, &[], idle());
+    assert!(!server.is_live(2));
+}
+
+#[test]
 fn a_pause_of_this_server_makes_no_other_one_offline() {
     let (mut server, others) = Server::with_others();
     server.rounds(1, &others, idle());

@@ -275,6 +275,9 @@ impl Topology {
     fn retry(&mut self, id: TargetId, spare_retries: u64, delay: Option<Duration>, now: Moment) {
         let Some(target) = self.targets.get_mut(&id) else { return };
         let options = &self.settings.options;
+        if let Goal::ReplicationLink(goal) = &mut target.goal {
+            goal.end_doubt();
+        }
         let (usual, has_backoff, retries, is_alive) = match &target.goal {
             Goal::Route(route) => (
                 RETRY_DELAY,

@@ -5,6 +5,9 @@
 //!
 //! Silence proves nothing for seconds, which is too long for a failover. The price of not waiting is
 //! that a server which cannot reach another one takes every closed connection for its end. That costs a pre-vote.
+//!
+//! A connection that has been silent for seconds gets one attempt beside it, which ends with the other server's INFO. That tells a
+//! server which is gone from a connection on which TCP has not retransmitted since an outage.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -33,6 +36,15 @@ pub(super) struct ReplicationLinkGoal {
     server_id: String,
     /// The server behind the gateway port does not share JetStream with this one. If that changes, it connects.
     is_unrelated: bool,
+    /// One attempt is due although the connection exists.
+    is_in_doubt: bool,
+}
+
+impl ReplicationLinkGoal {
+    /// Notes the end of an attempt.
+    pub(super) fn end_doubt(&mut self) {
+        self.is_in_doubt = false;
+    }
 }
 
 /// The connections for frames that exist.
@@ -150,7 +162,7 @@ impl Topology {
                 let (gateway, server_id, url) = wanted.clone();
                 let due = self.turn_for(&server_id, now);
                 let was_connected = self.replication.is_confirmed(&server_id);
-                let goal = ReplicationLinkGoal { is_bulk, gateway, server_id, is_unrelated: false };
+                let goal = ReplicationLinkGoal { is_bulk, gateway, server_id, is_unrelated: false, is_in_doubt: false };
                 let mut target = Target::new(Goal::ReplicationLink(goal), Vec::new(), 0);
                 target.discover(&[url]);
                 target.due = due;
@@ -169,7 +181,7 @@ impl Topology {
 
     pub(super) fn replication_dial(&self, id: TargetId, target: &Target, goal: &ReplicationLinkGoal) -> Option<Dial> {
         let is_wanted = !goal.is_unrelated
-            && self.replication.get(&goal.server_id, goal.is_bulk).is_none()
+            && (goal.is_in_doubt || self.replication.get(&goal.server_id, goal.is_bulk).is_none())
             && (!goal.is_bulk || self.replication.is_confirmed(&goal.server_id));
         if !is_wanted {
             return None;
@@ -301,6 +313,25 @@ impl Topology {
                 | Goal::Gateway(_)
                 | Goal::Leafnode(_)
                 | Goal::Forwarding(_) => {}
+            }
+        }
+    }
+
+    /// Makes one attempt to reach the server of a silent connection for the log.
+    pub(crate) fn doubt_replication(&mut self, connection: ConnectionId, now: Moment) {
+        let mut links = self.replication.links.iter();
+        let Some(((server_id, _), _)) = links.find(|(_, link)| link.connection == connection && link.is_confirmed)
+        else {
+            return;
+        };
+        for target in self.targets.values_mut() {
+            if let Goal::ReplicationLink(goal) = &mut target.goal
+                && goal.server_id == *server_id
+                && !goal.is_bulk
+            {
+                goal.is_in_doubt = true;
+                target.failures = 0;
+                target.due = now;
             }
         }
     }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use protocol::Frame;
 use server_core::{
     Batch, BufferPool, ConnectionId, FrameReceiver, LeafnodeCarrier, Neighbours, ReplicationHost, ReplicationSender,
@@ -12,22 +13,29 @@ use crate::network::Network;
 use crate::{HEALING, seeds};
 
 /// A JetStream that only greets. Its connections live on PINGs, so each of those follows a gap as after an outage.
-#[derive(Debug)]
-struct Greeter;
+#[derive(Debug, Default)]
+struct Greeter {
+    /// The servers that have responded on a second connection.
+    reached: Mutex<Vec<String>>,
+}
 
 impl ReplicationHost for Greeter {
     fn open(self: Arc<Self>, link: ReplicationSender, _: &mut Batch) -> Box<dyn FrameReceiver> {
         let (outbound, mut pool) = (&link.connection.outbound, BufferPool::default());
         outbound.append_protocol(b"NRF 1 1\r\nx", 0, &mut pool);
         outbound.flush(&mut pool);
-        Box::new(Self)
+        Box::new(Self::default())
     }
 
     fn open_leafnode(self: Arc<Self>, _: LeafnodeCarrier) -> Box<dyn FrameReceiver> {
-        Box::new(Self)
+        Box::new(Self::default())
     }
 
     fn handle_refused(&self, _: &str) {}
+
+    fn handle_reached(&self, server_id: &str) {
+        self.reached.lock().push(server_id.to_owned());
+    }
 
     fn handle_neighbours(&self, _: Neighbours) {}
 }
@@ -66,7 +74,7 @@ const CONFIGS: [[&str; 3]; 2] = [
 
 fn start(network: &mut Network, name: &str, config: &str) {
     network.start(&format!("server_name: {name}\njetstream {{}}\n{config}"));
-    *network.servers[network.servers.len() - 1].published.replication_host.lock() = Some(Arc::new(Greeter));
+    *network.servers[network.servers.len() - 1].published.replication_host.lock() = Some(Arc::new(Greeter::default()));
 }
 
 /// Two servers, of which the first has a subscriber.
@@ -99,6 +107,34 @@ fn connections_that_are_stuck_are_in_doubt_and_keep_their_messages() {
         assert_eq!(network.received(0).len(), 1, "seed {seed}");
         assert_eq!(are_in_doubt(&network), vec![false; before.len()], "seed {seed}");
         assert_eq!(connections(&network), before, "seed {seed}");
+    }
+}
+
+#[test]
+fn one_new_connection_shows_whether_the_server_behind_a_silent_one_responds() {
+    for (seed, configs) in seeds().zip(CONFIGS.into_iter().cycle()) {
+        for is_over in [true, false] {
+            let mut network = Network::new(seed);
+            start(&mut network, "S0", configs[0]);
+            start(&mut network, "S1", configs[1]);
+            // The greeting is the last traffic.
+            network.run(Duration::from_secs(1));
+            let before = connections(&network);
+            let hosts = [0, 1].map(|server| {
+                let host = Arc::new(Greeter::default());
+                *network.servers[server].published.replication_host.lock() = Some(Arc::clone(&host) as _);
+                host
+            });
+            network.partition();
+            network.run(Duration::from_millis(1500));
+            network.is_down = !is_over;
+            network.run(Duration::from_secs(5));
+            for (host, other) in hosts.iter().zip([1, 0]) {
+                let id = network.servers[other].published.view().info.server_id.clone();
+                assert_eq!(*host.reached.lock(), if is_over { vec![id] } else { Vec::new() }, "seed {seed}");
+            }
+            assert_eq!(connections(&network), before, "seed {seed}");
+        }
     }
 }
 
