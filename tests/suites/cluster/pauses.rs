@@ -125,3 +125,22 @@ fn adding_replicas_does_not_wait_for_the_usage_of_a_silent_server() {
     assert_ne!(replica["offline"], true, "{info}");
     cluster.kill(silent).unwrap();
 }
+
+#[test]
+fn a_list_of_streams_stops_waiting_for_a_server_that_crashes() {
+    let mut cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
+    let meta_leader = cluster.meta_leader().unwrap();
+    // New streams go to the servers that have the fewest.
+    let homes = ["A", "B", "C"].map(|name| (name, cluster.create_stream(&json!({"name": name})).unwrap()));
+    let (stream, home) = homes.into_iter().find(|(_, home)| *home != meta_leader).unwrap();
+    let mut client = cluster.client(meta_leader).unwrap();
+    cluster.pause(home).unwrap();
+    let start = Instant::now();
+    let reply = client.send_request("$JS.API.STREAM.LIST", &[], b"").unwrap();
+    // The list has begun by the time that a later request has its response.
+    client.api("STREAM.NAMES", &Value::Null).unwrap();
+    cluster.kill(home).unwrap();
+    let list = client.response(&reply).unwrap().json();
+    assert!(list["missing"].as_array().unwrap().contains(&json!(stream)), "{list}");
+    assert!(start.elapsed() < Duration::from_secs(4), "it has waited for its timeout");
+}

@@ -20,6 +20,8 @@ pub(crate) struct ApiContext {
     cluster: Option<Arc<Cluster>>,
     /// Whether a look for lost pull requests is scheduled.
     pub(super) has_pull_review: AtomicBool,
+    /// Whether a look for surveys that wait in vain is scheduled.
+    pub(super) has_survey_review: AtomicBool,
     /// Only a review takes the lock, before the claims of streams.
     pub(super) balancer: Mutex<Balancer>,
     /// Whether such a review is scheduled.
@@ -40,6 +42,7 @@ impl ApiContext {
             streams,
             cluster,
             has_pull_review: AtomicBool::new(false),
+            has_survey_review: AtomicBool::new(false),
             balancer: Mutex::default(),
             has_balance_review: AtomicBool::new(false),
             compared: Mutex::default(),

@@ -19,7 +19,7 @@ use super::answer::Answer;
 use super::call::Call;
 use super::changes::{Changed, Requester};
 use super::cluster::envelope::Stage;
-use super::cluster::survey::{Question, Undeleted, announce_undeleted};
+use super::cluster::survey::{Question, SURVEY_TIMEOUT, Undeleted, announce_undeleted};
 use super::placement::Placement;
 use crate::cluster::Cluster;
 use crate::leftovers::deleted::{DeletedStream, is_of_purged_account};
@@ -41,7 +41,7 @@ pub(super) fn list(call: &mut Call<'_>) -> Result<(), ApiError> {
     let question = Question { account, deleted: Some(stream), ..Question::default() };
     let questions =
         metadata.servers().filter(|it| cluster.is_live(it.id)).map(|it| (it.id, question.clone())).collect();
-    call.api.survey(cluster, call.batch, questions, raft_group::SILENCE_MAX, move |findings, batch| {
+    call.api.survey(cluster, call.batch, questions, SURVEY_TIMEOUT, move |findings, batch| {
         let names = metadata.servers().map(|server| server.info.name.clone());
         let missing: Vec<_> = names.filter(|name| !findings.deleted.contains_key(name)).collect();
         // A server that has just returned may not know of the purge yet.

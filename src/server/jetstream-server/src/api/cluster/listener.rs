@@ -53,6 +53,7 @@ impl ClusterListener for ApiContext {
     }
 
     fn handle_servers_changed(&self) {
+        survey::schedule_review(self);
         pulls::schedule_review(self);
         balancing::schedule_review(self);
     }

@@ -11,7 +11,7 @@ use jetstream_node::ClusterView;
 use raft_group::ServerId;
 
 use super::info::cluster_info;
-use super::survey::{Findings, Question};
+use super::survey::{Findings, Question, SURVEY_TIMEOUT};
 use crate::api::answer::{Answer, Outcome};
 use crate::api::call::Call;
 use crate::api::stream_list::stores_part_of;
@@ -26,7 +26,7 @@ pub(in crate::api) fn account_info(call: &mut Call<'_>, cluster: &Cluster) -> Re
     let servers = metadata.servers().map(|server| server.id).filter(|server| cluster.node().is_heard(*server));
     let questions = servers.map(|server| (server, question.clone())).collect();
     let deferred = call.defer();
-    call.api.survey(cluster, call.batch, questions, raft_group::SILENCE_MAX, move |findings, batch| {
+    call.api.survey(cluster, call.batch, questions, SURVEY_TIMEOUT, move |findings, batch| {
         let mut info = account.info(findings.consumers.values().sum());
         info.api.total = findings.requests;
         info.api.errors = findings.errors;
@@ -82,21 +82,15 @@ pub(in crate::api) fn list(call: &mut Call<'_>, cluster: &Cluster) -> Result<(),
         }
     }
     let deferred = call.defer();
-    call.api.survey(
-        cluster,
-        call.batch,
-        questions,
-        raft_group::SILENCE_MAX,
-        move |Findings { infos, offline, .. }, batch| {
-            for info in infos {
-                expected.remove(&info.config.name);
-                list.streams.push(info);
-            }
-            list.streams.sort_by(|one, other| one.config.name.cmp(&other.config.name));
-            list.missing = expected.into_iter().collect();
-            list.offline = offline;
-            deferred.send(batch, Answer::of(Ok(list.into())));
-        },
-    );
+    call.api.survey(cluster, call.batch, questions, SURVEY_TIMEOUT, move |Findings { infos, offline, .. }, batch| {
+        for info in infos {
+            expected.remove(&info.config.name);
+            list.streams.push(info);
+        }
+        list.streams.sort_by(|one, other| one.config.name.cmp(&other.config.name));
+        list.missing = expected.into_iter().collect();
+        list.offline = offline;
+        deferred.send(batch, Answer::of(Ok(list.into())));
+    });
     Ok(())
 }

@@ -181,7 +181,7 @@ fn review(api: &Api, batch: &mut Batch) {
 }
 
 /// The present process of a live server.
-fn process_of(cluster: &Cluster, server: ServerId) -> Option<Holder> {
+pub(super) fn process_of(cluster: &Cluster, server: ServerId) -> Option<Holder> {
     let state = cluster.node().server(server).filter(|_| cluster.is_live(server))?;
     Some((server, state.incarnation))
 }

@@ -1,6 +1,6 @@
 //! [`Surveys`]: the meta leader asks the other servers about an account, each of them once.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -11,6 +11,7 @@ use jetstream_api::response::INFOS_MAX;
 use jetstream_api::{StorageType, StreamInfo, json};
 use jetstream_meta::ServerUsage;
 use jetstream_meta::take_over::InventoryMessage;
+use jetstream_node::Holder;
 use parking_lot::Mutex;
 use raft_group::{LinkKind, ServerId, StreamId};
 use serde::{Deserialize, Serialize};
@@ -18,12 +19,17 @@ use server_core::{Batch, Shares};
 
 use super::info::cluster_info;
 use super::leafnodes::Carried;
+use super::pulls::process_of;
 use crate::api::call::Api;
 use crate::api::context::ApiContext;
 use crate::api::queue::Held;
 use crate::api::tasks::TaskKey;
 use crate::cluster::Cluster;
 use crate::leftovers::erasures::Erasure;
+
+/// How long a survey waits for a server that stays live. After an outage of 2.5 s, TCP may deliver the question after 4.5 s. The
+/// official clients wait for 5 s.
+pub(in crate::api) const SURVEY_TIMEOUT: Duration = Duration::from_millis(4700);
 
 /// What one server is asked about an account.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -111,7 +117,8 @@ pub(in crate::api) struct Undeleted {
 type Finish = Box<dyn FnOnce(Findings, &mut Batch) + Send>;
 
 struct Survey {
-    awaited: BTreeSet<ServerId>,
+    /// With the process that was asked; `None` for a server that was offline.
+    awaited: BTreeMap<ServerId, Option<Holder>>,
     findings: Findings,
     finish: Finish,
     timeout: Option<TaskKey>,
@@ -136,7 +143,8 @@ impl std::fmt::Debug for Surveys {
 }
 
 impl Api {
-    /// Asks servers, this one included, and calls `finish` on an API thread when all have answered or `wait` has passed.
+    /// Asks servers, this one included, and calls `finish` on an API thread when all have answered or are gone, or `wait`
+    /// has passed.
     pub(in crate::api) fn survey(
         &self,
         cluster: &Cluster,
@@ -150,7 +158,7 @@ impl Api {
             questions.values().next().map_or_else(Shares::unknown_account, |it| AccountName::new(&it.account));
         let timeout =
             self.requests().hold(Held::Task, &account, wait, 0, move |api, batch| api.end_survey(number, batch));
-        let awaited = questions.keys().copied().collect();
+        let awaited = questions.keys().map(|server| (*server, process_of(cluster, *server))).collect();
         let survey = Survey { awaited, findings: Findings::default(), finish: Box::new(finish), timeout };
         self.surveys().0.lock().insert(number, survey);
         if questions.is_empty() || timeout.is_none() {
@@ -160,12 +168,10 @@ impl Api {
             if server == cluster.node().id() {
                 let findings = self.examine(cluster, server, &question, batch);
                 self.take_findings(number, server, findings, batch);
-            } else if !send(
-                cluster,
-                server,
-                &ApiMessage { survey: number, question: Some(question), ..ApiMessage::default() },
-                batch,
-            ) {
+                continue;
+            }
+            let message = ApiMessage { survey: number, question: Some(question), ..ApiMessage::default() };
+            if !cluster.node().is_live(server) || !send(cluster, server, &message, batch) {
                 self.take_findings(number, server, Findings::default(), batch);
             }
         }
@@ -173,7 +179,7 @@ impl Api {
 
     fn take_findings(&self, number: u64, from: ServerId, findings: Findings, batch: &mut Batch) {
         let is_complete = self.surveys().0.lock().get_mut(&number).is_some_and(|survey| {
-            if survey.awaited.remove(&from) {
+            if survey.awaited.remove(&from).is_some() {
                 survey.findings.add(from, findings);
             }
             survey.awaited.is_empty()
@@ -278,6 +284,28 @@ impl Api {
         }
         if let Some(account) = needed_account.filter(|account| !self.has_account(account)) {
             cluster.load_account(&account);
+        }
+    }
+}
+
+/// Lets the open surveys stop waiting for servers that have gone offline or restarted.
+pub(super) fn schedule_review(context: &ApiContext) {
+    if !context.has_survey_review.swap(true, Ordering::SeqCst) {
+        context.requests.complete(|api, batch| review(api, batch));
+    }
+}
+
+fn review(api: &Api, batch: &mut Batch) {
+    api.context().has_survey_review.store(false, Ordering::SeqCst);
+    let Some(cluster) = api.cluster() else { return };
+    // The lock of the surveys is a leaf, and `process_of` takes that of the node.
+    let mut awaited = Vec::new();
+    for (number, survey) in api.surveys().0.lock().iter() {
+        awaited.extend(survey.awaited.iter().map(|(server, asked)| (*number, *server, *asked)));
+    }
+    for (number, server, asked) in awaited {
+        if process_of(cluster, server) != asked {
+            api.take_findings(number, server, Findings::default(), batch);
         }
     }
 }
