@@ -1,7 +1,7 @@
 //! Accounts in a cluster: their limits over all servers, and accounts that come and go.
 
 use std::fs;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use nkeys::KeyPair;
 use rustix::process::Signal;
@@ -120,6 +120,45 @@ fn the_purge_of_a_removed_account_reaches_a_server_that_was_offline() {
     cluster.restart(2).unwrap();
     (0..3).for_each(|index| wait_deleted(&cluster, index, "R3"));
     wait_deleted(&cluster, 2, "R1");
+}
+
+#[test]
+fn clients_do_not_wait_for_the_streams_of_an_account_that_has_lost_jetstream() {
+    let (operator, system, account) = (KeyPair::new_operator(), KeyPair::new_account(), KeyPair::new_account());
+    let token = |key: &KeyPair, bytes: u64| {
+        let limits = json!({"subs": -1, "conn": -1, "payload": -1, "data": -1, "disk_storage": bytes, "streams": -1});
+        sign_jwt(&operator, "account", &key.public_key(), json!({"limits": limits}))
+    };
+    let with_jetstream = token(&account, 10_000);
+    let accounts = format!(
+        "operator: {}\nsystem_account: {1}\nresolver: MEMORY\nresolver_preload {{ {1}: {2}, {3}: {with_jetstream} }}",
+        sign_jwt(&operator, "operator", &operator.public_key(), json!({})),
+        system.public_key(),
+        token(&system, 0),
+        account.public_key(),
+    );
+    let mut cluster = tagged(3).accounts(accounts).start().unwrap();
+    let user = json!({"bearer_token": true, "subs": -1, "payload": -1, "data": -1});
+    let user = sign_jwt(&account, "user", &KeyPair::new_user().public_key(), user);
+    let mut client = Client::connect_with(cluster.server(0).address(), &format!(r#","jwt":"{user}""#)).unwrap();
+    retry("the stream", || {
+        let created = client.api("STREAM.CREATE.SOLO", &solo_on("SOLO", 0))?;
+        if created["error"].is_null() { Ok(()) } else { Err(created.to_string().into()) }
+    })
+    .unwrap();
+    let path = cluster.server(0).config_path();
+    fs::write(path, fs::read_to_string(path).unwrap().replace(&with_jetstream, &token(&account, 0))).unwrap();
+
+    // A start cannot wait 3 s for the account without taking that long, however busy the machine is in other attempts.
+    retry("a quick start", || {
+        wait_readyz(&cluster, 0);
+        cluster.stop(0).unwrap();
+        let start = Instant::now();
+        cluster.restart(0).unwrap();
+        let took = start.elapsed();
+        if took < Duration::from_secs(3) { Ok(()) } else { Err(format!("it takes {took:?}").into()) }
+    })
+    .unwrap();
 }
 
 #[test]

@@ -4,8 +4,16 @@
 //! the metadata assigns it to this server, which first gives the others a moment to show that they have newer metadata. So the ports
 //! for servers open first, and those for clients after the first round of the reconciler.
 //!
-//! No absent server or leader keeps clients out. The metadata on disk is enough, unless a crash has left its last change unconfirmed
-//! or the log is untrusted. Clients then wait only if the meta group has a leader already.
+//! Clients have no wait of their own. Each of these ends as soon as the streams can open, and only its limit lets clients in earlier:
+//!
+//! | The streams wait for | at most | Otherwise |
+//! |---|---|---|
+//! | the first server heartbeat of each route | 1 s | nothing shows that the disk is an old image, or its metadata outdated |
+//! | newer metadata that another server has announced | 5 s | a stream that was deleted meanwhile would acknowledge messages |
+//! | a meta leader that exists already, if a crash has left the last change on disk unconfirmed or the log untrusted | 5 s | the server could undo what it has done before |
+//! | the JWT of an account that is not loaded | 3 s | the stream has no account to subscribe in |
+//!
+//! Clients wait for no election and no format level.
 
 use std::time::Duration;
 
@@ -43,10 +51,14 @@ impl Cluster {
         }
         // In operator mode, the first round only has the accounts loaded.
         let without_account = core.idle().iter().filter(|(_, idle)| **idle == Idle::WithoutAccount);
-        let accounts: Vec<_> = without_account.map(|((account, _), _)| account.clone()).collect();
+        let mut names: Vec<_> = without_account.map(|(name, _)| name.clone()).collect();
         drop(core);
-        let may_be_loaded = context.settings().has_resolver && self.reconciler.is_loading(now);
-        accounts.iter().any(|account| may_be_loaded || has_account(account))
+        let metadata = self.metadata();
+        names.retain(|(account, stream)| metadata.find(account, stream).is_some_and(|record| record.is_standalone));
+        let is_loading = context.settings().has_resolver && self.reconciler.is_loading(now);
+        // The caller also applies new accounts, so one that is loaded and has no JetStream will not get it.
+        let view = context.published.view();
+        names.iter().any(|(account, _)| has_account(account) || (is_loading && !view.accounts.contains_key(&**account)))
     }
 }
 
