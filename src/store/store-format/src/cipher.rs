@@ -30,10 +30,10 @@ pub const SEED_LEN: usize = 32;
 pub const LOG_KEY_FILES: [&str; 2] = ["log.key", "log.key.copy"];
 /// What stands for the account and the context in the derivation of their key encryption key.
 pub const LOG_KEY_CONTEXT: (&str, &str) = ("$SYS", "raft log");
-const TAG_LEN: usize = 16;
+pub(crate) const TAG_LEN: usize = 16;
 const NONCE_LEN_MAX: usize = 24;
 /// The most that sealing adds to a file.
-pub(crate) const SEALING_LEN_MAX: usize = NONCE_LEN_MAX + TAG_LEN;
+const SEALING_LEN_MAX: usize = NONCE_LEN_MAX + TAG_LEN;
 
 /// The ciphers of a store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -167,6 +167,10 @@ impl AssetKey {
         self.cipher
     }
 
+    pub(crate) const fn seed(&self) -> &[u8; SEED_LEN] {
+        &self.seed
+    }
+
     fn nonce(&self) -> &[u8] {
         self.nonce.get(..self.cipher.nonce_len()).unwrap_or(&self.nonce)
     }
@@ -178,15 +182,10 @@ impl AssetKey {
     pub fn seal(&self, plain: &[u8]) -> Result<Vec<u8>, FormatError> {
         let mut bytes = Vec::with_capacity(plain.len() + SEALING_LEN_MAX);
         bytes.extend_from_slice(plain);
-        self.seal_in_place(bytes)
-    }
-
-    /// As [`AssetKey::seal`], without a copy if `plain` has room for [`SEALING_LEN_MAX`] more bytes.
-    pub(crate) fn seal_in_place(&self, plain: Vec<u8>) -> Result<Vec<u8>, FormatError> {
         let mut nonce = [0; NONCE_LEN_MAX];
         clock::Rng::secret_bytes(&mut nonce);
         let nonce = nonce.get(..self.cipher.nonce_len()).unwrap_or(&nonce);
-        let mut sealed = self.cipher.seal(&self.seed, nonce, plain)?;
+        let mut sealed = self.cipher.seal(&self.seed, nonce, bytes)?;
         sealed.splice(..0, nonce.iter().copied());
         Ok(sealed)
     }
@@ -196,16 +195,9 @@ impl AssetKey {
     /// # Errors
     /// [`FormatError`]: too short, damaged, or sealed with another key.
     pub fn unseal(&self, file: &[u8]) -> Result<Vec<u8>, FormatError> {
-        self.unseal_in_place(file.to_vec())
-    }
-
-    /// As [`AssetKey::unseal`], without a copy.
-    pub(crate) fn unseal_in_place(&self, mut file: Vec<u8>) -> Result<Vec<u8>, FormatError> {
-        if file.len() < self.cipher.nonce_len() {
-            return Err(FormatError::Truncated { part: "the nonce" });
-        }
-        let nonce: Vec<u8> = file.drain(..self.cipher.nonce_len()).collect();
-        self.cipher.open(&self.seed, &nonce, file)
+        let truncated = FormatError::Truncated { part: "the nonce" };
+        let (nonce, sealed) = file.split_at_checked(self.cipher.nonce_len()).ok_or(truncated)?;
+        self.cipher.open(&self.seed, nonce, sealed.to_vec())
     }
 
     /// Encrypts or decrypts a part of a block file in place; `offset` is where the part starts in the file.

@@ -40,6 +40,7 @@ pub mod s2_frame;
 mod s2_prefix;
 pub mod scan;
 pub mod schedule;
+mod sealed_pieces;
 pub mod sequence_set;
 pub mod snapshot;
 pub mod sources;

@@ -34,9 +34,9 @@ pub fn run_snapshot(body: &[u8]) {
     let again = snapshot.encode(&hasher, None).expect("nothing is sealed");
     assert_eq!(StoreSnapshot::decode(&again, &hasher, None), Ok(snapshot.clone()), "the mark comes back");
     let mut reader =
-        SnapshotReader::new(again.len() as u64, hasher, |replica| replica.first().copied().map(usize::from));
+        SnapshotReader::new(again.len() as u64, hasher, None, |replica| replica.first().copied().map(usize::from));
     again.chunks(7).for_each(|piece| reader.push(piece));
-    if let Ok(apart) = reader.finish(None) {
+    if let Ok(apart) = reader.finish() {
         assert_eq!(apart.index, snapshot.index, "only the message IDs are kept apart");
         apart.encode(&hasher, None).expect("nothing is sealed");
     }

@@ -299,7 +299,7 @@ impl Incoming {
         }
         if chunk.offset == 0 {
             let hasher = Hasher::named(context.files.name());
-            self.arriving = Some(Box::new(SnapshotReader::new(chunk.len, hasher, find_ids)));
+            self.arriving = Some(Box::new(SnapshotReader::new(chunk.len, hasher, None, find_ids)));
         }
         let Some(reader) = &mut self.arriving else { return false };
         reader.push(chunk.bytes);

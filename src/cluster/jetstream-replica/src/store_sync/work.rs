@@ -130,7 +130,7 @@ fn difference(block: Bytes, (len, its_hash): (u64, u64)) -> (u64, Bytes) {
 }
 
 fn begin(files: &ReplicaFiles, access: StagingAccess, reader: SnapshotReader) -> Result<Progressed, LocalFault> {
-    let stored = reader.finish(None).map_err(LocalFault::Snapshot)?;
+    let stored = reader.finish().map_err(LocalFault::Snapshot)?;
     let (snapshot, config, lineage) = describe_snapshot(files.name(), &stored.replica)?;
     let is_compressed = configured(&files.local, &config).is_compressed;
     let fetch = access.begin(stored, is_compressed, || files.mend_directory(&config, true))?;

@@ -16,7 +16,7 @@
 //! | what the replica adds | bytes |
 //!
 //! The replica's bytes have its message IDs, which may fill most of a server's memory. So [`SnapshotPieces`] and [`SnapshotReader`]
-//! never hold their bytes as a whole, except in a sealed file: its cipher takes the body in one piece.
+//! never hold their bytes as a whole.
 
 mod pieces;
 mod reader;
@@ -141,9 +141,9 @@ impl StoreSnapshot {
     /// # Errors
     /// [`FormatError`]. Any error makes the whole file worthless.
     pub fn decode(file: &[u8], hasher: &Hasher, key: Option<&AssetKey>) -> Result<Self, FormatError> {
-        let mut reader = SnapshotReader::new(file.len() as u64, *hasher, |_| None);
+        let mut reader = SnapshotReader::new(file.len() as u64, *hasher, key.cloned(), |_| None);
         reader.push(file);
-        reader.finish(key)
+        reader.finish()
     }
 }
 
@@ -298,22 +298,28 @@ mod tests {
         let whole = StoreSnapshot { replica: inline, ..snapshot() };
         let ids = Some(SnapshotIds { offset: 4, pages });
         let apart = StoreSnapshot { replica: b"head\0tail".to_vec(), ids: ids.clone(), ..snapshot() };
-        let pieces = SnapshotPieces::new(&apart, ids, &hasher, None).expect("it is plain");
-        let len = pieces.file_len();
-        let pieces: Vec<_> = pieces.collect();
-        assert!(pieces.iter().all(|piece| piece.len() < PIECE_LEN + 100));
-        assert_eq!(pieces.concat().len() as u64, len);
-        assert!(whole.encode(&hasher, None) == Ok(pieces.concat()));
+        let plain = whole.encode(&hasher, None).expect("it is plain");
+        assert!(apart.encode(&hasher, None).as_ref() == Ok(&plain));
 
         for key in [None, Some(AssetKey::generate(Cipher::Aes))] {
-            let file = apart.encode(&hasher, key.as_ref()).expect("it is short");
+            let pieces = SnapshotPieces::new(&apart, ids.clone(), &hasher, key.as_ref()).expect("it is short");
+            let len = pieces.file_len();
+            let pieces: Vec<_> = pieces.collect();
+            assert!(pieces.iter().all(|piece| piece.len() < PIECE_LEN + 100));
+            let file = pieces.concat();
+            assert_eq!(file.len() as u64, len);
+            if let Some(key) = &key {
+                // Earlier releases open the body as a whole.
+                assert!(key.unseal(&file[3..file.len() - 8]).as_deref() == Ok(&plain[3..plain.len() - 8]));
+            }
             for piece_len in [7, 100_000, file.len()] {
-                let mut reader = SnapshotReader::new(file.len() as u64, hasher, |bytes| bytes.get(4).map(|_| 4));
+                let mut reader =
+                    SnapshotReader::new(file.len() as u64, hasher, key.clone(), |bytes| bytes.get(4).map(|_| 4));
                 for piece in file.chunks(piece_len) {
                     reader.push(piece);
                 }
-                assert!(key.is_some() || reader.kept_len() < 200, "{} bytes", reader.kept_len());
-                assert!(reader.finish(key.as_ref()).as_ref() == Ok(&apart), "pieces of {piece_len}");
+                assert!(reader.kept_len() < 200, "{} bytes", reader.kept_len());
+                assert!(reader.finish().as_ref() == Ok(&apart), "pieces of {piece_len}");
             }
         }
     }

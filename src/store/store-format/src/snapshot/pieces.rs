@@ -3,19 +3,23 @@
 use super::{MAGIC, PIECE_LEN, SnapshotIds, StoreSnapshot, VERSION};
 use crate::FormatError;
 use crate::checksum::{CHECKSUM_LEN, Hasher, RunningChecksum};
-use crate::cipher::{AssetKey, SEALING_LEN_MAX};
+use crate::cipher::{AssetKey, TAG_LEN};
 use crate::cursor::put_uvarint;
 use crate::id_pages::IdPages;
+use crate::sealed_pieces::Sealer;
 
 /// Encodes the message IDs only when their piece is due, and lets go of their pages then.
 #[derive(Debug)]
 pub struct SnapshotPieces {
     file_len: u64,
-    /// What comes before the IDs, until the first piece takes it.
+    /// What precedes the body, with the nonce of a sealed one. The first piece takes it.
+    start: Vec<u8>,
+    /// The body before the IDs, which the first piece takes too.
     head: Vec<u8>,
     ids: IdPages,
     /// What follows them, without the checksum.
     tail: Vec<u8>,
+    sealer: Option<Sealer>,
     /// `None` after the last piece.
     checksum: Option<RunningChecksum>,
 }
@@ -41,20 +45,21 @@ impl SnapshotPieces {
             put_uvarint(&mut replica, ids.pages.len() as u64);
             pages = ids.pages;
         }
-        let mut later_len = encoded_len(&pages) + tail.len();
+        let later_len = encoded_len(&pages) + tail.len();
         let mut head = snapshot.encode_fields(hasher)?;
         put_uvarint(&mut head, (replica.len() + later_len) as u64);
         head.append(&mut replica);
-        let start = [MAGIC, VERSION, key.is_some().into()];
+        let mut start = vec![MAGIC, VERSION, key.is_some().into()];
+        let mut body_len = head.len() + later_len;
+        let mut sealer = None;
         if let Some(key) = key {
-            head.reserve_exact(std::mem::take(&mut later_len) + SEALING_LEN_MAX + start.len() + CHECKSUM_LEN);
-            move_ids(&mut pages, &mut head, usize::MAX);
-            head.append(&mut tail);
-            head = key.seal_in_place(head)?;
+            let (begun, nonce) = Sealer::new(key, body_len as u64)?;
+            sealer = Some(begun);
+            start.extend(nonce);
+            body_len += TAG_LEN;
         }
-        head.splice(..0, start);
-        let file_len = (head.len() + later_len + CHECKSUM_LEN) as u64;
-        Ok(Self { file_len, head, ids: pages, tail, checksum: Some(hasher.begin()) })
+        let file_len = (start.len() + body_len + CHECKSUM_LEN) as u64;
+        Ok(Self { file_len, start, head, ids: pages, tail, sealer, checksum: Some(hasher.begin()) })
     }
 
     /// The length of all pieces together.
@@ -70,12 +75,21 @@ impl Iterator for SnapshotPieces {
         let mut checksum = self.checksum.take()?;
         let mut piece = std::mem::take(&mut self.head);
         move_ids(&mut self.ids, &mut piece, PIECE_LEN);
-        if self.ids.is_empty() {
+        let is_last = self.ids.is_empty();
+        if is_last {
             piece.append(&mut self.tail);
-            checksum.append(&piece);
+        }
+        if let Some(sealer) = &mut self.sealer {
+            sealer.encrypt(&mut piece);
+        }
+        if is_last && let Some(sealer) = self.sealer.take() {
+            piece.extend(sealer.finish());
+        }
+        piece.splice(..0, self.start.drain(..));
+        checksum.append(&piece);
+        if is_last {
             piece.extend(checksum.finish());
         } else {
-            checksum.append(&piece);
             self.checksum = Some(checksum);
         }
         Some(piece)

@@ -3,7 +3,8 @@
 //! It collects the body, but moves each message ID to its page as soon as that is complete. Only the replica knows where its IDs
 //! begin, and only from the bytes before them. So the reader tries to find them whenever the body has doubled.
 //!
-//! The checksum comes last. Whatever cannot be decoded before just stays in the body, and [`SnapshotReader::finish`] reports it.
+//! The checksum and the tag of a sealed body come last, so nothing leaves the reader before [`SnapshotReader::finish`] has checked
+//! them. Whatever cannot be decoded just stays in the body until then.
 
 use super::{Fields, MAGIC, PIECE_LEN, SnapshotIds, StoreSnapshot, VERSION};
 use crate::FormatError;
@@ -12,6 +13,7 @@ use crate::cipher::AssetKey;
 use crate::cursor::Cursor;
 use crate::id_pages::IdPages;
 use crate::index::Index;
+use crate::sealed_pieces::Unsealer;
 
 /// Magic, version, and whether the body is sealed.
 const START_LEN: usize = 3;
@@ -28,7 +30,9 @@ pub struct SnapshotReader {
     checksum: RunningChecksum,
     stored_checksum: Vec<u8>,
     start: Vec<u8>,
-    /// The body so far, without the IDs that are in their pages.
+    /// `None` without a key. It is used only if the body is sealed.
+    unsealer: Option<Unsealer>,
+    /// The plain body so far, without the IDs that are in their pages.
     body: Vec<u8>,
     find_ids: FindIds,
     /// The length of the body at which the IDs are looked for again.
@@ -48,14 +52,16 @@ struct FoundIds {
 }
 
 impl SnapshotReader {
-    /// Expects a file of `file_len` bytes.
-    pub fn new(file_len: u64, hasher: Hasher, find_ids: FindIds) -> Self {
+    /// Expects a file of `file_len` bytes. `key` is the stream's in an encrypted store.
+    pub fn new(file_len: u64, hasher: Hasher, key: Option<AssetKey>, find_ids: FindIds) -> Self {
+        let body_len = file_len.saturating_sub((START_LEN + CHECKSUM_LEN) as u64);
         Self {
             hasher,
             summed_left: file_len.saturating_sub(CHECKSUM_LEN as u64),
             checksum: hasher.begin(),
             stored_checksum: Vec::new(),
             start: Vec::new(),
+            unsealer: key.map(|key| Unsealer::new(key, body_len)),
             body: Vec::new(),
             find_ids,
             search_len: PIECE_LEN,
@@ -72,9 +78,10 @@ impl SnapshotReader {
         self.stored_checksum.extend_from_slice(checksum);
         let (start, body) = summed.split_at(summed_len.min(START_LEN - self.start.len()));
         self.start.extend_from_slice(start);
-        self.body.extend_from_slice(body);
-        if !StoreSnapshot::is_plain(&self.start) {
-            return;
+        if StoreSnapshot::is_plain(&self.start) {
+            self.body.extend_from_slice(body);
+        } else if let Some(unsealer) = &mut self.unsealer {
+            unsealer.push(body, &mut self.body);
         }
         if self.found.is_none() && self.body.len() >= self.search_len {
             self.search_len = self.body.len().saturating_mul(2);
@@ -85,12 +92,12 @@ impl SnapshotReader {
         }
     }
 
-    /// Returns the snapshot, after the last piece. `key` is the stream's in an encrypted store.
+    /// Returns the snapshot, after the last piece.
     ///
     /// # Errors
     /// [`FormatError`]. Any error makes the whole file worthless.
-    pub fn finish(self, key: Option<&AssetKey>) -> Result<StoreSnapshot, FormatError> {
-        let Self { hasher, checksum, stored_checksum, start, mut body, find_ids, found, .. } = self;
+    pub fn finish(self) -> Result<StoreSnapshot, FormatError> {
+        let Self { hasher, checksum, stored_checksum, start, unsealer, mut body, find_ids, found, .. } = self;
         let (&[magic, version, is_sealed], CHECKSUM_LEN) = (start.as_slice(), stored_checksum.len()) else {
             return Err(FormatError::Truncated { part: "the snapshot" });
         };
@@ -104,7 +111,7 @@ impl SnapshotReader {
             return Err(FormatError::Version { got: version, known_max: VERSION });
         }
         if is_sealed != 0 {
-            body = key.ok_or(FormatError::Decrypt)?.unseal_in_place(body)?;
+            unsealer.ok_or(FormatError::Decrypt)?.finish()?;
         }
         let mut found = found.or_else(|| FoundIds::search(&mut body, find_ids));
         let mut removed_len = 0;

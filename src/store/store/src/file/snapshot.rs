@@ -29,14 +29,14 @@ impl FileStore {
             Err(error) if error.is_not_found() => return Ok(None),
             read => read?,
         };
-        let mut reader = SnapshotReader::new(pieces.file_len(), Hasher::named(stream), find_ids);
+        let key = stream_key(location, stream)?;
+        let mut reader = SnapshotReader::new(pieces.file_len(), Hasher::named(stream), key, find_ids);
         for piece in pieces {
             reader.push(&piece?);
         }
         // The process may have ended before it synced the name, and a power failure would bring back the snapshot before.
         location.disk.sync_dir(&dir)?;
-        let snapshot = reader.finish(stream_key(location, stream)?.as_ref());
-        snapshot.map(Some).map_err(|source| Error::Format { file: SNAPSHOT.to_owned(), source })
+        reader.finish().map(Some).map_err(|source| Error::Format { file: SNAPSHOT.to_owned(), source })
     }
 
     /// Opens a store exactly as its snapshot describes it, to apply a log to it (see [`ReplicaStore::begin_applying`]). Whatever the
