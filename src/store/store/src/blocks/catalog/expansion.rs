@@ -100,7 +100,7 @@ impl Expansion {
             lookups += 1;
             matches += share.total.div_ceil(share.last_block() - share.first_block() + 1);
         }
-        let repeats = if wanted == Wanted::Last { 1 } else { matches };
+        let repeats = if wanted == Wanted::First { matches } else { 1 };
         let lookups_max = pass_visits(block.msgs(), block.bytes, is_volatile) / VISITS_PER_LOOKUP;
         lookups.saturating_mul(repeats) <= lookups_max.max(LOOKUPS_MAX as u64)
     }
