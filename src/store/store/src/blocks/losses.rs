@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::ops::{Deref, DerefMut};
 use std::sync::LazyLock;
 
-use store_format::SequenceSet;
 use store_scan::block_scan::Edge;
 use store_scan::lost_record::LostRecord;
 use store_scan::quarantine::Note;
@@ -40,19 +39,14 @@ impl Losses {
         known.doubtful = known.doubtful.union(seqs);
     }
 
-    /// Reports the messages again that earlier runs have lost, unless they are back.
-    pub(super) fn add_recorded(&mut self, record: &LostRecord, is_live: impl Fn(u64) -> bool) {
+    /// Reports the messages again that earlier runs have lost, except the `live` ones, which are back.
+    pub(super) fn add_recorded(&mut self, record: &LostRecord, live: &Runs) {
         let known = self.0.get_or_insert_default();
-        let mut recorded = SequenceSet::new();
-        record.sequences.add_to(&mut recorded);
-        let mut earlier = SequenceSet::new();
-        for seq in recorded.iter().filter(|seq| !is_live(*seq) && !known.lost.seqs.contains(*seq)) {
-            earlier.insert(seq);
-        }
-        known.lost.seqs.insert_all(&earlier);
-        known.lost.earlier_msgs = earlier.len();
+        let earlier = record.sequences.except(live).without(&known.lost.seqs);
+        earlier.add_to(&mut known.lost.seqs);
+        known.lost.earlier_msgs = earlier.count();
         known.lost.is_upper_bound |= !record.doubtful.is_empty();
-        known.recorded = known.recorded.union(&earlier.ranges().collect());
+        known.recorded = known.recorded.union(&earlier);
     }
 
     pub(super) fn uncopied(&self, number: u64) -> Option<&Note> {

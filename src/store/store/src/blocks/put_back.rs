@@ -69,8 +69,25 @@ impl BlockStore<FileBacking> {
             }
         }
         self.lost.set_has_record();
-        self.lost.add_recorded(&record, |seq| self.catalog.is_live(seq));
+        let live = self.live_among(&record.sequences);
+        self.lost.add_recorded(&record, &live);
         Ok(())
+    }
+
+    /// Returns those of `seqs` that have a message. Its cost does not depend on the length of their runs.
+    fn live_among(&self, seqs: &Runs) -> Runs {
+        let mut live = Vec::new();
+        for (first, last) in seqs.iter() {
+            let Some(start) = self.catalog.block_index(first) else { break };
+            for block in self.catalog.blocks().iter().skip(start) {
+                let within = Runs::of(first.max(block.first.seq), last.min(block.last.seq));
+                live.extend(within.without(&block.deleted).iter());
+                if block.last.seq >= last {
+                    break;
+                }
+            }
+        }
+        live.into()
     }
 
     /// Lets the consumers go back too if a purged message is back, see [`purge_note`]. Due before they are opened.

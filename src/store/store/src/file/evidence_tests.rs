@@ -6,6 +6,8 @@ use store_inspect::finding::{FindingKind, Severity};
 use store_inspect::key_ring::KeyRing;
 use store_inspect::layout::{Scope, StoreRoot, StreamEntry};
 use store_inspect::verify::{Depth, verify_stream};
+use store_scan::lost_record::LostRecord;
+use store_scan::runs::Runs;
 
 use super::*;
 use crate::stream_store::StreamStore;
@@ -92,6 +94,23 @@ fn check_reported(disk: &SimDisk, what: &str) {
     assert_eq!((again.state().last_seq, again.state().msgs), (25, found.len() as u64 + 1), "{what}");
     assert_eq!(again.lost().seqs.iter().collect::<Vec<u64>>(), missing, "{what}: the report survives a restart");
     assert_eq!(live(&mut again).len(), found.len() + 1, "{what}");
+}
+
+/// A start that visited each sequence would not end.
+#[test]
+fn a_recorded_loss_of_any_length_is_reported_again_without_the_messages_that_exist() {
+    const FAR: u64 = 1 << 50;
+    let disk = SimDisk::new(1);
+    let mut store = open(&disk);
+    append(&mut store, 1..=24);
+    store.remove(9, Removal::Tombstone).expect("the disk works");
+    store.stop().expect("the disk works");
+    let mut record = LostRecord::default();
+    record.sequences = Runs::from(vec![(2, 3), (5, FAR)]);
+    disk.insert(&Path::new(MARK).with_file_name(store_scan::paths::LOST), record.encode("MARKED").as_bytes());
+    let again = open(&disk);
+    assert_eq!(again.lost().seqs.ranges().collect::<Runs>().to_vec(), [(9, 9), (25, FAR)]);
+    assert_eq!(again.lost().earlier_msgs, FAR - 23);
 }
 
 #[test]
