@@ -340,6 +340,39 @@ def a_cluster_frees_disks_that_another_program_has_filled(full_count: int, seed:
             each.check_messages()
 
 
+def a_purge_frees_the_followers_of_a_leader_that_has_space(count: int, load: str) -> None:
+    """The followers use up their spare files: for short rollups, or for a flood that the leader has accepted before."""
+    with Workspace() as workspace:
+        site = Site(workspace, count)
+        application = Application(site)
+        application.create("LOGS", allow_rollup_hdrs=True)
+        for _ in range(site.volume_bytes // 4 // 500_000):
+            assert application.publish("LOGS.x", b"x" * 500_000)
+        application.check_replicas()
+        leader = int(application.api("STREAM.INFO.LOGS")["cluster"]["leader"].removeprefix("S"))
+        followers = [place for place in range(count) if place != leader]
+        client = site.servers[leader].nats()
+        workspace.callback(client.close)
+        for place in followers:
+            site.volumes[place].fill()
+        if load == "rollups":
+            wait_until("the followers notice it", lambda: all(map(site.reports_full, followers)))
+        headers = [("Nats-Rollup", "sub")] if load == "rollups" else []
+        for number in range(250):
+            client.publish(f"LOGS.{number}", b"x" * 60_000, headers=headers)
+        client.flush()
+
+        application.api("STREAM.PURGE.LOGS")
+        wait_until("no disk is full", lambda: not any(map(site.reports_full, range(count))))
+        # No message of the load is acknowledged, so the model continues after a purge that follows all of them.
+        application.api("STREAM.PURGE.LOGS")
+        application.messages["LOGS"] = {}
+        application.last_seqs["LOGS"] = application.api("STREAM.INFO.LOGS")["state"]["last_seq"]
+        await_space(application, "LOGS.x")
+        application.check_replicas()
+        application.check_messages()
+
+
 def a_log_without_any_space_waits_for_it() -> None:
     with Workspace() as workspace:
         site = Site(workspace, 3)
@@ -421,7 +454,10 @@ def main(part: str = "") -> None:
     filled = a_cluster_frees_disks_that_another_program_has_filled
     trials = [(filled, full_count, seed) for seed in seeds for full_count in full_counts]
     trials.append((a_log_without_any_space_waits_for_it,))
+    followers = a_purge_frees_the_followers_of_a_leader_that_has_space
+    trials.append((followers, 3, "flood"))
     if is_long():
+        trials += [(followers, 3, "rollups"), (followers, 2, "flood"), (followers, 2, "rollups")]
         trials.append((a_cluster_that_the_last_release_has_left_full_recovers,))
         trials += [(a_bucket_within_its_limits_fills_no_disk, 1, LAST_RELEASE)]
         trials += [(a_bucket_within_its_limits_fills_no_disk, 3, OURS)]

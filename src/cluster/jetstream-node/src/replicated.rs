@@ -142,7 +142,7 @@ impl Replicated {
         }
         let servers = host.servers();
         let context = host.context();
-        if self.replica.has_room_for(&input, context.environment.disk_room(), &servers, context.now.mono) {
+        if self.replica.take_room_for(&input, &servers, &context) {
             self.replica.handle_host(input, &servers, context.now.mono);
         }
     }

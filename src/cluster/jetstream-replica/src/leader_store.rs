@@ -7,9 +7,9 @@ use clock::Timestamp;
 use jetstream::{ConsumerParts, consumer_store_config};
 use jetstream_api::{ConsumerConfig, StorageType, json};
 use store::{
-    Ahead, Appended, ConsumerStore, CountSteps, Durability, Error, Filter, FilteredState, HeldMessages, Limits, Lost,
-    NewMessage, Occupancy, Placement, Position, Purge, Purged, Removal, RemovedMessage, Reprieve, Result, ScrubStep,
-    Searched, StoreConfig, StoredMessage, StreamState, StreamStore, SubjectState, SyncOutcome, SyncRequest,
+    Ahead, Appended, ConsumerStore, CountSteps, DiskFill, Durability, Error, Filter, FilteredState, HeldMessages,
+    Limits, Lost, NewMessage, Occupancy, Placement, Position, Purge, Purged, Removal, RemovedMessage, Reprieve, Result,
+    ScrubStep, Searched, StoreConfig, StoredMessage, StreamState, StreamStore, SubjectState, SyncOutcome, SyncRequest,
     UsageChange,
 };
 use store_format::SequenceSet;
@@ -55,7 +55,7 @@ pub struct LeaderStore {
     purge_counts: BTreeMap<Position, u64>,
     /// A message to load into, for streams that refuse new messages at a limit.
     loaded: Option<Box<StoredMessage>>,
-    quorum_lacks_space: bool,
+    quorum_fill: DiskFill,
 }
 
 /// The positions of sources after the changes in flight. They change with each message, and are recorded once per round.
@@ -73,9 +73,9 @@ impl LeaderStore {
         Self::starting_at(applied, Position::default())
     }
 
-    /// Sets [`StreamStore::quorum_lacks_space`].
-    pub(crate) fn set_quorum_lacks_space(&mut self, lacks_space: bool) {
-        self.quorum_lacks_space = lacks_space;
+    /// Sets [`StreamStore::quorum_fill`].
+    pub(crate) fn set_quorum_fill(&mut self, fill: DiskFill) {
+        self.quorum_fill = fill;
     }
 
     /// As [`LeaderStore::new`], with positions that continue after `start`.
@@ -90,7 +90,7 @@ impl LeaderStore {
             term: applied.last().term,
             recorder: Arc::new(recorder),
             rounds: VecDeque::new(),
-            quorum_lacks_space: false,
+            quorum_fill: DiskFill::Roomy,
             in_flight: InFlight::default(),
             last: (state.last_seq, state.last_time),
             has_right_sizes: store.config().has_memory_sizes || applied.config().storage == StorageType::File,
@@ -362,8 +362,8 @@ impl StreamStore for LeaderStore {
         self.in_flight.occupancy(self.applied.store().occupancy(subject), subject)
     }
 
-    fn quorum_lacks_space(&self) -> bool {
-        self.quorum_lacks_space
+    fn quorum_fill(&self) -> DiskFill {
+        self.quorum_fill
     }
 
     fn removals_after(&self, position: Position) -> Vec<(Position, u64)> {

@@ -60,7 +60,8 @@ impl Hello {
 pub struct ServerStats {
     /// Its wall clock.
     pub time: Timestamp,
-    /// The free space on the disk of its log.
+    /// The space that messages may still take on its disk. With 0, it [is full](LeaderEligibility::is_full), which
+    /// has no flag on the wire. Up to release 0.7.0, it was the free space.
     pub free_bytes: u64,
     /// How long its last sync took, or the current one if that is longer. Whole microseconds.
     pub sync_latency: Duration,
@@ -82,7 +83,7 @@ impl ServerStats {
         let mut out = Vec::with_capacity(32);
         let micros = u64::try_from(self.sync_latency.as_micros()).unwrap_or(u64::MAX);
         put(&mut out, &[self.time.nanos().cast_unsigned(), self.free_bytes, micros]);
-        let LeaderEligibility { avoids_leadership, lacks_space } = self.eligibility;
+        let LeaderEligibility { avoids_leadership, lacks_space, .. } = self.eligibility;
         let flags = [avoids_leadership, lacks_space, self.is_draining, self.has_failed, self.usage.is_some()];
         put(&mut out, &flags.map(u64::from));
         for usage in self.usage.iter().chain(&self.usage_changes) {
@@ -97,11 +98,16 @@ impl ServerStats {
     /// The bytes are malformed.
     pub fn decode(bytes: &Bytes) -> Result<Self, WireError> {
         let reader = &mut Reader::new(bytes);
+        let time = Timestamp::from_nanos(reader.number()?.cast_signed());
+        let free_bytes = reader.number()?;
+        let sync_latency = Duration::from_micros(reader.number()?);
+        let avoids_leadership = reader.flag()?;
+        let lacks_space = reader.flag()?;
         Ok(Self {
-            time: Timestamp::from_nanos(reader.number()?.cast_signed()),
-            free_bytes: reader.number()?,
-            sync_latency: Duration::from_micros(reader.number()?),
-            eligibility: LeaderEligibility { avoids_leadership: reader.flag()?, lacks_space: reader.flag()? },
+            time,
+            free_bytes,
+            sync_latency,
+            eligibility: LeaderEligibility { avoids_leadership, lacks_space, is_full: lacks_space && free_bytes == 0 },
             is_draining: reader.flag()?,
             has_failed: reader.flag()?,
             // A copy, because it is kept for longer than the frame.

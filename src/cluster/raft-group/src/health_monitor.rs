@@ -124,6 +124,7 @@ impl DiskSpace {
 pub(crate) struct HealthMonitor {
     /// The reserve, while less than that is free.
     lacking_reserve: Option<u64>,
+    is_full: bool,
     lacks_inodes: bool,
     slow_until: Option<Moment>,
     /// The longest recent sync of the other servers, and until when it counts.
@@ -137,9 +138,10 @@ pub(crate) struct HealthMonitor {
 }
 
 impl HealthMonitor {
-    /// Takes the size of the disk, and whether less than its reserve is free.
+    /// Takes the size of the disk with the space that messages may still take, and whether less than its reserve is free.
     pub(crate) fn handle_space(&mut self, space: DiskSpace, lacks_reserve: bool) {
         self.lacking_reserve = lacks_reserve.then(|| space.reserve_bytes());
+        self.is_full = lacks_reserve && space.free_bytes == 0;
     }
 
     /// Takes how many more files can be created; `None` if the file system has no such limit.
@@ -208,6 +210,7 @@ impl HealthMonitor {
         LeaderEligibility {
             avoids_leadership: self.health_problem().is_some(),
             lacks_space: self.lacking_reserve.is_some(),
+            is_full: self.is_full,
         }
     }
 }

@@ -152,6 +152,8 @@ pub struct LeaderEligibility {
     pub avoids_leadership: bool,
     /// Its disk is almost full.
     pub lacks_space: bool,
+    /// It has no space for any message, not even for a delete marker.
+    pub is_full: bool,
 }
 
 impl Liveness {
@@ -275,6 +277,11 @@ impl Liveness {
     /// Whether the disk of this or another server is almost full.
     pub fn lacks_space(&self, server: ServerId) -> bool {
         self.eligibility(server).lacks_space
+    }
+
+    /// Whether this or another server has no space for any message.
+    pub(crate) fn is_full(&self, server: ServerId) -> bool {
+        self.eligibility(server).is_full
     }
 
     fn eligibility(&self, server: ServerId) -> LeaderEligibility {

@@ -21,6 +21,8 @@ pub struct Settings {
     pub window_bytes_max: u64,
     /// The same limit for all groups together.
     pub budget: Meter,
+    /// Counts the bytes in flight of all followers while the disk is nearly full. The space that is left limits them.
+    pub promised: Meter,
     /// Bytes of the log before its snapshot that a leader keeps for members that lag.
     pub lag_bytes_max: u64,
     /// The same for members that fetch a snapshot, until they have caught up.
@@ -42,6 +44,7 @@ impl Default for Settings {
             append_bytes_max: MIB,
             window_bytes_max: 16 * MIB,
             budget: Meter::new(512 * MIB),
+            promised: Meter::new(u64::MAX),
             lag_bytes_max: 64 * MIB,
             catch_up_bytes_max: 10 * 1024 * MIB,
             catch_up_period: Duration::from_secs(10),

@@ -12,6 +12,7 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering};
+use std::time::Duration;
 
 use disk::{Disk, Operation, RealDisk, SpareDisk};
 use parking_lot::{Mutex, MutexGuard};
@@ -23,8 +24,11 @@ const MIB: u64 = 1 << 20;
 /// It has room for the tombstones of 280,000 messages, or for the copy of any block that is due.
 const SPARE_BYTES_MAX: u64 = 8 * MIB;
 
-/// The space is measured again when this part of the reserve has been admitted.
+/// The space is measured again when this part of the reserve has been admitted; in a cluster, of the spare file.
 const STEPS: u64 = 8;
+
+/// How long the maintenance of other streams waits for the claim of a busy one.
+const CLAIM_WAIT_MAX: Duration = Duration::from_millis(20);
 
 /// The stages in the order of their discriminants, under which an atomic holds them.
 const FILLS: [DiskFill; 6] =
@@ -151,9 +155,35 @@ impl DiskReserve {
         (self.fill() >= DiskFill::Reserve).then(|| self.lack_text())
     }
 
-    /// Waits until no other stream is being maintained, if the disk is short. Each copy of a block may need all space that is left.
-    pub fn take_turn(&self) -> Option<MutexGuard<'_, ()>> {
-        (self.fill() >= DiskFill::Short).then(|| self.rewriting.lock())
+    /// Waits for the claim of a stream and, if the disk is short, for the turn to maintain it. Each copy of a block may need all
+    /// space that is left.
+    ///
+    /// It never waits long for one while it holds the other: a busy stream would hold up the maintenance of all, or that maintenance
+    /// the publishers of this stream. `claim` waits for at most the given time, and `release` gives the claim back.
+    pub fn take_turn<Claim>(
+        &self,
+        mut claim: impl FnMut(Option<Duration>) -> Option<Claim>,
+        mut release: impl FnMut(Claim),
+    ) -> (Claim, Option<MutexGuard<'_, ()>>) {
+        loop {
+            let claimed = claim(None).expect("it waits without a limit");
+            if self.fill() < DiskFill::Short {
+                return (claimed, None);
+            }
+            if let Some(turn) = self.rewriting.try_lock() {
+                return (claimed, Some(turn));
+            }
+            release(claimed);
+            let turn = self.rewriting.lock();
+            if let Some(claimed) = claim(Some(CLAIM_WAIT_MAX)) {
+                return (claimed, Some(turn));
+            }
+        }
+    }
+
+    /// Whether the other servers must learn the state of the disk at once. Another thread may have measured it since a write lacked space.
+    pub(crate) fn is_urgent(&self) -> bool {
+        self.disk.has_run_full() || self.fill() == DiskFill::Full
     }
 
     /// Measures for the Raft log in `directory`, which has `log_bytes`.
@@ -166,7 +196,9 @@ impl DiskReserve {
             lacks_reserve |= space.after_purge(log_bytes).lacks(space.reserve_bytes(), false);
         }
         let left_bytes = space.free_bytes.saturating_add(self.disk.held_bytes());
-        LogSpace { space, left_bytes, lacks_reserve, is_exhausted: left_bytes < self.spare_bytes(space) / 4 }
+        let spare_bytes = self.spare_bytes(space);
+        let message_bytes = if self.fill() == DiskFill::Full { 0 } else { left_bytes.saturating_sub(spare_bytes / 2) };
+        LogSpace { space, left_bytes, message_bytes, lacks_reserve, is_exhausted: left_bytes < spare_bytes / 4 }
     }
 
     #[inline]
@@ -188,7 +220,9 @@ impl DiskReserve {
         let left_bytes = space.free_bytes.saturating_add(self.disk.held_bytes());
         let fill = self.fill_of(space, left_bytes);
         let is_lacking = fill >= DiskFill::Reserve;
-        let credit_bytes = if is_lacking { 0 } else { reserve / STEPS };
+        // What a replica has accepted must be written, so it must fit into the spare file if another program takes the reserve.
+        let measured_bytes = if self.is_clustered { self.spare_bytes(space) } else { reserve };
+        let credit_bytes = if is_lacking { 0 } else { measured_bytes / STEPS };
         // A message of a replicated stream is written twice.
         assert!(2 * credit_bytes <= space.free_bytes, "what is admitted without another measurement fits on the disk");
         assert!(is_lacking || space.free_bytes >= reserve / 2, "new messages leave half of the reserve to removals");
@@ -273,6 +307,8 @@ pub(crate) struct LogSpace {
     pub(crate) space: DiskSpace,
     /// The free space, with that of the spare file.
     pub(crate) left_bytes: u64,
+    /// What messages may take of that. At 0, the leaders that need this server accept none.
+    pub(crate) message_bytes: u64,
     pub(crate) lacks_reserve: bool,
     /// Whether followers store no message, not even for a quorum. The rest is for purges, deletions and acknowledgements.
     pub(crate) is_exhausted: bool,
@@ -313,6 +349,23 @@ mod tests {
         reserve.disk.replace(Path::new("/tombstones"), &[1; 500]).unwrap();
         assert_eq!([19_000, 19_001].map(fill_after), [Reserve, Full]);
         assert_eq!((fill_after(0), reserve.disk.held_bytes()), (Roomy, 1000));
+    }
+
+    #[test]
+    fn the_turn_is_free_while_maintenance_waits_for_a_busy_stream() {
+        let (_, reserve) = reserve_on(TOTAL_BYTES);
+        reserve.handle_space(|| DiskSpace { total_bytes: TOTAL_BYTES, free_bytes: 1500 });
+        assert_eq!(reserve.fill(), DiskFill::Short);
+        // Another stream has the turn until this one has released its claim. Then this one is busy for longer than the limit.
+        let mut other_turn = Some(reserve.rewriting.lock());
+        let mut waits = Vec::new();
+        let claim = |limit: Option<Duration>| {
+            waits.push((limit, reserve.rewriting.is_locked()));
+            limit.is_none().then_some("claim")
+        };
+        let (_, turn) = reserve.take_turn(claim, |_| drop(other_turn.take()));
+        assert!(turn.is_some());
+        assert_eq!(waits, [(None, true), (Some(CLAIM_WAIT_MAX), true), (None, false)]);
     }
 
     #[test]

@@ -242,7 +242,7 @@ impl LogWriter {
         queue.count_waiting(0, ended);
         self.end_turn(queue);
         let unmeasured_bytes = self.unmeasured_bytes.fetch_add(bytes, Ordering::Relaxed) + bytes;
-        if unmeasured_bytes >= self.space_step_bytes || node.logs.reserve.disk().has_run_full() {
+        if unmeasured_bytes >= self.space_step_bytes || node.logs.reserve.is_urgent() {
             self.unmeasured_bytes.store(0, Ordering::Relaxed);
             let space = node.measure_space().space;
             if self.log.needs_purge() || self.log.exceeds(space.log_room(self.log.used_bytes())) {

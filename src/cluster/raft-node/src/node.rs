@@ -476,7 +476,7 @@ impl Node {
         let measured = self.logs.reserve.measure_for_log(&self.logs.directory, log_bytes);
         self.logs.is_exhausted.store(measured.is_exhausted, Ordering::Relaxed);
         let free_inodes = free_inodes(&self.logs.directory);
-        let space = measured.space.after_purge(log_bytes);
+        let space = raft_group::DiskSpace { free_bytes: measured.message_bytes, ..measured.space };
         self.with_core(|core, _| core.handle_space(space, measured.lacks_reserve, free_inodes));
         measured
     }

@@ -78,11 +78,14 @@ impl Stream {
         if bytes == 0 || self.config.storage != StorageType::File {
             return Ok(());
         }
-        let mut fill = context.environment.disk_fill_for(bytes);
-        if fill < DiskFill::Reserve && self.store.quorum_lacks_space() {
+        let own_fill = context.environment.disk_fill_for(bytes);
+        let quorum_fill = self.store.quorum_fill();
+        let fill = if quorum_fill == DiskFill::Reserve && own_fill < DiskFill::Reserve {
             // The other servers report only that they lack their reserves, so they may have nothing but their spare files.
-            fill = DiskFill::LastQuarter;
-        }
+            DiskFill::LastQuarter
+        } else {
+            own_fill.max(quorum_fill)
+        };
         let is_admitted = match fill {
             DiskFill::Roomy | DiskFill::Short => true,
             DiskFill::Reserve => frees_space(message, &self.config.name) || self.replaces_as_much(message, bytes),

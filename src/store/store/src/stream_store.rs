@@ -15,7 +15,7 @@ use crate::blocks::full_disk::FullDisk;
 use crate::blocks::held_messages::HeldMessages;
 use crate::blocks::{Backing, BlockStore, CacheState, CountSteps, Searched, StoreMemory};
 use crate::config::{Limits, Occupancy, StoreConfig};
-use crate::disk_room::DiskRoom;
+use crate::disk_room::{DiskFill, DiskRoom};
 use crate::error::Result;
 use crate::ledger::Position;
 use crate::message::{NewMessage, StoredMessage};
@@ -115,9 +115,10 @@ macro_rules! stream_store {
                 false
             }
 
-            /// Whether this is the store of a leader that, or whose quorum, has less than the reserve of its disk free.
-            fn quorum_lacks_space(&self) -> bool {
-                false
+            /// For the store of a leader: [`DiskFill::Reserve`] if it or its quorum has less than the reserve of its disk free, and
+            /// [`DiskFill::Full`] if that quorum has no space for any message. Servers report no other stage.
+            fn quorum_fill(&self) -> DiskFill {
+                DiskFill::Roomy
             }
 
             /// Whether two messages exist, and can share the syncs of an erasure. It reads no block.

@@ -276,10 +276,11 @@ impl Servers {
         (server.log_trust, server.liveness) = start_log_trust(&server.disk, &server.log, now, &mut self.rng);
     }
 
-    /// Lets all servers know that one lacks the reserve of its disk, as its server heartbeats would.
+    /// Lets all servers know that one lacks the reserve of its disk, and whether it is full, as its server heartbeats would.
     pub(crate) fn report_lack_of_space(&mut self, at: usize) {
         let full = self.all[at].id();
-        let eligibility = raft_group::LeaderEligibility { avoids_leadership: false, lacks_space: true };
+        let is_full = self.all[at].room.fill == store::DiskFill::Full;
+        let eligibility = raft_group::LeaderEligibility { avoids_leadership: false, lacks_space: true, is_full };
         for server in &mut self.all {
             server.liveness.set_eligibility(full, eligibility);
         }

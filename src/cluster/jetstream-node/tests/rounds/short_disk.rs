@@ -29,7 +29,7 @@ fn bucket(replicas: usize) -> Run {
 
 impl Run {
     fn set_fill(&mut self, at: usize, fill: DiskFill) {
-        self.servers.all[at].room = DiskRoom { fill, left_bytes: 1 << 20 };
+        self.servers.all[at].room = DiskRoom { fill, left_bytes: 8 << 20 };
     }
 
     /// Returns the code of the error, or 0.
@@ -41,6 +41,16 @@ impl Run {
         let (_, ack) = self.take("put.").pop().expect("a response");
         let ack: serde_json::Value = serde_json::from_slice(&ack.payload).expect("it is JSON");
         ack["error"]["err_code"].as_u64().unwrap_or(0)
+    }
+
+    fn purge_all(&mut self) {
+        let leader = self.servers.leader().expect("the stream runs");
+        let purged = self.servers.call(leader, |runner, shell| {
+            runner.change(shell, |stream, context| stream.purge(&PurgeRequest::default(), context).is_ok())
+        });
+        assert!(purged.expect("it leads").0);
+        self.servers.advance(leader);
+        self.servers.pass(Duration::from_secs(1));
     }
 
     fn block_bytes(&self, at: usize) -> usize {
@@ -96,12 +106,7 @@ fn a_follower_without_space_stores_a_purge_but_no_message_that_the_quorum_has() 
     assert_eq!(run.messages_on(follower), 1);
 
     run.set_fill(follower, DiskFill::LastQuarter);
-    let purged = run.servers.call(leader, |runner, shell| {
-        runner.change(shell, |stream, context| stream.purge(&PurgeRequest::default(), context).is_ok())
-    });
-    assert!(purged.expect("it leads").0);
-    run.servers.advance(leader);
-    run.servers.pass(Duration::from_secs(1));
+    run.purge_all();
     assert_eq!(run.messages_on(follower), 0);
 
     assert_eq!(run.put(0, "", VALUE_LEN), 0);
@@ -110,6 +115,46 @@ fn a_follower_without_space_stores_a_purge_but_no_message_that_the_quorum_has() 
     run.set_fill(follower, DiskFill::Roomy);
     run.servers.recover();
     assert_eq!(run.messages_on(follower), 1);
+}
+
+#[test]
+fn a_leader_with_space_accepts_no_marker_that_its_quorum_cannot_store() {
+    let mut run = bucket(3);
+    let leader = run.servers.leader().expect("the stream runs");
+    let stages = [(1, DiskFill::Full, 0), (2, DiskFill::LastQuarter, 0), (2, DiskFill::Full, NO_SPACE)];
+    for (step, fill, code) in stages {
+        run.set_fill((leader + step) % 3, fill);
+        run.servers.report_lack_of_space((leader + step) % 3);
+        assert_eq!(run.put(0, "KV-Operation: DEL", 0), code, "follower {step} is {fill:?}");
+    }
+}
+
+/// With two replicas, the follower needs the vote of a leader whose log is longer.
+#[test]
+fn a_purge_does_not_wait_for_a_message_that_the_quorum_has_no_space_for() {
+    for replicas in [2, 3] {
+        let mut run = bucket(replicas);
+        assert_eq!(run.put(0, "", VALUE_LEN), 0);
+        let leader = run.servers.leader().expect("the stream runs");
+        let followers = Vec::from_iter((0..replicas).filter(|at| *at != leader));
+        for &at in &followers {
+            run.servers.all[at].room = DiskRoom { fill: DiskFill::Full, left_bytes: 1 << 20 };
+        }
+        // The leader accepts the message before the server heartbeats arrive.
+        run.send(InputKind::Publish, ["s.a.1", "put.", ""], &[b'x'; 5000]);
+        run.servers.advance(leader);
+        for &at in &followers {
+            run.servers.report_lack_of_space(at);
+        }
+        run.servers.pass(Duration::from_secs(6));
+        for at in 0..replicas {
+            assert_eq!(run.messages_on(at), 1, "the acknowledged message stays");
+        }
+        run.purge_all();
+        for at in 0..replicas {
+            assert_eq!(run.messages_on(at), 0, "{replicas} replicas");
+        }
+    }
 }
 
 #[test]

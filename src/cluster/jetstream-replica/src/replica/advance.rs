@@ -65,12 +65,14 @@ impl StreamReplica {
             // The timers of the stream store messages too, and may be all that happens.
             self.review_space(servers, context.now.mono);
         }
+        let disk_room = context.environment.disk_room();
+        self.review_disks(disk_room, raft_context)?;
         let delivered = self.lead(was_holding, context)?;
         let mut has_changed = self.drain(servers, context)?;
         self.review_lag(servers, context);
         self.record_activity(context.now.mono);
         // Last, because any read may have found damage.
-        has_changed |= self.sync_stores(servers, context.environment.disk_room(), context.now.mono);
+        has_changed |= self.sync_stores(servers, disk_room, context.now.mono);
         if let Some(leader) = self.contents.leader() {
             leader.report(&mut self.outputs);
         }

@@ -1,54 +1,84 @@
 //! What a replica does when its own disk, or those of its quorum, are nearly full.
 //!
 //! A leader whose quorum lacks space accepts only what frees some, and its followers must store that. While a quorum has space, the
-//! leader accepts everything, so a follower without space has to fall behind.
+//! leader accepts everything, so a follower without space has to fall behind. `full_disks` in `raft-group` covers a quorum that has no
+//! space for any message.
 
 use clock::Moment;
-use raft_group::{Body, Entry, HostInput, Liveness, Message, Payload, RaftContext, RaftMessage};
+use jetstream::StreamContext;
+use raft_group::{Body, Entry, HostInput, Liveness, Member, Message, Payload, RaftContext, RaftMessage};
 use store::{DiskFill, DiskRoom};
 
 use super::StreamReplica;
-use crate::{Change, StreamEntry};
+use crate::{Change, LocalFault, StreamEntry};
 
 /// A follower that receives more committed entries at once has fallen behind. With fewer, it was only slower than the quorum.
-const BACKLOG_BYTES_MIN: usize = 256 << 10;
+const BACKLOG_BYTES_MIN: u64 = 256 << 10;
 
 impl StreamReplica {
     /// Whether an input may be [handled](Self::handle_host). If not, the caller drops it, and the leader sends it again later.
-    pub fn has_room_for(&self, input: &HostInput, room: DiskRoom, servers: &Liveness, now: Moment) -> bool {
-        if room.fill < DiskFill::LastQuarter || self.is_in_memory() {
-            return true;
-        }
+    pub fn take_room_for(&mut self, input: &HostInput, servers: &Liveness, context: &StreamContext<'_>) -> bool {
         let HostInput::Message(leader, Message::Raft(RaftMessage { body: Body::Append { entries, commit, .. }, .. })) =
             input
         else {
             return true;
         };
+        if self.is_in_memory() {
+            return true;
+        }
+        // A flood can bring more than the spare file holds before the first write fails, so these bytes cause measurements too.
+        let bytes = bytes_of(entries.iter());
+        if context.environment.disk_fill_for(bytes) < DiskFill::LastQuarter {
+            return true;
+        }
         // Purges, deletions and acknowledgements may be what frees this disk.
         if !entries.iter().any(stores_message) {
             return true;
         }
-        let Some(group) = self.group() else { return false };
-        if group.has_space(*leader, RaftContext { now, servers }) {
+        let Some(group) = self.group_mut() else { return false };
+        if group.has_space(*leader, RaftContext { now: context.now.mono, servers }) {
             return false;
         }
         // The leader may have accepted these messages before it learned of the lack. No purge can commit before they do.
-        let committed = entries.iter().filter(|entry| entry.point.index <= *commit);
-        if committed.map(|entry| data_of(entry).len()).sum::<usize>() < BACKLOG_BYTES_MIN {
-            return true;
+        let is_behind = bytes_of(entries.iter().filter(|entry| entry.point.index <= *commit)) >= BACKLOG_BYTES_MIN;
+        let is_other = |member: &Member| member.server != servers.server() && servers.is_live(member.server);
+        if is_behind && group.membership().has_quorum(is_other) {
+            return false;
         }
-        !group.membership().has_quorum(|member| member.server != servers.server() && servers.is_live(member.server))
+        group.promise_space(bytes, context.environment.disk_room().left_bytes)
+    }
+
+    /// Does what full disks call for, after the committed entries are applied.
+    pub(super) fn review_disks(&mut self, room: DiskRoom, context: RaftContext<'_>) -> Result<(), LocalFault> {
+        if self.is_in_memory() {
+            return Ok(());
+        }
+        if room.fill >= DiskFill::LastQuarter
+            && let Some(applied) = self.contents.applied_mut()
+        {
+            // No measurement shows the messages that wait in the store's buffer.
+            applied.store_mut().flush()?;
+        }
+        if let Some(group) = self.group_mut() {
+            group.review_disks(context);
+        }
+        Ok(())
     }
 
     /// Lets the stream of a leader know whether this server or its quorum lacks space.
     pub(super) fn review_space(&mut self, servers: &Liveness, now: Moment) {
         let context = RaftContext { now, servers };
-        let lacks_space = self.group().is_some_and(|group| !group.has_space(servers.server(), context));
-        let has_lacked = std::mem::replace(&mut self.lacks_space, lacks_space);
-        if (lacks_space || has_lacked)
+        let fill = match self.group() {
+            Some(group) if group.has_space(servers.server(), context) => DiskFill::Roomy,
+            Some(group) if group.is_quorum_full(context) => DiskFill::Full,
+            Some(_) => DiskFill::Reserve,
+            None => DiskFill::Roomy,
+        };
+        let has_lacked = std::mem::replace(&mut self.lacks_space, fill != DiskFill::Roomy);
+        if (self.lacks_space || has_lacked)
             && let Some(leader) = self.contents.leader()
         {
-            leader.store().set_quorum_lacks_space(lacks_space);
+            leader.store().set_quorum_fill(fill);
         }
     }
 }
@@ -57,6 +87,10 @@ impl StreamReplica {
 pub fn adds_messages(message: &Message) -> bool {
     let Message::Raft(RaftMessage { body: Body::Append { entries, .. }, .. }) = message else { return false };
     entries.iter().any(stores_message)
+}
+
+fn bytes_of<'a>(entries: impl Iterator<Item = &'a Entry>) -> u64 {
+    entries.map(|entry| data_of(entry).len() as u64).sum()
 }
 
 fn data_of(entry: &Entry) -> &[u8] {

@@ -13,6 +13,7 @@ use raft::{Progress, ProgressState};
 use super::LastCopy;
 use super::catch_up::CatchUp;
 use super::driver::Driver;
+use super::full_disks::Stall;
 use super::history::Histories;
 use super::reconfigure::{last_voter, next_membership};
 use super::timeline::Timeline;
@@ -54,6 +55,7 @@ pub(super) struct RaftLeader {
     pub(super) catch_up: CatchUp,
     pub(super) histories: Histories,
     pub(super) timeline: Timeline,
+    pub(super) stall: Stall,
     /// [`Self::first_needed`] at the last review.
     pub(super) needed: LogIndex,
     /// Peers that have asked to join, at most one for each desired server.
@@ -106,6 +108,7 @@ impl RaftLeader {
             catch_up: CatchUp::default(),
             histories: Histories::new(driver),
             timeline: Timeline::default(),
+            stall: Stall::default(),
             needed: 0,
             joiners: Vec::new(),
             absent: Vec::new(),
@@ -216,6 +219,7 @@ impl RaftLeader {
     }
 
     pub(super) fn handle_tick(&mut self, driver: &Driver) {
+        self.stall.handle_tick(driver, self.recent_commits[1]);
         self.goal = driver.committed();
         self.recent_commits = [self.recent_commits[1], self.goal];
         self.late_goal_ticks = (self.late_goal_ticks + 1) % LAG_TICKS_MAX;
@@ -225,6 +229,7 @@ impl RaftLeader {
     }
 
     pub(super) fn handle_idle(&mut self, driver: &Driver) {
+        self.stall.handle_idle();
         self.recent_commits = [driver.committed(); 2];
         self.late_goal = driver.committed();
         self.late_goal_ticks = 0;

@@ -3,6 +3,7 @@
 mod catch_up;
 mod driver;
 mod election;
+mod full_disks;
 mod history;
 mod leader;
 mod reconfigure;
@@ -21,6 +22,7 @@ use clock::{Moment, Rng};
 
 use self::driver::{Driver, ELECTION_TICKS};
 use self::election::Election;
+use self::full_disks::Promise;
 use self::history::{OTHER_HISTORY, skip_forgotten_terms};
 use self::leader::{RaftLeader, wake_followers};
 pub use self::timeline::{Commits, Lag};
@@ -126,6 +128,7 @@ pub struct RaftGroup {
     fetched: Option<Box<RaftSnapshot>>,
     /// Whether the store has content that does not belong to this log.
     needs_snapshot: bool,
+    promise: Option<Box<Promise>>,
     last_copy: LastCopy,
     is_taking_over: bool,
 }
@@ -171,7 +174,7 @@ impl RaftGroup {
     pub fn check_accepting(&self, context: RaftContext<'_>) -> Result<(), Refusal> {
         self.check_serving(context)?;
         let settings = &self.driver.settings;
-        let in_flight = self.driver.bytes_after(self.driver.applied());
+        let in_flight = self.bytes_in_flight();
         if self.serving()?.is_handing_over() && !Bug::AcceptsDuringTransfer.is_on() {
             Err(Refusal::Transferring)
         } else if in_flight > settings.window_bytes_max || (in_flight > 0 && settings.budget.causes_excess()) {
@@ -198,25 +201,6 @@ impl RaftGroup {
     /// Returns the last entry of the log.
     pub fn last_index(&self) -> LogIndex {
         self.driver.last()
-    }
-
-    /// Returns the lowest term above `term` of which the log has an entry, or at which it starts.
-    pub fn term_after(&self, term: Term) -> Option<Term> {
-        let log = &self.driver.node.raft.raft_log;
-        let mut found = None;
-        let mut low = log.first_index() - 1;
-        let mut high = log.last_index() + 1;
-        while low < high {
-            let middle = low + (high - low) / 2;
-            match log.term(middle).ok().filter(|other| *other > term) {
-                Some(later) => {
-                    found = Some(later);
-                    high = middle;
-                }
-                None => low = middle + 1,
-            }
-        }
-        found
     }
 
     /// Returns the last entry that is applied, or waits as an output.
@@ -255,15 +239,6 @@ impl RaftGroup {
     /// Sets what the group waits for before it shrinks to one voter.
     pub fn set_last_copy(&mut self, last_copy: LastCopy) {
         self.last_copy = last_copy;
-    }
-
-    /// Whether the leader's server and a quorum have the disk space for new messages. Deletions need none.
-    pub fn has_space(&self, leader: ServerId, context: RaftContext<'_>) -> bool {
-        let servers = context.servers;
-        let membership = &self.driver.membership;
-        let is_low = |member: &Member| servers.lacks_space(member.server);
-        !membership.members.iter().any(is_low)
-            || !servers.lacks_space(leader) && membership.has_quorum(|it| !is_low(it) && context.is_live(it.server))
     }
 
     /// Frees the buffers that only a busy group needs.
@@ -452,6 +427,7 @@ impl RaftGroup {
             reads: 0,
             fetched: None,
             needs_snapshot,
+            promise: None,
             last_copy: LastCopy::default(),
             is_taking_over: false,
         }
@@ -487,7 +463,7 @@ impl RaftGroup {
         self.driver.outputs.drain(..)
     }
 
-    pub(crate) fn handle_raft(&mut self, context: RaftContext<'_>, server: ServerId, message: RaftMessage) {
+    pub(crate) fn handle_raft(&mut self, context: RaftContext<'_>, server: ServerId, mut message: RaftMessage) {
         let is_shed = matches!(message.body, Body::Append { .. }) && self.driver.is_backlogged();
         if is_shed || !self.is_plausible(&message) || !self.driver.record_sender(message.from, server) {
             return;
@@ -539,6 +515,7 @@ impl RaftGroup {
         }
         let is_pre_vote = matches!(message.body, Body::Vote { is_pre_vote: true, .. });
         let was_pre_candidate = self.driver.node.raft.state == raft::StateRole::PreCandidate;
+        self.excuse_shorter_log(&mut message);
         // It fails only for responses from peers that are no longer members.
         let _ = self.driver.node.step(translate::to_raft(message));
         if is_pre_vote && was_pre_candidate && self.driver.node.raft.state == raft::StateRole::Candidate {

@@ -244,8 +244,8 @@ impl<L: Link> NodeCore<L> {
         self.effects.push(NodeEffect::HeartbeatDue);
     }
 
-    /// Takes the free space of the log's disk, whether that is less than the reserve, and how many more files it can have if there is
-    /// such a limit.
+    /// Takes the space that messages may still take on the log's disk, whether less than the reserve is free, and how many more files
+    /// the disk can have if there is such a limit.
     pub fn handle_space(&mut self, space: DiskSpace, lacks_reserve: bool, free_inodes: Option<u64>) {
         let health = &mut self.health;
         let before = health.monitor.eligibility();

@@ -63,7 +63,7 @@ pub struct ServerState {
     pub lacks_space: bool,
     /// Its log has failed; it counts as offline.
     pub has_failed: bool,
-    /// The free space on its disk.
+    /// See [`ServerStats::free_bytes`].
     pub free_bytes: u64,
     /// The duration of the last sync of its Raft log, or of an operation that hangs; zero while it is idle.
     pub sync_latency: Duration,

@@ -90,7 +90,7 @@ fn the_bytes_of_the_figures_in_a_heartbeat_stay() {
         time: Timestamp::from_nanos(3),
         free_bytes: 4,
         sync_latency: Duration::from_micros(5),
-        eligibility: LeaderEligibility { avoids_leadership: true, lacks_space: false },
+        eligibility: LeaderEligibility { avoids_leadership: true, lacks_space: false, is_full: false },
         is_draining: true,
         has_failed: false,
         usage: Some("u".into()),

@@ -406,7 +406,16 @@ impl StreamOwner {
     ) -> Option<T> {
         disk::assert_may_wait();
         let _calling = self.callers.enter();
-        let acted = self.use_claim(self.running.lock(), batch, |runner, shell| {
+        self.command_claimed(self.running.lock(), batch, act)
+    }
+
+    fn command_claimed<T>(
+        &self,
+        running: MutexGuard<'_, Running>,
+        batch: &mut Batch,
+        act: impl FnOnce(&mut StreamRunner, &mut Shell<'_>) -> T,
+    ) -> Option<T> {
+        let acted = self.use_claim(running, batch, |runner, shell| {
             self.has_rest.store(false, Ordering::Relaxed);
             shell.feed(runner);
             (act(runner, shell), shell.run_rounds(runner, ROUNDS_MAX, true))
@@ -607,17 +616,33 @@ impl StreamOwner {
         if let Err(error) = self.context.journal.flush() {
             tracing::warn!("Cannot sync the files of new streams and consumers: {error}");
         }
-        let _turn = self.context.disk_reserve.take_turn();
+        let reserve = &self.context.disk_reserve;
         let clock = &self.context.clock;
         let mut next = Some(MaintenanceStep::first(is_checkpoint));
         while let Some(step) = next {
+            let calling = self.callers.enter();
+            let (running, turn) = reserve.take_turn(
+                |limit| match limit {
+                    Some(limit) => self.running.try_lock_for(limit),
+                    None => Some(self.running.lock()),
+                },
+                |running| {
+                    self.use_claim(running, batch, |_, _| ((), Round::Done));
+                    batch.flush();
+                },
+            );
             batch.begin(clock.now());
-            let job = self.command(batch, |runner, shell| {
+            let job = self.command_claimed(running, batch, |runner, shell| {
                 let end = shell.context().now.mono + MAINTENANCE_SPAN_MAX;
                 shell.is_maintaining = true;
                 runner.maintain(step, || clock.mono() < end, shell)
             });
+            drop(calling);
             next = job.flatten().and_then(|job| self.use_files(|| job.run()));
+            if turn.is_some() && next.is_some() {
+                // The job may have copied a block, whose old file stays until the next step. Other streams can come first.
+                reserve.measure();
+            }
         }
         if let Some(running) = self.running.try_lock() {
             self.use_claim(running, batch, |_, shell| (shell.release_buffers(), Round::Done));
