@@ -26,6 +26,27 @@ const AFTER_HELP: &str = "Exit status:
   4  a check found a problem    9  some operations failed, or data is missing
   130/143  ended by a signal    141  broken pipe
 
+Data in use:
+  Reading takes no job from a work queue, and sends no old message to subscribers.
+  With status 0, an export, copy or list has all that existed while the command ran.
+  Only a backup is a snapshot of one moment. A command that knows of missing or doubled
+  data refuses to start, or does the rest, warns even with --quiet, and exits with 9.
+  A failure leaves the old state, or says what is done and what is unknown. After a
+  timeout, the server may still make the change.
+
+Slow networks:
+  For JetStream requests, --timeout does not count while a response is arriving, and an
+  upload gets the time that it needs at 64 kbit/s. A command that reads messages waits
+  20 s for a lost server or leader.
+
+Local files:
+  A file is replaced completely or not at all, so the disk needs room for both versions.
+  It keeps its mode, owner and ACL, but no other extended attributes. Credentials,
+  contexts and audit archives become private if every user could read them. A crash can
+  damage a file that has to be overwritten: one with several hard links, a mount point,
+  one of another owner, or one in a directory that you cannot write. Only a killed
+  command leaves a temporary file, named .nats-rs-*.
+
 Contexts, connection flags and NATS_* variables are those of the official nats tool.
 Called through a link named nats, this program behaves as that tool.";
 

@@ -23,6 +23,8 @@ const CURVE_SEED: &str = "SX";
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// Create a key and print its seed, which is the secret
+    ///
+    /// --output-file keeps an earlier seed in the private file FILE.old, then in FILE.old.2 and so on.
     Gen(GenArgs),
     /// Print the public key of a seed, for the server's configuration
     Show(ShowArgs),

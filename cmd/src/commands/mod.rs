@@ -39,6 +39,8 @@ pub(crate) enum Command {
     #[command(name = "pub", visible_alias = "publish")]
     Publish(publish::Args),
     /// Subscribe and print messages
+    ///
+    /// With --stream, it continues after a broken connection, and fails if the stream is deleted and created again.
     #[command(name = "sub", visible_alias = "subscribe")]
     Subscribe(Box<subscribe::Args>),
     /// Send requests and print the replies
@@ -88,6 +90,12 @@ pub(crate) enum Command {
     #[command(subcommand)]
     Kv(kv::Command),
     /// Manage object stores
+    ///
+    /// Give object stores different names on the two sides of a leafnode connection. Their subjects cross it whatever
+    /// the domain or API prefix, so a second store of the same name would get your changes too.
+    ///
+    /// A command that finds such a store exits with 8. It can only find one if you may publish on '_INBOX.>', and all
+    /// servers are nats-rs, or nats-server 2.11 or later. Without that permission, the server logs one violation.
     #[command(subcommand, visible_alias = "obj")]
     Object(object::Command),
     /// Read and change distributed counters

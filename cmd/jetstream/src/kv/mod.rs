@@ -54,24 +54,42 @@ pub enum Command {
     /// Show the history of a key
     History(history::Args),
     /// Restore an earlier value of a key, or all keys as of a time
+    ///
+    /// It exits with 9 if it cannot rule out that keys are missing.
     Revert(revert::Args),
     /// Show a bucket
     #[command(visible_aliases = ["view", "status"])]
     Info(info::Args),
     /// Watch changes live
+    ///
+    /// It continues after a broken connection, and fails if the bucket is deleted and created again.
     Watch(watch::Args),
     /// List the buckets, or the keys of one
+    ///
+    /// Each key is listed once, even if it changes meanwhile.
     #[command(visible_alias = "list")]
     Ls(ls::Args),
     /// Remove delete markers of old deleted keys
     Compact(compact::Args),
     /// Export the entries of a bucket as JSON lines
+    ///
+    /// Each key is exported once, even if it changes meanwhile. The values are not all from the same moment; for that,
+    /// make a backup.
     Export(export::Args),
     /// Import exported entries
+    ///
+    /// --keep-existing also keeps the keys that applications write during the import.
+    ///
+    /// The command reads all its input before it writes, and keeps what exceeds 16 MiB in $TMPDIR.
     Import(import::Args),
     /// Compare two buckets, also of different servers
     Diff(diff::Args),
     /// Copy keys and values from one bucket to another
+    ///
+    /// It does not overwrite a key that an application writes meanwhile, but names it and exits with 8. The TTLs of
+    /// keys start again in the destination. It refuses a destination in which they would never expire.
+    ///
+    /// It reads all its input before it writes, and keeps what exceeds 16 MiB in $TMPDIR.
     Sync(sync::Args),
 }
 

@@ -96,13 +96,45 @@ pub enum Command {
     /// Graph message rates and counts
     Graph(graph::Args),
     /// Export messages as JSON lines
+    ///
+    /// It ends at the message that was the last one when it started. In a bucket, it reads further until it has a
+    /// message for every subject, so its last lines may be out of order.
+    ///
+    /// --file writes a new file directly, so that --resume can continue after its last line, or after the sequence in
+    /// that line's field resume_after. A resumed export exits with 8 if the stream was deleted and created again, and
+    /// with 9 if the stream no longer has the next messages.
     Export(export::Args),
     /// Import exported messages
+    ///
+    /// Use --dedup from the first run on, so that a second run stores no message twice. If the import fails, it names
+    /// the line after which to resume, and the lines whose outcome is unknown.
     Import(import::Args),
     /// Search message bodies and headers
+    ///
+    /// It ends at the message that was the last one when it started. In a bucket, it reads further until it has a
+    /// message for every subject, so its last lines may be out of order.
     #[command(visible_alias = "grep")]
     Search(Box<search::Args>),
     /// Create a stream with the configuration and messages of another one
+    ///
+    /// The copy keeps sequences and times, and is removed if the command cannot finish. The command refuses a copy that
+    /// does not fit into the account's limits.
+    ///
+    /// With --to-context, and for a work queue, it publishes the messages again. They get new sequences and times, and
+    /// lose a Nats-Msg-Id that an earlier message has. No subscriber receives them. This needs the permission to
+    /// publish on '_INBOX.>', and does not work through an imported API; use a backup then.
+    ///
+    /// A work queue keeps its jobs, and the copy has them too. It cannot be cloned with --follow, which would take them
+    /// away.
+    ///
+    /// A stream with interest retention that has messages gets a copy with limits retention. Add the consumers, and
+    /// then run 'nats-rs stream edit --retention interest'.
+    ///
+    /// The copy of a mirror does not follow its origin. Sources in the same account and domain continue in the copy,
+    /// unless they read a work queue or have a named consumer, or the messages are published again. A copy republishes
+    /// only later messages, and none with --follow or with sources.
+    ///
+    /// Counters cannot be cloned. To get their totals, create a stream with --source and --allow-counter.
     Clone(Box<clone::Args>),
     /// Republish dead letters, or messages that exceeded a consumer's delivery limit
     ///
@@ -111,6 +143,8 @@ pub enum Command {
     ///
     /// Each message has an ID (Nats-Msg-Id) made of its stream, sequence and time, so the command can be repeated
     /// safely: within the duplicate window, the stream stores nothing twice.
+    ///
+    /// It reads all its input before it writes, and keeps what exceeds 16 MiB in $TMPDIR.
     Redrive(redrive::Args),
     /// Check replicas, sources and mirror of a stream, and optionally hash its messages
     Check(check::Args),
@@ -125,6 +159,9 @@ pub enum Command {
     /// Restore a stream from a backup
     Restore(Box<backup::RestoreArgs>),
     /// Print messages; select them by subject, sequence or time
+    ///
+    /// It ends at the message that was the last one when it started. In a bucket, it reads further until it has a
+    /// message for every subject, so its last lines may be out of order.
     Cat(cat::Args),
 }
 
