@@ -37,7 +37,7 @@ use clock::Rng;
 use super::RaftGroup;
 use super::driver::Driver;
 use crate::codec::COUNTER_MAX;
-use crate::ids::{Incarnation, LogIndex, LogPoint, PeerId, ServerId, StreamId};
+use crate::ids::{Incarnation, LogIndex, LogPoint, PeerId, ServerId, StreamId, Term};
 use crate::log_trust::DataLossCause;
 use crate::membership::Member;
 use crate::message::{Body, Message, RaftMessage};
@@ -120,6 +120,25 @@ impl Histories {
 }
 
 impl RaftGroup {
+    /// Returns the lowest term above `term` of which the log has an entry, or at which it starts.
+    pub fn term_after(&self, term: Term) -> Option<Term> {
+        let log = &self.driver.node.raft.raft_log;
+        let mut found = None;
+        let mut low = log.first_index() - 1;
+        let mut high = log.last_index() + 1;
+        while low < high {
+            let middle = low + (high - low) / 2;
+            match log.term(middle).ok().filter(|other| *other > term) {
+                Some(later) => {
+                    found = Some(later);
+                    high = middle;
+                }
+                None => low = middle + 1,
+            }
+        }
+        found
+    }
+
     /// Handles a message of the current or a later term if it shows a conflict. Returns whether it does; the raft crate must
     /// not see it then.
     pub(super) fn handle_conflict(&mut self, server: ServerId, message: &RaftMessage) -> bool {
