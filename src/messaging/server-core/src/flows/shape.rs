@@ -34,6 +34,8 @@ pub(super) struct Shapes {
     shapes: Vec<(Shape, usize)>,
     /// By [`hint_of`], the shape that has last fitted such a subject. It exists once there are two.
     hints: Option<Box<[u8; 256]>>,
+    /// The shape that has fitted the last subject.
+    last: usize,
     misses: usize,
 }
 
@@ -41,8 +43,8 @@ impl Shapes {
     /// Returns the row of a subject.
     #[inline]
     pub(super) fn find(&mut self, subject: &[u8]) -> Option<usize> {
-        let (first, row) = self.shapes.first()?;
-        if first.fits(subject) { Some(*row) } else { self.search(subject) }
+        let (last, row) = self.shapes.get(self.last)?;
+        if last.fits(subject) { Some(*row) } else { self.search(subject) }
     }
 
     #[inline(never)]
@@ -51,10 +53,12 @@ impl Shapes {
         if let Some((shape, row)) = self.shapes.get(usize::from(*hint))
             && shape.fits(subject)
         {
+            self.last = usize::from(*hint);
             return Some(*row);
         }
         let place = self.shapes.iter().position(|(shape, _)| shape.fits(subject))?;
         *hint = u8::try_from(place).unwrap_or_default();
+        self.last = place;
         Some(self.shapes[place].1)
     }
 

@@ -107,7 +107,7 @@ impl Interest {
     /// Puts what `subject` matches into `found`.
     pub fn matches(&self, subject: &[u8], found: &mut Matches) {
         found.remote.clear();
-        found.redirect = self.gateway_replies.get(subject);
+        self.gateway_replies.find(subject, &mut found.redirect);
         let lists = self.lists.read();
         lists.local.match_into(subject, found);
         if let Some(remote) = &lists.remote {

@@ -152,6 +152,15 @@ impl GatewayReplies {
         self.redirects.lock().by_reply.get(reply).copied()
     }
 
+    /// [`Self::get`] for each message without a cached match. Copying a returned `None` of this size would stall the processor.
+    #[inline]
+    pub(crate) fn find(&self, reply: &[u8], found: &mut Option<Redirect>) {
+        *found = None;
+        if self.has_redirects.load(Ordering::Acquire) {
+            *found = self.get(reply);
+        }
+    }
+
     /// Forgets prefixes that have expired, and frees the tables after the last one.
     pub(crate) fn sweep(&self, now: Moment) {
         let mut redirects = self.redirects.lock();

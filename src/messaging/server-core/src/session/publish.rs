@@ -354,22 +354,24 @@ impl ClientSession {
         let shard = Shard::of(message.subject);
         let generation = account.interest.generation(shard);
         let mut matches = std::mem::take(&mut batch.matches);
-        matches.clear();
         account.interest.matches(message.subject, &mut matches);
-        let allowed = self.may_publish_uncached(message.subject);
         let mut delivered = deliver(batch, &from, message, &matches);
         let is_answer = message.subject.starts_with(REPLY_PREFIX);
         if is_answer {
             delivered |= send_answer(batch, &from, message);
         }
+        let mut comes_again = false;
         if let Some(cache) = &mut self.cache {
             cache.count(counting, message.subject, outcome_of(delivered, &matches));
-            if allowed && !is_answer && self.view.settings.has_match_cache && cache.comes_again(message.subject) {
-                let receivers = Receivers::new(Arc::new(std::mem::take(&mut matches)));
-                let mappings = self.identity.mappings.as_ref().map(|entry| entry.mappings());
-                let is_mapped = mappings.is_some_and(|mappings| mappings.concern(message.subject));
-                cache.insert(message.subject, Known { shard, generation, allowed, is_mapped, receivers }, delivered);
-            }
+            comes_again = !is_answer && self.view.settings.has_match_cache && cache.comes_again(message.subject);
+        }
+        // A reply permit or a reading role may have let the message pass. Neither holds for the next one.
+        if comes_again && self.may_publish_uncached(message.subject) {
+            let receivers = Receivers::new(Arc::new(std::mem::take(&mut matches)));
+            let mappings = self.identity.mappings.as_ref().map(|entry| entry.mappings());
+            let is_mapped = mappings.is_some_and(|mappings| mappings.concern(message.subject));
+            let known = Known { shard, generation, allowed: true, is_mapped, receivers };
+            self.create_cache(batch, account).insert(message.subject, known, delivered);
         }
         matches.clear();
         batch.matches = matches;
