@@ -46,6 +46,7 @@ pub use outputs::{OutputMessage, Outputs};
 pub use step_pace::STEP_PAUSE;
 pub use stream::count_ahead::{CountAhead, Counted};
 pub use stream::from_memory::{FromMemory, Need};
+pub use stream::limit_steps::{LimitStep, LimitSteps};
 pub use stream::long_gets::{LongGet, LongGets};
 pub use stream::maintenance::log_surplus;
 pub use stream::purge_steps::PurgeSteps;

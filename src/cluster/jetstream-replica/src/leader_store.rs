@@ -253,6 +253,8 @@ impl StreamStore for LeaderStore {
         fn multi_last(&mut self, filters: &[Filter], to: u64, results_max: usize) -> Result<Vec<u64>>;
         fn find_lasts(&mut self, steps: &mut store::LastSteps, results_max: usize) -> Result<bool>;
         fn seq_from_time(&mut self, time: Timestamp) -> Result<u64>;
+        fn expiry_step_end(&mut self, now: Timestamp, step: store::ExpiryStep) -> Result<Timestamp>;
+        fn next_surplus(&mut self, search: &mut store::SurplusSearch, msgs_max: u64) -> Result<Option<store::Surplus>>;
         fn filtered_state(&mut self, filters: &[Filter], from: u64) -> Result<FilteredState>;
         fn count_matches(&mut self, filters: &[Filter], from: u64) -> Result<u64>;
         fn is_count_costly(&mut self, filters: &[Filter], from: u64, subjects_max: usize) -> Result<bool>;
@@ -272,6 +274,7 @@ impl StreamStore for LeaderStore {
         fn hold_messages(&mut self) -> Result<HeldMessages>;
         fn keep_next_block(&mut self, held: &HeldMessages);
         ref fn cache_state(&self) -> store::CacheState;
+        ref fn times(&self) -> (Timestamp, Timestamp);
         ref fn is_stored(&self, seq: u64) -> bool;
         ref fn next_stored_by(&self, filters: &[Filter], from: u64) -> Option<(u64, Timestamp)>;
         ref fn schedules(&self) -> Schedules;

@@ -86,7 +86,7 @@ impl Cursor {
                 Some(time) if filters.is_empty() => store.seq_from_time(time)?,
                 // Observed: nats-server 2.15.1 starts at the first match of the stream, unless that is its last message.
                 Some(time) => {
-                    let first_match = store.filtered_state(filters, 1)?.first_seq;
+                    let first_match = store.first_match(filters, 1, u64::MAX)?.unwrap_or(0);
                     store.seq_from_time(time)?.max(if first_match < state.last_seq { first_match } else { 0 })
                 }
                 None => state.last_seq + 1,

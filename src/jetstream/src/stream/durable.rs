@@ -71,14 +71,12 @@ impl Stream {
             self.publishing.schedules.next_deadline(self.durable_seq, now.wall).map(|due_at| (due_at, "schedule"));
         // Ids are forgotten by the second, so that they don't wake anybody one by one.
         let ids = self.dedupe.next_deadline().map(|due_at| (due_at + IDS_STEP, "message ids"));
-        // What markers replace is gone when they are durable.
-        let expiry = if self.publishing.markers.are_awaited(self.durable_seq, &self.in_flight) {
-            None
-        } else {
-            let expiry = self.rounds.clock.next_expiry(self.store.as_ref(), now);
-            let earliest = if self.rounds.has_expiry_failed { now.wall + RETRY_PAUSE } else { Timestamp::EPOCH };
-            expiry.map(|(due_at, reason)| (due_at.max(earliest), reason))
-        };
+        let expiry = self.rounds.clock.next_expiry(self.store.as_ref(), now).and_then(|(due_at, reason)| {
+            let Some(pace) = &self.rounds.expiry else { return Some((due_at, reason)) };
+            // What markers replace is gone when they are durable.
+            let is_awaited = pace.markers.are_awaited(self.durable_seq, &self.in_flight);
+            (!is_awaited).then(|| (pace.delay(due_at, now.wall), reason))
+        });
         let overdue = self.store.has_overdue_removals().then(|| (now.wall + RETRY_PAUSE, "overdue removals"));
         let upstream = self.sourcing.next_deadline().map(|due_at| (wall(due_at), "upstream"));
         let consumer = self.consumers.next_deadline().map(|due_at| (wall(due_at), "consumer"));

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use clock::Timestamp;
-use store::{Filter, StoredMessage, StreamStore};
+use store::{StoredMessage, StreamStore};
 
 use super::Stream;
 use super::marker::{is_marker, marker_headers};
@@ -15,12 +15,15 @@ impl Stream {
     /// The message goes only when its marker is durable. Otherwise a reader in between, or after a crash, would find a
     /// subject that seems never to have had a message, and a watcher would miss the deletion.
     pub(super) fn expire_messages(&mut self, context: &mut StreamContext<'_>) -> Result<(), store::Error> {
-        if self.publishing.markers.are_awaited(self.durable_seq, &self.in_flight) {
+        let pace = self.rounds.expiry.as_ref();
+        if pace.is_some_and(|pace| pace.markers.are_awaited(self.durable_seq, &self.in_flight)) {
             return Ok(());
         }
         let expired = self.remove_expired(context);
         self.handle_removed(context);
-        self.rounds.has_expiry_failed = expired.is_err();
+        if expired.is_err() || self.rounds.expiry.is_some() {
+            self.rounds.expiry.get_or_insert_default().has_failed = expired.is_err();
+        }
         let Err(error) = expired else { return Ok(()) };
         // The store reports these once, for as long as they last.
         let is_reported = self.store.lost().read_failure.is_some() || self.store.has_overdue_removals();
@@ -32,14 +35,32 @@ impl Stream {
         if let Some(reason) = self.store.lost().removal_failure.clone() {
             return Err(store::Error::Overdue { reason });
         }
-        if let Some(put_at) = self.publishing.markers.take_put_at() {
+        if let Some(put_at) = self.rounds.expiry.as_mut().and_then(|pace| pace.markers.take_put_at()) {
             // Whatever had expired by then has its marker, or needs none.
             self.store.expire(put_at)?;
         }
         let now = self.rounds.clock.expiry_time(self.store.as_mut(), context);
-        if self.config.subject_delete_marker_ttl.is_zero() || !self.put_markers(now, context)? || self.rounds.are_held()
-        {
-            self.store.expire(now)?;
+        if self.store.next_deadline().is_none_or(|(due_at, _)| now < due_at) {
+            return Ok(());
+        }
+        let consumers = self.consumer_counts().all;
+        let pace = self.rounds.expiry.get_or_insert_default();
+        if pace.is_paused(context.now.wall) {
+            return Ok(());
+        }
+        let end = self.store.expiry_step_end(now, pace.next_step(&self.config, consumers, self.last.seq))?;
+        let has_put = !self.config.subject_delete_marker_ttl.is_zero() && self.put_markers(end, context)?;
+        // A store that holds rounds together removes the messages with their markers.
+        if has_put && !self.rounds.are_held() {
+            self.rounds.expiry.get_or_insert_default().markers.record_put(self.last.seq, end);
+        } else {
+            self.store.expire(end)?;
+        }
+        let pace = self.rounds.expiry.get_or_insert_default();
+        if end < now {
+            pace.record_step(self.last.seq);
+        } else {
+            pace.record_round(context.now.wall);
         }
         Ok(())
     }
@@ -51,20 +72,16 @@ impl Stream {
             return Ok(false);
         }
         let before = self.last.seq;
+        let headers = marker_headers(&self.config);
         for (subject, expiring) in expiring(self.store.as_mut(), &mut self.loaded, now)? {
-            let is_left =
-                self.store.subject_totals(&Filter::new(&subject)).iter().any(|(_, msgs)| *msgs > expiring.msgs);
-            if !expiring.ends_with_marker && !is_left && self.in_flight.count_on(&subject) == 0 {
+            // That includes the messages in flight, which a marker would roll up.
+            let is_left = self.store.occupancy(&subject).on_subject > expiring.msgs;
+            if !expiring.ends_with_marker && !is_left {
                 // Without room, the messages go without a marker: expiry is how a full account gets room again.
-                let _ = self.publish_internal(&subject, &marker_headers(&self.config), b"", expiring.bytes, context);
+                let _ = self.publish_internal(&subject, &headers, b"", expiring.bytes, context);
             }
         }
-        let has_put = self.last.seq > before;
-        // A store that holds rounds together removes the messages with their markers.
-        if has_put && !self.rounds.are_held() {
-            self.publishing.markers.record_put(self.last.seq, now);
-        }
-        Ok(has_put)
+        Ok(self.last.seq > before)
     }
 }
 

@@ -184,12 +184,6 @@ impl InFlight {
         stored.find(|entry| filter.matches(self.subject(entry))).map(|entry| entry.seq)
     }
 
-    /// How many messages in flight there are on a subject.
-    pub(super) fn count_on(&self, subject: &[u8]) -> u64 {
-        let stored = self.entries.iter().filter(|entry| entry.outcome == Outcome::Stored);
-        stored.filter(|entry| self.subject(entry) == subject).count() as u64
-    }
-
     /// Notes that the messages from a sequence on count as never stored.
     pub(super) fn take_back(&mut self, first: u64) {
         self.purge(|seq, _| seq >= first);

@@ -36,6 +36,11 @@ impl Markers {
         self.put_at = Some(now);
     }
 
+    /// Whether [`Self::take_put_at`] has a time.
+    pub(super) fn are_put(&self) -> bool {
+        self.put_at.is_some()
+    }
+
     /// Returns, once, the time up to which expired messages have their markers.
     pub(super) fn take_put_at(&mut self) -> Option<Timestamp> {
         self.put_at.take()

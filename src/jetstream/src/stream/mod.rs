@@ -16,6 +16,7 @@ mod direct_get;
 mod duplicate_sample;
 mod durable;
 mod expiry;
+mod expiry_pace;
 mod fast_batch;
 mod filter_index;
 mod forecast;
@@ -31,6 +32,7 @@ mod ingest_batches;
 mod last_message;
 pub(crate) mod leader;
 mod left_ids;
+pub(crate) mod limit_steps;
 pub(crate) mod long_gets;
 pub(crate) mod maintenance;
 mod marker;
@@ -72,7 +74,6 @@ use duplicate_sample::DuplicateSample;
 use in_flight::{AckText, HeldAcks, InFlight};
 use last_message::LastMessage;
 use left_ids::LeftIds;
-use marker::Markers;
 use postponed::PostponedRequests;
 use rounds::Rounds;
 use rules::Rules;
@@ -151,7 +152,6 @@ struct Publishing {
     atomic: AtomicBatches,
     fast: FastBatches,
     schedules: Schedules,
-    markers: Markers,
 }
 
 impl Stream {

@@ -8,6 +8,7 @@ use std::sync::{Arc, Weak};
 
 use store::{Filter, Position, StreamStore};
 
+use super::expiry_pace::ExpiryPace;
 use super::forecast::Forecast;
 use super::stream_clock::StreamClock;
 
@@ -42,8 +43,8 @@ pub(super) struct Rounds {
     pub(super) replaced_others: Position,
     pub(super) forecast: Option<Box<Forecast>>,
     pub(super) clock: StreamClock,
-    /// Whether the last expiry has failed, so that the next one waits.
-    pub(super) has_expiry_failed: bool,
+    /// Exists once something was due to expire.
+    pub(super) expiry: Option<Box<ExpiryPace>>,
 }
 
 #[derive(Debug, Default)]
@@ -70,7 +71,7 @@ impl Rounds {
             replaced_others: Position::default(),
             forecast: None,
             clock: StreamClock::of(store),
-            has_expiry_failed: false,
+            expiry: None,
         }
     }
 

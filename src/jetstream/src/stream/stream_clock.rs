@@ -195,29 +195,29 @@ impl StreamClock {
 
     /// Returns the time up to which the oldest messages have aged.
     fn aged_to(&mut self, store: &dyn StreamStore, now: Now) -> Timestamp {
-        let state = store.state();
+        let (first_time, last_time) = store.times();
         if let Some(Doubt { phase: Phase::Open(open), .. }) = self.doubt.as_deref_mut() {
-            return open.aged_to(state.first_time, now.mono);
+            return open.aged_to(first_time, now.mono);
         }
         let time = if self.is_trusted { now.wall.max(self.anchor.continued(now.mono)) } else { now.wall };
-        if state.first_time <= time {
+        if first_time <= time {
             return time;
         }
         // The oldest message is from the future. If the origin of a mirror has returned to the right time, messages with right
         // times follow it. By the clock of the oldest, they would all expire at once.
-        let has_origin_returned = state.last_time + TOLERANCE < state.first_time;
+        let has_origin_returned = last_time + TOLERANCE < first_time;
         if has_origin_returned {
             return time;
         }
         // The oldest may be from a right clock that is a little ahead. By the wrong clock of later ones, it would expire at once.
-        let is_only_oldest_near = (state.first_time..state.last_time).contains(&(time + 2 * TOLERANCE));
+        let is_only_oldest_near = (first_time..last_time).contains(&(time + 2 * TOLERANCE));
         if is_only_oldest_near {
             return time;
         }
         // All messages are from the future, and would stay until the wall clock gets there. So they age by the clock that has
         // stamped them. In a mirror, that is the origin's, which the anchor has not followed.
-        if state.last_time > self.anchor.continued(now.mono) + TOLERANCE {
-            self.anchor = Anchor(Now { wall: state.last_time, ..now });
+        if last_time > self.anchor.continued(now.mono) + TOLERANCE {
+            self.anchor = Anchor(Now { wall: last_time, ..now });
             self.is_trusted = false;
         }
         self.anchor.continued(now.mono).max(now.wall)

@@ -67,6 +67,9 @@ impl Stream {
         if self.rounds.are_held() {
             self.store.record_config(&jetstream_api::json::encode(&config));
         }
+        if let Some(pace) = &mut self.rounds.expiry {
+            pace.restart();
+        }
         self.rules = Rules::new(&config);
         self.dedupe.set_window(config.duplicate_window.to_duration());
         let old = std::mem::replace(&mut self.config, Arc::new(config));

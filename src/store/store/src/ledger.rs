@@ -169,11 +169,11 @@ impl Ledger {
         self.messages().iter().map(|(_, subject)| subject)
     }
 
-    /// How many messages are in flight on each subject.
-    pub(crate) fn in_flight_by_subject(&self) -> BTreeMap<Vec<u8>, u64> {
+    /// How many messages are in flight on each subject. It visits all of them, so no loop over messages or subjects may call it.
+    pub(crate) fn in_flight_by_subject(&self) -> BTreeMap<&[u8], u64> {
         let mut counts = BTreeMap::new();
         for subject in self.subjects_in_flight() {
-            *counts.entry(subject.to_vec()).or_default() += 1;
+            *counts.entry(subject).or_default() += 1;
         }
         counts
     }

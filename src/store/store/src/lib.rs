@@ -74,8 +74,10 @@ mod sync_request;
 mod usage;
 
 pub use blocks::catalog::lasts::LastSteps;
+pub use blocks::expiry_step::ExpiryStep;
 pub use blocks::held_messages::{HeldMessages, StoreAccess};
 pub use blocks::rewrite_rule::SHORT_DISK_PARTS;
+pub use blocks::surplus::{Surplus, SurplusSearch};
 pub use blocks::{
     Backing, BlockStore, CacheState, CountSteps, Hold, IdSync, MessageReader, NoBacking, STEP_LEN, Searched, SideFiles,
     StoreMemory, supersedes,

@@ -11,8 +11,10 @@ use store_scan::filter::Filter;
 use crate::blocks::catalog::lasts::LastSteps;
 use crate::blocks::compaction::DeadRecords;
 use crate::blocks::enforcement::Enforcer;
+use crate::blocks::expiry_step::ExpiryStep;
 use crate::blocks::full_disk::FullDisk;
 use crate::blocks::held_messages::HeldMessages;
+use crate::blocks::surplus::{Surplus, SurplusSearch};
 use crate::blocks::{Backing, BlockStore, CacheState, CountSteps, Searched, StoreMemory};
 use crate::config::{Limits, Occupancy, StoreConfig};
 use crate::disk_room::{DiskFill, DiskRoom};
@@ -55,6 +57,22 @@ macro_rules! stream_store {
             /// Returns the sequence and the time of the first match from `from` on. It reads no block: if that message is not in
             /// memory, it returns a later one, or the time by which its block was complete.
             fn next_stored_by(&self, filters: &[Filter], from: u64) -> Option<(u64, Timestamp)>;
+
+            /// The first and the last time of [`StreamStore::state`], which visits all messages in flight to count the subjects.
+            fn times(&self) -> (Timestamp, Timestamp);
+
+            /// Returns the time by which messages expire in the next step of an expiry. It is `now` if the rest is one step.
+            ///
+            /// # Errors
+            /// The disk fails.
+            fn expiry_step_end(&mut self, now: Timestamp, step: ExpiryStep) -> Result<Timestamp>;
+
+            /// Returns messages that lower limits will remove; `None` if the rest is for [`StreamStore::update_config`]. Removing
+            /// them reads about one block, and takes as long as removing `msgs_max` messages with their blocks.
+            ///
+            /// # Errors
+            /// The disk fails; on a replica also [`crate::Error::Missing`].
+            fn next_surplus(&mut self, search: &mut SurplusSearch, msgs_max: u64) -> Result<Option<Surplus>>;
 
             /// How much has been read, and when maintenance could free memory.
             fn cache_state(&self) -> CacheState;
@@ -224,6 +242,21 @@ macro_rules! stream_store {
 
             fn next_stored_by(&self, filters: &[Filter], from: u64) -> Option<(u64, Timestamp)> {
                 self.catalog().next_stored_by(filters, from)
+            }
+
+            fn times(&self) -> (Timestamp, Timestamp) {
+                let (first, last) = self.catalog().visible_edges(&self.ledger);
+                (first.time, last.time)
+            }
+
+            fn expiry_step_end(&mut self, now: Timestamp, step: ExpiryStep) -> Result<Timestamp> {
+                step.end(self, now)
+            }
+
+            fn next_surplus(&mut self, search: &mut SurplusSearch, msgs_max: u64) -> Result<Option<Surplus>> {
+                let surplus = search.step(self, msgs_max)?;
+                self.check_complete()?;
+                Ok(surplus)
             }
 
             fn memory_end(&self, seq: u64) -> Option<u64> {

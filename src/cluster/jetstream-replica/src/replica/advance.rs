@@ -87,9 +87,7 @@ impl StreamReplica {
         let Some((leader, group)) = self.contents.leader().zip(group) else { return Ok(Delivered::Idle) };
         let is_finishing = is_ending || group.is_handing_over();
         let mut delivered = Delivered::Idle;
-        if !group.is_handing_over() {
-            leader.follow_spec(&self.spec, context)?;
-        }
+        let has_stepped = !group.is_handing_over() && leader.follow_spec(&self.spec, context)? == Delivered::More;
         if was_holding || self.lacks_quorum {
             // Acknowledgements have waited with the other messages. They go first, or a timer would redeliver their messages.
             delivered = if group.is_holding() || self.lacks_quorum { Delivered::Idle } else { Delivered::More };
@@ -101,7 +99,7 @@ impl StreamReplica {
             };
         }
         leader.propose(group, self.spec.level, context, is_finishing)?;
-        Ok(delivered)
+        Ok(if has_stepped { Delivered::More } else { delivered })
     }
 
     /// Performs all outputs of the local peer. Returns whether the state or the role has changed.
@@ -298,7 +296,8 @@ impl StreamReplica {
         leader.applied_mut().store_mut().set_allows_gaps(true);
         leader.stream().start_sourcing(context)?;
         leader.applied_mut().store_mut().set_allows_gaps(false);
-        leader.follow_spec(&self.spec, context)?;
+        // A round follows the beginning of a leadership in any case.
+        let _ = leader.follow_spec(&self.spec, context)?;
         leader.stream().resume_releasing();
         leader.remove_surplus(&self.spec.account);
         if is_blank && leader.stream().consumer_counts().all == 0 {

@@ -16,7 +16,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use clock::{Moment, Now, Timestamp};
 use disk::Gathering;
-use jetstream::{Delivered, StreamContext};
+use jetstream::{Delivered, LimitStep, LimitSteps, StreamContext};
 use level::Level;
 use raft_group::{LogPoint, RaftGroup, Refusal};
 use store::Position;
@@ -62,6 +62,8 @@ pub(crate) struct Proposals {
     timer_due: Option<Timestamp>,
     /// The newest version of the configuration that was recorded.
     config_version: Option<u64>,
+    /// The removals that precede the next configuration.
+    limit_steps: Option<Box<LimitSteps>>,
     /// What was reported in this leadership.
     reported_version: Option<u64>,
 }
@@ -83,6 +85,7 @@ impl Proposals {
             pause_end: None,
             timer_due: Some(now),
             config_version,
+            limit_steps: None,
             reported_version: None,
         }
     }
@@ -105,14 +108,31 @@ impl StreamLeader {
     /// Records the configuration of the meta log, unless the stream's log has it or a newer one.
     ///
     /// The first leader always does, so the log does not depend on the configuration with which a replica was created.
-    pub(super) fn follow_spec(&mut self, spec: &StreamSpec, context: &mut StreamContext<'_>) -> Result<(), LocalFault> {
+    /// Lower limits take their [`LimitSteps`] first. [`Delivered::More`] asks for the next one.
+    pub(super) fn follow_spec(
+        &mut self,
+        spec: &StreamSpec,
+        context: &mut StreamContext<'_>,
+    ) -> Result<Delivered, LocalFault> {
         self.store().record_memory_sizes();
-        if self.proposals.config_version < Some(spec.config_version) {
-            self.configure((*spec.config).clone(), spec.config_version, context)?;
-            self.proposals.config_version = Some(spec.config_version);
-            self.proposals.is_urgent = true;
+        if self.proposals.config_version >= Some(spec.config_version) {
+            return Ok(Delivered::Idle);
         }
-        Ok(())
+        let begun = self.proposals.limit_steps.take().filter(|steps| steps.lead_to(&spec.config));
+        let steps = begun.or_else(|| LimitSteps::new(&spec.config, self.stream()).map(Box::new));
+        // No change may precede the first configuration.
+        if let Some(mut steps) = steps.filter(|_| self.proposals.config_version.is_some()) {
+            let step = steps.step(self.stream(), context);
+            if step != LimitStep::Done {
+                self.proposals.limit_steps = Some(steps);
+                self.proposals.is_urgent = true;
+                return Ok(if step == LimitStep::Taken { Delivered::More } else { Delivered::Idle });
+            }
+        }
+        self.configure((*spec.config).clone(), spec.config_version, context)?;
+        self.proposals.config_version = Some(spec.config_version);
+        self.proposals.is_urgent = true;
+        Ok(Delivered::Idle)
     }
 
     /// Runs the stream's timers, and lets its consumers deliver.

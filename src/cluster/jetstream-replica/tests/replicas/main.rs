@@ -11,6 +11,7 @@ mod formats;
 mod healing;
 mod in_flight;
 mod installation;
+mod lower_limits;
 mod model;
 mod picture;
 mod sizes;

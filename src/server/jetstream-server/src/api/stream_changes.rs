@@ -120,12 +120,13 @@ fn update_group(api: &Arc<Api>, account: &Arc<JsAccount>, requests: &[StreamRequ
     }
     let count = begun.len();
     let written = change_files(writes, |write| write?.run(), &ErrorCode::StreamUpdate.because(INTERNAL_FAULT));
-    for ((request, owner, _changing, config, growth), written) in begun.into_iter().zip(written) {
+    for ((request, owner, changing, config, growth), written) in begun.into_iter().zip(written) {
         drop(growth);
         respond::<StreamUpdated>(api, request, batch, |call| {
             if let Some(written) = written.transpose()? {
                 owner.query(call.batch, |runner, _| runner.handle_config_written(written));
             }
+            changing.remove_surplus(owner, &config, call.batch);
             let old = owner.config();
             let updated = owner.command(call.batch, |runner, shell| runner.update(&config, shell));
             let receipt = updated.ok_or_else(|| call.ended())??;

@@ -97,6 +97,17 @@ impl Changing<'_> {
         }
         Ok(())
     }
+
+    /// Takes the [`LimitSteps`](jetstream::LimitSteps) of a standalone stream, between the write of `config` and the update.
+    pub(crate) fn remove_surplus(&self, owner: &StreamOwner, config: &StreamConfig, batch: &mut Batch) {
+        let begin = |stream: &Stream| jetstream::LimitSteps::new(config, stream);
+        let steps = owner.query(batch, |runner, shell| runner.read(shell, begin));
+        let Some(mut steps) = steps.flatten().flatten() else { return };
+        while let Some((jetstream::LimitStep::Taken, _)) = owner.change(batch, |stream, turn| steps.step(stream, turn))
+        {
+            yield_claim(owner, batch);
+        }
+    }
 }
 
 /// A stream, its inbox, and what it needs of the server.
@@ -548,6 +559,9 @@ impl StreamOwner {
         let changing = self.lock_changes();
         let written = changing.write_config(self, batch, |runner, shell| runner.start_following(spec, shell));
         written.map_err(|error| error.description)?;
+        if spec.is_standalone {
+            changing.remove_surplus(self, &spec.config, batch);
+        }
         self.repeat(batch, |runner, shell| runner.follow(spec, shell)).unwrap_or(Ok(()))
     }
 

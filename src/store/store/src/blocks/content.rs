@@ -430,12 +430,6 @@ impl Content {
         self.slots_from(self.place_of(from)).find(|slot| !deleted.contains(slot.seq))
     }
 
-    /// The first message that `is_live` accepts and that was stored at `time` or later. Times grow with sequences.
-    pub(crate) fn first_since(&self, time: Timestamp, is_live: impl Fn(u64) -> bool) -> Option<Slot> {
-        let start = self.offsets.partition_point(|offset| self.time_at(*offset) < time);
-        self.slots_from(start).find(|slot| is_live(slot.seq))
-    }
-
     /// When the first record from `seq` on was stored.
     pub(crate) fn time_of(&self, seq: u64) -> Option<Timestamp> {
         self.offsets.get(self.place_of(seq)).map(|offset| self.time_at(*offset))

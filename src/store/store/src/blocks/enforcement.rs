@@ -23,7 +23,7 @@ use crate::state::{Purge, Purged};
 struct Later {
     msgs: u64,
     bytes: u64,
-    /// Empty unless a subject may have to be trimmed.
+    /// Empty unless a subject may have to be trimmed. One with a single message may be left out.
     by_subject: BTreeMap<Vec<u8>, u64>,
 }
 
@@ -32,7 +32,14 @@ impl Later {
         for (message, subject) in messages.iter() {
             self.msgs += 1;
             self.bytes += message.len;
-            *self.by_subject.entry(subject.to_vec()).or_default() += 1;
+            self.add_on(subject);
+        }
+    }
+
+    fn add_on(&mut self, subject: &[u8]) {
+        match self.by_subject.get_mut(subject) {
+            Some(count) => *count += 1,
+            None => _ = self.by_subject.insert(subject.to_vec(), 1),
         }
     }
 
@@ -259,8 +266,14 @@ impl<'a, B: Backing> Enforcer<'a, B> {
     /// Limits count only durable messages. If a message in flight pushed out an acknowledged one, a crash could lose both.
     fn in_flight(&self, needs_subjects: bool) -> Later {
         let (msgs, bytes) = self.0.ledger.in_flight();
-        let by_subject = if needs_subjects { self.0.ledger.in_flight_by_subject() } else { BTreeMap::new() };
-        Later { msgs, bytes, by_subject }
+        let mut later = Later { msgs, bytes, ..Later::default() };
+        if needs_subjects {
+            // Limits and rollups keep at least one message, so a new key needs no entry.
+            let subjects = self.0.catalog.subjects();
+            let has_others = |subject: &&[u8]| subjects.get(subject).is_some_and(|share| share.total > 1);
+            self.0.ledger.subjects_in_flight().filter(has_others).for_each(|subject| later.add_on(subject));
+        }
+        later
     }
 
     /// After a failure, `round` has the messages that are left. Repeating a part of the work removes nothing more.

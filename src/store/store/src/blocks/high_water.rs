@@ -104,7 +104,7 @@ impl HighWaterWriter {
         let first_block = first.map_or(0, |(number, _)| number);
         let allows_removal = self.may_name_block && (is_synced || self.is_outdated || first_block != self.first_block);
         self.first_block = first_block;
-        let time = catalog.visible_last_time(ledger);
+        let time = catalog.visible_edges(ledger).1.time;
         let purging_below = self.purging_below;
         let mark = HighWater { seq, time, first, purging_below, ..HighWater::default() };
         self.may_name_block |= first_block > 0;

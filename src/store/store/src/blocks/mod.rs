@@ -20,6 +20,7 @@ mod damage;
 mod dead_record;
 mod durable;
 pub(crate) mod enforcement;
+pub(crate) mod expiry_step;
 pub(crate) mod full_disk;
 pub(crate) mod held_messages;
 mod high_water;
@@ -43,6 +44,7 @@ mod side_state;
 mod snapshot;
 mod source_positions;
 mod subject_counts;
+pub(crate) mod surplus;
 mod tally;
 mod truncate;
 mod windows;
@@ -88,7 +90,7 @@ pub struct BlockStore<B> {
     catalog: Catalog,
     side: SideState,
     lost: losses::Losses,
-    ledger: Ledger,
+    pub(crate) ledger: Ledger,
     pending: PendingWork,
     high_water: high_water::HighWaterWriter,
     usage: Usage,
@@ -314,16 +316,9 @@ impl<B: Backing> BlockStore<B> {
 
     /// The state as far as it is durable.
     pub fn state(&self) -> StreamState {
-        let first = self.catalog.first();
-        let visible_last = self.visible_last();
+        let (first, Edge { seq: visible_last, time: last_time }) = self.catalog.visible_edges(&self.ledger);
         let (in_flight_msgs, in_flight_bytes) = self.ledger.in_flight();
         let msgs = self.catalog.msgs() - in_flight_msgs;
-        let last_time = if visible_last == self.catalog.last().seq {
-            self.catalog.last().time
-        } else {
-            self.catalog.visible_last_time(&self.ledger)
-        };
-        let first = if first.seq > visible_last { Edge { seq: visible_last + 1, ..Edge::default() } } else { first };
         let has_history = visible_last > 0;
         StreamState {
             msgs,

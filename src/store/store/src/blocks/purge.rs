@@ -199,9 +199,9 @@ impl<B: Backing> BlockStore<B> {
         let whole = self.catalog.blocks().partition_point(|block| block.last.seq < seq).min(self.catalog.last_index());
         LimitTombstones::of(self).write()?;
         // First the tombstones of what stays in a file, then the files that go whole.
-        self.ensure_loaded(whole)?;
-        let live = self.catalog.blocks().get(whole).map(live_seqs).unwrap_or_default();
-        for below in live.into_iter().filter(|live| *live < seq) {
+        let mut next = 0;
+        while let Some(below) = self.catalog.blocks()[whole].next_live(next).filter(|live| *live < seq) {
+            next = below + 1;
             if let Some(time) = self.take_out(whole, below)? {
                 self.record_purged(whole);
                 self.write_tombstone(below, time)?;
@@ -348,15 +348,18 @@ impl<B: Backing> BlockStore<B> {
     pub fn expired(&mut self, now: Timestamp) -> Result<Vec<u64>> {
         let mut seqs = std::collections::BTreeSet::new();
         if let Some(age_max) = self.config.limits.age_max {
-            let young = self.reader().seq_from_time(now - age_max + std::time::Duration::from_nanos(1))?;
-            let mut next = self.catalog.first().seq;
-            while let Some(seq) = self.reader().next_match(&[], next)?.filter(|seq| *seq < young) {
-                if !self.config.allows_ttl
-                    || !self.reader().load_seq(seq)?.is_some_and(|message| lives_for_ever(&message.headers))
-                {
+            let allows_ttl = self.config.allows_ttl;
+            let mut next = self.side.next_to_age(self.catalog.first(), allows_ttl).seq;
+            while let Some(seq) = self.reader().next_match(&[], next)? {
+                next = seq + 1;
+                let read = |record: &Record<'_>| (record.timestamp, allows_ttl && lives_for_ever(record.headers));
+                let Some((time, is_immortal)) = self.reader().read_record(seq, read)? else { continue };
+                if time > now - age_max {
+                    break;
+                }
+                if !is_immortal {
                     seqs.insert(seq);
                 }
-                next = seq + 1;
             }
         }
         self.check_due(now, u64::MAX)?;
@@ -432,9 +435,7 @@ impl<B: Backing> BlockStore<B> {
 
     /// When something expires next, and why.
     pub fn next_deadline(&self) -> Option<(Timestamp, &'static str)> {
-        let first = self.catalog.first();
-        let aging = self.side.aging;
-        let next = if self.config.allows_ttl && aging.seq > first.seq { aging } else { first };
+        let next = self.side.next_to_age(self.catalog.first(), self.config.allows_ttl);
         let has_messages = next.seq <= self.catalog.last().seq;
         let by_age = self.config.limits.age_max.filter(|_| has_messages).map(|age| (next.time + age, "maximum age"));
         let by_ttl = self.side.expiries.next().map(|(due_at, _)| (due_at, "time to live"));

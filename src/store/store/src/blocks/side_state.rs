@@ -161,6 +161,11 @@ impl SideState {
         }
     }
 
+    /// Where the maximum age removes messages next. `first` is the first message, which may live for ever.
+    pub(super) fn next_to_age(&self, first: Edge, allows_ttl: bool) -> Edge {
+        if allows_ttl && self.aging.seq > first.seq { self.aging } else { first }
+    }
+
     /// Forgets what goes with a message.
     pub(super) fn remove(&mut self, seq: u64) {
         self.expiries.remove(seq);

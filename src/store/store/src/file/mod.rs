@@ -98,6 +98,8 @@ mod side_tests;
 #[cfg(test)]
 mod tests;
 #[cfg(test)]
+mod time_tests;
+#[cfg(test)]
 mod unreadable_tests;
 #[cfg(test)]
 mod window_tests;

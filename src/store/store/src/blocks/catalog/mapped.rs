@@ -6,7 +6,7 @@
 //! file for each block that is larger than a window. A read takes one span of 4 KiB, and a reader in sequence twice as
 //! much each time, up to a window of 128 KiB.
 //!
-//! Whole blocks are also read to rewrite or scrub them, to search by time or backwards by a broad wildcard, to count or purge
+//! Whole blocks are also read to rewrite or scrub them, to search backwards by a broad wildcard, to count or purge
 //! what no map lists, for the first append after a start, and if nats-server has compressed them.
 
 use std::collections::btree_map::Entry;

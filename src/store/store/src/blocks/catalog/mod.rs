@@ -170,9 +170,14 @@ impl Catalog {
         ledger.first_in_flight().map_or(self.last.seq, |seq| seq - 1)
     }
 
-    /// The time of the last durable message; that of the last message if it has no record.
-    pub(crate) fn visible_last_time(&self, ledger: &Ledger) -> Timestamp {
-        self.loaded_time(self.visible_last(ledger)).unwrap_or(self.last.time)
+    /// The first durable message, or the place behind the last one; and the last durable sequence. If that has no record, it has
+    /// the time of the last message.
+    pub(crate) fn visible_edges(&self, ledger: &Ledger) -> (Edge, Edge) {
+        let seq = self.visible_last(ledger);
+        let time = if seq == self.last.seq { None } else { self.loaded_time(seq) };
+        let first = self.first();
+        let first = if first.seq > seq { Edge { seq: seq + 1, ..Edge::default() } } else { first };
+        (first, Edge { seq, time: time.unwrap_or(self.last.time) })
     }
 
     /// The first live message, or the place behind the last one.
@@ -300,7 +305,7 @@ impl Catalog {
     pub(crate) fn visible_subjects(&self, ledger: &Ledger) -> u64 {
         let hidden = ledger.in_flight_by_subject();
         let is_only_hidden =
-            |(subject, count): (&Vec<u8>, &u64)| self.subjects.get(subject).is_some_and(|share| share.total <= *count);
+            |(subject, count): (&&[u8], &u64)| self.subjects.get(subject).is_some_and(|share| share.total <= *count);
         let only_hidden = hidden.iter().filter(|entry| is_only_hidden(*entry)).count();
         (self.subjects.len() - only_hidden) as u64
     }

@@ -241,14 +241,41 @@ impl<B: Backing> MessageReader<'_, B> {
             if !self.catalog.blocks.get(index).is_some_and(may_have) {
                 continue;
             }
-            self.ensure_loaded(index)?;
-            let Some(block) = self.catalog.blocks.get(index) else { break };
-            let Some(content) = &block.content else { continue };
-            if let Some(slot) = content.first_since(time, |seq| block.is_live(seq)) {
-                return Ok(slot.seq.min(to + 1));
+            if let Some(seq) = self.first_since(index, time)? {
+                return Ok(seq.min(to + 1));
             }
         }
         Ok(to + 1)
+    }
+
+    /// Searches a block by halves for its first message from `time` on. That takes about eleven windows of a full block.
+    fn first_since(&mut self, index: usize, time: Timestamp) -> Result<Option<u64>> {
+        let block = &self.catalog.blocks[index];
+        // The messages before `low` are earlier, and those from `high` on are not.
+        let mut low = block.first.seq;
+        let mut high = block.last.seq + 1;
+        // A time before all messages is common, and needs one read.
+        let mut middle = if block.first.time >= time { low } else { low.midpoint(high) };
+        while low < high {
+            match self.catalog.blocks[index].next_live(middle).filter(|seq| *seq < high) {
+                None => high = middle,
+                Some(seq) => {
+                    self.ensure_record(index, seq)?;
+                    let block = &self.catalog.blocks[index];
+                    if !block.is_live(seq) {
+                        // Reading has shown that it is lost.
+                        continue;
+                    }
+                    if block.record(seq).is_some_and(|record| record.timestamp >= time) {
+                        high = middle;
+                    } else {
+                        low = seq + 1;
+                    }
+                }
+            }
+            middle = low.midpoint(high);
+        }
+        Ok(self.catalog.blocks[index].next_live(low))
     }
 
     /// First and last sequence and count of every subject that the filters stand for, in order of subject.
