@@ -1,16 +1,22 @@
 //! Receiving from a consumer, which `sub` and `consumer` both do.
 
-use bytes::Bytes;
-use client::Message;
+use std::pin::pin;
+
+use client::JetStream;
 use jetstream_api::api_subjects::AckSubject;
 
 use crate::error::{CommandError, CommandErrorKind};
 use crate::lookup::Lookup;
+use crate::output::{Output, if_ready};
+use crate::quantity::counted;
 use crate::shell;
+
+/// The printed messages that wait for their acknowledgement at most.
+const PRINTED_MAX: usize = 1024;
 
 /// Returns the result of a pull. "No responders" means an unknown consumer only if JetStream responds and the stream has a leader.
 pub async fn pulled<T>(
-    jetstream: &client::JetStream,
+    jetstream: &JetStream,
     stream: &str,
     consumer: &str,
     result: Result<T, client::Error>,
@@ -30,16 +36,61 @@ pub async fn pulled<T>(
         .hint_command("list the consumers", shell::Command::new(["consumer", "ls"]).name(stream)))
 }
 
-/// Sends an acknowledgement and waits until it has arrived.
-pub async fn acknowledge_message(
-    message: &Message,
+/// The messages that a command has printed and not acknowledged yet.
+///
+/// An acknowledgement can remove a message for good. So it is sent only after the output was flushed, and a command whose reader
+/// has gone acknowledges nothing more. Nothing is printed while confirmations are awaited, because blocked output stops the
+/// connection too, and they would time out.
+pub struct Printed {
+    jetstream: JetStream,
     body: &'static [u8],
-    jetstream: &client::JetStream,
-) -> Result<(), CommandError> {
-    // A consumer without acknowledgements hears none.
-    let Some(reply) = message.reply.as_ref().filter(|reply| AckSubject::parse(reply).is_some()) else { return Ok(()) };
-    match jetstream.acknowledge(reply, Bytes::from_static(body)).await {
-        Ok(()) | Err(client::Error::NoResponders { .. }) => Ok(()),
-        Err(error) => Err(error.into()),
+    replies: Vec<String>,
+}
+
+impl Printed {
+    /// `body` is that of the acknowledgements, such as `+ACK`.
+    pub fn new(jetstream: &JetStream, body: &'static [u8]) -> Self {
+        Self { jetstream: jetstream.clone(), body, replies: Vec::new() }
+    }
+
+    /// Notes the reply subject of a message that was written to the output. One that is not from a consumer needs nothing.
+    pub fn add(&mut self, reply: Option<String>) {
+        self.replies.extend(reply.filter(|reply| AckSubject::parse(reply).is_some()));
+    }
+
+    /// Waits for the next message. If it has not arrived, the printed ones are flushed and acknowledged first: the consumer may
+    /// be waiting for that.
+    pub async fn before<T>(&mut self, next: impl Future<Output = T>, output: &mut Output) -> Result<T, CommandError> {
+        if self.replies.len() >= PRINTED_MAX {
+            self.acknowledge(output).await?;
+        }
+        let mut next = pin!(next);
+        if !self.replies.is_empty() {
+            if let Some(ready) = if_ready(next.as_mut()).await {
+                return Ok(ready);
+            }
+            // The connection runs on this thread, and passes on only a part of a burst in each turn.
+            tokio::task::yield_now().await;
+            if let Some(ready) = if_ready(next.as_mut()).await {
+                return Ok(ready);
+            }
+            self.acknowledge(output).await?;
+        }
+        Ok(output.flush_unless_ready(next).await?)
+    }
+
+    /// Flushes the output, acknowledges its messages, and waits for the confirmations.
+    ///
+    /// Call it before each pull request, which could otherwise receive those again whose `ack_wait` has passed.
+    pub async fn acknowledge(&mut self, output: &mut Output) -> Result<(), CommandError> {
+        let replies = std::mem::take(&mut self.replies);
+        if replies.is_empty() {
+            return Ok(());
+        }
+        output.flush()?;
+        self.jetstream.acknowledge(&replies, self.body).await.map_err(|error| {
+            let count = counted(replies.len() as u64, "printed message");
+            CommandError::from(error).hint(format!("the last {count} may be delivered again"))
+        })
     }
 }

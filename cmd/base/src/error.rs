@@ -272,6 +272,13 @@ impl CommandError {
         self
     }
 
+    /// Puts the place of the error in front, such as a line of the input.
+    #[must_use]
+    pub fn at(mut self, place: &str) -> Self {
+        self.source = anyhow::Error::msg(format!("{place}: {}", self.summary()));
+        self
+    }
+
     /// Lets the commands in the hints connect as the failed one did.
     #[must_use]
     pub fn with_connection_flags(mut self, flags: &ConnectionFlags) -> Self {

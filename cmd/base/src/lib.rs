@@ -37,6 +37,7 @@ pub mod progress;
 pub mod prompt;
 pub mod question;
 pub mod record_line;
+pub mod sending;
 pub mod settings;
 pub mod stored_message;
 pub mod stream_move;

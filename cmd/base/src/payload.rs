@@ -9,6 +9,9 @@ use tokio::io::{AsyncBufReadExt, AsyncReadExt, BufReader, Stdin};
 use crate::error::{CommandError, CommandErrorKind};
 use crate::template::{Template, TemplateInput, TemplateSource};
 
+/// Each read of standard input goes through another thread. This is the capacity of a pipe.
+const STDIN_BUFFER_LEN: usize = 64 * 1024;
+
 /// When a message is made of what was read.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum SendOn {
@@ -79,7 +82,7 @@ impl PayloadArgs {
                 Ok(Bodies::Argument(Some(Body::Bytes(Bytes::new()))))
             }
             Some(_) | None => Ok(Bodies::Stdin {
-                reader: BufReader::new(tokio::io::stdin()),
+                reader: BufReader::with_capacity(STDIN_BUFFER_LEN, tokio::io::stdin()),
                 send_on: self.send_on,
                 has_templates: self.has_templates(),
                 is_over: false,

@@ -10,10 +10,11 @@ use crate::error::Error;
 use crate::headers::HeaderMap;
 use crate::jetstream::JetStream;
 use crate::message::{Message, StatusCode};
+use crate::notices::{Notice, Notices};
 use crate::subscriber::Subscriber;
 
 /// Limits the memory that large messages take on a slow line.
-const UNANSWERED_BYTES_MAX: usize = 16 << 20;
+pub(crate) const UNANSWERED_BYTES_MAX: usize = 16 << 20;
 // A publisher that waited for room in the wire's queue would not notice that the responses are overdue.
 const _: () = assert!(UNANSWERED_BYTES_MAX < crate::wire::QUEUED_LEN_MAX);
 
@@ -95,7 +96,7 @@ impl AckWindow {
     }
 
     /// The window begins at the oldest unanswered message. So few messages are stored after one that was lost.
-    fn is_full(&self) -> bool {
+    pub(crate) fn is_full(&self) -> bool {
         self.unanswered.first_key_value().is_some_and(|(oldest, sent)| {
             self.number - oldest >= self.unanswered_max as u64
                 || self.unanswered_bytes >= UNANSWERED_BYTES_MAX
@@ -109,6 +110,12 @@ impl AckWindow {
             None if !self.unanswered.is_empty() => self.next_ack().await.map(Some),
             answered => Ok(answered),
         }
+    }
+
+    /// Stops waiting for the missing answers, and ignores them if they still come.
+    pub(crate) fn forget_unanswered(&mut self) {
+        self.unanswered.clear();
+        self.unanswered_bytes = 0;
     }
 
     /// Waits until every message is stored.
@@ -129,7 +136,17 @@ impl AckWindow {
             let sent_bytes = oldest.map_or(0, |sent| sent.len);
             let connection = self.jetstream.connection();
             let waiting = connection.patiently(timeout, sent_bytes, self.acks.next());
-            let answer = match connection.unless_denied(&self.inbox, waiting).await? {
+            let denied = connection.wire().notices().wait(|notices| first_denied(&self.unanswered, notices));
+            let answer = tokio::select! {
+                biased;
+                answer = connection.unless_denied(&self.inbox, waiting) => answer?,
+                (number, denial) = denied => {
+                    self.unanswered_bytes -= self.unanswered.remove(&number).map_or(0, |sent| sent.len);
+                    let ack = Err(Error::PermissionDenied { text: denial.text, is_inbox: false });
+                    return Ok(NumberedAck { number, ack });
+                }
+            };
+            let answer = match answer {
                 Some(Some(answer)) => answer,
                 Some(None) => return Err(Error::ConnectionLost),
                 None => {
@@ -149,6 +166,15 @@ impl AckWindow {
             }
         }
     }
+}
+
+/// Finds a message whose subject the user may not publish on. The server says so with an error that is not an answer, and
+/// names only the subject. Permissions can be withdrawn meanwhile, so only the latest message of that subject is sure to be denied.
+fn first_denied(unanswered: &BTreeMap<u64, Sent>, notices: &Notices) -> Option<(u64, Notice)> {
+    if !notices.has_denial() {
+        return None;
+    }
+    unanswered.iter().rev().find_map(|(number, sent)| Some((*number, notices.take_denial(&sent.subject)?)))
 }
 
 /// What a stream answered to a message that was sent to `subject`.

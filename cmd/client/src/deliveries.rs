@@ -1,7 +1,7 @@
 //! The messages of a consumer as they come, whether it has to be asked for them or sends them by itself.
 
 use std::collections::VecDeque;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use futures_util::StreamExt;
@@ -15,8 +15,11 @@ use crate::subscriber::Subscriber;
 
 /// How long one request for messages waits.
 const PULL_SPAN: Duration = Duration::from_secs(30);
-/// The most messages asked for at once.
-const BATCH_MAX: u64 = 100;
+/// The messages that are requested at once. They wait here while their `ack_wait` runs, so the number doubles only while a whole
+/// batch is received and handled within [`QUICK_BATCH_MAX`].
+const BATCH_MIN: u64 = 100;
+const BATCH_MAX: u64 = 800;
+const QUICK_BATCH_MAX: Duration = Duration::from_millis(100);
 
 /// What a consumer delivers.
 pub struct Deliveries {
@@ -24,6 +27,10 @@ pub struct Deliveries {
     stream: String,
     consumer: String,
     source: Source,
+    /// The consumer's `max_batch`, if that is lower than ours.
+    batch_max: u64,
+    /// When the last batch was requested, and its size, if it was full.
+    full_batch: Option<(Instant, u64)>,
 }
 
 enum Source {
@@ -50,11 +57,17 @@ impl JetStream {
         };
         let stream = info.stream_name.clone();
         let consumer = info.name.clone();
-        Ok(Deliveries { jetstream: self.clone(), stream, consumer, source })
+        let batch_max = u64::try_from(config.max_batch).ok().filter(|max| *max > 0).unwrap_or(BATCH_MAX).min(BATCH_MAX);
+        Ok(Deliveries { jetstream: self.clone(), stream, consumer, source, batch_max, full_batch: None })
     }
 }
 
 impl Deliveries {
+    /// Whether the next message needs a new pull request.
+    pub fn is_batch_over(&self) -> bool {
+        matches!(&self.source, Source::Pull(waiting) if waiting.is_empty())
+    }
+
     /// Waits for the next message, as long as that takes; no more than `wanted` are taken from the consumer with it.
     ///
     /// # Errors
@@ -75,14 +88,21 @@ impl Deliveries {
                 if let Some(message) = waiting.pop_front() {
                     return Ok(message);
                 }
+                let batch = match self.full_batch {
+                    Some((begin, len)) if begin.elapsed() < QUICK_BATCH_MAX => 2 * len,
+                    Some(_) | None => BATCH_MIN,
+                };
+                let batch = batch.min(self.batch_max);
+                let begin = Instant::now();
                 // The first message is waited for, what is there beside it comes at once.
                 let first = NextRequest { batch: 1, expires: Nanos::from(PULL_SPAN), ..NextRequest::default() };
                 waiting.extend(self.jetstream.pull(&self.stream, &self.consumer, &first).await?.messages);
-                let more = i64::try_from(wanted.min(BATCH_MAX)).unwrap_or(1).saturating_sub(1);
+                let more = i64::try_from(wanted.min(batch)).unwrap_or(1).saturating_sub(1);
                 if more > 0 && !waiting.is_empty() {
                     let more = NextRequest { batch: more, no_wait: true, ..NextRequest::default() };
                     waiting.extend(self.jetstream.pull(&self.stream, &self.consumer, &more).await?.messages);
                 }
+                self.full_batch = (waiting.len() as u64 == batch).then_some((begin, batch));
             },
         }
     }

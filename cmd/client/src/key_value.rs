@@ -16,6 +16,7 @@ use jetstream_api::{ErrorCode, StreamInfo};
 use crate::error::Error;
 use crate::headers::HeaderMap;
 use crate::jetstream::JetStream;
+use crate::ordered_publisher::{OrderedPublisher, Outgoing};
 use crate::reading::{ReadMessage, ReadMethod, ReadOptions, ReadStart, Scan, same_stream};
 
 /// A bucket.
@@ -256,16 +257,31 @@ impl KeyValue {
         self.jetstream.purge_stream(&self.info.config.name, &PurgeRequest { filter, seq: revision, keep: 0 }).await
     }
 
-    /// Stores an entry as it was in another bucket, by a put, a deletion or a purge; answers with its revision.
+    /// Returns a publisher for the results of [`KeyValue::entry_message`].
     ///
     /// # Errors
-    /// [`Error::Key`], and as of [`JetStream::publish`].
-    pub async fn store(&self, entry: &KeyValueEntry) -> Result<u64, Error> {
-        let headers = Some(entry_headers(entry)?).filter(|headers| !headers.is_empty());
-        self.write(existing_key(&entry.key)?, headers, entry_value(entry)).await
+    /// As of [`JetStream::ordered_publisher`].
+    pub async fn ordered_publisher<T: Clone>(&self) -> Result<OrderedPublisher<T>, Error> {
+        let mut jetstream = self.jetstream.clone();
+        // The subjects name the domain themselves, and those of a mirror name another one.
+        jetstream.domain.clear();
+        Ok(jetstream.ordered_publisher().await?.expecting_conflicts())
     }
 
-    /// As [`KeyValue::store`], if the key still has `revision`, or without one if it has no value. Returns `None` otherwise.
+    /// Returns the message that stores an entry as it was in another bucket. With `revision`, the key must have that last entry.
+    ///
+    /// # Errors
+    /// [`Error::Key`], or [`Error::Setting`] for the TTL.
+    pub fn entry_message(&self, entry: &KeyValueEntry, revision: Option<u64>) -> Result<Outgoing, Error> {
+        let subject = format!("{}{}", self.write_prefix, existing_key(&entry.key)?);
+        let mut headers = entry_headers(entry)?;
+        if let Some(revision) = revision {
+            headers.insert(EXPECTED_LAST_SUBJECT_SEQUENCE, revision.to_string());
+        }
+        Ok(Outgoing { subject, headers: (!headers.is_empty()).then_some(headers), payload: entry_value(entry) })
+    }
+
+    /// Stores an entry as it was in another bucket, if the key still has `revision`, or without one if it has no value. Returns `None` otherwise.
     pub async fn store_if(&self, entry: &KeyValueEntry, revision: Option<u64>) -> Result<Option<u64>, Error> {
         let key = existing_key(&entry.key)?;
         let headers = entry_headers(entry)?;

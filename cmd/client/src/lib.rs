@@ -48,6 +48,7 @@ pub mod message_trace;
 mod mutate;
 mod notices;
 mod object_store;
+mod ordered_publisher;
 mod other_account;
 mod paging;
 mod pending;
@@ -106,6 +107,7 @@ pub use key_value::{KeyValue, KeyValueEntry, KeyValueScope, KeyValueWatch, bucke
 pub use message::{Message, StatusCode};
 pub use notices::{Notice, NoticeKind, TraceSink};
 pub use object_store::{NewObject, ObjectStore, ObjectWatch, StrayChunks, has_content};
+pub use ordered_publisher::{Confirmation, Fate, OrderedPublisher, Outgoing, UNDER_WAY_MAX, Unconfirmed};
 pub use paging::ReportPaging;
 pub use reading::{
     Headers, ReadMessage, ReadMethod, ReadOptions, ReadStart, Scan, StreamReader, has_had, removed_count,

@@ -5,8 +5,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use tokio::sync::Notify;
 
-/// The notices that are kept. The oldest is dropped first.
-const NOTICES_MAX: usize = 64;
+/// The notices that are kept. The oldest is dropped first. A server can refuse each message of a window with one.
+const NOTICES_MAX: usize = 2 * crate::UNDER_WAY_MAX;
 
 /// Receives lines for people, such as those that show requests and responses.
 pub type TraceSink = Arc<dyn Fn(&str) + Send + Sync>;
@@ -94,6 +94,10 @@ impl Notices {
         self.lock().queue.pop_front()
     }
 
+    pub(crate) fn has_denial(&self) -> bool {
+        self.lock().queue.iter().any(|notice| notice.kind == NoticeKind::Permissions)
+    }
+
     /// Takes the oldest refusal that names a subject.
     pub(crate) fn take_denial(&self, subject: &str) -> Option<Notice> {
         let queue = &mut self.lock().queue;
@@ -120,12 +124,12 @@ impl Notices {
         state.queue.remove(position)
     }
 
-    /// Calls `take` now and after each new notice, until it returns one.
-    pub(crate) async fn wait(&self, take: impl Fn(&Self) -> Option<Notice>) -> Notice {
+    /// Calls `take` now and after each new notice, until it returns something.
+    pub(crate) async fn wait<T>(&self, take: impl Fn(&Self) -> Option<T>) -> T {
         loop {
             let arrived = self.arrived.notified();
-            if let Some(notice) = take(self) {
-                return notice;
+            if let Some(taken) = take(self) {
+                return taken;
             }
             arrived.await;
         }
@@ -163,7 +167,7 @@ mod tests {
     #[test]
     fn the_latest_notices_are_kept_and_a_denial_is_taken_by_its_subject() {
         let notices = Notices::default();
-        for number in 0..100 {
+        for number in 0..NOTICES_MAX + 10 {
             notices.add_error(&format!("Permissions Violation for Publish to \"a.{number}\""));
         }
         assert_eq!(notices.take_denial("a.9"), None, "it was dropped, and a.90 is another subject");

@@ -14,6 +14,9 @@ use crate::connection::Connection;
 const SENT_BYTES_PER_SECOND_MIN: usize = 8 * 1024;
 /// Fewer bytes within a timeout are only heartbeats and pings.
 const RECEIVED_BYTES_MIN: u64 = 2048;
+/// The first part of each wait, which does not count. A command flushes its output when it begins to wait, and that can block the
+/// thread for any time. A single timer would then have expired before the connection had a chance to send or read.
+const FIRST_WAIT: Duration = Duration::from_millis(10);
 
 impl Connection {
     /// Waits for the response to a message of `sent_bytes`. Returns `None` after `limit`, unless the line is still busy.
@@ -26,8 +29,10 @@ impl Connection {
         let mut received = self.wire().received_bytes();
         let connects = self.wire().connects();
         let mut response = pin!(response);
-        if let Ok(response) = timeout(limit, &mut response).await {
-            return Some(response);
+        for span in [FIRST_WAIT, limit] {
+            if let Ok(response) = timeout(span, &mut response).await {
+                return Some(response);
+            }
         }
         let sent_by = Instant::now() + Duration::from_secs((sent_bytes / SENT_BYTES_PER_SECOND_MIN) as u64);
         // Without it, the messages of another subscription could prolong the wait for a lost response forever.

@@ -1,6 +1,7 @@
 //! Streams: listing, creating, changing and deleting them, and the messages they hold.
 
 use clock::Timestamp;
+use futures_util::TryStreamExt;
 use jetstream_api::api_subjects::StreamVerb;
 use jetstream_api::request::{
     MsgDeleteRequest, MsgGetRequest, PurgeRequest, StreamConfigRequest, StreamInfoRequest, StreamListRequest,
@@ -17,6 +18,7 @@ use crate::features::{GET_BY_TIME, MIRROR_PROMOTION, check_kept};
 use crate::headers::HeaderMap;
 use crate::jetstream::{JetStream, Listed, stream_name};
 use crate::message::Message;
+use crate::ordered_publisher::UNDER_WAY_MAX;
 use crate::paging::Paging;
 
 impl JetStream {
@@ -254,15 +256,22 @@ impl JetStream {
         }
     }
 
-    /// Acknowledges a delivery and waits for the confirmation. In a cluster, it is sent again after a timeout, because it may
-    /// have been lost with a leader.
-    pub async fn acknowledge(&self, reply: &str, body: bytes::Bytes) -> Result<(), Error> {
+    /// Acknowledges deliveries, many at once, and waits for the confirmations.
+    pub async fn acknowledge(&self, replies: &[String], body: &'static [u8]) -> Result<(), Error> {
+        let replies = futures_util::stream::iter(replies.iter().map(Ok));
+        replies.try_for_each_concurrent(UNDER_WAY_MAX, |reply| self.acknowledge_one(reply, body)).await
+    }
+
+    /// In a cluster, an acknowledgement is sent again after a timeout, because it may have been lost with a leader.
+    async fn acknowledge_one(&self, reply: &str, body: &'static [u8]) -> Result<(), Error> {
         let mut unanswered = 0;
         loop {
-            match self.connection().request(reply, None, body.clone()).await {
+            match self.connection().request(reply, None, bytes::Bytes::from_static(body)).await {
                 Err(Error::RequestTimeout { .. }) if unanswered < UNANSWERED_MAX && !self.is_single_server() => {
                     unanswered += 1;
                 }
+                // A consumer without acknowledgements does not listen for them.
+                Err(Error::NoResponders { .. }) => return Ok(()),
                 result => return result.map(drop),
             }
         }

@@ -8,8 +8,11 @@ mod permutation;
 mod table;
 mod yaml;
 
+use std::future::poll_fn;
 use std::io::{self, BufWriter, IsTerminal, Write};
 use std::os::fd::AsFd;
+use std::pin::{Pin, pin};
+use std::task::Poll;
 
 use clap::ValueEnum;
 use serde::Serialize;
@@ -43,6 +46,9 @@ pub enum ColorChoice {
     /// Never
     Never,
 }
+
+/// The capacity of a pipe.
+const BUFFER_LEN: usize = 64 * 1024;
 
 /// Clears a terminal and goes to its corner.
 const CLEAR_SCREEN: &str = "\u{1b}[H\u{1b}[2J";
@@ -103,7 +109,7 @@ impl Output {
         let style = Style::of(&stdout, color);
         Self {
             format,
-            out: Box::new(BufWriter::new(stdout)),
+            out: Box::new(BufWriter::with_capacity(BUFFER_LEN, stdout)),
             style,
             list: ListState::Closed,
             personality: Personality::Own,
@@ -198,7 +204,11 @@ impl Output {
 
     /// Prints text, on a terminal without the control characters in it.
     pub fn text(&mut self, text: &str) -> io::Result<()> {
-        self.out.write_all(harmless(text, self.style).as_bytes())
+        if self.style.is_terminal {
+            self.out.write_all(escaped(text).as_bytes())
+        } else {
+            self.out.write_all(text.as_bytes())
+        }
     }
 
     /// Makes room for tables that are drawn again and again, where people watch them on a terminal that can be cleared.
@@ -229,6 +239,17 @@ impl Output {
         self.out.flush()
     }
 
+    /// Waits for the next thing to print, and flushes unless that has arrived already. So a burst needs few writes, and nothing
+    /// stays in the buffer while the input pauses.
+    pub async fn flush_unless_ready<T>(&mut self, next: impl Future<Output = T>) -> io::Result<T> {
+        let mut next = pin!(next);
+        if let Some(ready) = if_ready(next.as_mut()).await {
+            return Ok(ready);
+        }
+        self.flush()?;
+        Ok(next.await)
+    }
+
     /// Closes an open list and hands over what is left.
     pub fn finish(&mut self) -> io::Result<()> {
         match (self.format, std::mem::replace(&mut self.list, ListState::Closed)) {
@@ -250,6 +271,14 @@ impl Output {
             OutputFormat::Jsonl => self.text(&format!("{json}\n")),
             OutputFormat::Json | OutputFormat::Table => self.text(&(go_json::indent(json, "  ") + "\n")),
         }
+    }
+}
+
+/// Polls a future once.
+pub(crate) async fn if_ready<T>(mut future: Pin<&mut impl Future<Output = T>>) -> Option<T> {
+    match poll_fn(|context| Poll::Ready(future.as_mut().poll(context))).await {
+        Poll::Ready(ready) => Some(ready),
+        Poll::Pending => None,
     }
 }
 

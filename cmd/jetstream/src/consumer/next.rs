@@ -1,10 +1,11 @@
 //! `nats-rs consumer next`.
 
+use std::pin::pin;
 use std::time::Duration;
 
-use client::Message;
+use client::{JetStream, Message};
 use cmd_base::argument;
-use cmd_base::consuming::{acknowledge_message, pulled};
+use cmd_base::consuming::{Printed, pulled};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::message::{MessageRecord, body_lines, header_lines};
@@ -64,12 +65,29 @@ struct Taken {
 /// Takes messages; having got fewer than asked for is a timeout.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let jetstream = invocation.jetstream().await?;
-    let wait = args.wait.unwrap_or(invocation.timeout());
+    let body: &'static [u8] = match (args.nak, args.term) {
+        (true, _) => b"-NAK",
+        (false, true) => b"+TERM",
+        (false, false) => b"+ACK",
+    };
+    let mut printed = Printed::new(&jetstream, body);
     invocation.output.expect_records();
+    let ended = receive(args, &jetstream, &mut printed, invocation).await;
+    // Also after a failure or a signal, or the next reader would get the printed messages again.
+    let acknowledged = printed.acknowledge(&mut invocation.output).await;
+    acknowledged.and(ended)
+}
+
+async fn receive(
+    args: &Args,
+    jetstream: &JetStream,
+    printed: &mut Printed,
+    invocation: &mut Invocation,
+) -> Result<(), CommandError> {
+    let wait = args.wait.unwrap_or(invocation.timeout());
+    let mut stop = pin!(invocation.interrupted());
     let mut taken: u64 = 0;
-    let mut handed_back = Vec::new();
-    let mut end = None;
-    while end.is_none() && taken < args.count {
+    while taken < args.count {
         let batch = (args.count - taken).min(BATCH_MAX);
         let request = NextRequest {
             batch: i64::try_from(batch).unwrap_or(1),
@@ -77,26 +95,35 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
             ..NextRequest::default()
         };
         let mut pull = jetstream.begin_pull(&args.stream, &args.name, &request).await?;
-        while let Some(message) = pulled(&jetstream, &args.stream, &args.name, pull.next().await).await? {
-            taken += 1;
-            print(args, &message, taken, invocation)?;
-            invocation.output.flush()?;
-            if args.nak {
-                handed_back.push(message);
+        loop {
+            let next = async {
+                tokio::select! {
+                    biased;
+                    signal = &mut stop => Err(CommandError::interrupted(signal)),
+                    next = pull.next() => pulled(jetstream, &args.stream, &args.name, next).await,
+                }
+            };
+            // With --nak, messages are handed back at the end. Earlier, they would only come again.
+            let next = if args.nak {
+                invocation.output.flush_unless_ready(next).await?
             } else {
-                acknowledge(args, &message, &jetstream).await?;
+                printed.before(next, &mut invocation.output).await?
+            };
+            let Some(message) = next? else { break };
+            taken += 1;
+            print_message(&args.stream, &args.name, &message, taken, args.raw, invocation)?;
+            if !args.no_ack {
+                printed.add(message.reply);
             }
         }
-        end = pull.end().map(str::to_owned);
+        if let Some(end) = pull.end() {
+            return Err(ended(args.count, taken, wait, end));
+        }
+        if !args.nak {
+            printed.acknowledge(&mut invocation.output).await?;
+        }
     }
-    // Handed back earlier, they would only come again.
-    for message in &handed_back {
-        acknowledge(args, message, &jetstream).await?;
-    }
-    match end.filter(|_| taken < args.count) {
-        Some(end) => Err(ended(args.count, taken, wait, &end)),
-        None => Ok(()),
-    }
+    Ok(())
 }
 
 /// What to say of a pull that ended early.
@@ -113,21 +140,6 @@ fn ended(count: u64, taken: u64, wait: Duration, end: &str) -> CommandError {
     };
     CommandError::message(CommandErrorKind::Timeout, text)
         .hint("'nats-rs consumer info' shows the unprocessed messages; --wait changes the maximum wait")
-}
-
-/// Acknowledges with an answer, so that it is known to have arrived.
-async fn acknowledge(args: &Args, message: &Message, jetstream: &client::JetStream) -> Result<(), CommandError> {
-    let body: &'static [u8] = match (args.no_ack, args.nak, args.term) {
-        (true, _, _) => return Ok(()),
-        (false, true, _) => b"-NAK",
-        (false, false, true) => b"+TERM",
-        (false, false, false) => b"+ACK",
-    };
-    acknowledge_message(message, body, jetstream).await
-}
-
-fn print(args: &Args, message: &Message, number: u64, invocation: &mut Invocation) -> Result<(), CommandError> {
-    print_message(&args.stream, &args.name, message, number, args.raw, invocation)
 }
 
 /// Prints a message with what its reply subject tells.

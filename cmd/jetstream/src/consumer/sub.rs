@@ -2,7 +2,7 @@
 
 use std::pin::pin;
 
-use cmd_base::consuming::{acknowledge_message, pulled};
+use cmd_base::consuming::{Printed, pulled};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 
@@ -39,20 +39,33 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let mut messages = jetstream.deliveries(&info, args.deliver_group.as_deref()).await?;
     invocation.output.expect_records();
     let mut stop = pin!(invocation.interrupted());
+    let mut printed = Printed::new(&jetstream, b"+ACK");
     let mut taken = 0;
+    let mut ended = Ok(());
     while args.count.is_none_or(|count| taken < count) {
         let wanted = args.count.map_or(u64::MAX, |count| count - taken);
-        let message = tokio::select! {
-            biased;
-            _ = &mut stop => break,
-            message = messages.next(wanted) => pulled(&jetstream, &args.stream, &args.name, message).await?,
+        let next = async {
+            tokio::select! {
+                biased;
+                _ = &mut stop => Ok(None),
+                message = messages.next(wanted) => pulled(&jetstream, &args.stream, &args.name, message).await.map(Some),
+            }
+        };
+        let message = match printed.before(next, &mut invocation.output).await? {
+            Ok(Some(message)) => message,
+            end => {
+                ended = end.map(drop);
+                break;
+            }
         };
         taken += 1;
         print_message(&args.stream, &args.name, &message, taken, args.raw, invocation)?;
-        invocation.output.flush()?;
         if !args.no_ack && args.ack != Some(false) {
-            acknowledge_message(&message, b"+ACK", &jetstream).await?;
+            printed.add(message.reply);
+        }
+        if messages.is_batch_over() {
+            printed.acknowledge(&mut invocation.output).await?;
         }
     }
-    Ok(())
+    printed.acknowledge(&mut invocation.output).await.and(ended)
 }

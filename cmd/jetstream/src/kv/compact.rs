@@ -8,8 +8,12 @@ use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity::counted;
+use futures_util::{StreamExt, TryStreamExt, stream};
 use jetstream_api::key_value::Operation;
 use jetstream_api::request::PurgeRequest;
+
+/// A server runs the purges of a stream one after the other, and the last of these must still end within the timeout.
+const PURGES_AT_ONCE_MAX: usize = 16;
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -33,10 +37,14 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let mut removed = 0;
     if args.guard.allows(invocation, &format!("Delete the history of {what}?")).await? {
         let now = clock::Clock::real().wall();
-        for entry in &gone {
+        let purges = stream::iter(&gone).map(|entry| {
             let is_young = !args.older_than.is_zero() && now.since(entry.created) < args.older_than;
             let first_kept = if is_young { entry.revision } else { entry.revision.saturating_add(1) };
-            removed += bucket.remove_before(&entry.key, first_kept).await?;
+            bucket.remove_before(&entry.key, first_kept)
+        });
+        let mut purges = purges.buffer_unordered(PURGES_AT_ONCE_MAX);
+        while let Some(count) = purges.try_next().await? {
+            removed += count;
         }
     } else {
         jetstream.dry_run_purge(&bucket.info().config.name, &PurgeRequest::default()).await?;

@@ -3,13 +3,14 @@
 use std::collections::HashMap;
 use std::path::PathBuf;
 
-use client::{KeyValue, KeyValueEntry};
+use client::KeyValue;
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 
 use super::entry::EntryRecord;
 use super::key_state::{KeyState, key_states};
+use super::writer::{Condition, KeyWriter};
 use crate::input_lines::Lines;
 use crate::spool::Spool;
 
@@ -32,8 +33,6 @@ struct ImportedKey {
     entries: u64,
     last: KeyState,
     has_any_value: bool,
-    /// The revision that this command has written last.
-    written: Option<u64>,
 }
 
 /// Stores what differs from what is there; entries of one key are stored in their order.
@@ -53,23 +52,29 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let what = |count| format!("{} in the bucket {}", counted_entries(count), args.bucket);
     let question = format!("Store {}, and overwrite {over} existing values?", what(stored));
     if (over == 0 && !args.guard.is_dry()) || args.guard.allows(invocation, &question).await? {
-        stored = 0;
-        for record in entries.into_records()? {
-            let entry = record?.to_entry().map_err(std::io::Error::other)?;
-            let Some(key) = keys.get_mut(&entry.key) else { continue };
-            let written = if args.keep_existing {
-                bucket.store_if(&entry, key.written).await
-            } else {
-                bucket.store(&entry).await.map(Some)
-            };
-            key.written = written.map_err(|error| not_stored(error, &entry, stored))?;
-            if key.written.is_some() {
-                stored += 1;
-            } else {
-                // Another client has written the key meanwhile.
-                keys.remove(&entry.key);
+        let mut writer = KeyWriter::open(&bucket).await?;
+        let writing = async {
+            for record in entries.into_records()? {
+                let entry = record?.to_entry().map_err(std::io::Error::other)?;
+                if !keys.contains_key(&entry.key) {
+                    continue;
+                }
+                let condition = if args.keep_existing {
+                    Condition::Unchanged(present.get(&entry.key).copied())
+                } else {
+                    Condition::Always
+                };
+                writer.write(entry, condition).await?;
             }
-        }
+            Ok(())
+        };
+        let ended = writing.await;
+        let finished = writer.finish(ended).await;
+        stored = writer.stored();
+        finished.map_err(|error| {
+            error
+                .hint(format!("the import has stored {}; another import skips what is stored", counted_entries(stored)))
+        })?;
     }
     let unchanged = total - stored;
     let change_report = ChangeReport::new(
@@ -81,15 +86,6 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     .with("stored", stored)
     .with("unchanged", unchanged);
     Ok(invocation.output.show(&change_report)?)
-}
-
-fn not_stored(error: client::Error, entry: &KeyValueEntry, stored: u64) -> CommandError {
-    let open = if error.leaves_outcome_open() { ", and it is unknown whether this one is stored" } else { "" };
-    let error = CommandError::from(error);
-    CommandError::message(error.kind(), format!("the key {}: {}", entry.key, error.summary())).hint(format!(
-        "the import has stored {} before this error{open}; another import skips what is stored",
-        counted_entries(stored)
-    ))
 }
 
 fn counted_entries(count: u64) -> String {
@@ -113,8 +109,7 @@ async fn read_entries(args: &Args) -> Result<(Spool<EntryRecord>, HashMap<String
         })?;
         entries.push(&EntryRecord::of("", &entry))?;
         let last = KeyState::of(&entry);
-        let key =
-            keys.entry(entry.key).or_insert(ImportedKey { entries: 0, last, has_any_value: false, written: None });
+        let key = keys.entry(entry.key).or_insert(ImportedKey { entries: 0, last, has_any_value: false });
         key.entries += 1;
         key.last = last;
         key.has_any_value |= last.has_value();

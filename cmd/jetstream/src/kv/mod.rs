@@ -24,6 +24,7 @@ mod ttl;
 mod update;
 mod value;
 mod watch;
+mod writer;
 
 use clap::Subcommand;
 use cmd_base::error::CommandError;

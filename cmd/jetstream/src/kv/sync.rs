@@ -1,5 +1,7 @@
 //! `nats-rs kv sync`.
 
+use std::collections::BTreeMap;
+
 use client::{KeyValue, KeyValueEntry, KeyValueScope};
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
@@ -10,7 +12,8 @@ use jetstream_api::headers::{MessageTtl, parse_ttl};
 use jetstream_api::key_value::Operation;
 
 use super::entry::{EntryRecord, operation_word};
-use super::key_state::{KeyState, values};
+use super::key_state::{KeyState, key_states};
+use super::writer::{Condition, KeyWriter};
 use crate::spool::Spool;
 
 /// Arguments of the command.
@@ -31,8 +34,9 @@ pub struct Args {
 }
 
 struct Plan {
-    /// Each entry with the revision of the value that it replaces.
-    writes: Spool<(EntryRecord, Option<u64>)>,
+    writes: Spool<EntryRecord>,
+    /// The last entries of the destination that the writes follow.
+    replaced: BTreeMap<String, KeyState>,
     added: u64,
     changed: u64,
     deleted: u64,
@@ -43,12 +47,12 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let from = KeyValue::open(&invocation.jetstream().await?, &args.from).await?;
     let to = invocation.jetstream_of(args.to_context.as_deref()).await?;
     let to = KeyValue::open(&to, &args.to).await?;
-    let Plan { writes, added, changed, deleted } = plan(&from, &to, args.prune).await?;
+    let Plan { writes, replaced, added, changed, deleted } = plan(&from, &to, args.prune).await?;
     let what = format!("add {added}, change {changed} and delete {deleted} keys of the bucket {}", args.to);
     let done = format!("added {added}, changed {changed} and deleted {deleted} keys of the bucket {}", args.to);
     let is_harmless = changed == 0 && deleted == 0 && !args.guard.is_dry();
     if is_harmless || args.guard.allows(invocation, &format!("Confirm: {what}?")).await? {
-        write(&to, writes).await?;
+        write(&to, writes, &replaced).await?;
     }
     let change_report = ChangeReport::new("sync", args.guard.is_dry(), done)
         .with("bucket", args.to.clone())
@@ -60,8 +64,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
 
 async fn plan(from: &KeyValue, to: &KeyValue, is_pruning: bool) -> Result<Plan, CommandError> {
     // The destination is read first, so that a key that is written to both buckets meanwhile is not taken for an extra one.
-    let mut present = values(to).await?;
-    let mut plan = Plan { writes: Spool::new(), added: 0, changed: 0, deleted: 0 };
+    let mut present = key_states(to).await?;
+    let mut plan = Plan { writes: Spool::new(), replaced: BTreeMap::new(), added: 0, changed: 0, deleted: 0 };
     let mut prolonged = 0;
     let mut entries = from.watch(&[], KeyValueScope::Last, false).await?;
     while let Some(mut entry) = entries.next_present().await? {
@@ -73,12 +77,15 @@ async fn plan(from: &KeyValue, to: &KeyValue, is_pruning: bool) -> Result<Plan, 
         let wanted = KeyState::of(&entry);
         let old = present.remove(&entry.key);
         let has_other_ttl = |old: KeyState| to.info().config.allow_msg_ttl && old.has_ttl != wanted.has_ttl;
-        match old {
+        match old.filter(KeyState::has_value) {
             None => plan.added += 1,
             Some(old) if old.digest != wanted.digest || has_other_ttl(old) => plan.changed += 1,
             Some(_) => continue,
         }
-        plan.writes.push(&(EntryRecord::of("", &entry), old.map(|old| old.revision)))?;
+        plan.writes.push(&EntryRecord::of("", &entry))?;
+        if let Some(old) = old {
+            plan.replaced.insert(entry.key, old);
+        }
     }
     entries.close().await;
     if prolonged > 0 {
@@ -86,9 +93,10 @@ async fn plan(from: &KeyValue, to: &KeyValue, is_pruning: bool) -> Result<Plan, 
         cmd_base::document::warn(&format!("the settings of the bucket {} lengthen the TTL of {keys}", to.name()));
     }
     if is_pruning {
-        for (key, old) in present {
+        for (key, old) in present.into_iter().filter(|(_, old)| old.has_value()) {
             let operation = operation_word(Operation::Delete).to_owned();
-            plan.writes.push(&(EntryRecord { key, operation, ..EntryRecord::default() }, Some(old.revision)))?;
+            plan.writes.push(&EntryRecord { key: key.clone(), operation, ..EntryRecord::default() })?;
+            plan.replaced.insert(key, old);
             plan.deleted += 1;
         }
     }
@@ -124,25 +132,31 @@ fn copied_ttl(entry: &KeyValueEntry, from: &KeyValue, to: &KeyValue) -> Result<O
     Err(CommandError::message(CommandErrorKind::Refused, text).hint_command("allow TTLs in the destination", edit))
 }
 
-async fn write(to: &KeyValue, writes: Spool<(EntryRecord, Option<u64>)>) -> Result<(), CommandError> {
-    let mut written = 0;
+async fn write(
+    to: &KeyValue,
+    writes: Spool<EntryRecord>,
+    replaced: &BTreeMap<String, KeyState>,
+) -> Result<(), CommandError> {
+    let mut writer = KeyWriter::open(to).await?;
+    let writing = async {
+        for record in writes.into_records()? {
+            let entry = record?.to_entry().map_err(std::io::Error::other)?;
+            let condition = Condition::Unchanged(replaced.get(&entry.key).copied());
+            writer.write(entry, condition).await?;
+        }
+        Ok(())
+    };
+    let ended = writing.await;
+    let finished = writer.finish(ended).await;
+    let written = writer.stored();
+    finished.map_err(|error| {
+        error.hint(format!("the sync has written {}; another sync continues", counted(written, "key")))
+    })?;
     let mut kept = Vec::new();
-    for write in writes.into_records()? {
-        let (record, revision) = write?;
-        match to.store_if(&record.to_entry().map_err(std::io::Error::other)?, revision).await {
-            Ok(Some(_)) => written += 1,
-            // The key was to be deleted, and has expired or was deleted meanwhile.
-            Ok(None)
-                if record.operation == operation_word(Operation::Delete) && !has_value(to, &record.key).await? => {}
-            Ok(None) => kept.push(record.key),
-            Err(error) => {
-                let done = format!(
-                    "the sync has written {} before {}; another sync continues",
-                    counted(written, "key"),
-                    record.key
-                );
-                return Err(CommandError::from(error).hint(done));
-            }
+    for entry in writer.changed() {
+        // A key that was to be deleted may have expired, or have been deleted meanwhile.
+        if entry.operation != Operation::Delete || has_value(to, &entry.key).await? {
+            kept.push(&entry.key);
         }
     }
     if kept.is_empty() {

@@ -56,12 +56,11 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         let entry = tokio::select! {
             biased;
             _ = &mut stop => break,
-            entry = watch.next() => entry?,
+            entry = invocation.output.flush_unless_ready(watch.next()) => entry??,
         };
         if entry.operation == Operation::Put || with_deletes {
             let record = EntryRecord::of(&args.bucket, &entry);
             invocation.output.record(&record, |style| record.line(style))?;
-            invocation.output.flush()?;
             shown += 1;
         }
     }

@@ -12,7 +12,7 @@ use cmd_base::quantity::counted;
 use jetstream_api::object_store::ObjectInfo;
 
 use super::export::{DATA, LIST};
-use super::put::{put_error, put_file};
+use super::put_many::put_many;
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -47,7 +47,16 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
             Some(object) if object.digest == info.digest || args.keep_existing => unchanged += 1,
             found => {
                 over += u64::from(found.is_some());
-                wanted.push((args.directory.join(DATA).join((index + 1).to_string()), info));
+                let object = NewObject {
+                    name: info.name,
+                    description: info.description,
+                    headers: info.headers,
+                    metadata: info.metadata,
+                    chunk_len: info.options.map_or(0, |options| options.max_chunk_size),
+                    digest: info.digest,
+                    keeps_existing: args.keep_existing,
+                };
+                wanted.push((args.directory.join(DATA).join((index + 1).to_string()), object));
             }
         }
     }
@@ -60,30 +69,12 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
             .allows(invocation, &format!("Store {}, and overwrite {over} existing objects?", what(stored)))
             .await?
     {
-        stored = 0;
-        for (path, info) in &wanted {
-            let object = NewObject {
-                name: info.name.clone(),
-                description: info.description.clone(),
-                headers: info.headers.clone(),
-                metadata: info.metadata.clone(),
-                chunk_len: info.options.as_ref().map_or(0, |options| options.max_chunk_size),
-                digest: info.digest.clone(),
-                keeps_existing: args.keep_existing,
-            };
-            match put_file(&store, &object, path, true, invocation).await {
-                Ok(_) => stored += 1,
-                Err(client::Error::ObjectChanged { .. }) => unchanged += 1,
-                Err(error) => {
-                    let done = format!(
-                        "the import has stored {} before {}; another import skips them",
-                        counted(stored, "object"),
-                        info.name
-                    );
-                    return Err(put_error(error).hint(done));
-                }
-            }
-        }
+        let (count, ended) = put_many(&store, &wanted, invocation).await;
+        ended.map_err(|error| {
+            error.hint(format!("the import has stored {}; another import skips them", counted(count, "object")))
+        })?;
+        unchanged += stored - count;
+        stored = count;
     }
     let change_report = ChangeReport::new(
         "import",

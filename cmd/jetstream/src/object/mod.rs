@@ -9,6 +9,7 @@ mod import;
 mod info;
 mod ls;
 mod put;
+mod put_many;
 mod seal;
 mod sync;
 mod verify;

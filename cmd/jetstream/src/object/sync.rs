@@ -12,7 +12,7 @@ use cmd_base::invocation::Invocation;
 use cmd_base::quantity::counted;
 use jetstream_api::object_store::ObjectInfo;
 
-use super::put::{put_error, put_file};
+use super::put_many::put_many;
 
 /// How deep folders may lie in each other.
 const DEPTH_MAX: usize = 64;
@@ -72,16 +72,14 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let what = format!("add {added}, replace {changed} and delete {deleted} objects of the store {}", args.bucket);
     let is_harmless = changed == 0 && deleted == 0 && !args.guard.is_dry();
     if is_harmless || args.guard.allows(invocation, &format!("Confirm: {what}?")).await? {
-        let before = |done: usize, name: &str| {
-            format!("the sync has changed {} before {name}; another sync continues", counted(done as u64, "object"))
-        };
-        for (done, name) in plan.added.iter().chain(&plan.changed).enumerate() {
-            let Some(path) = files.regular.get(name) else { continue };
-            let object = NewObject { name: name.clone(), ..NewObject::default() };
-            put_file(&store, &object, path, true, invocation)
-                .await
-                .map_err(|error| put_error(error).hint(before(done, name)))?;
+        let progress = |done| format!("the sync has changed {}; another sync continues", counted(done, "object"));
+        let mut wanted = Vec::new();
+        for name in plan.added.iter().chain(&plan.changed) {
+            let Some(path) = files.regular.remove(name) else { continue };
+            wanted.push((path, NewObject { name: name.clone(), ..NewObject::default() }));
         }
+        let (stored, ended) = put_many(&store, &wanted, invocation).await;
+        ended.map_err(|error| error.hint(progress(stored)))?;
         for info in std::mem::take(&mut plan.deleted) {
             match store.delete_version(&info).await {
                 Ok(()) => plan.deleted.push(info),
@@ -89,9 +87,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
                     invocation.remark(&format!("kept {object}, which was replaced meanwhile"))
                 }
                 Err(error) => {
-                    return Err(
-                        CommandError::from(error).hint(before(added + changed + plan.deleted.len(), &info.name))
-                    );
+                    let error = CommandError::from(error).at(&format!("the object {}", info.name));
+                    return Err(error.hint(progress(stored + plan.deleted.len() as u64)));
                 }
             }
         }

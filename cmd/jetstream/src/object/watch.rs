@@ -30,7 +30,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         let info = tokio::select! {
             biased;
             _ = &mut stop => break,
-            info = watch.next() => info?,
+            info = invocation.output.flush_unless_ready(watch.next()) => info??,
         };
         let chunks = |count| quantity::counted(count, "chunk");
         invocation.output.record(&info, |_| {
@@ -42,7 +42,6 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
                 false => format!("[{time}] PUT {} > {name}: {size} in {}\n", args.bucket, chunks(info.chunks as u64)),
             }
         })?;
-        invocation.output.flush()?;
         shown += 1;
     }
     watch.close().await;

@@ -1,6 +1,6 @@
 //! `nats-rs stream cat`.
 //!
-//! One request for each message, which works on streams of every kind and changes nothing.
+//! It reads as `stream export` does, but needs only the permission to get messages.
 
 use client::ReadMethod;
 use clock::Timestamp;
@@ -11,6 +11,9 @@ use cmd_base::stored_message::StoredRecord;
 use cmd_base::translate::{Words, split_words_value};
 
 use super::reading::{Reading, SelectFlags};
+
+/// For this many messages, a consumer is not worth creating.
+const FEW_MAX: u64 = 100;
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -45,14 +48,24 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let jetstream = invocation.jetstream().await?;
     let select =
         SelectFlags { subject: args.subject.clone(), from: args.from, to: args.to, since: args.since, until: None };
-    let mut reading = Reading::open(&jetstream, &args.name, &select, Some(ReadMethod::Gets)).await?;
+    let info = jetstream.stream(&args.name).await?;
+    let mut fastest = None;
+    if info.state.messages.min(args.count.unwrap_or(u64::MAX)) > FEW_MAX {
+        // Permissions or limits can forbid a consumer. If the cause is another one, the gets report it.
+        fastest = Reading::of(&jetstream, info.clone(), &select, None).await.ok();
+    }
+    let mut reading = match fastest {
+        Some(reading) => reading,
+        None => Reading::of(&jetstream, info, &select, Some(ReadMethod::Gets)).await?,
+    };
     invocation.output.expect_records();
     let mut printed = 0;
     while args.count.is_none_or(|most| printed < most) {
-        let Some(record) = reading.next().await? else { break };
+        let Some(record) = invocation.output.flush_unless_ready(reading.next()).await?? else { break };
         print(record, args.raw, args.translate.as_ref(), invocation).await?;
         printed += 1;
     }
+    reading.close().await;
     Ok(())
 }
 
@@ -63,6 +76,9 @@ pub(super) async fn print(
     translate: Option<&Words>,
     invocation: &mut Invocation,
 ) -> Result<(), CommandError> {
+    if translate.is_some() {
+        invocation.output.flush()?;
+    }
     let record = record.translated(translate).await?;
     if is_raw {
         invocation.output.bytes(&record.body)?;

@@ -1,16 +1,16 @@
 //! `nats-rs stream import`.
 
-use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::time::Duration;
+use std::pin::pin;
 
 use bytes::Bytes;
-use client::{AckWindow, HeaderMap, JetStream, NumberedAck, SecondStream};
+use client::{Confirmation, Fate, HeaderMap, JetStream, OrderedPublisher, Outgoing, SecondStream, Unconfirmed};
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity::counted;
 use cmd_base::record_line::stored_record;
+use cmd_base::sending::unless_paused;
 use cmd_base::stored_message::StoredRecord;
 use data_encoding::BASE64;
 use jetstream_api::headers::{
@@ -19,10 +19,6 @@ use jetstream_api::headers::{
 use subject::overlap::filters_overlap;
 
 use crate::input_lines::Lines;
-
-/// Messages that are on their way at once.
-const WINDOW: usize = 256;
-const INTERRUPTED_WAIT_MAX: Duration = Duration::from_secs(2);
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -55,13 +51,12 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let held = info.state.messages;
     let question = format!("Add messages to the {} of the stream {}?", held, args.name);
     let is_done = (held == 0 && !args.guard.is_dry()) || args.guard.allows(invocation, &question).await?;
-    let mut sending =
-        Sending { window: jetstream.ack_window(WINDOW).await?, sent: BTreeMap::new(), tally: Tally::default() };
+    let mut sending = Sending { publisher: jetstream.ordered_publisher().await?, tally: Tally::default() };
     let ended = tokio::select! {
         ended = sending.send(args, &jetstream, &info.config.subjects, is_done) => ended,
         signal = invocation.interrupted() => {
-            // The process ends soon, so what is still unconfirmed then is reported as unknown.
-            tokio::time::timeout(INTERRUPTED_WAIT_MAX, sending.settle()).await.ok();
+            sending.publisher.abandon().await;
+            sending.note_confirmed();
             sending.hints().iter().for_each(|hint| invocation.remark(hint));
             return Err(CommandError::interrupted(signal));
         }
@@ -86,22 +81,28 @@ struct Tally {
     duplicates: u64,
     /// The last line that the stream has confirmed; 0 if there is none.
     last_stored: u64,
-    rejected: Vec<u64>,
 }
 
 /// Messages on their way.
 struct Sending {
-    window: AckWindow,
-    /// The lines by the numbers of their messages, until the stream has stored or rejected them.
-    sent: BTreeMap<u64, u64>,
+    /// It knows the messages by their lines.
+    publisher: OrderedPublisher<u64>,
     tally: Tally,
 }
 
 impl Sending {
     /// Says what has become of the lines. Resuming after the line that it names loses no message.
     fn hints(&self) -> Vec<String> {
-        let Tally { stored, last_stored, rejected, .. } = &self.tally;
-        let first_open = self.sent.values().next();
+        let Tally { stored, last_stored, .. } = &self.tally;
+        let mut rejected = Vec::new();
+        let mut open = Vec::new();
+        for (line, fate) in self.publisher.failed() {
+            match fate {
+                Fate::Rejected => rejected.push(*line),
+                Fate::Missed | Fate::Unknown => open.push(*line),
+            }
+        }
+        let first_open = open.first();
         if *last_stored == 0 && first_open.is_none() {
             return Vec::new();
         }
@@ -115,7 +116,7 @@ impl Sending {
         let verb = if *stored == 1 { "was" } else { "were" };
         let stored = counted(*stored, "message");
         let mut hints = vec![format!("{stored} {verb} stored: all up to line {done}{except}; resume after that line")];
-        if let Some((first, last)) = first_open.zip(self.sent.values().next_back()) {
+        if let Some((first, last)) = first_open.zip(open.last()) {
             hints.push(format!(
                 "it is unknown which of the lines {first} to {} are stored; with --dedup in both runs, none is stored twice",
                 last.max(last_stored)
@@ -133,9 +134,17 @@ impl Sending {
     ) -> Result<(), CommandError> {
         let mut lines = Lines::open(args.file.as_deref())?;
         let mut line_number = 0;
-        let mut count = 0;
         let mut second = SecondStream::default();
-        while let Some(line) = lines.next().await? {
+        loop {
+            let mut next = pin!(lines.next());
+            let line = match unless_paused(next.as_mut()).await {
+                Some(line) => line,
+                None => {
+                    self.settle().await?;
+                    next.await
+                }
+            };
+            let Some(line) = line? else { return self.settle().await };
             line_number += 1;
             let Some((seq, subject, headers, body)) = message(&line, line_number, args)? else { continue };
             if seq < args.from {
@@ -156,45 +165,34 @@ impl Sending {
             check_only_stream(&mut second, jetstream, &subject).await.map_err(|error| {
                 error.hint("copy it with 'nats-rs stream clone --to-context' or a backup, or choose another subject with --subject")
             })?;
-            let ack = self.window.publish(&subject, Some(headers), body).await?;
-            self.sent.insert(count, line_number);
-            count += 1;
-            if let Some(ack) = ack {
-                self.note(ack)?;
-            }
+            let sent =
+                self.publisher.publish(line_number, Outgoing { subject, headers: Some(headers), payload: body }).await;
+            self.note_confirmed();
+            sent.map_err(unconfirmed)?;
         }
-        Ok(())
     }
 
     /// Waits for all answers; the first refusal is the one to tell.
     async fn settle(&mut self) -> Result<(), CommandError> {
-        let mut outcome = Ok(());
-        while let Some(ack) = self.window.take().await? {
-            outcome = outcome.and(self.note(ack));
-        }
-        outcome
+        let settled = self.publisher.settle().await;
+        self.note_confirmed();
+        settled.map_err(unconfirmed)
     }
 
-    fn note(&mut self, ack: NumberedAck) -> Result<(), CommandError> {
-        let line = self.sent.remove(&ack.number).unwrap_or_default();
-        match ack.ack {
-            Ok(ack) if ack.duplicate => self.tally.duplicates += 1,
-            Ok(_) => self.tally.stored += 1,
-            Err(error) => {
-                // A message that met an election or an overloaded stream is as good as any, and must be sent again.
-                let is_overload = matches!(&error, client::Error::Api { error } if error.code == 429);
-                if error.leaves_outcome_open() || error.is_transient() || is_overload {
-                    self.sent.insert(ack.number, line);
-                } else {
-                    self.tally.rejected.push(line);
-                }
-                let error = CommandError::from(error);
-                return Err(CommandError::message(error.kind(), format!("line {line}: {}", error.summary())));
+    fn note_confirmed(&mut self) {
+        while let Some((line, Confirmation::Stored(ack))) = self.publisher.take_confirmed() {
+            if ack.duplicate {
+                self.tally.duplicates += 1;
+            } else {
+                self.tally.stored += 1;
             }
+            self.tally.last_stored = line;
         }
-        self.tally.last_stored = self.tally.last_stored.max(line);
-        Ok(())
     }
+}
+
+fn unconfirmed(failure: Unconfirmed<u64>) -> CommandError {
+    CommandError::from(*failure.error).at(&format!("line {}", failure.item))
 }
 
 /// Refuses a subject on which a message would also reach a stream behind a link, which may be the one that it was read from.

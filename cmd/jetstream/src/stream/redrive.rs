@@ -3,14 +3,16 @@
 use std::collections::BTreeSet;
 
 use client::switches::dead_letter_filter;
-use client::{JetStream, ReadMethod, ReadOptions, Scan};
+use client::{Confirmation, JetStream, OrderedPublisher, Outgoing, ReadMethod, ReadOptions, Scan, Unconfirmed};
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::incomplete;
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity::counted;
+use cmd_base::sending::{failure_hints, numbered_messages};
 use cmd_base::shell;
 use cmd_base::stored_message::StoredRecord;
+use futures_util::{StreamExt, stream};
 use jetstream_api::request::MsgGetRequest;
 use jetstream_api::{ConsumerInfo, ErrorCode};
 use serde::Deserialize;
@@ -23,6 +25,9 @@ use crate::spool::Spool;
 /// What the advisories begin with that tell of messages that were given up.
 const ADVISORIES: [&str; 2] =
     ["$JS.EVENT.ADVISORY.CONSUMER.MAX_DELIVERIES", "$JS.EVENT.ADVISORY.CONSUMER.MSG_TERMINATED"];
+
+/// The messages that are requested at once. Each can have the largest payload.
+const GETS_MAX: usize = 32;
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -70,13 +75,14 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     }
     let wanted =
         if args.seq.is_empty() { given_up(args, &jetstream).await? } else { args.seq.iter().copied().collect() };
-    let get = async |seq| jetstream.message(&config.name, &MsgGetRequest { seq, ..MsgGetRequest::default() }).await;
+    let get = &async |seq| jetstream.message(&config.name, &MsgGetRequest { seq, ..MsgGetRequest::default() }).await;
     // A new message can push an old one out of the stream, so all are read before the first is published.
     let mut messages = Spool::new();
     let mut seqs = Vec::new();
     let mut gone = Vec::new();
-    for seq in wanted {
-        match get(seq).await? {
+    let mut found = stream::iter(wanted).map(|seq| async move { (seq, get(seq).await) }).buffered(GETS_MAX);
+    while let Some((seq, message)) = found.next().await {
+        match message? {
             Some(message) => {
                 messages.push(&StoredRecord::of(&args.name, message))?;
                 seqs.push(seq);
@@ -90,13 +96,20 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let what = format!("{} of the stream {}", counted(seqs.len() as u64, "message"), args.name);
     let mut duplicates = Vec::new();
     if args.guard.allows(invocation, &format!("Republish {what}?")).await? {
-        for record in messages.into_records()? {
-            let record = record?;
-            let seq = record.seq;
-            let published = publish_again(record, args.to.as_deref(), &jetstream).await;
-            if published.map_err(|error| error.hint(format!("the messages before {seq} were republished")))? {
+        let mut publisher = jetstream.ordered_publisher().await?;
+        let ended = publish_again(messages, args.to.as_deref(), &mut publisher, &jetstream).await;
+        let settled = publisher.settle().await.map_err(unconfirmed);
+        let mut confirmed = 0;
+        while let Some((seq, Confirmation::Stored(ack))) = publisher.take_confirmed() {
+            confirmed += 1;
+            if ack.duplicate {
                 duplicates.push(seq);
             }
+        }
+        if let Err(error) = ended.and(settled) {
+            let error = error.hint(format!("republished {} of {}", confirmed, counted(seqs.len() as u64, "message")));
+            let hints = failure_hints(&publisher, |seqs| numbered_messages(seqs.iter().map(|seq| **seq)));
+            return Err(hints.into_iter().fold(error, CommandError::hint));
         }
     }
     if !duplicates.is_empty() {
@@ -159,16 +172,29 @@ fn no_target(info: &ConsumerInfo) -> CommandError {
     )
 }
 
-/// Publishes a message once more; whether the stream had it from an earlier call.
-async fn publish_again(record: StoredRecord, to: Option<&str>, jetstream: &JetStream) -> Result<bool, CommandError> {
-    // With its own id it would be taken for a duplicate of itself.
-    let id = format!("redrive:{}:{}:{}", record.stream, record.seq, record.time);
-    let headers =
-        any_headers_again(&record, Some(&id)).map_err(|text| CommandError::message(CommandErrorKind::Failed, text))?;
-    let subject = to.unwrap_or(&record.subject);
-    jetstream.check_sole_receiver(subject).await?;
-    let body = body_of(&record).map_err(|text| CommandError::message(CommandErrorKind::Failed, text))?;
-    Ok(jetstream.publish(subject, Some(headers), body).await?.duplicate)
+/// Sends the messages once more. The publisher knows them by their old sequences.
+async fn publish_again(
+    messages: Spool<StoredRecord>,
+    to: Option<&str>,
+    publisher: &mut OrderedPublisher<u64>,
+    jetstream: &JetStream,
+) -> Result<(), CommandError> {
+    let failed = |text| CommandError::message(CommandErrorKind::Failed, text);
+    for record in messages.into_records()? {
+        let record = record?;
+        // With its own id it would be taken for a duplicate of itself.
+        let id = format!("redrive:{}:{}:{}", record.stream, record.seq, record.time);
+        let headers = Some(any_headers_again(&record, Some(&id)).map_err(failed)?);
+        let payload = body_of(&record).map_err(failed)?;
+        let subject = to.map_or(record.subject, str::to_owned);
+        jetstream.check_sole_receiver(&subject).await?;
+        publisher.publish(record.seq, Outgoing { subject, headers, payload }).await.map_err(unconfirmed)?;
+    }
+    Ok(())
+}
+
+fn unconfirmed(failure: Unconfirmed<u64>) -> CommandError {
+    CommandError::from(*failure.error).at(&format!("message {}", failure.item))
 }
 
 /// The messages that advisories in a stream tell of.

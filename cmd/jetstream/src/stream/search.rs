@@ -50,15 +50,15 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let mut found = 0;
     let mut read = 0;
     while args.count.is_none_or(|most| found < most) {
-        let Some(record) = reading.next().await? else { break };
+        let Some(record) = invocation.output.flush_unless_ready(reading.next()).await?? else { break };
         read += 1;
         bar.set_position(record.seq);
         if args.is_match(&pattern, &record) != args.invert {
             found += 1;
             super::cat::print(record, args.raw, None, invocation).await?;
-            invocation.output.flush()?;
         }
     }
+    invocation.output.flush()?;
     reading.close().await;
     progress.clear();
     if found == 0 {

@@ -100,7 +100,7 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
     while args.count.is_none_or(|count| shown < count) {
         let event = tokio::select! {
             _ = &mut stop => break,
-            event = events.next() => event.ok_or(client::Error::ConnectionLost)??,
+            event = invocation.output.flush_unless_ready(events.next()) => event?.ok_or(client::Error::ConnectionLost)??,
         };
         let text = String::from_utf8_lossy(&event.body);
         if args.filter.as_ref().is_none_or(|filter| filter.is_match(&text)) {
@@ -213,7 +213,7 @@ fn show(args: &Args, subject: &str, text: &str, invocation: &mut Invocation) -> 
         };
         invocation.output.record_as(&record, view, text)?;
     }
-    Ok(invocation.output.flush()?)
+    Ok(())
 }
 
 fn filter(text: &str) -> Result<Regex, String> {

@@ -3,23 +3,29 @@
 mod schedule;
 mod stored;
 
+use std::fmt::Write as _;
+use std::pin::pin;
 use std::time::{Duration, Instant};
 
-use client::{Connection, JetStream};
+use client::{Confirmation, JetStream, NoticeKind, OrderedPublisher, Outgoing, Unconfirmed};
 use cmd_base::argument::{self, Header};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, View};
-use cmd_base::payload::{Body, PayloadArgs};
+use cmd_base::output::{Block, View, escaped_line};
+use cmd_base::payload::{Bodies, Body, PayloadArgs};
+use cmd_base::quantity::counted;
+use cmd_base::sending::{failure_hints, numbered_messages, unless_paused};
 use cmd_base::template::{Template, TemplateInput, TemplateSource};
 use jetstream_api::PubAck;
 use serde::Serialize;
 
 use self::schedule::ScheduleArgs;
-use self::stored::{Batch, Outgoing};
+use self::stored::Batch;
 
 /// From this many messages on, progress is shown instead of a line each.
 const LINES_MAX: u64 = 20;
+/// The lines about messages are printed when they have this many bytes, or when the input pauses.
+const UNTOLD_LEN_MAX: usize = 64 * 1024;
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -64,16 +70,22 @@ struct Published {
     ack: Option<PubAck>,
 }
 
-/// The parts of messages that stay the same.
+/// The parts of messages that stay the same, and what has become of the messages so far.
 struct Sender<'a> {
-    connection: &'a Connection,
+    args: &'a Args,
+    invocation: &'a Invocation,
+    jetstream: &'a JetStream,
     subject: Template,
-    reply: Option<&'a str>,
     headers: Vec<(String, Template)>,
     /// Headers that are no templates.
     fixed: Vec<Header>,
     way: Way,
     source: TemplateSource,
+    /// Whether each message gets a line on standard error.
+    has_lines: bool,
+    /// The lines that are not printed yet. Without a stream, they are true only after the next round trip.
+    untold: String,
+    sent_count: u64,
     done: Published,
 }
 
@@ -81,10 +93,18 @@ struct Sender<'a> {
 enum Way {
     /// Past any stream.
     Plain,
-    /// Into a stream, one by one.
-    Stored(JetStream),
+    /// Into a stream, each with its acknowledgement.
+    Stored(Box<OrderedPublisher<Sent>>),
     /// Into a stream, together.
-    Batch(JetStream, Batch),
+    Batch(Batch),
+}
+
+#[derive(Clone)]
+struct Sent {
+    /// Counts the messages of this run from 1.
+    number: u64,
+    subject: String,
+    size: usize,
 }
 
 /// Publishes, then waits until the server has seen everything; a refusal of the server fails the command.
@@ -98,60 +118,100 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
         return Err(CommandError::usage("scheduled messages cannot have --reply"));
     }
     let jetstream = invocation.jetstream().await?;
-    let connection = jetstream.connection().clone();
     let way = if args.atomic {
-        let batch = Batch::new(&jetstream);
-        Way::Batch(jetstream, batch)
+        Way::Batch(Batch::new(&jetstream))
     } else if args.jetstream || !fixed.is_empty() {
-        Way::Stored(jetstream)
+        Way::Stored(Box::new(jetstream.ordered_publisher().await?))
     } else {
         Way::Plain
     };
+    let is_chatty = !args.is_quiet && invocation.output.is_table();
+    if bodies.is_stdin() && is_chatty {
+        invocation.remark("Reading payload from STDIN");
+    }
     let mut sender = Sender {
-        connection: &connection,
+        args,
+        invocation,
+        jetstream: &jetstream,
         subject,
-        reply: args.reply.as_deref(),
         headers,
         fixed,
         way,
         source: TemplateSource::system(),
+        has_lines: is_chatty && args.count <= LINES_MAX,
+        untold: String::new(),
+        sent_count: 0,
         done: Published { messages: 0, bytes: 0, seconds: 0.0, ack: None },
     };
-    if bodies.is_stdin() && !args.is_quiet && invocation.output.is_table() {
-        invocation.remark("Reading payload from STDIN");
-    }
     let start = Instant::now();
-    let max = connection.server_info().max_payload;
-    while let Some(body) = bodies.next(max).await? {
-        sender.send_all(&body, args, invocation).await?;
+    let ended = tokio::select! {
+        ended = sender.send_bodies(&mut bodies) => ended,
+        signal = invocation.interrupted() => {
+            sender.abandon().await;
+            return Err(CommandError::interrupted(signal));
+        }
+    };
+    if let Err(error) = ended {
+        // After a mistake in the input, earlier messages are still on their way.
+        sender.confirm().await.ok();
+        return Err(sender.hints().into_iter().fold(error, CommandError::hint));
     }
-    sender.finish(args, invocation).await?;
-    connection.sync().await?;
-    refusal(&connection)?;
-    sender.done.seconds = start.elapsed().as_secs_f64();
-    Ok(invocation.output.show(&sender.done)?)
+    let done = Published { seconds: start.elapsed().as_secs_f64(), ..sender.done };
+    Ok(invocation.output.show(&done)?)
 }
 
 impl Sender<'_> {
-    async fn send_all(&mut self, body: &Body, args: &Args, invocation: &Invocation) -> Result<(), CommandError> {
-        let is_many = args.count > LINES_MAX;
-        let progress = invocation.progress(is_many && !args.is_quiet);
-        let bar = progress.bar("publishing", args.count);
-        for number in 1..=args.count {
-            let (subject, size) = self.send(body, number).await?;
-            if !is_many && !args.is_quiet && invocation.output.is_table() {
-                self.tell(&subject, size, invocation).await?;
+    async fn send_bodies(&mut self, bodies: &mut Bodies) -> Result<(), CommandError> {
+        let connection = self.jetstream.connection();
+        let max = connection.server_info().max_payload;
+        loop {
+            let mut next = pin!(bodies.next(max));
+            let body = match unless_paused(next.as_mut()).await {
+                Some(body) => body,
+                None => {
+                    self.confirm().await?;
+                    next.await
+                }
+            };
+            let Some(body) = body? else { break };
+            self.send_all(&body).await?;
+        }
+        self.confirm().await?;
+        if let Way::Batch(batch) = &mut self.way {
+            let ack = batch.commit(self.jetstream).await?;
+            if !self.args.is_quiet && self.invocation.output.is_table() {
+                let text = format!("{}, with {} messages in the batch", stored::told(&ack), self.done.messages);
+                self.invocation.remark(&text);
             }
-            bar.inc(1);
-            if !args.sleep.is_zero() && number < args.count {
-                tokio::time::sleep(args.sleep).await;
+            self.done.ack = Some(ack);
+        }
+        connection.sync().await?;
+        self.check_notices()
+    }
+
+    async fn send_all(&mut self, body: &Body) -> Result<(), CommandError> {
+        let Args { count, sleep, is_quiet, .. } = *self.args;
+        let progress = (count > LINES_MAX).then(|| self.invocation.progress(!is_quiet));
+        let bar = progress.as_ref().map(|progress| progress.bar("publishing", count));
+        for number in 1..=count {
+            self.send(body, number).await?;
+            if let Some(bar) = &bar {
+                bar.inc(1);
+            }
+            if self.sent_count == 1 || self.untold.len() >= UNTOLD_LEN_MAX || !sleep.is_zero() {
+                self.confirm().await?;
+            }
+            if !sleep.is_zero() && number < count {
+                tokio::time::sleep(sleep).await;
             }
         }
-        progress.clear();
+        if let Some(progress) = progress {
+            progress.clear();
+        }
         Ok(())
     }
 
-    async fn send(&mut self, body: &Body, number: u64) -> Result<(String, usize), CommandError> {
+    async fn send(&mut self, body: &Body, number: u64) -> Result<(), CommandError> {
         let input = TemplateInput { count: number, ..TemplateInput::default() };
         let subject = self.subject.render(input, &mut self.source);
         argument::literal_subject(&subject)?;
@@ -163,58 +223,122 @@ impl Sender<'_> {
         headers.extend(self.fixed.iter().cloned());
         let headers = argument::header_map(&headers).map_err(CommandError::usage)?;
         let size = payload.len();
-        let message = Outgoing { subject: subject.clone(), headers, payload };
+        self.sent_count += 1;
         match &mut self.way {
             Way::Plain => {
-                self.connection.publish(&message.subject, self.reply, message.headers, message.payload).await?
+                self.check_notices()?;
+                let connection = self.jetstream.connection();
+                connection.publish(&subject, self.args.reply.as_deref(), headers, payload).await?;
+                self.done.add(size);
+                if self.has_lines {
+                    writeln!(self.untold, "Published {size} bytes to {subject:?}").ok();
+                }
+                Ok(())
             }
-            Way::Stored(jetstream) => self.done.ack = Some(stored::store(jetstream, message).await?),
-            Way::Batch(jetstream, batch) => batch.add(jetstream, message).await?,
+            Way::Stored(publisher) => {
+                let sent = Sent { number: self.sent_count, subject: subject.clone(), size };
+                let published = publisher.publish(sent, Outgoing { subject, headers, payload }).await;
+                self.note_confirmed();
+                published.map_err(|failure| self.unconfirmed(failure))
+            }
+            Way::Batch(batch) => {
+                batch.add(self.jetstream, Outgoing { subject: subject.clone(), headers, payload }).await?;
+                self.done.add(size);
+                if self.has_lines {
+                    writeln!(self.untold, "Added {size} bytes to the batch for {subject:?}").ok();
+                }
+                Ok(())
+            }
         }
-        self.done.messages += 1;
-        self.done.bytes = self.done.bytes.saturating_add(u64::try_from(size).unwrap_or(u64::MAX));
-        Ok((subject, size))
     }
-}
 
-impl Sender<'_> {
-    /// Says what became of a message, once it is true.
-    async fn tell(&self, subject: &str, size: usize, invocation: &Invocation) -> Result<(), CommandError> {
-        match (&self.way, &self.done.ack) {
-            (Way::Plain, _) => {
-                self.connection.sync().await?;
-                refusal(self.connection)?;
-                invocation.remark(&format!("Published {size} bytes to {subject:?}"));
+    /// Waits until it is known what became of the messages so far, and prints their lines.
+    async fn confirm(&mut self) -> Result<(), CommandError> {
+        let mut outcome = Ok(());
+        match &mut self.way {
+            Way::Plain if !self.untold.is_empty() => {
+                self.jetstream.connection().sync().await.inspect_err(|_| self.untold.clear())?;
+                self.check_notices()?;
             }
-            (Way::Stored(_), ack) => {
-                let told = ack.as_ref().map(stored::told).unwrap_or_default();
-                invocation.remark(&format!("Published {size} bytes to {subject:?}: {told}"));
+            Way::Stored(publisher) => {
+                outcome = publisher.settle().await.map_err(|failure| self.unconfirmed(failure));
+                self.note_confirmed();
             }
-            (Way::Batch(..), _) => invocation.remark(&format!("Added {size} bytes to the batch for {subject:?}")),
+            Way::Plain | Way::Batch(_) => {}
+        }
+        self.tell();
+        outcome
+    }
+
+    /// Fails if the server has refused anything, or if messages with an untold line may have been lost with a connection. It is
+    /// not known then which of those lines are true.
+    fn check_notices(&mut self) -> Result<(), CommandError> {
+        while let Some(notice) = self.jetstream.connection().take_notice() {
+            let error = if notice.kind == NoticeKind::Disconnected && !self.untold.is_empty() {
+                Some(client::Error::ConnectionLost.into())
+            } else {
+                CommandError::of_notice(&notice)
+            };
+            if let Some(error) = error {
+                self.untold.clear();
+                return Err(error);
+            }
         }
         Ok(())
     }
 
-    /// Stores the batch.
-    async fn finish(&mut self, args: &Args, invocation: &Invocation) -> Result<(), CommandError> {
-        let Way::Batch(jetstream, batch) = &mut self.way else { return Ok(()) };
-        let ack = batch.commit(jetstream).await?;
-        if !args.is_quiet && invocation.output.is_table() {
-            invocation.remark(&format!("{}, with {} messages in the batch", stored::told(&ack), self.done.messages));
+    /// Says after a signal what is stored.
+    async fn abandon(&mut self) {
+        let Way::Stored(publisher) = &mut self.way else { return };
+        publisher.abandon().await;
+        self.note_confirmed();
+        self.tell();
+        for hint in self.hints() {
+            self.invocation.remark(&hint);
         }
-        self.done.ack = Some(ack);
-        Ok(())
+    }
+
+    fn note_confirmed(&mut self) {
+        let Way::Stored(publisher) = &mut self.way else { return };
+        while let Some((Sent { subject, size, .. }, Confirmation::Stored(ack))) = publisher.take_confirmed() {
+            if self.has_lines {
+                let place = escaped_line(&stored::told(&ack));
+                writeln!(self.untold, "Published {size} bytes to {subject:?}: {place}").ok();
+            }
+            self.done.add(size);
+            self.done.ack = Some(ack);
+        }
+    }
+
+    fn tell(&mut self) {
+        if let Some(lines) = self.untold.strip_suffix('\n') {
+            self.invocation.remark_lines(lines);
+        }
+        self.untold.clear();
+    }
+
+    fn unconfirmed(&self, failure: Unconfirmed<Sent>) -> CommandError {
+        stored::failure(&failure.item.subject, *failure.error, self.jetstream)
+    }
+
+    /// Says what has become of the messages for a stream, unless the first has failed: the error says all about that one.
+    fn hints(&self) -> Vec<String> {
+        let Way::Stored(publisher) = &self.way else { return Vec::new() };
+        if self.done.messages == 0 {
+            return Vec::new();
+        }
+        let sent_count = self.done.messages + publisher.failed().len() as u64;
+        let mut hints = vec![format!("stored {} of the first {}", self.done.messages, counted(sent_count, "message"))];
+        hints.extend(failure_hints(publisher, |failed| numbered_messages(failed.iter().map(|sent| sent.number))));
+        hints
     }
 }
 
-/// Fails when the server refused anything meanwhile.
-fn refusal(connection: &Connection) -> Result<(), CommandError> {
-    while let Some(notice) = connection.take_notice() {
-        if let Some(error) = CommandError::of_notice(&notice) {
-            return Err(error);
-        }
+impl Published {
+    fn add(&mut self, size: usize) {
+        self.messages += 1;
+        self.bytes = self.bytes.saturating_add(size as u64);
     }
-    Ok(())
 }
 
 impl View for Published {

@@ -1,31 +1,21 @@
 //! Publishing into streams: each message with its acknowledgement, or all as one batch.
 
-use bytes::Bytes;
-use client::{HeaderMap, JetStream};
+use client::{JetStream, Outgoing};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::shell;
 use jetstream_api::headers::{BATCH_COMMIT, BATCH_ID, BATCH_SEQUENCE};
 use jetstream_api::{ApiError, ErrorCode, PubAck};
 
-/// A message before it is sent.
-pub(super) struct Outgoing {
-    pub(super) subject: String,
-    pub(super) headers: Option<HeaderMap>,
-    pub(super) payload: Bytes,
-}
-
-/// Sends a message and waits until it is stored.
-pub(super) async fn store(jetstream: &JetStream, message: Outgoing) -> Result<PubAck, CommandError> {
-    let Outgoing { subject, headers, payload } = message;
-    let ack = jetstream.publish(&subject, headers, payload).await;
-    ack.map_err(|error| {
-        let hint = matches!(error, client::Error::RequestTimeout { .. }).then_some(
-            "the message may have been stored; with -H 'Nats-Msg-Id:{{ID}}', messages are sent again after a failover",
-        );
-        hint.filter(|_| jetstream.check_is_cluster().is_ok())
-            .into_iter()
-            .fold(unstored(&subject, error), CommandError::hint)
-    })
+/// Explains why a message was not confirmed.
+pub(super) fn failure(subject: &str, error: client::Error, jetstream: &JetStream) -> CommandError {
+    let may_be_failover = matches!(error, client::Error::RequestTimeout { .. }) && jetstream.check_is_cluster().is_ok();
+    let error = unstored(subject, error);
+    if !may_be_failover {
+        return error;
+    }
+    error.hint(
+        "the message may have been stored; with -H 'Nats-Msg-Id:{{ID}}', messages are sent again after a failover",
+    )
 }
 
 /// The one line about a stored message.
@@ -76,7 +66,9 @@ impl Batch {
         };
         let mut last = self.numbered(last);
         last.headers.get_or_insert_default().insert(BATCH_COMMIT, "1");
-        let ack = store(jetstream, last).await?;
+        let Outgoing { subject, headers, payload } = last;
+        let ack = jetstream.publish(&subject, headers, payload).await;
+        let ack = ack.map_err(|error| failure(&subject, error, jetstream))?;
         // A stream without batches stores each message by itself.
         if ack.batch_id.is_empty() {
             let text = format!(

@@ -6,11 +6,12 @@ mod print;
 mod report;
 mod stored;
 
-use std::time::Duration;
+use std::pin::pin;
+use std::time::{Duration, Instant};
 
-use client::{Connection, JetStream, Message, NoticeKind};
+use client::{Connection, JetStream, Message, Notice, NoticeKind};
 use cmd_base::argument;
-use cmd_base::consuming::acknowledge_message;
+use cmd_base::consuming::Printed;
 use cmd_base::error::CommandError;
 use cmd_base::incomplete;
 use cmd_base::invocation::Invocation;
@@ -110,6 +111,17 @@ struct Incoming {
     message: Message,
     /// Where it is stored, if a stream is read.
     place: Option<Place>,
+    /// Whether the next message needs a new pull request.
+    ends_batch: bool,
+}
+
+/// What ends a wait of the command.
+enum Event {
+    Received(Option<Result<Incoming, CommandError>>),
+    Notice(Notice),
+    Tick,
+    /// A signal, or the end of `--wait`.
+    End,
 }
 
 type Messages<'a> = BoxStream<'a, Result<Incoming, CommandError>>;
@@ -118,7 +130,6 @@ type Messages<'a> = BoxStream<'a, Result<Incoming, CommandError>>;
 pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let jetstream = invocation.jetstream().await?;
     let connection = jetstream.connection().clone();
-    let ignored = argument::all_words(&args.ignore_subject);
     // Between words, commas separate subjects. Inside of a word, a comma belongs to the subject, as in the official tool.
     let words = args.subjects.iter().flat_map(|words| words.split_whitespace());
     let mut subjects: Vec<String> =
@@ -139,49 +150,82 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
     if !sink.is_report() && args.form.dump.is_none() {
         invocation.output.expect_records();
     }
-    let stop = invocation.interrupted();
-    tokio::pin!(stop);
-    let mut tick = tokio::time::interval(Duration::from_secs(1));
-    let mut number = 0;
-    let mut last = tokio::time::Instant::now();
-    let mut complaint = None;
-    while !sink.is_complete(args.count, number) {
-        let idle_end = args.wait.map(|wait| last + wait);
-        tokio::select! {
-            biased;
-            _ = &mut stop => break,
-            next = incoming.next() => {
-                let next = match next {
-                    Some(next) => next?,
-                    None if args.stored.is_wanted() => break,
-                    None => return Err(client::Error::ConnectionLost.into()),
-                };
-                last = tokio::time::Instant::now();
-                if !is_ignored(&next, &ignored) && !is_over(args.count, number, &next) {
-                    number += u64::from(next.subscription.is_some());
-                    let delivered = args.is_acknowledged().then(|| next.message.clone());
-                    sink.take(next, number, invocation).await?;
-                    if let Some(message) = delivered {
-                        acknowledge_message(&message, b"+ACK", &jetstream).await?;
-                    }
-                }
-            }
-            notice = connection.next_notice() => {
-                // A server that is away is told of once, not at every attempt to reach it.
-                if complaint.as_ref() != Some(&notice) {
-                    complain(&notice, invocation)?;
-                    complaint = Some(notice);
-                }
-            }
-            _ = tick.tick() => sink.tick(invocation)?,
-            () = tokio::time::sleep_until(idle_end.unwrap_or(last)), if idle_end.is_some() => break,
-        }
-    }
+    let mut printed = Printed::new(&jetstream, b"+ACK");
+    let ended = receive(args, &mut incoming, &mut sink, &mut printed, &connection, invocation).await;
+    // Also after a failure, or the next reader would get the printed messages again.
+    printed.acknowledge(&mut invocation.output).await.and(ended)?;
     drop(incoming);
     if let Some(stored) = stored {
         stored.close().await;
     }
     sink.finish(invocation)
+}
+
+async fn receive(
+    args: &Args,
+    incoming: &mut Messages<'_>,
+    sink: &mut Sink,
+    printed: &mut Printed,
+    connection: &Connection,
+    invocation: &mut Invocation,
+) -> Result<(), CommandError> {
+    let ignored = argument::all_words(&args.ignore_subject);
+    let mut stop = pin!(invocation.interrupted());
+    let mut tick = tokio::time::interval(Duration::from_secs(1));
+    let mut number = 0;
+    let mut idle_since = None;
+    let mut complaint = None;
+    while !sink.is_complete(args.count, number) {
+        // The branches after the messages are polled only in a pause, so a burst reads no clock and sets no timer.
+        let event = async {
+            tokio::select! {
+                biased;
+                _ = &mut stop => Event::End,
+                next = incoming.next() => Event::Received(next),
+                notice = connection.next_notice() => Event::Notice(notice),
+                _ = tick.tick() => Event::Tick,
+                () = stay_idle(args.wait, &mut idle_since) => Event::End,
+            }
+        };
+        let next = match printed.before(event, &mut invocation.output).await? {
+            Event::Received(Some(next)) => next?,
+            Event::Received(None) if args.stored.is_wanted() => break,
+            Event::Received(None) => return Err(client::Error::ConnectionLost.into()),
+            // A server that is away is told of once, not at every attempt to reach it.
+            Event::Notice(notice) if complaint.as_ref() == Some(&notice) => continue,
+            Event::Notice(notice) => {
+                complain(&notice, invocation)?;
+                complaint = Some(notice);
+                continue;
+            }
+            Event::Tick => {
+                sink.tick(invocation)?;
+                continue;
+            }
+            Event::End => break,
+        };
+        idle_since = None;
+        // The next translation can take any time.
+        let is_due = next.ends_batch || args.form.translate.is_some();
+        if !is_ignored(&next, &ignored) && !is_over(args.count, number, &next) {
+            number += u64::from(next.subscription.is_some());
+            let reply = if args.is_acknowledged() { next.message.reply.clone() } else { None };
+            sink.take(next, number, invocation).await?;
+            printed.add(reply);
+        }
+        if is_due {
+            printed.acknowledge(&mut invocation.output).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Ends when no message has come for the time `wait`, and never without one.
+async fn stay_idle(wait: Option<Duration>, since: &mut Option<Instant>) {
+    let Some(wait) = wait else { return std::future::pending().await };
+    // The output is flushed in this turn, and time in which that blocks says nothing about the messages.
+    tokio::task::yield_now().await;
+    tokio::time::sleep(wait.saturating_sub(since.get_or_insert_with(Instant::now).elapsed())).await;
 }
 
 /// Begins to read a stream, if the flags ask for one.
@@ -202,7 +246,7 @@ async fn subscribe(
     connection: &Connection,
 ) -> Result<Messages<'static>, CommandError> {
     let mut incoming: SelectAll<Messages<'static>> = SelectAll::new();
-    let received = |subscription, message| Ok(Incoming { subscription, message, place: None });
+    let received = |subscription, message| Ok(Incoming { subscription, message, place: None, ends_batch: false });
     if args.match_replies {
         let inbox = connection.new_inbox();
         let prefix = inbox.rsplit_once('.').map_or("_INBOX", |(prefix, _)| prefix).to_owned();
@@ -237,7 +281,7 @@ fn is_ignored(next: &Incoming, filters: &[String]) -> bool {
     filters.iter().any(|filter| subject::overlap::filters_overlap(subject, filter.as_bytes()))
 }
 
-fn complain(notice: &client::Notice, invocation: &Invocation) -> Result<(), CommandError> {
+fn complain(notice: &Notice, invocation: &Invocation) -> Result<(), CommandError> {
     match notice.kind {
         NoticeKind::Permissions => return CommandError::of_notice(notice).map_or(Ok(()), Err),
         NoticeKind::SlowConsumer => {
@@ -295,7 +339,8 @@ impl Sink {
             Self::Match(printer, matcher) => match next.subscription {
                 None => {
                     if let Some((number, request)) = matcher.request_of(&next.message) {
-                        let request = Incoming { subscription: Some(0), message: request, place: None };
+                        let request =
+                            Incoming { subscription: Some(0), message: request, place: None, ends_batch: false };
                         printer.print(number, &request, Some(&next.message), invocation).await?;
                     }
                 }
@@ -310,7 +355,7 @@ impl Sink {
         match self {
             Self::Report(report) => report.refresh(invocation),
             Self::Graph(graph) => graph.draw(invocation),
-            Self::Print(_) | Self::Match(..) => Ok(invocation.output.flush()?),
+            Self::Print(_) | Self::Match(..) => Ok(()),
         }
     }
 

@@ -1,5 +1,6 @@
 //! The forms in which a message is shown: lines, body alone, dump, record.
 
+use std::borrow::Cow;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
@@ -83,6 +84,9 @@ impl Printer {
         reply: Option<&Message>,
         invocation: &mut Invocation,
     ) -> Result<(), CommandError> {
+        if self.translate.is_some() {
+            invocation.output.flush()?;
+        }
         let place = incoming.place.as_ref();
         let message = self.translated(&incoming.message).await?;
         let reply = match reply {
@@ -90,7 +94,7 @@ impl Printer {
             None => None,
         };
         match &self.form {
-            Form::Full => self.print_full(number, &message, place, reply.as_ref(), invocation)?,
+            Form::Full => self.print_full(number, &message, place, reply.as_deref(), invocation)?,
             Form::Raw => {
                 for message in std::iter::once(&message).chain(&reply) {
                     invocation.output.bytes(&message.payload)?;
@@ -110,7 +114,7 @@ impl Printer {
                 }
             }
         }
-        Ok(invocation.output.flush()?)
+        Ok(())
     }
 
     fn print_full(
@@ -176,11 +180,11 @@ impl Printer {
         }
     }
 
-    async fn translated(&self, message: &Message) -> Result<Message, CommandError> {
-        let Some(words) = &self.translate else { return Ok(message.clone()) };
-        let body = translate::translate(words, &message.subject, &message.payload).await;
+    async fn translated<'a>(&self, message: &'a Message) -> Result<Cow<'a, Message>, CommandError> {
+        let Some(words) = &self.translate else { return Ok(Cow::Borrowed(message)) };
+        let body = Box::pin(translate::translate(words, &message.subject, &message.payload)).await;
         let body = body.map_err(|error| CommandError::message(CommandErrorKind::Failed, error))?;
-        Ok(Message { payload: body.into(), ..message.clone() })
+        Ok(Cow::Owned(Message { payload: body.into(), ..message.clone() }))
     }
 }
 

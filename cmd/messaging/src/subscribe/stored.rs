@@ -207,7 +207,7 @@ impl Stored {
     async fn next(&mut self) -> Result<Option<Incoming>, CommandError> {
         let incoming = |seq, time: Timestamp, message| {
             let place = Place { stream: self.stream.clone(), seq, time: time.to_string() };
-            Incoming { subscription: Some(0), message, place: Some(place) }
+            Incoming { subscription: Some(0), message, place: Some(place), ends_batch: false }
         };
         match &mut self.source {
             Source::Reader(reader) => {
@@ -223,7 +223,7 @@ impl Stored {
                 let time = Timestamp::from_nanos(ack.map_or(0, |ack| ack.timestamp_ns));
                 *pending = ack.map_or(0, |ack| ack.pending);
                 *wanted = wanted.saturating_sub(1).max(1);
-                Ok(Some(incoming(seq, time, message)))
+                Ok(Some(Incoming { ends_batch: deliveries.is_batch_over(), ..incoming(seq, time, message) }))
             }
         }
     }

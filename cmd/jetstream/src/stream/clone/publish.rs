@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 use std::time::{Duration, Instant};
 
-use client::{JetStream, NumberedAck, UnfinishedStream, same_stream};
+use client::{JetStream, NumberedAck, UNDER_WAY_MAX, UnfinishedStream, same_stream};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::quantity::counted;
 use jetstream_api::headers::{MSG_ID, ROLLUP, SCHEDULE_SOURCE, SCHEDULE_TARGET, TTL};
@@ -13,9 +13,6 @@ use subject::overlap::matches_filter;
 use super::{Cloning, refused, settings};
 use crate::stream::import::any_headers_again;
 use crate::stream::reading::{Reading, SelectFlags};
-
-/// Messages that are on their way at once.
-const WINDOW: usize = 256;
 
 pub(super) async fn copy(cloning: &Cloning<'_>, mut unfinished: UnfinishedStream) -> Result<StreamInfo, CommandError> {
     let Cloning { args, to, wanted, .. } = cloning;
@@ -106,7 +103,7 @@ async fn load(cloning: &Cloning<'_>, copy: &StreamConfig, prefix: &str) -> Resul
     let mut reading = Reading::of(from, same_stream(from, source).await?, &SelectFlags::default(), None).await?;
     let progress = invocation.progress(true);
     let bar = progress.bar("clone", reading.last_seq());
-    let mut window = to.ack_window(WINDOW).await?;
+    let mut window = to.ack_window(UNDER_WAY_MAX).await?;
     let mut ids = RecentIds::new(copy.duplicate_window.positive().unwrap_or_default());
     let mut repeated = 0;
     let mut dropped = HashSet::new();
