@@ -195,6 +195,11 @@ fn the_tools_do_not_mislead() {
 }
 
 #[test]
+fn commands_keep_many_items_under_way() {
+    succeed(&mut script("suites/tools/many_items.py"));
+}
+
+#[test]
 fn servers_remember_what_has_happened() {
     succeed(&mut script("suites/tools/events.py"));
 }

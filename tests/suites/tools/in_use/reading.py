@@ -91,7 +91,7 @@ COPIES = [
 
 def copies_have_what_is_updated_meanwhile(site: ToolSite) -> None:
     for copy in COPIES:
-        uses_gets = copy.stream in ("JOBS", "EVENTS") or " cat " in copy.line
+        uses_gets = copy.stream in ("JOBS", "EVENTS")
         relay = site.when(lambda _: site.advance(1), sent=MESSAGE_REQUESTED if uses_gets else CONSUMER_CREATED)
         relay.after(lambda: site.advance(1), received=50_000)
         copy.check(site, relay)

@@ -132,6 +132,14 @@ def a_stray_setting_is_a_warning_for_the_official_tool(site: ToolSite) -> None:
     assert site.api("STREAM.INFO.STRAY")["config"]["max_msgs"] == 7
 
 
+def open_count(stderr: str) -> int:
+    """Counts the keys or objects that a failed command names as possibly stored."""
+    count = 0
+    for names, more in re.findall(r"(?:whether stored|uploads have failed): (.*?)(?: and (\d+) more)?$", stderr, re.M):
+        count += len(names.split(", ")) + int(more or 0)
+    return count
+
+
 def writes_can_be_completed_after_a_fault(site: ToolSite) -> None:
     site.prepare("stream add ELECTED --subjects ELECTED --replicas 3")
     check_resumed_import(site, "ELECTED", site.killing_leader("ELECTED", sent=60_000), [0, 1, 5, 6])
@@ -150,7 +158,9 @@ def writes_can_be_completed_after_a_fault(site: ToolSite) -> None:
             if run.status:
                 [done] = re.findall(r"has (?:stored|written|changed) (\d+)", run.stderr)
                 found = site.entries(stream)
-                assert found.items() <= wanted.items() and len(found) - int(done) in (0, 1), str(run)
+                assert found.items() <= wanted.items() and 0 <= len(found) - int(done) <= open_count(run.stderr), str(
+                    run
+                )
                 site.prepare(line)
             assert site.entries(stream) == wanted, str(run)
             site.prepare(f"{noun} del T --yes")
