@@ -5,8 +5,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use tokio::sync::Notify;
 
-/// The notices that are kept. The oldest is dropped first. A server can refuse each message of a window with one.
-const NOTICES_MAX: usize = 2 * crate::UNDER_WAY_MAX;
+/// The notices that are kept. The oldest is dropped first.
+pub(crate) const NOTICES_MAX: usize = 512;
 
 /// Receives lines for people, such as those that show requests and responses.
 pub type TraceSink = Arc<dyn Fn(&str) + Send + Sync>;
