@@ -121,14 +121,25 @@ pub fn header_lines(message: &Message, style: Style) -> String {
 
 /// The body for people, ending in a line break.
 pub fn body_lines(body: &[u8], style: Style) -> String {
+    let mut text = String::with_capacity(body.len() + 1);
+    push_body_lines(&mut text, body, style);
+    text
+}
+
+/// Appends what [`body_lines`] returns.
+pub fn push_body_lines(text: &mut String, body: &[u8], style: Style) {
     if body.is_empty() {
-        return "nil body\n".to_owned();
+        text.push_str("nil body\n");
+        return;
     }
-    let mut text = harmless(&String::from_utf8_lossy(body), style);
-    if !text.ends_with('\n') {
+    // This check is several times faster than the one of the lossy conversion.
+    match str::from_utf8(body) {
+        Ok(body) if !style.is_terminal => text.push_str(body),
+        Ok(_) | Err(_) => text.push_str(&harmless(&String::from_utf8_lossy(body), style)),
+    }
+    if !body.ends_with(b"\n") {
         text.push('\n');
     }
-    text
 }
 
 #[cfg(test)]

@@ -260,12 +260,12 @@ impl KeyValue {
     /// Returns a publisher for the results of [`KeyValue::entry_message`].
     ///
     /// # Errors
-    /// As of [`JetStream::ordered_publisher`].
+    /// As of [`OrderedPublisher::open`].
     pub async fn ordered_publisher<T: Clone>(&self) -> Result<OrderedPublisher<T>, Error> {
         let mut jetstream = self.jetstream.clone();
         // The subjects name the domain themselves, and those of a mirror name another one.
         jetstream.domain.clear();
-        Ok(jetstream.ordered_publisher().await?.expecting_conflicts())
+        Ok(OrderedPublisher::open(&jetstream).await?.expecting_conflicts())
     }
 
     /// Returns the message that stores an entry as it was in another bucket. With `revision`, the key must have that last entry.

@@ -81,13 +81,13 @@ pub struct Unconfirmed<T> {
     pub error: Box<Error>,
 }
 
-impl JetStream {
+impl<T: Clone> OrderedPublisher<T> {
     /// # Errors
     /// As of [`JetStream::ack_window`].
-    pub async fn ordered_publisher<T>(&self) -> Result<OrderedPublisher<T>, Error> {
-        Ok(OrderedPublisher {
-            jetstream: self.clone(),
-            window: self.ack_window(UNDER_WAY_MAX).await?,
+    pub async fn open(jetstream: &JetStream) -> Result<Self, Error> {
+        Ok(Self {
+            jetstream: jetstream.clone(),
+            window: jetstream.ack_window(UNDER_WAY_MAX).await?,
             under_way: VecDeque::new(),
             under_way_bytes: 0,
             finished_count: 0,
@@ -97,9 +97,7 @@ impl JetStream {
             failed: Vec::new(),
         })
     }
-}
 
-impl<T: Clone> OrderedPublisher<T> {
     pub(crate) fn expecting_conflicts(self) -> Self {
         Self { expects_conflicts: true, ..self }
     }

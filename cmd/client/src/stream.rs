@@ -256,25 +256,24 @@ impl JetStream {
         }
     }
 
-    /// Acknowledges deliveries, many at once, and waits for the confirmations.
+    /// Acknowledges deliveries, many at once, and waits for the confirmations. In a cluster, an acknowledgement is sent again after
+    /// a timeout, because it may have been lost with a leader.
     pub async fn acknowledge(&self, replies: &[String], body: &'static [u8]) -> Result<(), Error> {
-        let replies = futures_util::stream::iter(replies.iter().map(Ok));
-        replies.try_for_each_concurrent(UNDER_WAY_MAX, |reply| self.acknowledge_one(reply, body)).await
-    }
-
-    /// In a cluster, an acknowledgement is sent again after a timeout, because it may have been lost with a leader.
-    async fn acknowledge_one(&self, reply: &str, body: &'static [u8]) -> Result<(), Error> {
-        let mut unanswered = 0;
-        loop {
-            match self.connection().request(reply, None, bytes::Bytes::from_static(body)).await {
-                Err(Error::RequestTimeout { .. }) if unanswered < UNANSWERED_MAX && !self.is_single_server() => {
-                    unanswered += 1;
+        let replies = futures_util::stream::iter(replies.iter().map(Ok::<&String, Error>));
+        let acknowledging = replies.try_for_each_concurrent(UNDER_WAY_MAX, |reply| async move {
+            let mut unanswered = 0;
+            loop {
+                match self.connection().request(reply, None, bytes::Bytes::from_static(body)).await {
+                    Err(Error::RequestTimeout { .. }) if unanswered < UNANSWERED_MAX && !self.is_single_server() => {
+                        unanswered += 1;
+                    }
+                    // A consumer without acknowledgements does not listen for them.
+                    Err(Error::NoResponders { .. }) => return Ok(()),
+                    result => return result.map(drop),
                 }
-                // A consumer without acknowledgements does not listen for them.
-                Err(Error::NoResponders { .. }) => return Ok(()),
-                result => return result.map(drop),
             }
-        }
+        });
+        acknowledging.await
     }
 
     /// Sends a message for a stream. In a cluster, it is sent again if that cannot store it twice: while no leader receives

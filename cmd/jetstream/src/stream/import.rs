@@ -51,7 +51,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let held = info.state.messages;
     let question = format!("Add messages to the {} of the stream {}?", held, args.name);
     let is_done = (held == 0 && !args.guard.is_dry()) || args.guard.allows(invocation, &question).await?;
-    let mut sending = Sending { publisher: jetstream.ordered_publisher().await?, tally: Tally::default() };
+    let mut sending = Sending { publisher: OrderedPublisher::open(&jetstream).await?, tally: Tally::default() };
     let ended = tokio::select! {
         ended = sending.send(args, &jetstream, &info.config.subjects, is_done) => ended,
         signal = invocation.interrupted() => {

@@ -96,7 +96,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let what = format!("{} of the stream {}", counted(seqs.len() as u64, "message"), args.name);
     let mut duplicates = Vec::new();
     if args.guard.allows(invocation, &format!("Republish {what}?")).await? {
-        let mut publisher = jetstream.ordered_publisher().await?;
+        let mut publisher = OrderedPublisher::open(&jetstream).await?;
         let ended = publish_again(messages, args.to.as_deref(), &mut publisher, &jetstream).await;
         let settled = publisher.settle().await.map_err(unconfirmed);
         let mut confirmed = 0;

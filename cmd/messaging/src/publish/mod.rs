@@ -121,7 +121,7 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
     let way = if args.atomic {
         Way::Batch(Batch::new(&jetstream))
     } else if args.jetstream || !fixed.is_empty() {
-        Way::Stored(Box::new(jetstream.ordered_publisher().await?))
+        Way::Stored(Box::new(OrderedPublisher::open(&jetstream).await?))
     } else {
         Way::Plain
     };

@@ -1,6 +1,7 @@
 //! The forms in which a message is shown: lines, body alone, dump, record.
 
 use std::borrow::Cow;
+use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
@@ -9,13 +10,16 @@ use cmd_base::audience;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::local_file;
-use cmd_base::message::{DumpedMessage, MessageRecord, body_lines, header_lines};
+use cmd_base::message::{DumpedMessage, MessageRecord, header_lines, push_body_lines};
 use cmd_base::output::{OutputFormat, Style};
 use cmd_base::translate;
 use serde::Serialize;
 
 use super::stored::Place;
 use super::{FormArgs, Incoming};
+
+/// Room for the first line of most messages, so that their text is allocated once.
+const HEAD_LEN: usize = 256;
 
 /// Shows messages in one form.
 pub(super) struct Printer {
@@ -151,16 +155,17 @@ impl Printer {
     ) -> String {
         let stamp = self.stamp.text();
         let subject = message.subject.as_str();
-        let mut text = match (place, &message.reply) {
-            (Some(Place { stream, seq, time }), _) => format!(
+        let mut text = String::with_capacity(HEAD_LEN + message.payload.len());
+        let written = match (place, &message.reply) {
+            (Some(Place { stream, seq, time }), _) => write!(
+                text,
                 "[#{number}]{stamp} Received JetStream message: stream: {stream} seq {seq} / subject: {subject} / time: {}",
                 audience::time_text(time)
             ),
-            (None, Some(inbox)) => {
-                format!("[#{number}]{stamp} Received on {subject:?} with reply {:?}", inbox.as_str())
-            }
-            (None, None) => format!("[#{number}]{stamp} Received on {subject:?}"),
+            (None, Some(inbox)) => write!(text, "[#{number}]{stamp} Received on {subject:?} with reply {inbox:?}"),
+            (None, None) => write!(text, "[#{number}]{stamp} Received on {subject:?}"),
         };
+        written.expect("writing to a string cannot fail");
         text.push('\n');
         self.push_content(&mut text, message, style);
         if let Some(reply) = reply {
@@ -171,11 +176,11 @@ impl Printer {
     }
 
     fn push_content(&self, text: &mut String, message: &Message, style: Style) {
-        if self.has_headers {
+        if self.has_headers && (message.headers.is_some() || message.status.is_some()) {
             text.push_str(&header_lines(message, style));
         }
         if self.has_body {
-            text.push_str(&body_lines(&message.payload, style));
+            push_body_lines(text, &message.payload, style);
             text.push('\n');
         }
     }
