@@ -207,14 +207,23 @@ impl<B: Backing> BlockStore<B> {
                 self.write_tombstone(below, time)?;
             }
         }
+        let is_announced = !B::IS_VOLATILE && !self.is_applying();
         for index in 0..whole {
-            self.ensure_loaded(index)?;
-            let live = self.catalog.blocks().get(index).map(live_seqs).unwrap_or_default();
-            for seq in live {
-                self.take_out(index, seq)?;
+            if self.catalog.blocks()[index].records.is_none() {
+                // Its tombstones are only known then.
+                self.ensure_loaded(index)?;
             }
-            if !B::IS_VOLATILE && !self.is_applying() {
-                // If a later block cannot be read, these messages are gone all the same, and maintenance removes their file.
+            let mut next = 0;
+            while let Some(below) = self.catalog.blocks()[index].next_live(next) {
+                next = below + 1;
+                self.take_out(index, below)?;
+                if is_announced {
+                    // If a later message cannot be read, this one is gone all the same, although it has no tombstone.
+                    self.high_water.set_purging_below(next);
+                }
+            }
+            if is_announced {
+                // If a later block cannot be read, maintenance removes the file of this one.
                 self.high_water.set_purging_below(self.catalog.blocks()[index].last.seq + 1);
             }
             for (seq, time) in self.needed_tombstones(index) {
@@ -233,7 +242,7 @@ impl<B: Backing> BlockStore<B> {
             self.discard_block(0)?;
         }
         // Later marks are not synced, and a power cut may tear both slots. By then the files must be gone for good.
-        if !B::IS_VOLATILE && !self.is_applying() {
+        if is_announced {
             // Other files may have messages below `seq` without tombstones, or another sync may have this directory.
             let has_others = self.pending.retired.iter().any(|retired| !retired.is_removed) || self.ledger.is_syncing();
             match self.sync_files() {
@@ -472,10 +481,4 @@ impl<B: Backing> BlockStore<B> {
         self.record_high_water(false);
         self.change()
     }
-}
-
-/// The live sequences of a block whose content is in memory, ascending.
-pub(super) fn live_seqs(block: &Block) -> Vec<u64> {
-    let slots = block.content.iter().flat_map(|content| content.slots());
-    slots.map(|slot| slot.seq).filter(|seq| block.is_live(*seq)).collect()
 }

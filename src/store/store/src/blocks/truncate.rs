@@ -8,7 +8,7 @@ use store_scan::block_scan::Edge;
 
 use super::enforcement::Enforcer;
 use super::limit_tombstones::{LimitTombstones, RemovedBy};
-use super::{Backing, BlockStore, Content};
+use super::{Backing, Block, BlockStore, Content};
 use crate::error::{Error, Result};
 use crate::ledger::Position;
 use crate::state::Purged;
@@ -52,7 +52,7 @@ impl<B: Backing> BlockStore<B> {
         for index in border..self.catalog.blocks().len() {
             self.ensure_loaded(index)?;
             carried.extend(self.needed_tombstones(index).into_iter().filter(|(dead, _)| *dead < seq));
-            let live = self.catalog.blocks().get(index).map(super::purge::live_seqs).unwrap_or_default();
+            let live = self.catalog.blocks().get(index).map(live_seqs).unwrap_or_default();
             for above in live.into_iter().filter(|live| *live > seq) {
                 self.take_out(index, above)?;
             }
@@ -192,4 +192,10 @@ impl<B: Backing> BlockStore<B> {
         let last_seq = state.last_seq;
         EncodedState { msgs, bytes, first_seq, last_seq, failed, deleted: self.deleted() }.encode()
     }
+}
+
+/// The live sequences of a block whose content is in memory, ascending.
+fn live_seqs(block: &Block) -> Vec<u64> {
+    let slots = block.content.iter().flat_map(|content| content.slots());
+    slots.map(|slot| slot.seq).filter(|seq| block.is_live(*seq)).collect()
 }
