@@ -12,6 +12,9 @@ use crate::frame::FrameError;
 const FLUSH_END: [u8; 4] = [0, 0, 0xff, 0xff];
 /// What the receiver appends: the end of the flush and an empty last block, which only a complete message reaches.
 const MESSAGE_END: [u8; 9] = [0, 0, 0xff, 0xff, 1, 0, 0, 0xff, 0xff];
+/// The fastest level that fits its Huffman codes to the message. Level 1 of zlib-rs has fixed codes: it leaves 0.35 of JSON events
+/// where this leaves 0.26, as nats-server does, and saves only a third of the time.
+const LEVEL: Compression = Compression::new(2);
 
 thread_local! {
     static DEFLATER: RefCell<Option<Compress>> = const { RefCell::new(None) };
@@ -20,12 +23,12 @@ thread_local! {
 
 /// Replaces `out` with the payload of a compressed message that contains `parts`, which have `bytes` bytes.
 pub(crate) fn deflate(parts: &[IoSlice<'_>], bytes: usize, out: &mut Vec<u8>) -> io::Result<()> {
-    // The fastest level writes at most 9 bits per byte. The rest is for the headers of blocks.
+    // No block takes more than 9 bits per byte. The rest is for the headers of blocks.
     let room = bytes + bytes / 4 + 64;
     out.clear();
     out.reserve(room);
     DEFLATER.with_borrow_mut(|deflater| {
-        let deflater = deflater.get_or_insert_with(|| Compress::new(Compression::fast(), false));
+        let deflater = deflater.get_or_insert_with(|| Compress::new(LEVEL, false));
         deflater.reset();
         for part in parts.iter().filter(|part| !part.is_empty()) {
             deflater.compress_vec(part, out, FlushCompress::None)?;

@@ -120,6 +120,16 @@ fn lengths_have_their_shortest_form() {
 }
 
 #[test]
+fn text_without_repetitions_is_compressed_by_the_frequency_of_its_letters() {
+    let digest = |number: u32| ring::digest::digest(&ring::digest::SHA256, &number.to_le_bytes());
+    let ids: String = (0..100).map(|number| data_encoding::HEXLOWER.encode(digest(number).as_ref())).collect();
+    let wire = written(Framing { has_deflate: true, ..Framing::new(Role::Accepting) }, ids.as_bytes());
+    // A hexadecimal digit has four bits of content.
+    assert!(wire.len() < ids.len() * 2 / 3, "{} of {} bytes", wire.len(), ids.len());
+    assert_eq!(read(DEFLATING, &wire, wire.len(), 4096, UNLIMITED).0, ids.as_bytes());
+}
+
+#[test]
 fn pings_to_a_full_socket_take_no_memory() {
     let mut writer = FrameWriter::new(Framing::new(Role::Accepting), Vec::new());
     for number in 0..=255 {
