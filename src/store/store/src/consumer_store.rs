@@ -169,7 +169,8 @@ pub trait ConsumerStore: std::fmt::Debug + Send {
     /// The disk fails or is full; what was durable is.
     fn stop(&mut self) -> Result<()>;
 
-    /// Writes the start position where nats-server finds it after a kill. It is durable before the creation is confirmed.
+    /// Writes the start position where nats-server finds it after a kill. It is as durable as the configuration says before the
+    /// creation is confirmed.
     ///
     /// # Errors
     /// The disk fails or is full.

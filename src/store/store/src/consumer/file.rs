@@ -753,14 +753,20 @@ impl ConsumerStore for FileConsumerStore {
     }
 
     fn write_start(&mut self) -> Result<()> {
-        if !self.is_new || self.config.durability == Durability::Written {
+        if !self.is_new {
             return self.stop();
         }
-        if let Some(write) = self.begin_state_write()? {
-            self.start_file = Some(write.write_aside()?);
-            self.writing = self.writing.map(|writing| Writing { is_start: true, ..writing });
+        let Some(write) = self.begin_state_write()? else { return Ok(()) };
+        let file = write.write_aside()?;
+        match self.config.durability {
+            Durability::Synced => {
+                self.start_file = Some(file);
+                self.writing = self.writing.map(|writing| Writing { is_start: true, ..writing });
+                Ok(())
+            }
+            // Its metadata is not synced either, so a sync here would not let the consumer survive a power cut.
+            Durability::Written => self.handle_state_written(true),
         }
-        Ok(())
     }
 
     fn check_room(&self) -> Result<()> {

@@ -277,6 +277,31 @@ fn a_stream_that_is_created_without_syncs_is_durable_with_its_first_state() {
 }
 
 #[test]
+fn a_consumer_that_is_created_without_syncs_has_its_start_position_after_a_kill() {
+    let disk = new_disk();
+    let (journal, directory) = open(&disk, false);
+    directory.create_stream("A", "S", FIRST).expect("there is space");
+    journal.flush().expect("the disk works");
+    let before = disk.history().len();
+    let config =
+        ConsumerStoreConfig { durability: crate::Durability::Written, ..ConsumerStoreConfig::new(AckPolicy::Explicit) };
+    let location = directory.consumer_location("A", "S", "c");
+    let mut consumer = directory.create_consumer(location.clone(), config, FIRST).expect("there is space");
+    consumer.reset(0).expect("there is space");
+    consumer.write_start().expect("there is space");
+    assert!(consumer.start_sync().expect("there is space").is_none());
+    assert_eq!((consumer.durable(), consumer.next_maintenance()), (consumer.assigned(), None));
+
+    let mut syncs = disk.history().split_off(before);
+    syncs.retain(|(operation, _)| matches!(operation, Operation::Sync | Operation::SyncDir));
+    assert_eq!(syncs, []);
+    let killed = disk.after_crash(CrashOutcome::Kept);
+    assert!(killed.contents(&location.dir.join("o.dat")).is_some_and(|state| !state.is_empty()));
+    let model = Model { acknowledged: ["S:1", "S/c:1", "S/c position"].map(str::to_owned).into(), ..Model::default() };
+    model.check(&killed, false, "after a kill");
+}
+
+#[test]
 fn deletions_share_their_syncs_and_leave_no_files() {
     for (is_flushed, syncs_max) in [(true, 2), (false, 4)] {
         let disk = new_disk();
