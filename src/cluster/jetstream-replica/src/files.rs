@@ -251,6 +251,14 @@ impl ReplicaFiles {
         Ok(self.mend_directory(config, false)?)
     }
 
+    /// The same for a configuration that the log has changed, which needs to be no more durable than its entry.
+    ///
+    /// If a power failure leaves older or unreadable metadata, the start writes it again from the snapshot and the log.
+    pub(crate) fn update_meta(&self, config: &StreamConfig) -> Result<(), LocalFault> {
+        let directory = self.directory.with_durability(self.local.durability);
+        Self { directory, ..self.clone() }.write_meta(config)
+    }
+
     /// Stops cleanly, as [`Applied::stop`], and writes the metadata and the consumers for nats-server and the offline commands.
     ///
     /// # Errors

@@ -266,7 +266,7 @@ impl StreamReplica {
         let is_known = version.is_none() && *applied.config() == *self.spec.config;
         if applied.config_version() != version
             && !is_known
-            && let Err(fault) = self.files.write_meta(applied.config())
+            && let Err(fault) = self.files.update_meta(applied.config())
         {
             tracing::warn!("Cannot update the metadata of JetStream stream '{}': {fault}", self.label());
         }

@@ -5,14 +5,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clock::Rng;
-use disk::{CrashOutcome, Disk};
+use disk::{CrashOutcome, Disk, Operation};
 use jetstream::{Input, InputKind};
 use jetstream_api::request::{MsgDeleteRequest, MsgGetRequest, PurgeRequest};
 use jetstream_api::{ConsumerConfig, Nanos, PubAckResponse};
-use raft_group::{BootstrapServer, DataLossCause, GroupId, RaftLog, TrustRecord};
+use raft_group::{BootstrapServer, DataLossCause, GroupId, RaftLog, Settings, TrustRecord};
 use store::Removal;
 
-use crate::cluster::{START, config, consumer};
+use crate::cluster::{START, config, consumer, text};
 use crate::seeds;
 use crate::trio::{Trio, payload};
 
@@ -671,4 +671,34 @@ fn histories_get_their_own_terms_although_the_clocks_were_ahead_before_the_image
         trio.with(leader, |replica, _, _| replica.group().map(raft_group::RaftGroup::term))
     });
     assert_ne!(terms[0], terms[1]);
+}
+
+#[test]
+fn an_update_syncs_the_metadata_only_if_entries_are_synced_and_a_power_cut_keeps_the_messages() {
+    for syncs_entries in [true, false] {
+        let mut trio = Trio::with_settings(config(""), Settings { syncs_entries, ..Settings::default() });
+        trio.publish(100);
+        trio.pass(Duration::from_secs(11));
+        let before = trio.servers[1].disk.history().len();
+        trio.spec.config = Arc::new(config(r#""description":"changed""#));
+        trio.spec.config_version += 1;
+        for replica in trio.servers.iter_mut().filter_map(|server| server.replica.as_mut()) {
+            replica.handle_spec(trio.spec.clone());
+        }
+        let is_written = |trio: &mut Trio| {
+            let meta = trio.servers[1].disk.contents(Path::new("/data/jetstream/A/streams/S/meta.inf"));
+            meta.is_some_and(|meta| text(&meta).contains("changed"))
+        };
+        trio.wait_until(is_written);
+        let operations = trio.servers[1].disk.history().split_off(before);
+        let is_synced =
+            operations.iter().any(|(operation, _)| matches!(operation, Operation::Sync | Operation::SyncDir));
+        assert_eq!(is_synced, syncs_entries, "{operations:?}");
+
+        trio.cut_power(1);
+        trio.start(1);
+        trio.wait_until_equal();
+        assert_eq!(trio.applied(1).store().state().msgs, 100);
+        assert!(is_written(&mut trio));
+    }
 }
