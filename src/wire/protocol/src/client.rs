@@ -18,7 +18,10 @@ pub fn write_no_responders(out: &mut Vec<u8>, reply: &Word, sid: &[u8], subject:
     let length = digits.format(header_length).as_bytes();
     let reply: &[u8] = reply;
     let subject: &[u8] = subject;
-    for part in [b"HMSG ", reply, b" ", sid, b" ", length, b" ", length, b"\r\n", STATUS, subject, b"\r\n\r\n\r\n"] {
+    let parts: [&[u8]; 12] =
+        [b"HMSG ", reply, b" ", sid, b" ", length, b" ", length, b"\r\n", STATUS, subject, b"\r\n\r\n\r\n"];
+    out.reserve(parts.iter().map(|part| part.len()).sum());
+    for part in parts {
         out.extend_from_slice(part);
     }
 }

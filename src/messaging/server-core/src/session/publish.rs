@@ -15,7 +15,6 @@ use crate::connection::Connection;
 use crate::deliver::{Message, Publisher, deliver};
 use crate::flows::{Counting, FlowCounter};
 use crate::imports::{REPLY_PREFIX, send_answer};
-use crate::interest::Matches;
 use crate::internal::OtherReceivers;
 use crate::match_cache::{Known, MatchCache, outcome_of};
 use crate::peer::GATEWAY_REPLIES;
@@ -386,7 +385,8 @@ impl ClientSession {
 
     /// Tells the requester that nobody listens, through its own subscription to the reply subject.
     fn send_no_responders(&mut self, batch: &mut Batch, account: &Arc<AccountState>, publish: &Publish<'_>) {
-        let mut matches = Matches::default();
+        let mut matches = std::mem::take(&mut batch.matches);
+        matches.clear();
         account.interest.matches(publish.reply, &mut matches);
         let own = matches
             .plain
@@ -397,6 +397,8 @@ impl ClientSession {
             protocol::write_no_responders(&mut line, publish.reply, subscription.sid(), publish.subject);
             batch.append_protocol(&self.connection, &line);
         }
+        matches.clear();
+        batch.matches = matches;
     }
 }
 

@@ -31,7 +31,7 @@ const NAME_BYTES_MAX: usize = 255;
 const TEXT_BYTES_MAX: usize = 500;
 
 /// The client and the object of an occurrence. What does not apply is empty.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default)]
 pub struct About<'a> {
     pub client: &'a str,
     pub stream: &'a str,
@@ -227,7 +227,9 @@ impl AccountRows {
         // Only the row with the fewest minutes may go, so the rows of a flood replace each other, and not those of a long incident.
         let own = rows.iter().enumerate().filter(|(_, row)| !row.is_folded);
         let mut folded = None;
-        if !has_room(rows)
+        // In a flood no row is idle, which is quicker to find out.
+        if own.clone().any(|(_, row)| entry.now.since(row.last) >= IDLE)
+            && !has_room(rows)
             && let Some((place, least)) = own.min_by_key(|(_, row)| (row.minutes.len(), row.minutes[0].1, row.last))
             && entry.now.since(least.last) >= IDLE
         {
@@ -311,6 +313,26 @@ impl Entry<'_> {
     fn bytes(&self) -> u64 {
         (self.about.bytes() + self.detail.len() + self.requester.len()) as u64
     }
+}
+
+impl PartialEq for About<'_> {
+    /// Each occurrence is compared with all rows of its reason, which mostly differ in their subjects.
+    fn eq(&self, other: &Self) -> bool {
+        let Self { client, stream, consumer, subject, shared_requester } = *self;
+        is_same_text(subject, other.subject)
+            && is_same_text(consumer, other.consumer)
+            && is_same_text(stream, other.stream)
+            && is_same_text(client, other.client)
+            && shared_requester == other.shared_requester
+    }
+}
+
+/// As `==`, but does not pass empty texts to `memcmp`.
+///
+/// An empty text points to no memory. With AVX-512, glibc still loads from there under a mask, and the processor takes over 100 ns
+/// to suppress the fault. With 32 rows, that made a request without responders take 18 µs.
+fn is_same_text(one: &str, other: &str) -> bool {
+    one.len() == other.len() && (one.is_empty() || one == other)
 }
 
 impl About<'_> {
