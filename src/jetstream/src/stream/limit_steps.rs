@@ -52,9 +52,8 @@ impl LimitSteps {
             return LimitStep::Waits;
         }
         // Unlike the limits themselves, the steps may need tombstones for the oldest messages.
-        let lacks_space = context.environment.disk_room().fill >= DiskFill::Reserve
-            || stream.store.quorum_lacks_space()
-            || stream.store.obstacle().is_some();
+        let fill = context.environment.disk_room().fill.max(stream.store.quorum_fill());
+        let lacks_space = fill >= DiskFill::Reserve || stream.store.obstacle().is_some();
         if lacks_space && stream.config.storage == StorageType::File {
             return LimitStep::Done;
         }
