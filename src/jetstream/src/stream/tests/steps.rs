@@ -278,9 +278,9 @@ fn a_fetch_with_a_few_matches_in_each_block_takes_steps() {
     };
     let mut bench = Bench::on(|_| {}, open);
     turn(&mut bench, |stream, context| {
-        for at in 0..5000 {
-            let kind = if at % 167 == 0 { "a" } else { "b" };
-            publish(stream, &format!("s.{at}.{kind}"), &[0; 3000], context);
+        for at in 0..1500 {
+            let kind = if at % 20 == 0 { "a" } else { "b" };
+            publish(stream, &format!("s.{}.{kind}", at % 900), &[0; 10_000], context);
         }
     });
     // It passes too many subjects to be expanded.
