@@ -18,16 +18,24 @@ pub(crate) struct Lines {
     reader: Option<BufReader<Box<dyn Read + Send>>>,
     /// Lines that came with others.
     read: VecDeque<Vec<u8>>,
+    is_regular_file: bool,
 }
 
 impl Lines {
     /// Opens a file; without one, or for `-`, standard input.
     pub(crate) fn open(file: Option<&Path>) -> Result<Self, CommandError> {
-        let input: Box<dyn Read + Send> = match file.filter(|path| path.as_os_str() != "-") {
+        let file = file.filter(|path| path.as_os_str() != "-");
+        let is_regular_file = file.is_some_and(Path::is_file);
+        let input: Box<dyn Read + Send> = match file {
             None => Box::new(std::io::stdin()),
             Some(path) => Box::new(std::fs::File::open(path).map_err(|error| CommandError::unreadable(path, &error))?),
         };
-        Ok(Self { reader: Some(BufReader::with_capacity(BUFFER_LEN, input)), read: VecDeque::new() })
+        Ok(Self { reader: Some(BufReader::with_capacity(BUFFER_LEN, input)), read: VecDeque::new(), is_regular_file })
+    }
+
+    /// Whether the next line may have to wait for another program.
+    pub(crate) fn may_pause(&self) -> bool {
+        self.read.is_empty() && !self.is_regular_file
     }
 
     pub(crate) async fn next(&mut self) -> Result<Option<Vec<u8>>, CommandError> {

@@ -136,9 +136,11 @@ impl Sending {
         let mut line_number = 0;
         let mut second = SecondStream::default();
         loop {
+            let may_pause = lines.may_pause();
             let mut next = pin!(lines.next());
             let line = match unless_paused(next.as_mut()).await {
                 Some(line) => line,
+                None if !may_pause => next.await,
                 None => {
                     self.settle().await?;
                     next.await
