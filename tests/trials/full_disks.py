@@ -353,10 +353,18 @@ def a_purge_frees_the_followers_of_a_leader_that_has_space(count: int, load: str
         followers = [place for place in range(count) if place != leader]
         client = site.servers[leader].nats()
         workspace.callback(client.close)
-        for place in followers:
-            site.volumes[place].fill()
+
+        def are_full() -> bool:
+            """A follower first frees its reserve by shortening its log, so one filling may not be enough."""
+            roomy = [place for place in followers if not site.reports_full(place)]
+            for place in roomy:
+                site.volumes[place].fill()
+            return not roomy
+
         if load == "rollups":
-            wait_until("the followers notice it", lambda: all(map(site.reports_full, followers)))
+            wait_until("the followers lack their reserves", are_full)
+        else:
+            assert not are_full(), "the flood begins before they notice it"
         headers = [("Nats-Rollup", "sub")] if load == "rollups" else []
         for number in range(250):
             client.publish(f"LOGS.{number}", b"x" * 60_000, headers=headers)

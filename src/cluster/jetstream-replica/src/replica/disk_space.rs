@@ -15,6 +15,9 @@ use crate::{Change, LocalFault, StreamEntry};
 /// A follower that receives more committed entries at once has fallen behind. With fewer, it was only slower than the quorum.
 const BACKLOG_BYTES_MIN: u64 = 256 << 10;
 
+/// With this much space left, the full windows of sixteen groups fit twice, so followers do not count what they accept.
+const PLENTY_BYTES: u64 = 512 << 20;
+
 impl StreamReplica {
     /// Whether an input may be [handled](Self::handle_host). If not, the caller drops it, and the leader sends it again later.
     pub fn take_room_for(&mut self, input: &HostInput, servers: &Liveness, context: &StreamContext<'_>) -> bool {
@@ -28,14 +31,21 @@ impl StreamReplica {
         }
         // A flood can bring more than the spare file holds before the first write fails, so these bytes cause measurements too.
         let bytes = bytes_of(entries.iter());
-        if context.environment.disk_fill_for(bytes) < DiskFill::LastQuarter {
+        let fill = context.environment.disk_fill_for(bytes);
+        let left_bytes = context.environment.disk_room().left_bytes;
+        if left_bytes >= PLENTY_BYTES {
             return true;
         }
         // Purges, deletions and acknowledgements may be what frees this disk.
-        if !entries.iter().any(stores_message) {
+        let may_free_space = || !entries.iter().any(stores_message);
+        let Some(group) = self.group_mut() else { return fill < DiskFill::LastQuarter || may_free_space() };
+        if fill < DiskFill::LastQuarter {
+            // The leader does not expect drops here. So the follower waits only until a measurement shows its earlier entries.
+            return group.promise_space(bytes, left_bytes) || group.is_log_written() || may_free_space();
+        }
+        if may_free_space() {
             return true;
         }
-        let Some(group) = self.group_mut() else { return false };
         if group.has_space(*leader, RaftContext { now: context.now.mono, servers }) {
             return false;
         }
@@ -45,7 +55,7 @@ impl StreamReplica {
         if is_behind && group.membership().has_quorum(is_other) {
             return false;
         }
-        group.promise_space(bytes, context.environment.disk_room().left_bytes)
+        group.promise_space(bytes, left_bytes)
     }
 
     /// Does what full disks call for, after the committed entries are applied.
@@ -53,7 +63,7 @@ impl StreamReplica {
         if self.is_in_memory() {
             return Ok(());
         }
-        if room.fill >= DiskFill::LastQuarter
+        if room.fill >= DiskFill::Reserve
             && let Some(applied) = self.contents.applied_mut()
         {
             // No measurement shows the messages that wait in the store's buffer.

@@ -93,6 +93,11 @@ impl RaftGroup {
         self.driver.bytes_after(self.driver.applied())
     }
 
+    /// Whether the log on disk has all entries of this peer.
+    pub fn is_log_written(&self) -> bool {
+        self.driver.is_log_written()
+    }
+
     /// Returns whether a follower may accept entries of `bytes` on a disk that has `left_bytes`, and if so counts them.
     ///
     /// A write without space would hold up the log of all groups, and with it every purge and deletion. Each message is written
