@@ -1,5 +1,7 @@
 """Key-value buckets, with the requests that the client libraries send."""
 
+import time
+
 from catalogue import load
 from connection import DELIVERY
 from frames import KIB, key, publications, scatter
@@ -99,10 +101,15 @@ def one_key(rig: Rig, count: int, last_token: str, policy: str, each: int) -> No
 
 
 @load(1_000)
-def idle_watchers(rig: Rig, count: int) -> None:
-    """Each watcher receives one heartbeat, after five seconds."""
+@load(1_000, "staggered", pause_seconds=0.001)
+def idle_watchers(rig: Rig, count: int, pause_seconds: float = 0) -> None:
+    """Each watcher receives one heartbeat, five seconds after its start."""
     client = rig.bucket()
-    client.watch([client.ordered_request("KV_B", filter_subject=key(index)) for index in range(count)], 0)
+    requests = [client.ordered_request("KV_B", filter_subject=key(index)) for index in range(count)]
+    step = 1 if pause_seconds else count
+    for start in range(0, count, step):
+        client.watch(requests[start : start + step], 0)
+        time.sleep(pause_seconds)
     with rig.timed():
         client.count_to(count, b"Idle Heartbeat")
 

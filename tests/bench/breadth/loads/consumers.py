@@ -183,8 +183,9 @@ def listing(rig: Rig, count: int) -> None:
 
 
 @load(100_000)
-def ephemeral_by_time(rig: Rig, count: int) -> None:
-    client = filled(rig, count)
+@load(100_000, "1k", payload=1000)
+def ephemeral_by_time(rig: Rig, count: int, payload: int = 128) -> None:
+    client = filled(rig, count, payload)
     config = {"deliver_policy": "by_start_time", "mem_storage": True, "inactive_threshold": 300 * SECOND}
     times = times_of(client, count, count // 200)
     frames = [client.consumer_request(f"C{index}", opt_start_time=time, **config) for index, time in enumerate(times)]

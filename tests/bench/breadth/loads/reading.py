@@ -9,10 +9,10 @@ GET = "$JS.API.STREAM.MSG.GET.S"
 DIRECT_GET = "$JS.API.DIRECT.GET.S"
 
 
-def filled(rig: Rig, count: int, **config: object) -> Connection:
+def filled(rig: Rig, count: int, payload: int = 128, **config: object) -> Connection:
     """Returns the client of a stream with one message for each of `count` entities."""
     client = rig.stream(allow_direct=True, **config)
-    client.store(count, entity)
+    client.store(count, entity, payload)
     return client
 
 
@@ -44,11 +44,12 @@ def by_subject(rig: Rig, count: int, field: str, last_token: str) -> None:
 
 
 @load(100_000)
-def by_time(rig: Rig, count: int) -> None:
-    client = filled(rig, count)
+@load(100_000, "1k", payload=1000)
+def by_time(rig: Rig, count: int, payload: int = 128) -> None:
+    client = filled(rig, count, payload)
     times = times_of(client, count, count // 200)
     frames = client.requests(len(times), DIRECT_GET, lambda index: {"start_time": times[index]})
-    rig.time_pump(client, frames * 10, marker=b".created", in_flight=100)
+    rig.time_pump(client, frames * 4, marker=b".created", in_flight=100)
 
 
 @load(100_000)

@@ -13,8 +13,8 @@ from support.wait import wait_until
 PURGE = "$JS.API.STREAM.PURGE.S"
 BESIDE = "s.beside"
 STEADY_RATE = 4000
-# The clock of the load starts within this time.
-LEAD_SECONDS = 0.3
+# The update of the stream takes effect within this time.
+LEAD_SECONDS = 0.1
 
 
 def expire_from(client: Connection, stream: str, first_stored: float) -> None:
@@ -85,8 +85,8 @@ def expiry_together(rig: Rig, count: int, **config: object) -> None:
     frames = client.requests(count, entity)
     begin = time.monotonic()
     client.pump(frames)
-    expire_from(client, "S", begin)
     with rig.timed(BESIDE):
+        expire_from(client, "S", begin)
         await_removal(client, "S", count)
 
 
@@ -96,8 +96,8 @@ def expiry_together_with_markers(rig: Rig, count: int) -> None:
     frames = client.requests(count, key)
     begin = time.monotonic()
     client.pump(frames)
-    expire_from(client, "KV_B", begin)
     with rig.timed("$KV.B.beside"):
+        expire_from(client, "KV_B", begin)
         await_removal(client, "KV_B", count)
     assert client.state("KV_B")["last_seq"] >= 2 * count
 
@@ -113,8 +113,8 @@ def steady_expiry(rig: Rig, count: int, **config: object) -> None:
         client.send(frame)
     client.count_to(count)
     client.finish(count)
-    expire_from(client, "S", begin)
     with rig.timed():
+        expire_from(client, "S", begin)
         # Polling meanwhile would cost as much as the expiry.
         time.sleep(LEAD_SECONDS + count / STEADY_RATE)
         await_removal(client, "S", count)
