@@ -120,6 +120,8 @@ struct Other {
     lost: Option<Moment>,
     eligibility: LeaderEligibility,
     sync_latency: Duration,
+    /// See [`ServerStats::free_bytes`](crate::ServerStats::free_bytes).
+    free_bytes: Option<u64>,
 }
 
 impl Other {
@@ -236,6 +238,18 @@ impl Liveness {
         } else if let Some(other) = self.other_mut(server) {
             other.eligibility = eligibility;
         }
+    }
+
+    /// Records the space that messages may still take on the disk of another server.
+    pub(crate) fn set_free_bytes(&mut self, server: ServerId, free_bytes: u64) {
+        if let Some(other) = self.other_mut(server) {
+            other.free_bytes = Some(free_bytes);
+        }
+    }
+
+    /// Whether another server has reported less space than `bytes`.
+    pub(crate) fn has_less_free(&self, server: ServerId, bytes: u64) -> bool {
+        self.other(server).and_then(|other| other.free_bytes).is_some_and(|free_bytes| free_bytes < bytes)
     }
 
     /// Records how long the last sync of this or another server took, or the one under way; zero if its disk is idle.

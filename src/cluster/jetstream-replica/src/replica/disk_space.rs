@@ -40,8 +40,10 @@ impl StreamReplica {
         let may_free_space = || !entries.iter().any(stores_message);
         let Some(group) = self.group_mut() else { return fill < DiskFill::LastQuarter || may_free_space() };
         if fill < DiskFill::LastQuarter {
-            // The leader does not expect drops here. So the follower waits only until a measurement shows its earlier entries.
-            return group.promise_space(bytes, left_bytes) || group.is_log_written() || may_free_space();
+            // The leader still accepts long messages, so the follower takes whatever fits, one write at a time.
+            return group.promise_space(bytes, left_bytes)
+                || group.fits_after_writes(bytes, left_bytes)
+                || may_free_space();
         }
         if may_free_space() {
             return true;

@@ -93,9 +93,9 @@ impl RaftGroup {
         self.driver.bytes_after(self.driver.applied())
     }
 
-    /// Whether the log on disk has all entries of this peer.
-    pub fn is_log_written(&self) -> bool {
-        self.driver.is_log_written()
+    /// Whether a follower has written all its entries, so that `left_bytes` shows them, and these and `bytes` more just fit.
+    pub fn fits_after_writes(&self, bytes: u64, left_bytes: u64) -> bool {
+        self.driver.is_log_written() && self.bytes_in_flight() + 2 * bytes + KEPT_BYTES <= left_bytes
     }
 
     /// Returns whether a follower may accept entries of `bytes` on a disk that has `left_bytes`, and if so counts them.
@@ -132,7 +132,13 @@ impl RaftGroup {
             return;
         }
         let driver = &mut self.driver;
-        let lacks_space = |member: &Member| member.peer != driver.peer() && context.servers.lacks_space(member.server);
+        let servers = context.servers;
+        // On a small disk, the entries can be too large for a follower that still has its reserve.
+        let needed_bytes = 2 * driver.bytes_after(driver.committed());
+        let lacks_space = |member: &Member| {
+            member.peer != driver.peer()
+                && (servers.lacks_space(member.server) || servers.has_less_free(member.server, needed_bytes))
+        };
         if driver.membership.has_quorum(|member| !lacks_space(member) && context.is_live(member.server)) {
             return;
         }

@@ -307,7 +307,7 @@ impl<L: Link> NodeCore<L> {
         }
 
         let now = context.now;
-        let ServerStats { eligibility, sync_latency, .. } = stats;
+        let ServerStats { eligibility, sync_latency, free_bytes, .. } = stats;
         other.clock_origin = ClockOrigin::of(Now { wall: stats.time, ..now });
         let state = Arc::make_mut(&mut other.state);
         state.clock_offset_nanos = stats.time.nanos().saturating_sub(now.wall.nanos());
@@ -319,6 +319,7 @@ impl<L: Link> NodeCore<L> {
         }
         self.liveness.set_eligibility(from, eligibility);
         self.liveness.set_sync_latency(from, sync_latency);
+        self.liveness.set_free_bytes(from, free_bytes);
         self.hear(context, from);
         self.review_clock(now);
         self.review_start(now.mono);
