@@ -93,9 +93,11 @@ impl RaftGroup {
         self.driver.bytes_after(self.driver.applied())
     }
 
-    /// Whether a follower has written all its entries, so that `left_bytes` shows them, and these and `bytes` more just fit.
+    /// Whether a follower has written all its entries, so that `left_bytes` shows them, and these and `bytes` more fit.
+    ///
+    /// Beside their two writes, they need as much again: a purge of the log may copy them before they are applied.
     pub fn fits_after_writes(&self, bytes: u64, left_bytes: u64) -> bool {
-        self.driver.is_log_written() && self.bytes_in_flight() + 2 * bytes + KEPT_BYTES <= left_bytes
+        self.driver.is_log_written() && 2 * self.bytes_in_flight() + 3 * bytes + KEPT_BYTES <= left_bytes
     }
 
     /// Returns whether a follower may accept entries of `bytes` on a disk that has `left_bytes`, and if so counts them.
@@ -134,7 +136,7 @@ impl RaftGroup {
         let driver = &mut self.driver;
         let servers = context.servers;
         // On a small disk, the entries can be too large for a follower that still has its reserve.
-        let needed_bytes = 2 * driver.bytes_after(driver.committed());
+        let needed_bytes = 3 * driver.bytes_after(driver.committed());
         let lacks_space = |member: &Member| {
             member.peer != driver.peer()
                 && (servers.lacks_space(member.server) || servers.has_less_free(member.server, needed_bytes))
