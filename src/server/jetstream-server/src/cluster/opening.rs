@@ -10,7 +10,7 @@
 //! |---|---|---|
 //! | the first server heartbeat of each route | 1 s | nothing shows that the disk is an old image, or its metadata outdated |
 //! | newer metadata that another server has announced | 5 s | a stream that was deleted meanwhile would acknowledge messages |
-//! | a meta leader that exists already, if a crash has left the last change on disk unconfirmed or the log untrusted | 5 s | the server could undo what it has done before |
+//! | an existing meta leader, if the metadata on disk is unconfirmed or untrusted | 5 s | the server could undo its earlier work |
 //! | the JWT of an account that is not loaded | 3 s | the stream has no account to subscribe in |
 //!
 //! Clients wait for no election and no format level.
