@@ -1,7 +1,7 @@
 //! [`Balancer`]: gives a server that returns its share of the stream leaders.
 //!
 //! Each server decides about the groups that it leads, from the leaders that all have announced. It does so only for a while
-//! after another server has returned, so leaders never move in a cluster whose servers keep running.
+//! after another server has returned, or can lead again. So it moves no leader in a cluster whose servers stay healthy.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -10,8 +10,10 @@ use clock::Moment;
 use jetstream_meta::ClusterMetadata;
 use raft_group::{Incarnation, ServerId, ServerState, StreamId};
 
-/// The pause after moves, in which their elections end.
+/// How often it looks whether its moves have ended.
 const MOVE_PAUSE: Duration = Duration::from_millis(250);
+/// A move that has given its stream no other leader after this time has failed.
+const MOVE_MAX: Duration = Duration::from_secs(10);
 /// How often, and for how long after the last move, refused moves are tried again. Their replicas may still be catching up.
 const RETRY_PAUSE: Duration = Duration::from_secs(2);
 const RETRY_SPAN: Duration = Duration::from_mins(10);
@@ -26,6 +28,8 @@ pub struct Balancer {
     /// The servers that have been willing to lead.
     servers: BTreeMap<ServerId, Candidate>,
     rounds: Option<Rounds>,
+    /// The streams of the last moves, until they have another leader.
+    moving: BTreeSet<StreamId>,
     /// The servers that were being drained at the last review.
     drained: BTreeSet<ServerId>,
 }
@@ -131,6 +135,7 @@ impl Balancer {
                 let has_kept_running = before.is_some_and(|before| before.incarnation == incarnation);
                 let first = if has_kept_running && was_drained(server) { now } else { now + delay };
                 self.rounds = Some(Rounds { next: first, since: first });
+                self.moving.clear();
             }
         }
     }
@@ -149,6 +154,15 @@ impl Balancer {
         mut begin: impl FnMut(StreamId, ServerId) -> bool,
     ) {
         let Some(Rounds { since, .. }) = self.rounds.take_if(|rounds| rounds.next <= now) else { return };
+        for group in groups.iter().filter(|group| group.leader != own) {
+            self.moving.remove(&group.stream);
+        }
+        // A move takes seconds under load. Until it ends, its goal seems to lack leaders, and would get more with each round.
+        if !self.moving.is_empty() && now < since + MOVE_MAX {
+            self.rounds = Some(Rounds { next: now + MOVE_PAUSE, since });
+            return;
+        }
+        self.moving.clear();
         let willing = self.servers.iter().filter(|(_, candidate)| candidate.is_willing);
         let mut counts: BTreeMap<ServerId, usize> = willing.map(|(server, _)| (*server, 0)).collect();
         for group in groups {
@@ -167,6 +181,7 @@ impl Balancer {
                 is_uneven = true;
                 if begin(group.stream, server) {
                     counts.insert(server, count + givers);
+                    self.moving.insert(group.stream);
                     moves += 1;
                 }
             }
@@ -220,6 +235,27 @@ mod tests {
             });
         }
         assert_eq!(goals, [VOTERS[2]]);
+    }
+
+    #[test]
+    fn slow_moves_give_no_server_more_than_its_share() {
+        let mut balancer = after(&[Some(1), Some(2)], false, DELAY);
+        let group = |n| LedGroup { stream: StreamId(n), leader: ServerId((n >= 6).into()), voters: &VOTERS };
+        let mut groups: Vec<_> = (0..10).map(group).collect();
+        let mut under_way = BTreeMap::new();
+        while let Some(now) = balancer.next_deadline() {
+            for group in &mut groups {
+                if let Some((to, _)) = under_way.get(&group.stream).filter(|(_, end)| *end <= now) {
+                    group.leader = *to;
+                }
+            }
+            balancer.run(VOTERS[0], now, &groups, |stream, to| {
+                let is_new = !under_way.contains_key(&stream);
+                under_way.entry(stream).or_insert((to, now + Duration::from_secs(3)));
+                is_new
+            });
+        }
+        assert_eq!(VOTERS.map(|server| groups.iter().filter(|group| group.leader == server).count()), [3, 4, 3]);
     }
 
     #[test]
