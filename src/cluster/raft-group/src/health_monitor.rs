@@ -5,15 +5,19 @@ use std::time::Duration;
 use clock::Moment;
 
 use crate::engine_log::EngineSettings;
-use crate::liveness::LeaderEligibility;
+use crate::liveness::{LeaderEligibility, ROUND_MAX};
 
 const MIB: u64 = 1 << 20;
 
 /// A new stream and its first consumer take about so many files and directories.
 const INODES_MIN: u64 = 20;
 
-/// A sync that takes longer makes the disk slow.
+/// Syncs that take longer make the disk slow.
 const SYNC_MAX: Duration = Duration::from_secs(1);
+
+/// A single one must take this long, and then counts as hanging. Any busy disk has an outlier now and then, which is over
+/// before a successor could serve.
+pub(crate) const HANG_MIN: Duration = Duration::from_secs(2);
 
 /// It must also take this many times as long as the syncs of the other servers. If all disks stall, as on shared storage, a
 /// successor would be no faster, and publishers would find no leader while the votes wait for their syncs.
@@ -51,7 +55,7 @@ pub enum HealthProblem {
     /// The file system can create hardly any more files.
     #[error("the disk of the store directory has no inodes left; delete files, or use a file system with more")]
     NoInodes,
-    /// A sync has taken more than a second, and much longer than on the other servers.
+    /// Syncs have taken more than a second, and much longer than on the other servers.
     #[error("the disk of the store directory takes more than 1s for a sync")]
     DiskSlow,
     /// The clock differs from that of most servers.
@@ -127,6 +131,8 @@ pub(crate) struct HealthMonitor {
     is_full: bool,
     lacks_inodes: bool,
     slow_until: Option<Moment>,
+    /// The last round that has seen a slow sync.
+    last_slow_sync: Option<Moment>,
     /// The longest recent sync of the other servers, and until when it counts.
     others_sync: (Duration, Moment),
     /// When they have last reported a sync; `None` if that was quick, which shows that their stall is over.
@@ -179,11 +185,24 @@ impl HealthMonitor {
         sync > self.others_sync.0.saturating_mul(SLOWER_MIN).clamp(SYNC_MAX, COMMON_STALL_MAX)
     }
 
+    /// Whether a single operation that takes this long makes the disk slow.
+    pub(crate) fn is_hanging(&self, operation: Duration) -> bool {
+        operation >= HANG_MIN && self.is_slow(operation)
+    }
+
     /// Takes the longest sync since the last call, and by how many nanoseconds the clocks of live servers are ahead.
     pub(crate) fn handle_period(&mut self, now: Moment, longest_sync: Duration, clock_offsets: &[i64]) {
         self.now = now;
         if self.is_slow(longest_sync) {
-            self.slow_until = Some(now + SLOW_PERIOD);
+            // Each round sees the same sync until it has ended. The next one needs `SYNC_MAX` to become slow, so a gap precedes it.
+            let is_repeated = self
+                .last_slow_sync
+                .replace(now)
+                .is_some_and(|last| (SYNC_MAX.saturating_sub(ROUND_MAX)..SLOW_PERIOD).contains(&now.since(last)));
+            let was_slow = self.slow_until.is_some_and(|until| now < until);
+            if is_repeated || was_slow || self.is_hanging(longest_sync) {
+                self.slow_until = Some(now + SLOW_PERIOD);
+            }
         }
         let is_far = |offset: &&i64| Duration::from_nanos(offset.unsigned_abs()) > CLOCK_OFFSET_MAX;
         let ahead = clock_offsets.iter().filter(is_far).filter(|offset| **offset > 0).count();
@@ -267,9 +286,24 @@ mod tests {
     #[test]
     fn a_disk_stays_slow_for_a_while() {
         let mut health_monitor = HealthMonitor::default();
-        for (second, millis, is_slow) in [(0, 900, false), (1, 1100, true), (10, 1, true), (11, 1, false)] {
+        for (second, millis, is_slow) in [(0, 900, false), (1, 2100, true), (10, 1, true), (11, 1, false)] {
             health_monitor.handle_period(at(second), Duration::from_millis(millis), &[]);
             assert_eq!(health_monitor.health_problem(), is_slow.then_some(HealthProblem::DiskSlow), "at {second}");
+        }
+    }
+
+    #[test]
+    fn rare_outliers_make_no_disk_slow_but_repeated_ones_do() {
+        for (sync_millis, interval_millis, is_slow) in [(1800, 15_000, false), (1800, 8000, true), (1200, 1200, true)] {
+            let mut health_monitor = HealthMonitor::default();
+            let mut was_slow = false;
+            for millis in (0..60_000).step_by(200) {
+                let elapsed = millis % interval_millis + 200;
+                let longest = Duration::from_millis(if elapsed <= sync_millis { elapsed } else { 1 });
+                health_monitor.handle_period(at(0) + Duration::from_millis(millis), longest, &[]);
+                was_slow |= health_monitor.health_problem().is_some();
+            }
+            assert_eq!(was_slow, is_slow, "{sync_millis} ms every {interval_millis} ms");
         }
     }
 

@@ -65,10 +65,10 @@ impl World {
         let leader = self.pick(self.leaders_of(record.id))?;
         self.oracle.healthy_since = None;
         self.count_fault("hanging leader", leader);
-        self.hang_disk(leader, 3500 * MS, true);
+        self.hang_disk(leader, 4300 * MS, true);
         self.run_for(100 * MS);
         let start = self.now;
-        self.expect("a write while the leader hangs", 3 * SECOND, |world| world.lacks_write(&record, start));
+        self.expect("a write while the leader hangs", 3800 * MS, |world| world.lacks_write(&record, start));
         self.load = Some(100 * MS);
         Some(())
     }

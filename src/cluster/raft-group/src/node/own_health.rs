@@ -8,7 +8,7 @@ use super::servers::ServerState;
 use crate::announced_leaders::Claims;
 use crate::bugs::Bug;
 use crate::greeting::ServerStats;
-use crate::health_monitor::{HealthMonitor, HealthProblem};
+use crate::health_monitor::{HANG_MIN, HealthMonitor, HealthProblem};
 use crate::liveness::{HEARTBEAT_INTERVAL, ROUND_MAX};
 
 /// How often the leaders on a server that avoids leadership try to hand over. While it drains, they try in each round.
@@ -19,9 +19,6 @@ const WITHDRAWAL_DELAY: Duration = Duration::from_millis(800);
 
 /// An older sync says nothing about the disk as it is now.
 const RECENT_MAX: Duration = Duration::from_secs(1);
-
-/// A longer [`Measurements::operation`] counts as hanging.
-const HANG_MIN: Duration = Duration::from_secs(2);
 
 /// What a server finds about itself before a round of server heartbeats.
 #[derive(Clone, Copy, Debug, Default)]
@@ -183,7 +180,7 @@ impl OwnHealth {
     /// would gain nothing. What this server still leads when the disk responds is announced again.
     fn review_claims(&mut self, hang: Duration, members: &[&ServerState], steps_down: bool) -> Option<Claims> {
         let has_successor = members.iter().any(|member| !member.avoids_leadership);
-        let withdraws = self.monitor.is_slow(hang.saturating_sub(WITHDRAWAL_DELAY))
+        let withdraws = self.monitor.is_hanging(hang.saturating_sub(WITHDRAWAL_DELAY))
             && has_successor
             && !Bug::HangingLeaderKeepsClaims.is_on();
         let had_withdrawn = std::mem::replace(&mut self.has_withdrawn, withdraws);

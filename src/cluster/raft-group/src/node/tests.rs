@@ -357,7 +357,7 @@ fn a_pause_within_a_sync_is_no_slow_disk() {
     let writes = WriteLatencies { sync: pause, longest_write: pause };
     assert_eq!(server.rounds(2, &others, Measurements { writes, operation: pause, ..idle() }), "..");
     assert_eq!(server.core.health_problem(), None);
-    assert!(server.rounds(10, &others, hanging()).contains('w'), "a disk that continues to hang is noticed");
+    assert!(server.rounds(14, &others, hanging()).contains('w'), "a disk that continues to hang is noticed");
 }
 
 #[test]
