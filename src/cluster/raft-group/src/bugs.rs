@@ -39,6 +39,7 @@ pub enum Bug {
     SuccessorOvertakes,
     HandOverEndsEarly,
     InterimLeaderOverlooked,
+    SuccessorNotAwaited,
     LostPullsForgotten,
     RedeliversBeforeCommit,
     ConsumersNotKept,

@@ -10,7 +10,7 @@ use crate::{SEEDS, attempt, side_by_side};
 
 /// A bug, a seed that finds it, and the violations of which one must result. Two more do no harm that clients see here, and are
 /// found by the simulation of `raft-group`.
-const BUGS: [(Bug, u64, &[&str]); 39] = [
+const BUGS: [(Bug, u64, &[&str]); 40] = [
     (Bug::RespondsBeforeSync, 0, &["before its sync"]),
     (Bug::VoteNotStored, 0, &["vote before its sync"]),
     (Bug::CommitNotStored, 0, &["no quorum knows"]),
@@ -43,6 +43,7 @@ const BUGS: [(Bug, u64, &[&str]); 39] = [
     (Bug::SuccessorOvertakes, 8, &["reorders messages"]),
     (Bug::HandOverEndsEarly, 38, &["acknowledgements after a step-down"]),
     (Bug::InterimLeaderOverlooked, 1, &["shares its subjects with a later"]),
+    (Bug::SuccessorNotAwaited, 4, &["acknowledgements after a step-down"]),
     (Bug::LostPullsForgotten, 1, &["silent worker"]),
     (Bug::RedeliversBeforeCommit, FIRST_TRIAL_SEED + 5, &["before its commit"]),
     (Bug::ConsumersNotKept, 25, &["consumer is lost"]),

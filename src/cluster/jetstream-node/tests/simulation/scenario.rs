@@ -191,6 +191,10 @@ fn change_leaders(world: &mut World, seed: u64) {
         world.heal();
         world.examine();
     }
+    if seed % 10 == 4 && world.profile.leafnodes == 0 && world.step_down_over_slow_links().is_some() {
+        world.heal();
+        world.examine();
+    }
     if seed % 10 >= 8 && world.profile.leafnodes == 0 && world.step_down_over_slow_routes(seed % 10 == 9).is_some() {
         world.heal();
         world.examine();

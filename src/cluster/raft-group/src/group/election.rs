@@ -3,6 +3,14 @@
 //! Idle groups send no heartbeats, so a request for a vote may be the only sign that a leader is lost. A follower then
 //! asks its leader, and ends its lease only if that does not respond within `RETRY`. The price is this delay if a
 //! leader's resignation is lost.
+//!
+//! # Planned changes
+//!
+//! These short times suit a group that has lost its leader. In a transfer they would let a second candidate depose a successor that
+//! is merely slow, and the messages that the old leader holds for it would be lost. So the successor and each replica that has voted
+//! for it neither campaign nor respond to the campaigns of others for [`SUCCESSOR_WAIT`]. They are a quorum, so no other replica can
+//! pass a pre-vote. Evidence ends the wait at once: the successor is offline or has resigned, a link was interrupted, or there is a
+//! later leader.
 
 use std::time::Duration;
 
@@ -16,7 +24,7 @@ use crate::bugs::Bug;
 use crate::ids::{PeerId, ServerId, StreamId, Term};
 use crate::liveness::{HEARTBEAT_INTERVAL, RaftContext};
 use crate::membership::{Member, Role};
-use crate::message::{Message, RaftMessage};
+use crate::message::{Body, Message, RaftMessage};
 use crate::output::Output;
 
 /// The time between the campaigns of two voters.
@@ -30,6 +38,9 @@ const RETRIES_MAX: u32 = 12;
 
 /// How much later a server campaigns if it avoids leadership.
 const AVOIDANCE_DELAY: Duration = Duration::from_secs(1);
+
+/// How long a live successor may take to campaign, and then to establish itself. Slow disks get more time.
+pub(super) const SUCCESSOR_WAIT: Duration = Duration::from_secs(10);
 
 /// The first and the longest pause between requests to join.
 const JOIN_PAUSE_MIN: Duration = Duration::from_millis(50);
@@ -53,11 +64,13 @@ pub(super) struct Election {
     pub(super) refused: Option<Box<(ServerId, RaftMessage)>>,
     /// Whether it has let another candidate go first in this term. Once is enough: that one may be unable to win.
     has_given_way: bool,
-    /// Whether it has refused a candidate that is behind, so that it cannot leave the election to that one.
+    /// Whether it has refused a candidate whose log or term is too old. It cannot leave the election to that one, see [`elections_end`].
     is_needed: bool,
     has_campaigned: bool,
     /// Amid many elections, the campaign waits until then.
     patience: Moment,
+    /// The candidate of a [planned change](self#planned-changes), and when this replica voted for it.
+    successor: Option<(PeerId, Moment)>,
 }
 
 impl Election {
@@ -72,6 +85,36 @@ impl Election {
     /// Whether the raft crate's own timeout must run, as the fallback.
     pub(super) fn is_waiting(&self, driver: &Driver) -> bool {
         if driver.leader().is_some() { driver.committed() < driver.last() } else { self.campaign_due.is_some() }
+    }
+
+    /// Records that this replica has voted for the candidate that the leader has called, which may be itself.
+    pub(super) fn expect_successor(&mut self, successor: PeerId, now: Moment) {
+        if !Bug::SuccessorNotAwaited.is_on() {
+            self.successor = Some((successor, now));
+        }
+    }
+
+    pub(super) fn forget_successor(&mut self) {
+        self.successor = None;
+    }
+
+    /// Returns the successor for which all other campaigns wait.
+    fn awaited_successor(&self, driver: &Driver, context: RaftContext<'_>) -> Option<PeerId> {
+        let (successor, voted_at) = self.successor?;
+        let server = driver.server_of(successor)?;
+        let end = voted_at + SUCCESSOR_WAIT + context.servers.disk_allowance(server, context.now);
+        if context.now >= end || !context.is_live(server) {
+            return None;
+        }
+        let raft = &driver.node.raft;
+        let is_promising = if successor == driver.peer() {
+            let may_grant =
+                |it: &Member| context.is_live(it.server) && raft.prs().votes().get(&it.peer.0) != Some(&false);
+            raft.state == StateRole::Candidate && driver.membership.has_quorum(may_grant)
+        } else {
+            driver.leader().is_none_or(|leader| leader == successor)
+        };
+        is_promising.then_some(successor)
     }
 
     /// Another replica misses the leader. The lease of an idle follower would never end, so it asks its leader.
@@ -91,7 +134,7 @@ impl Election {
 
     /// Postpones the own campaign for a candidate that gets this replica's pre-vote. Of two candidates, the later member
     /// withdraws. Otherwise votes split when many groups elect at once, because the servers then lag by more than `STAGGER`.
-    pub(super) fn give_way(&mut self, driver: &mut Driver, candidate: PeerId, context: RaftContext<'_>) {
+    fn give_way(&mut self, driver: &mut Driver, candidate: PeerId, context: RaftContext<'_>) {
         let rank = |peer| driver.membership.members.iter().position(|member| member.peer == peer);
         let gives_way = match driver.node.raft.state {
             StateRole::Follower => true,
@@ -104,9 +147,32 @@ impl Election {
         }
     }
 
-    /// Ends the wait for a candidate whose log or term is too old, see [`elections_end`].
-    pub(super) fn step_in(&mut self) {
-        self.is_needed = true;
+    /// Takes note of a request for a pre-vote. Returns whether the raft crate gets the message now, as it gets all others.
+    pub(super) fn admits(
+        &mut self,
+        driver: &mut Driver,
+        server: ServerId,
+        message: &RaftMessage,
+        context: RaftContext<'_>,
+    ) -> bool {
+        let Body::VoteRequest { is_pre_vote: true, last, .. } = message.body else { return true };
+        let is_rival = self.awaited_successor(driver, context).is_some_and(|successor| successor != message.from);
+        let raft = &driver.node.raft;
+        // A candidate with an entry of a later term has seen the successor's election end.
+        if is_rival && last.term <= raft.raft_log.last_term() {
+            self.refused = Some(Box::new((server, message.clone())));
+            return false;
+        }
+        if message.term <= raft.term {
+            self.is_needed = true;
+        } else if driver.leader().is_some() {
+            self.refused = Some(Box::new((server, message.clone())));
+        } else if raft.raft_log.is_up_to_date(last.index, last.term) {
+            self.give_way(driver, message.from, context);
+        } else {
+            self.is_needed = true;
+        }
+        true
     }
 
     /// Forgets a leader that is offline or does not respond.
@@ -123,6 +189,9 @@ impl Election {
 
     pub(super) fn review(&mut self, driver: &mut Driver, assignment: &Assignment, context: RaftContext<'_>) {
         let term = driver.node.raft.term;
+        if self.awaited_successor(driver, context).is_none() {
+            self.forget_successor();
+        }
         self.has_given_way &= term == self.term && driver.leader().is_none();
         if driver.leader().is_some() {
             self.campaign_due = None;
@@ -196,10 +265,16 @@ impl Election {
         let end = Some(elections_end(driver, context)).filter(|end| waits && context.now < *end);
         self.patience = end.map(|end| end + delay).unwrap_or_default();
         let due = *self.campaign_due.get_or_insert(context.now.max(self.quiet_until) + delay);
+        if self.successor.is_some() {
+            driver.node.raft.election_elapsed = 0;
+        }
         if context.now < due.max(self.patience) {
             return;
         }
-        if driver.is_log_written() {
+        if self.successor.is_some() {
+            // The order of the voters still holds when the wait ends.
+            self.campaign_due = Some(context.now + STAGGER + delay);
+        } else if driver.is_log_written() {
             self.campaign_due = Some(context.now + RETRY);
             self.has_campaigned = true;
             self.patience = elections_end(driver, context);

@@ -13,6 +13,7 @@ use raft::{Progress, ProgressState};
 use super::LastCopy;
 use super::catch_up::CatchUp;
 use super::driver::Driver;
+use super::election::SUCCESSOR_WAIT;
 use super::full_disks::Stall;
 use super::history::Histories;
 use super::reconfigure::{last_voter, next_membership};
@@ -30,7 +31,7 @@ use crate::output::Output;
 /// Followers learn of a commit with the next entry. If none follows within about this time, a heartbeat carries it.
 const COMMIT_DELAY: Duration = Duration::from_millis(20);
 
-/// How long a successor may take to get all entries, and then to campaign. Slow disks get more time.
+/// How long a successor may take to get all entries. Slow disks get more time.
 const HAND_OVER_MAX: Duration = Duration::from_secs(1);
 
 /// How long a transfer waits for the leader's own disk, if its followers have committed everything.
@@ -392,9 +393,20 @@ impl RaftLeader {
         let members = driver.membership.members.iter();
         let allowance = members.map(|it| context.servers.disk_allowance(it.server, context.now)).max();
         let can_lead = |it: &Member| context.is_live(it.server) && !context.servers.avoids_leadership(it.server);
-        let allowance = allowance.filter(|_| driver.membership.member(transfer.successor).is_some_and(can_lead));
-        let excused = transfer.called_at.unwrap_or(transfer.began) + allowance.unwrap_or_default();
+        let member = driver.membership.member(transfer.successor);
+        let mut allowance = allowance.unwrap_or_default();
+        // The call can wait behind the entries of other groups. A resignation would start a second candidate.
+        if transfer.called_at.is_some() && !Bug::SuccessorNotAwaited.is_on() {
+            allowance += SUCCESSOR_WAIT.saturating_sub(HAND_OVER_MAX);
+        }
+        if !member.is_some_and(can_lead) || self.absent.contains(&transfer.successor) {
+            allowance = Duration::ZERO;
+        }
+        let excused = transfer.called_at.unwrap_or(transfer.began) + allowance;
         transfer.end = transfer.end.max(excused.min(context.now) + HAND_OVER_MAX);
+        if !member.is_some_and(|it| context.is_live(it.server)) {
+            transfer.end = context.now;
+        }
         let Transfer { successor, began, called_at, end } = *transfer;
         // A voter campaigns only once it knows that it is one.
         let is_ready = raft.prs().get(successor.0).is_some_and(|it| it.committed_index >= driver.membership.index);

@@ -500,21 +500,13 @@ impl RaftGroup {
             let response = RaftMessage { from: message.to, to: from, body, ..message };
             return self.driver.outputs.push_back(Output::Send(server, Message::Raft(response)));
         }
-        if let Body::VoteRequest { is_pre_vote: true, last, .. } = message.body
-            && self.leader.is_none()
-        {
-            if message.term <= self.driver.node.raft.term {
-                self.election.step_in();
-            } else if self.driver.leader().is_some() {
-                self.election.refused = Some(Box::new((server, message.clone())));
-            } else if self.driver.node.raft.raft_log.is_up_to_date(last.index, last.term) {
-                self.election.give_way(&mut self.driver, from, context);
-            } else {
-                self.election.step_in();
-            }
+        if self.leader.is_none() && !self.election.admits(&mut self.driver, server, &message, context) {
+            return;
         }
         let is_pre_vote = matches!(message.body, Body::Vote { is_pre_vote: true, .. });
         let was_pre_candidate = self.driver.node.raft.state == raft::StateRole::PreCandidate;
+        let is_transfer = matches!(message.body, Body::TimeoutNow | Body::VoteRequest { is_transfer: true, .. });
+        let candidate = if is_request { from } else { self.driver.peer() };
         self.excuse_shorter_log(&mut message);
         // It fails only for responses from peers that are no longer members.
         let _ = self.driver.node.step(translate::to_raft(message));
@@ -522,6 +514,9 @@ impl RaftGroup {
             skip_forgotten_terms(&mut self.driver, context.servers.incarnation());
         }
         self.record_role();
+        if is_transfer && is_current && self.driver.node.raft.vote == candidate.0 {
+            self.election.expect_successor(candidate, context.now);
+        }
         match &mut self.leader {
             Some(leader) => {
                 leader.handle_heard(from);
@@ -599,10 +594,18 @@ impl RaftGroup {
     fn handle_not_leading(&mut self, server: ServerId) {
         if self.driver.leader().and_then(|leader| self.driver.server_of(leader)) == Some(server) {
             self.driver.forget_leader();
+            self.election.forget_successor();
         }
     }
 
     pub(crate) fn handle_server(&mut self, change: ServerChange) {
+        // A call, a request or a vote may have been lost. Without its transferee, the raft crate is asked to call again.
+        if let ServerChange::Restarted(server) | ServerChange::Connected(server) = change
+            && self.driver.membership.members.iter().any(|member| member.server == server)
+        {
+            self.election.forget_successor();
+            self.driver.node.raft.abort_leader_transfer();
+        }
         match change {
             // The next review finds it.
             ServerChange::Offline(_) => {}

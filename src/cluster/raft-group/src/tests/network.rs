@@ -17,6 +17,8 @@ pub(super) struct Link {
     pub(super) is_cut: bool,
     pub(super) is_slow: bool,
     pub(super) is_congested: bool,
+    /// What each item takes longer.
+    pub(super) lag: u64,
     stalled: VecDeque<Bytes>,
     last_arrival: u64,
 }
@@ -39,7 +41,7 @@ impl World {
         self.mix(u64::from_le_bytes(*frame.first_chunk().expect("a frame has length and checksum")));
         let delay = if self.links[from][to].is_slow { self.between(MS, 150 * MS) } else { self.between(100, 2 * MS) };
         let link = &mut self.links[from][to];
-        link.last_arrival = link.last_arrival.max(self.now + delay);
+        link.last_arrival = link.last_arrival.max(self.now + link.lag + delay);
         let (delay, connection) = (link.last_arrival - self.now, link.connection);
         self.schedule(delay, Event::Arrive { from, to, connection, frame: frame.into() });
     }

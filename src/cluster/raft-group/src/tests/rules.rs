@@ -120,9 +120,49 @@ fn a_leader_that_has_called_its_successor_does_not_continue_in_its_term() {
     world.links[leader][next].is_cut = true;
     world.with(leader, |it, context| it.group_mut().unwrap().transfer_leadership(context, |it| it == id).unwrap());
     world.drain(leader);
-    world.expect("a leader of a later term", 3000 * MS, |world| {
+    world.expect("a leader of a later term", 12_000 * MS, |world| {
         world.servers.iter().any(|it| it.is_serving() && it.group().unwrap().term() > term)
     });
+}
+
+/// Lets each link lag by up to 1.4 s, and begins a transfer. Returns the successor.
+fn transfer_over_slow_links(world: &mut World) -> usize {
+    let leader = world.leader().unwrap();
+    for (from, to) in [(0, 1), (0, 2), (1, 0), (1, 2), (2, 0), (2, 1)] {
+        world.links[from][to].lag = world.between(0, 2) * 700 * MS;
+    }
+    world.run_for(2000 * MS);
+    let begun = world.with(leader, |it, context| it.group_mut().unwrap().transfer_leadership(context, |_| true));
+    world.drain(leader);
+    world.slot_of(begun.unwrap().unwrap()).unwrap()
+}
+
+#[test]
+fn a_slow_successor_wins_the_only_election() {
+    for seed in 0..20 {
+        let mut world = idle_world(seed);
+        let term = world.servers[0].group().unwrap().term();
+        let next = transfer_over_slow_links(&mut world);
+        world.run_for(20_000 * MS);
+        assert!(world.servers[next].is_serving(), "seed {seed}");
+        assert_eq!(world.servers[next].group().unwrap().term(), term + 1, "seed {seed}");
+    }
+}
+
+#[test]
+fn no_replica_waits_for_a_successor_that_is_killed() {
+    for millis in 0..20 {
+        let mut world = idle_world(millis);
+        let leader = world.leader().unwrap();
+        let term = world.servers[leader].group().unwrap().term();
+        let begun = world.with(leader, |it, context| it.group_mut().unwrap().transfer_leadership(context, |_| true));
+        world.drain(leader);
+        world.run_for(millis * MS);
+        world.kill(world.slot_of(begun.unwrap().unwrap()).unwrap());
+        world.expect("another leader", 800 * MS, |world| {
+            world.servers.iter().any(|it| it.is_serving() && it.group().unwrap().term() > term)
+        });
+    }
 }
 
 #[test]
