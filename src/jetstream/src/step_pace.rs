@@ -7,6 +7,9 @@ use clock::Moment;
 /// The pause after a step that has read a block. Most syncs and commits fit into it.
 pub const STEP_PAUSE: Duration = Duration::from_millis(2);
 
+/// The work of one step, about 20 ms. Taking a message out counts 1, and so does each consumer that is notified of it.
+pub(crate) const STEP_WORK: u64 = 1 << 19;
+
 /// The pause after the store has failed to read or write. It reports why.
 pub(crate) const RETRY_PAUSE: Duration = Duration::from_secs(1);
 

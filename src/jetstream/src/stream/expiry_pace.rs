@@ -10,8 +10,7 @@ use jetstream_api::StreamConfig;
 use store::ExpiryStep;
 
 use super::marker::Markers;
-use super::purge_steps::STEP_WORK;
-use crate::step_pace::RETRY_PAUSE;
+use crate::step_pace::{RETRY_PAUSE, STEP_WORK};
 
 /// Without it, each message of a steady stream would need a wake-up, each marker a sync, and each expiry of a leader a commit.
 const ROUND_PAUSE: Duration = Duration::from_millis(100);

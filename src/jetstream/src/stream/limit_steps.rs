@@ -8,9 +8,9 @@ use jetstream_api::{StorageType, StreamConfig};
 use store::{DiskFill, Position, Purge, Removal, Surplus, SurplusSearch};
 
 use super::Stream;
-use super::purge_steps::STEP_WORK;
 use super::rules::limits_of;
 use crate::environment::StreamContext;
+use crate::step_pace::STEP_WORK;
 
 /// The result of [`LimitSteps::step`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -16,9 +16,7 @@ use super::Stream;
 use super::remove::Purged;
 use super::rounds::PurgeExtent;
 use crate::environment::StreamContext;
-
-/// The work of one step, about 20 ms. Taking a message out counts 1, and so does each consumer that is notified of it.
-pub(super) const STEP_WORK: u64 = 1 << 19;
+use crate::step_pace::STEP_WORK;
 
 /// What finding a message and writing its tombstone add. A purge without a filter removes whole blocks.
 const FILTERED_WORK: u64 = 31;
