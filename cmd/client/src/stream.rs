@@ -1,7 +1,9 @@
 //! Streams: listing, creating, changing and deleting them, and the messages they hold.
 
+use std::collections::BTreeSet;
+
 use clock::Timestamp;
-use futures_util::TryStreamExt;
+use futures_util::StreamExt;
 use jetstream_api::api_subjects::StreamVerb;
 use jetstream_api::request::{
     MsgDeleteRequest, MsgGetRequest, PurgeRequest, StreamConfigRequest, StreamInfoRequest, StreamListRequest,
@@ -259,21 +261,29 @@ impl JetStream {
     /// Acknowledges deliveries, many at once, and waits for the confirmations. In a cluster, an acknowledgement is sent again after
     /// a timeout, because it may have been lost with a leader.
     pub async fn acknowledge(&self, replies: &[String], body: &'static [u8]) -> Result<(), Error> {
-        let replies = futures_util::stream::iter(replies.iter().map(Ok::<&String, Error>));
-        let acknowledging = replies.try_for_each_concurrent(UNDER_WAY_MAX, |reply| async move {
-            let mut unanswered = 0;
-            loop {
-                match self.connection().request(reply, None, bytes::Bytes::from_static(body)).await {
-                    Err(Error::RequestTimeout { .. }) if unanswered < UNANSWERED_MAX && !self.is_single_server() => {
-                        unanswered += 1;
-                    }
+        let connection = self.connection();
+        let timeout = connection.timeout();
+        let mut unconfirmed: BTreeSet<usize> = (0..replies.len()).collect();
+        let mut unanswered = 0;
+        loop {
+            let requests = futures_util::stream::iter(unconfirmed.clone()).map(|index| async move {
+                (index, connection.exchange(&replies[index], None, bytes::Bytes::from_static(body)).await)
+            });
+            let mut responses = requests.buffer_unordered(UNDER_WAY_MAX);
+            // They share one timer, since each timer that is set costs a system call.
+            while let Some(Some((index, response))) = connection.patiently(timeout, 0, responses.next()).await {
+                match response {
                     // A consumer without acknowledgements does not listen for them.
-                    Err(Error::NoResponders { .. }) => return Ok(()),
-                    result => return result.map(drop),
-                }
+                    Ok(_) | Err(Error::NoResponders { .. }) => unconfirmed.remove(&index),
+                    Err(error) => return Err(error),
+                };
             }
-        });
-        acknowledging.await
+            let Some(first) = unconfirmed.first() else { return Ok(()) };
+            if unanswered == UNANSWERED_MAX || self.is_single_server() {
+                return Err(Error::RequestTimeout { subject: replies[*first].clone(), timeout });
+            }
+            unanswered += 1;
+        }
     }
 
     /// Sends a message for a stream. In a cluster, it is sent again if that cannot store it twice: while no leader receives

@@ -243,7 +243,12 @@ impl Connection {
     }
 
     /// Sends a request, and waits for its response without a limit on the time.
-    async fn exchange(&self, subject: &str, headers: Option<HeaderMap>, payload: Bytes) -> Result<Message, Error> {
+    pub(crate) async fn exchange(
+        &self,
+        subject: &str,
+        headers: Option<HeaderMap>,
+        payload: Bytes,
+    ) -> Result<Message, Error> {
         let (reply, mut response) = self.subscriptions.expect_response().await;
         self.publish(subject, Some(&reply), headers, payload).await?;
         let answer = self.unless_either_denied(subject, Notices::shared_inbox_denial, &mut response.message).await?;
