@@ -462,10 +462,9 @@ def main(part: str = "") -> None:
     filled = a_cluster_frees_disks_that_another_program_has_filled
     trials = [(filled, full_count, seed) for seed in seeds for full_count in full_counts]
     trials.append((a_log_without_any_space_waits_for_it,))
-    followers = a_purge_frees_the_followers_of_a_leader_that_has_space
-    trials.append((followers, 3, "flood"))
     if is_long():
-        trials += [(followers, 3, "rollups"), (followers, 2, "flood"), (followers, 2, "rollups")]
+        followers = a_purge_frees_the_followers_of_a_leader_that_has_space
+        trials += [(followers, count, load) for count in (2, 3) for load in ("flood", "rollups")]
         trials.append((a_cluster_that_the_last_release_has_left_full_recovers,))
         trials += [(a_bucket_within_its_limits_fills_no_disk, 1, LAST_RELEASE)]
         trials += [(a_bucket_within_its_limits_fills_no_disk, 3, OURS)]
