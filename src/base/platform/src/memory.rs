@@ -23,15 +23,22 @@ pub fn is_memory_short_after(allocated_bytes: usize) -> bool {
 }
 
 /// Returns the resident memory of this process that no file backs; `None` on other systems than Linux.
+pub fn anonymous_bytes() -> Option<u64> {
+    let (resident, shared) = resident_and_shared_bytes()?;
+    Some(resident.saturating_sub(shared))
+}
+
+/// It allocates nothing, and takes the kernel far less time than `/proc/self/status`.
 ///
 /// Source: `proc_pid_statm(5)`; the second and the third number are the resident pages, and those of them that are shared.
-pub fn anonymous_bytes() -> Option<u64> {
+fn resident_and_shared_bytes() -> Option<(u64, u64)> {
     use rustix::fs::{Mode, OFlags};
     let file = rustix::fs::open(c"/proc/self/statm", OFlags::RDONLY | OFlags::CLOEXEC, Mode::empty()).ok()?;
     let mut text = [0; 128];
     let len = rustix::io::read(file, &mut text).ok()?;
     let mut pages = std::str::from_utf8(text.get(..len)?).ok()?.split(' ').skip(1).map(|it| it.parse::<u64>().ok());
-    Some(pages.next()??.saturating_sub(pages.next()??) * rustix::param::page_size() as u64)
+    let page_bytes = rustix::param::page_size() as u64;
+    Some((pages.next()?? * page_bytes, pages.next()?? * page_bytes))
 }
 
 /// Switches transparent huge pages off for this process; nothing on other systems than Linux.
@@ -69,7 +76,7 @@ pub fn cgroup_memory_bytes_max() -> Option<u64> {
 /// Returns the resident memory of this process; 0 if the system does not report it.
 pub fn resident_bytes() -> u64 {
     let bytes = if cfg!(target_os = "linux") {
-        std::fs::read_to_string("/proc/self/status").ok().and_then(|status| kilobytes_as_bytes(&status, "VmRSS:"))
+        resident_and_shared_bytes().map(|(resident, _)| resident)
     } else {
         let kilobytes = number_from("ps", &["-o", "rss=", "-p", &std::process::id().to_string()]);
         kilobytes.map(|kilobytes| kilobytes.saturating_mul(1024))
@@ -106,12 +113,6 @@ fn lowest_limit(cgroups: &str, read: impl Fn(&Path) -> Option<String>) -> Option
     })
 }
 
-/// Reads a line such as `VmRSS:  1234 kB`.
-fn kilobytes_as_bytes(text: &str, label: &str) -> Option<u64> {
-    let value = text.lines().find_map(|line| line.strip_prefix(label))?;
-    Some(value.trim().strip_suffix("kB")?.trim().parse::<u64>().ok()?.saturating_mul(1024))
-}
-
 pub(crate) fn number_from(program: &str, arguments: &[&str]) -> Option<u64> {
     let output = std::process::Command::new(program).args(arguments).output().ok()?;
     String::from_utf8_lossy(&output.stdout).trim().parse().ok()
@@ -120,12 +121,6 @@ pub(crate) fn number_from(program: &str, arguments: &[&str]) -> Option<u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn resident_memory_is_read_from_its_line() {
-        assert_eq!(kilobytes_as_bytes("Name: x\nVmRSS:\t    5720 kB\nVmData: 1 kB\n", "VmRSS:"), Some(5720 * 1024));
-        assert_eq!(kilobytes_as_bytes("VmRSS: many kB", "VmRSS:"), None);
-    }
 
     #[test]
     fn the_lowest_limit_of_a_cgroup_and_those_above_it_applies() {

@@ -12,4 +12,5 @@
 
 pub mod fault;
 pub mod polling;
+pub mod spare_thread;
 pub mod tasks;

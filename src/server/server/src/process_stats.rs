@@ -16,6 +16,8 @@ pub(crate) struct ProcessUsage {
     pub(crate) resident_bytes: u64,
     /// Percent of one core over the last moment, in tenths.
     pub(crate) cpu_percent: f64,
+    /// [`platform::allowed_cores`], at most [`WINDOW_MIN`] ago.
+    pub(crate) cores: usize,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -29,12 +31,17 @@ struct Sample {
 #[derive(Debug)]
 pub(crate) struct ProcessStats {
     last: Mutex<Sample>,
+    /// The cores, and when they were read. That takes several files of the cgroup, whose limit may change at any time.
+    cores: Mutex<(usize, Moment)>,
 }
 
 impl ProcessStats {
     /// Begins to watch.
     pub(crate) fn new(now: Moment) -> Self {
-        Self { last: Mutex::new(Sample { at: now, cpu: cpu_time(), percent: 0.0 }) }
+        Self {
+            last: Mutex::new(Sample { at: now, cpu: cpu_time(), percent: 0.0 }),
+            cores: Mutex::new((platform::allowed_cores(), now)),
+        }
     }
 
     /// Looks at the processor, unless the last look was less than a second ago.
@@ -50,7 +57,18 @@ impl ProcessStats {
     /// What the process uses.
     pub(crate) fn usage(&self, now: Moment) -> ProcessUsage {
         self.sample(now);
-        ProcessUsage { resident_bytes: platform::resident_bytes(), cpu_percent: self.last.lock().percent }
+        let cpu_percent = self.last.lock().percent;
+        ProcessUsage { resident_bytes: platform::resident_bytes(), cpu_percent, cores: self.cores(now) }
+    }
+
+    fn cores(&self, now: Moment) -> usize {
+        let (known, read_at) = *self.cores.lock();
+        if now.since(read_at) < WINDOW_MIN {
+            return known;
+        }
+        let cores = platform::allowed_cores();
+        *self.cores.lock() = (cores, now);
+        cores
     }
 }
 
@@ -80,6 +98,15 @@ mod tests {
         assert!((of(1, 3000) - 0.0).abs() < 1e-9);
         assert!((of(2, 3000) - 0.1).abs() < 1e-9);
         assert!(of(5, 0).abs() < 1e-9);
+    }
+
+    #[test]
+    fn the_cores_are_read_again_after_a_second() {
+        let start = Moment::from_nanos(0);
+        let stats = ProcessStats::new(start);
+        stats.cores.lock().0 = 9999;
+        assert_eq!(stats.usage(start + Duration::from_millis(900)).cores, 9999);
+        assert_eq!(stats.usage(start + Duration::from_secs(1)).cores, platform::allowed_cores());
     }
 
     #[test]

@@ -10,6 +10,7 @@ use std::time::Duration;
 use disk::Diskless;
 use monitor_api::Endpoint;
 use parking_lot::Mutex;
+use threads::spare_thread::SpareThread;
 use tokio::sync::Semaphore;
 
 use super::Reports;
@@ -20,9 +21,12 @@ const THREADS_MAX: usize = 2;
 /// How often a request that waits checks the disk. Probes of Kubernetes time out after a second.
 const DISK_POLL: Duration = Duration::from_millis(250);
 
-/// The free threads for each kind of report, with and without the disk.
 #[derive(Debug, Default)]
-pub(super) struct Lanes(Mutex<BTreeMap<(Endpoint, bool), Arc<Semaphore>>>);
+pub(super) struct Lanes {
+    /// The free places for each kind of report, with and without the disk.
+    places: Mutex<BTreeMap<(Endpoint, bool), Arc<Semaphore>>>,
+    thread: SpareThread,
+}
 
 impl Reports {
     /// Runs `make` on another thread, perhaps twice. Returns `None` if it panics, or the system starts no more threads.
@@ -33,7 +37,7 @@ impl Reports {
     ) -> Option<T> {
         let attempt = async |is_diskless: bool| {
             let new = || Arc::new(Semaphore::new(THREADS_MAX));
-            let lane = Arc::clone(self.lanes.0.lock().entry((kind, is_diskless)).or_insert_with(new));
+            let lane = Arc::clone(self.lanes.places.lock().entry((kind, is_diskless)).or_insert_with(new));
             let place = lane.acquire_owned().await.ok()?;
             let reports = Arc::clone(self);
             let make = make.clone();
@@ -42,7 +46,7 @@ impl Reports {
                 let _held = (place, is_diskless.then(Diskless::begin));
                 make(&reports)
             };
-            threads::tasks::run_alone("report", work).await.ok()
+            self.lanes.thread.run("report", work).await.ok()
         };
         let without_disk = async {
             loop {

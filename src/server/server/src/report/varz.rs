@@ -69,7 +69,7 @@ impl Reports {
             now,
             uptime: uptime_text(now.since(self.identity.start)),
             memory_bytes: usage.resident_bytes,
-            cores: platform::allowed_cores() as u32,
+            cores: usage.cores as u32,
             thread_count: disk::ThreadGroup::current().cores() as u32,
             memory_limit_bytes: 0,
             cpu_percent: usage.cpu_percent,
