@@ -6,6 +6,7 @@
 //! For writers, all messages are gone with the first step. Otherwise a counter or a condition would build on a value that a later step
 //! removes, and the new message would carry that value past the purge.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use jetstream_api::request::PurgeRequest;
@@ -73,9 +74,8 @@ impl PurgeSteps {
         let mut to = if self.request.seq == 0 { last_seq } else { last_seq.min(self.request.seq - 1) };
         if let Some(end) = self.next_end(stream, &filter, to, keep) {
             if keep > 0 {
-                to = stream
-                    .last_to_go(&filter, end..to, keep)
-                    .map_err(|error| ErrorCode::StreamGeneral.because(error))?;
+                let count_after = |seq: u64| stream.store.count_matches(std::slice::from_ref(&filter), seq + 1);
+                to = last_to_go(end..to, keep, count_after).map_err(|error| ErrorCode::StreamGeneral.because(error))?;
                 self.request.seq = to + 1;
                 self.request.keep = 0;
             }
@@ -111,17 +111,53 @@ impl PurgeSteps {
     }
 }
 
-impl Stream {
-    /// Returns the last of `seqs` after which `keep` messages match. That holds for the first.
-    fn last_to_go(&mut self, filter: &Filter, mut seqs: std::ops::Range<u64>, keep: u64) -> store::Result<u64> {
-        while seqs.start + 1 < seqs.end {
-            let middle = seqs.start.midpoint(seqs.end);
-            if self.store.count_matches(std::slice::from_ref(filter), middle + 1)? >= keep {
-                seqs.start = middle;
-            } else {
-                seqs.end = middle;
+/// Returns the last of `seqs` after which at least `keep` messages match. That holds for the first.
+///
+/// Each count may pass all subjects of the stream, while publishers wait. So the search uses by how much a count misses `keep`: a
+/// sequence has at most one message, and the result is at least that far away. If all messages match, two counts are enough.
+fn last_to_go(
+    mut seqs: Range<u64>,
+    keep: u64,
+    mut count_after: impl FnMut(u64) -> store::Result<u64>,
+) -> store::Result<u64> {
+    while seqs.start + 1 < seqs.end {
+        let middle = seqs.start.midpoint(seqs.end);
+        let count = count_after(middle)?;
+        if count >= keep {
+            seqs.start = middle.saturating_add(count - keep).min(seqs.end - 1);
+        } else {
+            seqs.end = (middle + 1).saturating_sub(keep - count);
+        }
+    }
+    Ok(seqs.start)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::last_to_go;
+
+    #[test]
+    fn the_search_for_the_kept_messages_agrees_with_a_pass_over_all_sequences() {
+        // Bit `n` says whether sequence `n` matches. Those from 8 on came after the request.
+        for matches in 0..1_u32 << 10 {
+            let count_after = |seq: u64| u64::from((matches >> (seq + 1)).count_ones());
+            for keep in 1..=count_after(0) {
+                let expected = (0..8).rfind(|seq| count_after(*seq) >= keep);
+                assert_eq!(last_to_go(0..8, keep, |seq| Ok(count_after(seq))).ok(), expected, "{matches:b}, {keep}");
             }
         }
-        Ok(seqs.start)
+    }
+
+    #[test]
+    fn two_counts_find_the_kept_messages_if_all_match() {
+        for keep in [1, 1000, 500_000, 999_000] {
+            let mut counts = 0;
+            let found = last_to_go(0..1_000_000, keep, |seq| {
+                counts += 1;
+                Ok(1_000_000 - seq)
+            });
+            assert_eq!(found.ok(), Some(1_000_000 - keep));
+            assert!(counts <= 2, "{counts} counts to keep {keep}");
+        }
     }
 }
