@@ -28,7 +28,7 @@ SAMPLE = [["README.md"], ["docs/guide/quick-start.md"], ["docs/guide/production.
 SAMPLE.append(["tests/suites/manual/installations.md"])
 SESSIONS = [
     *SAMPLE,
-    ["docs/guide/production.md", "docs/guide/upgrades.md"],
+    ["docs/guide/production.md", "docs/guide/monitoring.md", "docs/guide/upgrades.md"],
     ["docs/topics/jetstream-cluster.md", "docs/topics/cluster-changes.md"],
     *([f"docs/topics/{name}.md"] for name in "apply clustering dead-letters disks encryption order-by-key rate-limits roles store".split()),
 ]
