@@ -161,23 +161,33 @@ impl World {
         Some(())
     }
 
-    /// Lets a leader step down while the messages of Raft wait for up to 0.7 s, as behind a flood on busy servers.
+    /// Lets leaders step down while the links stall again and again for less than a second, as behind a flood on busy servers.
     pub(crate) fn step_down_over_slow_links(&mut self) -> Option<()> {
         let record = self.pick(self.records()).filter(|record| record.assignment.voters.len() >= 3)?;
         self.run_for(3 * SECOND);
-        let leader = self.pick(self.leaders_of(record.id))?;
+        let entry = self.any_server();
         self.oracle.healthy_since = None;
-        self.count_fault("slow links in a hand-over", leader);
-        for (from, to) in self.slots().flat_map(|from| self.slots().map(move |to| (from, to))).collect::<Vec<_>>() {
-            self.links[from][to].lag = self.pick([0, 350 * MS, 700 * MS])?;
+        self.count_fault("slow links in a hand-over", entry);
+        let mut sent = Vec::new();
+        for round in 0..80 {
+            if round % 10 == 0
+                && let Some(leader) = self.pick(self.leaders_of(record.id))
+            {
+                self.input(leader, Input::Host(record.id, HostInput::StepDown));
+            }
+            for from in self.slots() {
+                for to in self.slots() {
+                    if self.one_in(8) {
+                        let until = self.now + self.between(300 * MS, 900 * MS);
+                        self.stall_link(from, to, until);
+                    }
+                }
+            }
+            self.run_for(100 * MS);
+            if round % 2 == 0 {
+                sent.push(self.publish_once(&record, entry));
+            }
         }
-        self.input(leader, Input::Host(record.id, HostInput::StepDown));
-        let (entry, mut sent) = (self.any_server(), Vec::new());
-        for _ in 0..20 {
-            self.run_for(300 * MS);
-            sent.push(self.publish_once(&record, entry));
-        }
-        self.links.iter_mut().flatten().for_each(|link| link.lag = 0);
         self.expect_in_order(record.id, &sent, 3 * SECOND);
         Some(())
     }

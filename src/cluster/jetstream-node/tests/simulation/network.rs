@@ -20,8 +20,6 @@ pub(crate) struct Link {
     pub(crate) is_cut: bool,
     pub(crate) is_slow: bool,
     pub(crate) is_congested: bool,
-    /// What each frame takes longer.
-    pub(crate) lag: u64,
     stalled: VecDeque<Frame>,
     /// By lane.
     last_arrival: [u64; 2],
@@ -73,7 +71,7 @@ impl World {
         let delay = self.network_delay(from, to);
         let link = &mut self.links[from][to];
         let arrival = &mut link.last_arrival[usize::from(lane == Lane::Bulk)];
-        *arrival = (self.now + link.lag + delay).max(*arrival);
+        *arrival = (self.now + delay).max(*arrival);
         let (delay, connection) = (*arrival - self.now, link.connection);
         self.schedule(delay, Event::Arrive { from, to, connection, frame });
     }
