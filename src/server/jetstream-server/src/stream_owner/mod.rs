@@ -417,16 +417,7 @@ impl StreamOwner {
     ) -> Option<T> {
         disk::assert_may_wait();
         let _calling = self.callers.enter();
-        self.command_claimed(self.running.lock(), batch, act)
-    }
-
-    fn command_claimed<T>(
-        &self,
-        running: MutexGuard<'_, Running>,
-        batch: &mut Batch,
-        act: impl FnOnce(&mut StreamRunner, &mut Shell<'_>) -> T,
-    ) -> Option<T> {
-        let acted = self.use_claim(running, batch, |runner, shell| {
+        let acted = self.use_claim(self.running.lock(), batch, |runner, shell| {
             self.has_rest.store(false, Ordering::Relaxed);
             shell.feed(runner);
             (act(runner, shell), shell.run_rounds(runner, ROUNDS_MAX, true))
@@ -646,11 +637,15 @@ impl StreamOwner {
                 },
             );
             batch.begin(clock.now());
-            let job = self.command_claimed(running, batch, |runner, shell| {
+            let job = self.use_claim(running, batch, |runner, shell| {
+                self.has_rest.store(false, Ordering::Relaxed);
+                shell.feed(runner);
                 let end = shell.context().now.mono + MAINTENANCE_SPAN_MAX;
                 shell.is_maintaining = true;
-                runner.maintain(step, || clock.mono() < end, shell)
+                let job = runner.maintain(step, || clock.mono() < end, shell);
+                (job, shell.run_rounds(runner, ROUNDS_MAX, true))
             });
+            batch.flush();
             drop(calling);
             next = job.flatten().and_then(|job| self.use_files(|| job.run()));
             if turn.is_some() && next.is_some() {

@@ -17,6 +17,7 @@ use store_scan::paths::BLOCK_STAMPS;
 use store_scan::quarantine::{Note, given_up};
 use store_scan::runs::Runs;
 
+use super::catalog::Catalog;
 use super::damage::write_lost_record;
 use super::{BlockStore, purge_note, put_back_copy};
 use crate::error::Result;
@@ -69,25 +70,9 @@ impl BlockStore<FileBacking> {
             }
         }
         self.lost.set_has_record();
-        let live = self.live_among(&record.sequences);
+        let live = live_among(&self.catalog, &record.sequences);
         self.lost.add_recorded(&record, &live);
         Ok(())
-    }
-
-    /// Returns those of `seqs` that have a message. Its cost does not depend on the length of their runs.
-    fn live_among(&self, seqs: &Runs) -> Runs {
-        let mut live = Vec::new();
-        for (first, last) in seqs.iter() {
-            let Some(start) = self.catalog.block_index(first) else { break };
-            for block in self.catalog.blocks().iter().skip(start) {
-                let within = Runs::of(first.max(block.first.seq), last.min(block.last.seq));
-                live.extend(within.without(&block.deleted).iter());
-                if block.last.seq >= last {
-                    break;
-                }
-            }
-        }
-        live.into()
     }
 
     /// Lets the consumers go back too if a purged message is back, see [`purge_note`]. Due before they are opened.
@@ -138,6 +123,22 @@ impl BlockStore<FileBacking> {
             self.lost.uncopied_mut().insert(number, note);
         }
     }
+}
+
+/// Returns those of `seqs` that have a message. Its cost does not depend on the length of their runs.
+fn live_among(catalog: &Catalog, seqs: &Runs) -> Runs {
+    let mut live = Vec::new();
+    for (first, last) in seqs.iter() {
+        let Some(start) = catalog.block_index(first) else { break };
+        for block in catalog.blocks().iter().skip(start) {
+            let within = Runs::of(first.max(block.first.seq), last.min(block.last.seq));
+            live.extend(within.without(&block.deleted).iter());
+            if block.last.seq >= last {
+                break;
+            }
+        }
+    }
+    live.into()
 }
 
 /// Whether a block that was full when the stamps were written has changed as no server changes one.
