@@ -161,6 +161,34 @@ impl World {
         Some(())
     }
 
+    /// Lets the balancer move a leader over slow routes. The successor's frames are late: first to the third servers, which miss a
+    /// leader, and after its election to the old leader too.
+    pub(crate) fn move_to_slow_successor(&mut self) -> Option<()> {
+        let record = self.pick(self.records()).filter(|record| record.assignment.voters.len() >= 3)?;
+        self.run_for(3 * SECOND);
+        let old = self.pick(self.leaders_of(record.id))?;
+        let next = self.pick(self.voter_slots(&record).into_iter().filter(|slot| *slot != old))?;
+        let (id, goal) = (self.process(old).entered(record.id)?, self.servers[next].id);
+        self.oracle.healthy_since = None;
+        self.count_fault("slow successor", next);
+        self.routes.iter_mut().flatten().for_each(|route| route.delay = 300 * MS);
+        let until = self.now + 950 * MS;
+        for third in self.slots().filter(|slot| *slot != old) {
+            self.stall_link(next, third, until);
+        }
+        self.command(old, id, |runner, shell| runner.yield_to(goal, shell));
+        self.run_for(30 * MS);
+        self.stall_link(next, old, until);
+        let mut sent = Vec::new();
+        for _ in 0..10 {
+            sent.push(self.publish_once(&record, old));
+            self.run_for(150 * MS);
+        }
+        self.heal_routes();
+        self.expect_in_order(record.id, &sent, 3 * SECOND);
+        Some(())
+    }
+
     /// Lets leaders step down while the links stall again and again for less than a second, as behind a flood on busy servers.
     pub(crate) fn step_down_over_slow_links(&mut self) -> Option<()> {
         let record = self.pick(self.records()).filter(|record| record.assignment.voters.len() >= 3)?;
