@@ -78,7 +78,7 @@ struct Arguments {
     #[arg(long, value_name = "FILE")]
     markdown: Option<PathBuf>,
     /// Run the scenarios of these parts of the manual, and write their figures. `performance` is docs/topics/performance.md and the
-    /// README; the others are sections of docs/internals/measurements.md. Without a name: `performance` and `latency`.
+    /// README; the others are sections of tests/bench/README.md. Without a name: `performance` and `latency`.
     #[arg(long, value_name = "PART", num_args = 0.., conflicts_with_all = ["only", "sides", "slow_syncs"])]
     #[arg(value_parser = PossibleValuesParser::new(manual::parts()), default_missing_values = ["performance", "latency"])]
     manual: Vec<String>,

@@ -1,6 +1,6 @@
 """Counts the syncs that each request waits for, one after the other: alone, and 100 at once.
 
-Each sync takes so long that the rest hardly matters. docs/internals/measurements.md has the results.
+Each sync takes so long that the rest hardly matters. tests/bench/README.md has the results.
 The limits for changes of streams need a hard limit of at least 4,096 open files.
 
 NATS_RS_BIN=target/release/nats-rs tests/.venv/bin/python tests/bench/syncs_in_series.py \\

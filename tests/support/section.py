@@ -1,4 +1,4 @@
-"""A table of docs/internals/measurements.md that a script writes, between the same markers as tests/bench/manual."""
+"""A table that a script writes into the README.md beside it, between the same markers as tests/bench/manual."""
 
 import argparse
 import json
@@ -11,7 +11,8 @@ from pathlib import Path
 
 from support.programs import OURS, ROOT, server_command
 
-PAGE = ROOT / "docs/internals/measurements.md"
+SCRIPT = Path(sys.argv[0]).resolve()
+PAGE = SCRIPT.with_name("README.md")
 END = "<!-- bench: end -->"
 
 
@@ -73,7 +74,7 @@ def setting(arguments: argparse.Namespace) -> str:
         programs.append(f"{side} {version.removeprefix('v')}")
     model = re.search(r"^model name\s*: (.*)", Path("/proc/cpuinfo").read_text(), re.MULTILINE)
     machine = f"{len(os.sched_getaffinity(0))} cores ({model[1] if model else platform.machine()})"
-    command = [Path(sys.argv[0]).resolve().relative_to(ROOT)]
+    command = [SCRIPT.relative_to(ROOT)]
     for option, values in vars(arguments).items():
         if isinstance(values, list):
             command += [f"--{option}", *values]

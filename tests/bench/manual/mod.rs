@@ -1,5 +1,5 @@
 //! The figures of the manual: which rows it shows, and how their results become the tables of `docs/topics/performance.md` and
-//! `docs/internals/measurements.md`, and the chart of the README.
+//! `tests/bench/README.md`, and the chart of the main README.
 //!
 //! A page has its generated text between the lines `<!-- bench: NAME -->` and `<!-- bench: end -->`.
 
@@ -21,7 +21,7 @@ use crate::scenario::{self, Scenario, Work};
 
 /// The part that consists of `docs/topics/performance.md` and the README.
 const PERFORMANCE: &str = "performance";
-const MEASUREMENTS: &str = "docs/internals/measurements.md";
+const MEASUREMENTS: &str = "tests/bench/README.md";
 
 /// A row of a table.
 struct Load {

@@ -1,4 +1,4 @@
-//! The generated sections of `docs/internals/measurements.md`. Each can come from a run of its own.
+//! The generated sections of `tests/bench/README.md`. Each can come from a run of its own.
 
 use super::tables::{bytes, cells};
 use super::{Comparison, Results, rounded};

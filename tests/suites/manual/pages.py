@@ -13,6 +13,8 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[3]
 FOR_USERS = [ROOT / "README.md", *sorted(set(ROOT.glob("docs/**/*.md")) - set(ROOT.glob("docs/internals/*.md")))]
+# Without "**", which would search the installed tools below tests.
+BESIDE_TESTS = sorted(page for place in ["", "*/", "bench/*/"] for page in ROOT.glob(f"tests/{place}README.md"))
 INDEX = ROOT / "docs/README.md"
 FORBIDDEN = {
     r"\b(pkill|killall)\b": "ends all servers of the machine; use a pid file",
@@ -65,7 +67,7 @@ def faults_of_pages():
     for part in PARTS:
         if not any(ROOT.glob(f"docs/{part}/*.md")):
             yield f"docs/{part} has no pages"
-    for page in [*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")]:
+    for page in [*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md"), *BESIDE_TESTS]:
         for link in links(page):
             path, _, heading = link.partition("#")
             target = page.parent / path if path else page
@@ -109,7 +111,7 @@ def faults_of_references():
     installed = INSTALLED | {f"examples/{path.name}" for path in examples}
     for path, text in sources():
         if ".md" in text:
-            for directory, name, heading in re.findall(r"(\bdocs/(?:[\w-]+/)*)?\b([\w-]+\.md)\b(?:#([\w-]+))?", text):
+            for directory, name, heading in re.findall(r"(\b(?:docs|tests)/(?:[\w-]+/)*)?\b([\w-]+\.md)\b(?:#([\w-]+))?", text):
                 exists = leads_somewhere(ROOT / directory / name, heading) if directory else name in names
                 if not exists:
                     yield f"{path}: {directory}{name}{heading and '#'}{heading} leads nowhere"
