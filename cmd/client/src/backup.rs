@@ -68,7 +68,9 @@ impl JetStream {
             jsck: options.is_checked,
         };
         let path = format!("{}.{}", StreamVerb::Snapshot.as_str(), stream_name(stream)?);
-        let mut head = match self.ask_raw(&path, json::encode(&request), options.idle).await {
+        // A server that finds no subscriber for the chunks may respond late, or with another error.
+        let asking = Box::pin(self.ask_raw(&path, json::encode(&request), options.idle));
+        let mut head = match connection.unless_denied(&inbox, asking).await? {
             Err(Error::Api { error }) if error.is(ErrorCode::StreamSnapshot) => {
                 if self.stream(stream).await?.config.storage == StorageType::Memory {
                     self.require([MEMORY_BACKUP]).await?;
@@ -81,7 +83,8 @@ impl JetStream {
         begin(&head);
         let connects_before = connection.wire().connects();
         loop {
-            let chunk = match tokio::time::timeout(options.idle, chunks.next()).await {
+            let waiting = tokio::time::timeout(options.idle, chunks.next());
+            let chunk = match connection.unless_denied(&inbox, waiting).await? {
                 Ok(Some(chunk)) => chunk,
                 Ok(None) => return Err(Error::ConnectionLost),
                 Err(_) => return Err(Error::RequestTimeout { subject: inbox, timeout: options.idle }),

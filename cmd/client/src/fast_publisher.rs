@@ -115,8 +115,10 @@ impl FastPublisher {
     }
 
     async fn answer(&mut self) -> Result<Message, Error> {
-        let timeout = self.jetstream.connection().timeout();
-        match tokio::time::timeout(timeout, self.answers.next()).await {
+        let connection = self.jetstream.connection();
+        let timeout = connection.timeout();
+        let waiting = tokio::time::timeout(timeout, self.answers.next());
+        match connection.unless_denied(&self.subject, waiting).await? {
             Ok(Some(answer)) => Ok(answer),
             Ok(None) => Err(Error::ConnectionLost),
             Err(_) => Err(Error::RequestTimeout { subject: self.subject.clone(), timeout }),

@@ -73,7 +73,8 @@ impl Side {
             }
             let mut results = Vec::new();
             while results.len() < count {
-                let Ok(Some(report)) = tokio::time::timeout(connection.timeout(), reports.next()).await else {
+                let waiting = tokio::time::timeout(connection.timeout(), reports.next());
+                let Ok(Some(report)) = connection.unless_denied(&inbox, waiting).await? else {
                     let text = format!("the server did not trace a message to {filter}");
                     return Err(CommandError::message(CommandErrorKind::Timeout, text));
                 };

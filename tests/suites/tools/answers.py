@@ -8,6 +8,7 @@ import json
 import re
 import signal
 import sys
+import tempfile
 import time
 from pathlib import Path
 
@@ -104,6 +105,17 @@ def a_denied_inbox_is_named() -> None:
             scene.fails(command, 7, "--inbox-prefix")
         scene.fails("consumer next S C", 7, "--inbox-prefix")
         scene.ok("stream info S --inbox-prefix _INBOX_app")
+
+
+def a_denied_inbox_is_named_if_that_of_requests_is_allowed() -> None:
+    with Scene() as scene, tempfile.TemporaryDirectory() as folder:
+        scene.stream("S", allow_direct=True, allow_batched=True)
+        scene.publish("S", "first")
+        change_config(scene.members[0], "password: app", 'password: app, permissions { subscribe: "_INBOX.*.*" }')
+        scene.ok("stream info S")
+        for command in "sub --stream S --all --direct", "sub --stream S --all", f"stream backup S {folder}/S":
+            scene.fails(command, 7, "--inbox-prefix")
+        scene.fails("bench js pub fast S --stream S --msgs 10", 7, "--inbox-prefix")
 
 
 def a_stream_in_memory_is_named_after_a_restart() -> None:
@@ -226,6 +238,7 @@ def main() -> None:
         a_split_is_no_outage,
         a_filter_finds_rows_behind_many_changes,
         a_denied_inbox_is_named,
+        a_denied_inbox_is_named_if_that_of_requests_is_allowed,
         a_stream_in_memory_is_named_after_a_restart,
         a_cluster_with_names_and_a_closed_advertised_port,
         findings_describe_the_past_as_it_was,

@@ -315,6 +315,14 @@ impl Connection {
         }
     }
 
+    /// The same for the subscription to a [`Connection::new_inbox`].
+    pub(crate) fn inbox_denied(&self, inbox: &str) -> Result<(), Error> {
+        match self.wire().notices().take_denial(inbox) {
+            Some(denial) => Err(Error::PermissionDenied { text: denial.text, is_inbox: true }),
+            None => Ok(()),
+        }
+    }
+
     /// Adds a notice of kind [`NoticeKind::Client`].
     pub(crate) fn add_notice(&self, text: String) {
         self.wire().notices().add(NoticeKind::Client, text);

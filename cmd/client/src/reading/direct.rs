@@ -74,7 +74,8 @@ async fn request_batch(
     let mut messages = Vec::new();
     loop {
         let timeout = connection.timeout();
-        let answer = match connection.patiently(timeout, 0, answers.next()).await {
+        let waiting = connection.patiently(timeout, 0, answers.next());
+        let answer = match connection.unless_denied(&subject, waiting).await? {
             Some(Some(answer)) => answer,
             Some(None) => return Err(Error::ConnectionLost),
             None => return Err(Error::RequestTimeout { subject, timeout }),

@@ -264,5 +264,11 @@ async fn start(
         config.inactive_threshold = Nanos::ZERO;
         created = jetstream.create_consumer(stream, &config, ConsumerAction::CreateOrUpdate).await;
     }
-    Ok((created?, inbox))
+    let created = created?;
+    // The subscription has preceded the request, so a refusal has preceded the response.
+    if let Err(denial) = jetstream.connection().inbox_denied(&config.deliver_subject) {
+        jetstream.delete_consumer(stream, &created.name).await.ok();
+        return Err(denial);
+    }
+    Ok((created, inbox))
 }

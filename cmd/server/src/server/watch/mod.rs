@@ -164,8 +164,8 @@ async fn follow(
     while left > 0 {
         tokio::select! {
             _ = &mut ending => return Ok(()),
-            message = messages.next() => {
-                let message = message.ok_or(client::Error::ConnectionLost)?;
+            message = connection.unless_denied(question, messages.next()) => {
+                let message = message.map_err(super::system_error)?.ok_or(client::Error::ConnectionLost)?;
                 refuse_strangers(&message, question)?;
                 left = left.saturating_sub(watched.take(&message, invocation)?);
             }
