@@ -19,7 +19,8 @@ use monitor_api::server_subject::ServerRequest;
 use serde::Serialize;
 use tui::{HttpSource, observe_port};
 
-const LONG_ABOUT: &str = "Find what is wrong with servers, streams and consumers
+/// The text of `--help`.
+pub const LONG_ABOUT: &str = "Find what is wrong with servers, streams and consumers
 
 Queries all servers twice through the system account, and lists the problems, worst first, each with its evidence and the next command. It changes nothing. For any other user, it checks only the streams and consumers of that user's account, and says so.
 
@@ -33,7 +34,6 @@ const DEFAULT_MONITORING_URL: &str = "http://127.0.0.1:8222";
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
-#[command(long_about = LONG_ABOUT)]
 pub struct Args {
     #[command(flatten)]
     examination: Examination,

@@ -8,13 +8,13 @@ use cmd_base::invocation::Invocation;
 use serde::de::IgnoredAny;
 use tui::HttpSource;
 
-const LONG_ABOUT: &str = "Check a server's health at its monitoring port, for containers and scripts
+/// The text of `--help`.
+pub(super) const LONG_ABOUT: &str = "Check a server's health at its monitoring port, for containers and scripts
 
 Prints nothing and exits with 0 if the server is healthy. Otherwise, it prints the reason and exits with 1, as container engines expect.";
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
-#[command(long_about = LONG_ABOUT)]
 pub(crate) struct Args {
     /// Endpoint with its options, such as readyz, livez or 'healthz?js-enabled-only=1'
     #[arg(default_value = "healthz")]

@@ -34,6 +34,7 @@ pub(crate) enum Command {
     /// Send a signal to a running server: reload, stop, lame duck mode, reopen the log
     Signal(signal::Args),
     /// Check a server's health at its monitoring port, for containers and scripts
+    #[command(long_about = health::LONG_ABOUT)]
     Health(health::Args),
     /// Publish messages
     #[command(name = "pub", visible_alias = "publish")]
@@ -111,8 +112,10 @@ pub(crate) enum Command {
     #[command(subcommand, visible_alias = "a")]
     Account(account::Command),
     /// Find what is wrong with servers, streams and consumers
+    #[command(long_about = doctor::LONG_ABOUT)]
     Doctor(doctor::Args),
     /// Monitor servers in the terminal, like nats-top
+    #[command(long_about = top::LONG_ABOUT)]
     Top(Box<top::Args>),
     /// Manage saved connection settings
     #[command(subcommand, visible_alias = "ctx")]

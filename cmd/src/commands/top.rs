@@ -23,7 +23,8 @@ use crate::nats_top;
 /// The monitoring port that servers usually have.
 const PORT: u16 = 8222;
 
-const LONG_ABOUT: &str = "Monitor servers in the terminal, like nats-top
+/// The text of `--help`.
+pub(super) const LONG_ABOUT: &str = "Monitor servers in the terminal, like nats-top
 
 Logs in like any other command, with the login flags or a context. Only the system account shows a whole cluster. For a user of another account, the dashboard shows its streams and consumers.
 
@@ -33,7 +34,6 @@ In the dashboard, press ? for a list of keys: 3 shows the streams, Enter opens t
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
-#[command(long_about = LONG_ABOUT)]
 pub(crate) struct Args {
     /// Name or ID of a server to query through the system account, instead of a monitoring port
     name: Option<String>,
