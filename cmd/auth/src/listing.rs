@@ -1,6 +1,7 @@
 //! How JWTs, their parts and their changes are printed.
 
 use clock::Timestamp;
+use cmd_base::audience;
 use cmd_base::change_report::ChangeReport;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns, View, to_yaml};
@@ -72,7 +73,7 @@ pub(crate) fn show_rows(invocation: &mut Invocation, title: &str, rows: &[Row]) 
         let table = Columns::of(rows)
             .text("Name", |row| &row.name)
             .text("Key", |row| &row.key)
-            .text("Expires", |row| row.expires.as_deref().unwrap_or("never"))
+            .text("Expires", |row| audience::time_text(row.expires.as_deref().unwrap_or("never")))
             .text("Status", |row| &row.status)
             .titled(title);
         vec![table]
@@ -92,7 +93,10 @@ pub(crate) fn show_items(
         };
         let mut table = Columns::of(items);
         for (heading, name) in columns {
-            table = table.text(heading, move |item| cell(&item[name]));
+            table = match *name {
+                "until" => table.text(heading, move |item| audience::time_text(text(&item[name]))),
+                _ => table.text(heading, move |item| cell(&item[name])),
+            };
         }
         vec![table.titled(title)]
     })?)

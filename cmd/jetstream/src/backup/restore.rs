@@ -11,7 +11,7 @@ use cmd_base::invocation::Invocation;
 use cmd_base::local_file::private_directory;
 use cmd_base::output::{Block, Columns};
 use cmd_base::personality::Personality;
-use cmd_base::{argument, quantity};
+use cmd_base::{argument, audience, quantity};
 use cmd_store::backup::installation::refuse_without_contexts;
 use cmd_store::backup::{DATA_FILE, Expected};
 use serde::Serialize;
@@ -240,7 +240,8 @@ impl EditArgs {
     pub(super) fn explain_until<'a>(&self, backups: impl IntoIterator<Item = &'a Restorable>, invocation: &Invocation) {
         let Some(until) = self.until else { return };
         let left_out = backups.into_iter().map(|backup| backup.adaptation.survey.left_out).sum();
-        invocation.remark(&format!("Leaving out {} from after {until}.", quantity::counted(left_out, "message")));
+        let messages = quantity::counted(left_out, "message");
+        invocation.remark(&format!("Leaving out {messages} from after {}.", audience::time(until)));
         invocation.remark(
             "Values that were replaced before the backup are not in it, nor are jobs that had left their queue.",
         );

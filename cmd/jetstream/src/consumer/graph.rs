@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use cmd_base::audience;
 use cmd_base::error::CommandError;
 use cmd_base::graph::Charts;
 use cmd_base::invocation::Invocation;
@@ -78,6 +79,7 @@ impl Sample for ConsumerSample {
 
     fn line(&self) -> String {
         let Self { time, delivered_per_second, acknowledged_per_second, num_pending, num_ack_pending } = self;
+        let time = audience::time_text(time);
         format!(
             "[{time}] {delivered_per_second:.1} delivered/s, {acknowledged_per_second:.1} acknowledged/s, {num_pending} unprocessed, {num_ack_pending} waiting for ack"
         )

@@ -63,7 +63,7 @@ impl View for ConsumerView {
 pub(super) fn config_block(config: &ConsumerConfig) -> Block {
     let start = match (config.opt_start_seq, config.opt_start_time) {
         (0, None) => config.deliver_policy.to_string(),
-        (0, Some(time)) => format!("{} {time}", config.deliver_policy),
+        (0, Some(time)) => format!("{} {}", config.deliver_policy, audience::time_text(&time.to_string())),
         (seq, _) => format!("{} {seq}", config.deliver_policy),
     };
     let spans = |span: Nanos| span.positive().map_or_else(String::new, plain_duration);

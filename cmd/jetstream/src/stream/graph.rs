@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use cmd_base::audience;
 use cmd_base::error::CommandError;
 use cmd_base::graph::Charts;
 use cmd_base::invocation::Invocation;
@@ -70,6 +71,7 @@ impl Sample for StreamSample {
 
     fn line(&self) -> String {
         let Self { time, messages, stored_per_second, removed_per_second, .. } = self;
+        let time = audience::time_text(time);
         let messages = counted(*messages, "message");
         format!("[{time}] {messages}, {stored_per_second:.1} stored/s, {removed_per_second:.1} removed/s")
     }

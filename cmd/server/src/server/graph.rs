@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use client::{Connection, ServerAnswer, ServerSelection, ask_servers};
+use cmd_base::audience;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::graph::Charts;
 use cmd_base::invocation::Invocation;
@@ -125,6 +126,7 @@ impl Sample for ServerSample {
 
     fn line(&self) -> String {
         let Self { time, cpu_percent, connections, subscriptions, messages_per_second, .. } = self;
+        let time = audience::time_text(time);
         let bytes = cmd_base::quantity::bytes;
         if self.is_jetstream {
             let memory = bytes(self.jetstream_memory_bytes);
