@@ -46,6 +46,8 @@ pub struct LeafAuthOptions {
     pub password: Option<Passwords>,
     /// Public nkey of the only user.
     pub nkey: Option<String>,
+    /// What logs and reports show in place of that nkey.
+    pub name: Option<String>,
     /// How long a leafnode may take to authenticate.
     pub timeout: Option<Duration>,
     /// Account that leafnodes are bound to; `None` is the global one.
@@ -62,6 +64,7 @@ impl fmt::Debug for LeafAuthOptions {
         out.debug_struct("LeafAuthOptions")
             .field("user", &self.user)
             .field("nkey", &self.nkey)
+            .field("name", &self.name)
             .field("account", &self.account)
             .field("users", &self.users)
             .finish_non_exhaustive()
@@ -186,6 +189,18 @@ pub(crate) const AUTH: &[Field<LeafAuthOptions>] = &[
         }
         o.nkey = Some(nkey);
     }),
+    Field::<LeafAuthOptions>::new(
+        &["name"],
+        FieldKind::Text,
+        "Shown in place of the nkey; not in nats-server.",
+        |o, e, r| {
+            // A file for nats-server can have a variable of this name.
+            if !e.is_used_as_variable {
+                r.text_to(e, &mut o.name);
+            }
+        },
+    )
+    .own(),
     Field::new(&["timeout"], FieldKind::Seconds, "Authentication timeout.", |o, e, r| {
         o.timeout = read_timeout(e, r);
     }),
@@ -226,6 +241,9 @@ fn read_authorization(options: &mut LeafnodesOptions, entry: &ConfEntry, reader:
     let mut auth = LeafAuthOptions::default();
     reader.block(&mut auth, entry, AUTH);
     let position = &entry.key_position;
+    if auth.name.is_some() && (auth.nkey.is_none() || auth.user.is_some()) {
+        reader.contradiction(position, "only an nkey user takes a name; remove it");
+    }
     if !auth.users.is_empty() {
         if auth.user.is_some() {
             reader.contradiction(position, "can not have a single user/pass and a users array");

@@ -292,7 +292,7 @@ fn leafnode_users(options: &Options) -> Vec<User> {
         .map(|name| password(name, auth.password.as_ref()))
         .or(auth.nkey.clone().map(Credential::Nkey));
     if let Some(credential) = single {
-        return vec![user(credential, auth.account.as_ref(), auth.proxy_required)];
+        return vec![User { name: auth.name.clone(), ..user(credential, auth.account.as_ref(), auth.proxy_required) }];
     }
     auth.users
         .iter()
