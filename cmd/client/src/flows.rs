@@ -198,10 +198,13 @@ impl Flows {
             );
         }
         if self.flows.iter().any(|flow| flow.row.to.is_folded) {
-            notes.push("A folded subject stands for several, because its publisher has used too many.".to_owned());
+            notes.push(
+                "A folded subject stands for some of those that it matches: its publisher has used too many."
+                    .to_owned(),
+            );
         }
         if self.flows.iter().any(|flow| flow.row.from.kind == PartyKind::Others) {
-            notes.push("(others) stands for the publishers whose names found no room.".to_owned());
+            notes.push("(others) stands for the publishers whose names found no room, whatever those are.".to_owned());
         }
         let short =
             self.servers.iter().filter(|server| self.now.since(server.since) + FlowsReport::DELAY < self.within);

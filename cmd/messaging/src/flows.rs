@@ -7,7 +7,7 @@ use client::flows::{Flow, Flows, last_seen_text, receivers_text};
 use clock::{Clock, Timestamp};
 use cmd_base::argument;
 use cmd_base::error::{CommandError, CommandErrorKind};
-use cmd_base::event_readers::{check_own_account, request_error};
+use cmd_base::event_readers::{check_account_exists, check_own_account, request_error};
 use cmd_base::findings::wrapped;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns, View};
@@ -56,6 +56,9 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
     if flows.is_of_system {
         // The table then has the names of the accounts instead of their keys.
         invocation.find_account(&source, None).await?;
+        if !account.is_empty() && flows.flows.is_empty() && flows.has_all_servers() {
+            check_account_exists(&connection, &account).await?;
+        }
     } else {
         check_own_account(&connection, args.account.as_ref(), "flows").await?;
     }

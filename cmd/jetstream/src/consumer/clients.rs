@@ -74,6 +74,9 @@ impl View for Report<'_> {
         if clients.iter().flat_map(|worker| &worker.who).any(|party| party.kind == PartyKind::Unknown) {
             notes.push("An unknown client has left, is behind a leafnode, or got its messages before that.".to_owned());
         }
+        if clients.iter().flat_map(|worker| &worker.who).any(|party| party.kind == PartyKind::Others) {
+            notes.push("(others) stands for the clients that found no row of their own, or have lost it.".to_owned());
+        }
         if !silent.is_empty() || !older.is_empty() {
             notes.push(format!("The clients of {} could not be named.", listed(silent.union(older))));
         }

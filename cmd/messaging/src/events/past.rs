@@ -3,7 +3,7 @@
 use client::{Event, Events, ServerSource};
 use clock::{Clock, Timestamp};
 use cmd_base::error::{CommandError, CommandErrorKind};
-use cmd_base::event_readers::{check_own_account, request_error};
+use cmd_base::event_readers::{check_account_exists, check_own_account, request_error};
 use cmd_base::findings::wrapped;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, OutputFormat, View};
@@ -67,6 +67,10 @@ pub(super) async fn run(
     if events.is_of_system {
         // The table then has the names of the accounts instead of their keys.
         invocation.find_account(&source, None).await?;
+        let has_rows = events.events.iter().any(|event| event.row.account == options.account);
+        if !options.account.is_empty() && !has_rows && events.silent.is_empty() {
+            check_account_exists(&connection, &options.account).await?;
+        }
     } else {
         check_own_account(&connection, selection.account.as_ref(), "events").await?;
     }

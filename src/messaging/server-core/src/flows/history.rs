@@ -259,7 +259,9 @@ fn with_first_tokens(rows: Vec<FlowRow>) -> Vec<FlowRow> {
 }
 
 fn is_selected(row: &FlowRow, selection: &FlowSelection) -> bool {
-    if !row.from.name.contains(&selection.from) && !row.from.user.contains(&selection.from) {
+    let is_named = row.from.name.contains(&selection.from) || row.from.user.contains(&selection.from);
+    // The selected publisher may be among those without a name.
+    if !is_named && row.from.kind != PartyKind::Others {
         return false;
     }
     if selection.subject.is_empty() { !row.is_routine() } else { row.to.overlaps(&selection.subject) }
