@@ -6,6 +6,7 @@ NATS_RS_BIN=… tests/suites/tools/flows.py [PART_OF_A_NAME]
 import contextlib
 import json
 import secrets
+import signal
 import sys
 from pathlib import Path
 
@@ -279,6 +280,53 @@ def no_subjects_make_the_request_for_receivers_too_large() -> None:
             assert list(await_flows(scene, login(server, "a"), expected).values()) == [{"reader"}] * len(names)
 
 
+def a_large_response_does_not_cut_a_leafnode_off() -> None:
+    seed = "SUAACAIBAEAQCAIBAEAQCAIBAEAQCAIBAEAQCAIBAEAQCAIBAEAQCAN7EY"
+    key = "UCFIRY65OQE7DFP5KLNS2PF2LVZMUZYJX4OZIEQ36N2IQANUB5XVZ45L"
+    with Scene() as scene:
+        address = f"{HOST}:{scene.reserve_port()}"
+        authorization = f"authorization {{ timeout: 50, nkey: {key}, name: branch, account: SYS }}"
+        hub = start(scene, "hub", f'{ACCOUNTS}max_payload: 4000\nleafnodes {{ listen: "{address}", {authorization} }}')
+        remote = {"url": f"nats://{address}", "account": "SYS", "nkey": seed}
+        config = ACCOUNTS.replace("jetstream {", "jetstream { domain: edge,")
+        edge = start(scene, "edge", f"{config}leafnodes {{ remotes: [{json.dumps(remote)}] }}")
+        admin = login(hub, "admin")
+        wait_until("the leafnode responds", lambda: len(scene.json(f"flows {admin}")["servers"]) == 2)
+        [link] = hub.monitor("/leafz")["leafs"]
+        for number in range(40):
+            sensor = connect(edge, "a", f"sensor-{number}")
+            sensor.publish("t")
+            sensor.flush()
+            sensor.close()
+        await_flows(scene, login(edge, "a"), {(f"sensor-{number}", "t", "no_subscriber", 1) for number in range(40)})
+        assert scene.json(f"flows --timeout 1s {admin}")["silent"] == ["edge"]
+        wait_until("the loss is logged", lambda: "exceed the max_payload of a hub" in edge.log())
+
+        hub.config_file.write_text(hub.config_file.read_text().replace("max_payload: 4000", "max_payload: 400000"))
+        hub.process.send_signal(signal.SIGHUP)
+        wait_until("the rows arrive", lambda: len(scene.json(f"flows t --timeout 1s {admin}")["flows"]) == 40)
+        assert [each["id"] for each in hub.monitor("/leafz")["leafs"]] == [link["id"]]
+        edge.kill()
+        wait_until("the user has its name", lambda: "branch" in json.dumps(hub.monitor("/connz?state=closed&auth=1")))
+
+
+def an_empty_table_is_no_mistake_and_hides_no_publisher() -> None:
+    with Scene() as scene:
+        server = start(scene, "own", ACCOUNTS)
+        for command in "flows", "events --since 1h":
+            scene.fails(f"{command} --account SYSS {login(server, 'admin')}", 3, 'did you mean "SYS"')
+            scene.ok(f"{command} --account C {login(server, 'admin')}")
+        names = [first + second for first in "ghijklmnop" for second in "ghijklmnop"]
+        for publisher in names[:30]:
+            client = connect(server, "a", publisher)
+            for name in names:
+                client.publish(f"{publisher}.{name}")
+            client.flush()
+            client.close()
+        line = f"flows --from {names[29]} {login(server, 'a')}"
+        wait_until("it is among the others", lambda: "(others) stands for" in scene.ok(line).stdout)
+
+
 def a_queue_subscriber_learns_why_a_consumer_ignores_it() -> None:
     with Scene() as scene:
         scene.stream("S", subjects=["s"])
@@ -305,6 +353,8 @@ if __name__ == "__main__":
         a_cluster_counts_each_message_once_and_names_the_worker_that_terminates,
         a_leafnode_is_one_publisher_unless_it_responds,
         no_subjects_make_the_request_for_receivers_too_large,
+        a_large_response_does_not_cut_a_leafnode_off,
+        an_empty_table_is_no_mistake_and_hides_no_publisher,
         a_queue_subscriber_learns_why_a_consumer_ignores_it,
         nats_server_gets_hints,
     )

@@ -119,6 +119,8 @@ pub struct AccountState {
     memory: OnceLock<AccountMemory>,
     /// The lock is a leaf.
     pub(crate) withheld: Mutex<Option<Box<Withheld>>>,
+    /// The same for messages above the `max_payload` of a hub.
+    pub(crate) oversized: Mutex<Option<Box<Withheld>>>,
 }
 
 impl AccountState {
@@ -146,6 +148,7 @@ impl AccountState {
             loop_subject: OnceLock::new(),
             memory: OnceLock::new(),
             withheld: Mutex::default(),
+            oversized: Mutex::default(),
         })
     }
 
@@ -162,6 +165,11 @@ impl AccountState {
     /// Returns what was withheld from other servers since the last call.
     pub fn take_withheld(&self) -> Option<Withheld> {
         self.withheld.lock().take().map(|withheld| *withheld)
+    }
+
+    /// Returns what was too large for a hub since the last call.
+    pub fn take_oversized(&self) -> Option<Withheld> {
+        self.oversized.lock().take().map(|withheld| *withheld)
     }
 
     /// Takes one of at most `max` places for a connection; `false` if all are taken.

@@ -14,7 +14,7 @@ use smallvec::SmallVec;
 
 use super::hand_over_queue::{self, HAND_OVER_PREFIX};
 use super::mqtt_topics::for_leafnode;
-use super::{Destination, OriginSupport, Peer, PeerKind, SERVER_QUEUE, gateway_reply, stored_subject};
+use super::{Destination, OriginSupport, Peer, PeerKind, SERVER_QUEUE, Withheld, gateway_reply, stored_subject};
 use crate::batch::Batch;
 use crate::deliver::{Delivery, Message, Publisher};
 use crate::interest::RemoteMatch;
@@ -228,6 +228,22 @@ impl Publisher<'_> {
         self.is_open(to, subject) && self.ingress.is_none_or(|ingress| ingress.reaches(to, subject))
     }
 
+    /// Whether a message must not go to a peer, because that would close the connection at its size. If so, it is counted.
+    ///
+    /// Servers do not limit their own responses, so any request for a report could cut a link. In nats-server 2.15.1, it does.
+    /// What another server has passed on may be such a response too. A client of this server chooses its sizes itself.
+    #[inline]
+    fn withholds_oversized(&self, peer: &Peer, message: &PeerMessage<'_>) -> bool {
+        if message.body.len().saturating_sub(b"\r\n".len()) <= peer.payload_max.load(Ordering::Relaxed) {
+            return false;
+        }
+        if self.connection.is_some() && self.ingress.is_none() {
+            return false;
+        }
+        Withheld::record(&self.account.oversized, peer, message.subject);
+        true
+    }
+
     /// The same, whichever server the message has come from.
     #[inline]
     fn is_open(&self, to: &Destination, subject: &[u8]) -> bool {
@@ -268,6 +284,9 @@ pub(crate) fn to_peer(
         (peer.kind == PeerKind::Gateway).then(|| gateway_reply::prefixed(from, message.reply, batch.now.mono))?
     });
     let Some(sent) = wire_message(from, &message, peer) else { return false };
+    if from.withholds_oversized(peer, &sent) {
+        return false;
+    }
     let marked = from.marked(peer, queues);
     let queues = marked.as_deref().unwrap_or(queues);
     let sent = PeerMessage { reply: reply.as_deref().unwrap_or(message.reply), queues, ..sent };

@@ -13,7 +13,7 @@ mod server_queue;
 mod stored_subject;
 mod tried_mark;
 
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -146,6 +146,8 @@ pub struct Peer {
     /// [`PeerTraits::cluster`] for lines. The handshake rejects a name that is not a word.
     origin: WordBuf,
     pings: fence::Pings,
+    /// The largest message that it is known to accept. Only a server that this one has connected to as a leafnode has a limit.
+    payload_max: AtomicUsize,
     is_other_domain: AtomicBool,
     /// It is on a leafnode connection whose two sides have one JetStream.
     extends_jetstream: AtomicBool,
@@ -175,6 +177,7 @@ impl Peer {
             overlapping_interest: OnceLock::new(),
             origin,
             pings,
+            payload_max: AtomicUsize::new(usize::MAX),
             is_other_domain,
             extends_jetstream,
             is_in_doubt,
@@ -213,6 +216,11 @@ impl Peer {
     #[inline]
     pub(crate) fn takes_line(&self, length: usize) -> bool {
         length <= self.traits.line_bytes_max
+    }
+
+    /// Notes the size above which the peer closes the connection.
+    pub fn set_payload_max(&self, bytes: usize) {
+        self.payload_max.store(bytes, Ordering::Relaxed);
     }
 
     /// Whether it may say in `Nats-Request-Info` who has sent a request. A leafnode that connects here may call itself a hub,

@@ -8,6 +8,7 @@
 //! ordinary message can look like that too, so its account counts what is [`Withheld`].
 
 use jetstream_api::api_subjects::{API_PREFIX, ApiRequest};
+use parking_lot::Mutex;
 use protocol::{Queues, QueuesBuf, Word, queue_names};
 use subject::subject::token_at;
 
@@ -27,6 +28,17 @@ pub struct Withheld {
     pub subject: String,
 }
 
+impl Withheld {
+    #[cold]
+    pub(super) fn record(counted: &Mutex<Option<Box<Self>>>, peer: &Peer, subject: &[u8]) {
+        let first = || {
+            let subject = String::from_utf8_lossy(subject).into_owned();
+            Box::new(Self { count: 0, server: peer.traits.name.clone(), subject })
+        };
+        counted.lock().get_or_insert_with(first).count += 1;
+    }
+}
+
 impl Publisher<'_> {
     /// Whether a message must not go to a peer, because that or a server behind it could execute the message as a request.
     /// If so, it is counted.
@@ -36,18 +48,9 @@ impl Publisher<'_> {
         let is_withheld = !self.may_command
             && (is_request(subject) || !peer.traits.has_response_mark && is_prefixed_request(subject));
         if is_withheld {
-            self.record_withheld(peer, subject);
+            Withheld::record(&self.account.withheld, peer, subject);
         }
         is_withheld
-    }
-
-    #[cold]
-    fn record_withheld(&self, peer: &Peer, subject: &[u8]) {
-        let first = || {
-            let subject = String::from_utf8_lossy(subject).into_owned();
-            Box::new(Withheld { count: 0, server: peer.traits.name.clone(), subject })
-        };
-        self.account.withheld.lock().get_or_insert_with(first).count += 1;
     }
 
     /// Returns the queue groups with the mark, if the line to this peer needs it.

@@ -68,6 +68,8 @@ pub(crate) struct Leafnode {
     interest: Option<LeafInterest>,
     denied_imports: DeniedImports,
     limits: AccountLimits,
+    /// The `max_payload` that an accepted leafnode knows.
+    announced_payload_max: Option<usize>,
     established_at: Moment,
 }
 
@@ -92,9 +94,28 @@ impl Leafnode {
     /// The largest message of an accepted leafnode.
     pub(crate) fn payload_max(&self, wire: &Wire) -> Option<usize> {
         let of_account = self.limits.payload_max.and_then(|max| usize::try_from(max).ok());
-        let added = if self.sharing == Sharing::Extended { extension::ADDED_HEADER_BYTES_MAX } else { 0 };
-        let of_server = wire.view.settings.payload_max.saturating_add(added);
+        let of_server = self.with_added_headers(wire.view.settings.payload_max);
         self.remote.is_none().then(|| of_server.min(of_account.unwrap_or(usize::MAX)))
+    }
+
+    fn with_added_headers(&self, payload_max: usize) -> usize {
+        let added = if self.sharing == Sharing::Extended { extension::ADDED_HEADER_BYTES_MAX } else { 0 };
+        payload_max.saturating_add(added)
+    }
+
+    /// Keeps a leafnode's idea of its hub's `max_payload` current, on either side.
+    fn follow_payload_max(&mut self, wire: &Wire, batch: &mut Batch) {
+        if self.remote.is_some() {
+            if let (Some(exchange), Some(max)) = (&wire.exchange, self.remote_payload_max()) {
+                exchange.peer.set_payload_max(self.with_added_headers(max));
+            }
+            return;
+        }
+        let current = wire.view.settings.payload_max;
+        if self.announced_payload_max.replace(current).is_some_and(|announced| announced != current) {
+            let max_payload = i32::try_from(current).unwrap_or(i32::MAX).into();
+            wire.send(batch, &PeerInfo { max_payload, ..wire.own_info() }.line());
+        }
     }
 
     pub(crate) fn remote_payload_max(&self) -> Option<usize> {
@@ -138,6 +159,12 @@ impl Leafnode {
         let forwards = !self.info.jetstream && (info.shares_jetstream || self.info.shares_jetstream);
         if forwards && info.frames != self.info.frames {
             Arc::make_mut(&mut self.info).frames = info.frames;
+            self.refresh(wire, batch)?;
+        }
+        // A reload can change the limit. A lower one in the response to CONNECT is that of the account, which changes unannounced.
+        let is_lowered = !info.connect_info && (1..self.info.max_payload).contains(&info.max_payload);
+        if is_lowered || info.max_payload > self.info.max_payload {
+            Arc::make_mut(&mut self.info).max_payload = info.max_payload;
             self.refresh(wire, batch)?;
         }
         if info.connect_info || info.import.is_some() || info.export.is_some() {
@@ -443,6 +470,7 @@ impl Leafnode {
     pub(crate) fn refresh(&mut self, wire: &mut Wire, batch: &mut Batch) -> Handled {
         let Some(account) = wire.exchange.as_ref().and_then(|exchange| exchange.account.clone()) else { return Ok(()) };
         self.follow_hub(wire, batch)?;
+        self.follow_payload_max(wire, batch);
         let logins = extension::account_logins(wire);
         self.limits = wire.view.accounts.get(&account.name).ok_or_else(|| missing_account(&account.name))?.limits;
         self.limits = self.limits.for_user(wire.connection.details().jwt_user.as_deref());
