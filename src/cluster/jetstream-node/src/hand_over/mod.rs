@@ -194,7 +194,10 @@ impl HandOver {
                 return true;
             }
             let is_late = replica.group().is_none_or(|it| it.term() > term.saturating_add(1));
-            if is_late || leads(replica) || current.as_ref().is_some_and(|it| it.is_active()) {
+            // Over a slow link, the `Begin` of the leader before can follow that of the present one. If it replaced that, this replica
+            // would win the election without expecting any message.
+            let is_taken = current.as_ref().is_some_and(|it| it.is_active() || (it.of.0 == group && it.of.1 > term));
+            if is_late || is_taken || leads(replica) {
                 send(from, HandOverMessage { token, step: HandOverStep::End }, host);
             } else {
                 *current = Some(Self::new(token, (group, term), is_requested, Some(from), host.context().now.mono));

@@ -191,7 +191,11 @@ fn change_leaders(world: &mut World, seed: u64) {
         world.heal();
         world.examine();
     }
-    if seed % 10 == 4 && world.profile.leafnodes == 0 && world.step_down_over_slow_links().is_some() {
+    if seed % 20 == 14 && world.profile.leafnodes == 0 && world.step_down_over_slow_links().is_some() {
+        world.heal();
+        world.examine();
+    }
+    if seed % 10 == 4 && world.profile.leafnodes == 0 && world.move_to_slow_successor().is_some() {
         world.heal();
         world.examine();
     }
