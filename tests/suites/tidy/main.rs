@@ -87,7 +87,7 @@ const SIDEWAYS: &[(&str, &str, &str)] = &[
 /// Raise a number only for a step of an existing operation that needs a name and an explanation.
 const METHOD_COUNTS: &[(&str, &[&str], usize)] = &[
     ("store", &["BlockStore", "FileStore", "MemoryStore"], 225),
-    ("jetstream", &["Stream"], 184),
+    ("jetstream", &["Stream"], 183),
     ("jetstream", &["Consumer"], 107),
     ("jetstream-server", &["StreamOwner"], 62),
     ("server-core", &["ClientSession"], 132),

@@ -9,7 +9,7 @@
 
 mod append;
 mod backing;
-mod batches;
+pub(crate) mod batches;
 mod block;
 pub(crate) mod catalog;
 mod chains;
@@ -71,7 +71,6 @@ use crate::state::{Lost, Purge, StreamState};
 use crate::usage::{RemovedMessage, Usage, UsageChange};
 
 pub use backing::{Backing, IdSync, NoBacking, SideFiles};
-pub(crate) use batches::TornBatches;
 pub(crate) use block::Block;
 pub(crate) use catalog::Catalog;
 pub use catalog::{CacheState, CountSteps, MessageReader, STEP_LEN, Searched, StoreMemory};

@@ -23,6 +23,7 @@ use store_scan::meta_files::MetaProblem;
 
 use super::fold_pace::FoldPace;
 use super::location::ConsumerLocation;
+use super::log::Log;
 use super::log_filling::append_and_fill;
 use super::memory::DELETED;
 use super::replacement::{remove_if_there, replace_spare_log, replace_state_and_copy, sync_both_dirs};
@@ -86,30 +87,6 @@ struct Writing {
     checksum: Checksum,
     /// Whether the first sync makes it durable, instead of a [`StateWrite`].
     is_start: bool,
-}
-
-/// The log's file and what is to be written to it.
-#[derive(Debug, Default)]
-struct Log {
-    file: Option<Arc<dyn File>>,
-    /// The file between two writes.
-    idle: Option<IdleFile>,
-    /// Where it goes on; `None` if there is none that fits `o.dat`.
-    tail: Option<Tail>,
-    /// Whether a crash has left bytes after the tail.
-    is_torn: bool,
-    /// Encoded changes that are not written.
-    buffer: Vec<u8>,
-    /// Whether changes were dropped from the buffer, so that only the whole state will do.
-    has_dropped: bool,
-    unsynced: Vec<Arc<dyn File>>,
-    /// Whether the file was closed with unsynced content that no client waits for.
-    is_closed_unsynced: bool,
-    is_dir_unsynced: bool,
-    /// Whether it lacks the time of the `o.dat` that was found: a crash came before that was recorded, or the store is a copy.
-    lacks_state_file_time: bool,
-    /// Whether the file that was found cannot be continued, and has changes that `o.dat` lacks.
-    is_only_copy: bool,
 }
 
 impl FileConsumerStore {
@@ -553,22 +530,6 @@ impl FileConsumerStore {
             self.log.close_unsynced();
         }
         Ok(())
-    }
-}
-
-impl Log {
-    fn record_unsynced(&mut self, file: Arc<dyn File>) {
-        if !self.unsynced.iter().any(|known| Arc::ptr_eq(known, &file)) {
-            self.unsynced.push(file);
-        }
-    }
-
-    /// Closes the file of a consumer that has become idle, so that those with something to do have theirs open.
-    fn close_unsynced(&mut self) {
-        self.is_closed_unsynced |= !self.unsynced.is_empty();
-        self.file = None;
-        self.idle = None;
-        self.unsynced.clear();
     }
 }
 

@@ -56,6 +56,7 @@ mod crash_tests;
 mod file;
 mod fold_pace;
 mod location;
+mod log;
 mod log_filling;
 mod memory;
 mod replacement;

@@ -15,8 +15,8 @@ use std::sync::Arc;
 
 use store_scan::filter::{Filter, any_matches};
 
-use super::mapped::Wanted;
 use super::steps::LOOKUPS_MAX;
+use super::wanted::Wanted;
 use super::{Catalog, MessageReader};
 use crate::blocks::{Backing, Block};
 use crate::error::Result;

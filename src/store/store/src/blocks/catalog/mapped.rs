@@ -16,28 +16,10 @@ use store_scan::filter::Filter;
 
 use super::MessageReader;
 use super::steps::{LOOKUPS_MAX, literals};
+use super::wanted::Wanted;
 use crate::blocks::Backing;
 use crate::blocks::windows::Windows;
 use crate::error::Result;
-
-/// Which matches are wanted.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Wanted {
-    First,
-    Last,
-    All,
-}
-
-impl Wanted {
-    /// The wanted ones of ascending sequences.
-    pub(super) fn take(self, mut seqs: impl DoubleEndedIterator<Item = u64>) -> Vec<u64> {
-        match self {
-            Self::First => Vec::from_iter(seqs.next()),
-            Self::Last => Vec::from_iter(seqs.next_back()),
-            Self::All => seqs.collect(),
-        }
-    }
-}
 
 impl<B: Backing> MessageReader<'_, B> {
     /// Brings the record of a live message into memory, or finds that it is damaged. Others may be dropped for it.

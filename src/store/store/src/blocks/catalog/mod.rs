@@ -14,6 +14,7 @@ mod mapped;
 mod query;
 mod reader;
 mod steps;
+mod wanted;
 
 use std::collections::VecDeque;
 

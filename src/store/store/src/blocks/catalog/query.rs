@@ -7,7 +7,7 @@ use store_format::record::Record;
 use store_scan::filter::Filter;
 
 use super::MessageReader;
-use super::mapped::Wanted;
+use super::wanted::Wanted;
 use crate::blocks::{Backing, Block};
 use crate::error::Result;
 use crate::message::StoredMessage;

@@ -4,7 +4,7 @@ use store_format::block_map::LISTED_MAX;
 use store_format::record::RECORD_LEN_MIN;
 use store_scan::filter::Filter;
 
-use super::mapped::Wanted;
+use super::wanted::Wanted;
 use super::{Catalog, MessageReader};
 use crate::blocks::{Backing, Block};
 use crate::error::Result;
