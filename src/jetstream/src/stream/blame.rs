@@ -17,8 +17,10 @@ pub(super) struct Blame {
 }
 
 impl Blame {
-    pub(super) fn new(config: &StreamConfig) -> Self {
-        Self { limits: limits_of(config), has_other_causes: config.allow_rollup_hdrs || config.allow_msg_ttl }
+    /// `coming` are the limits of an update that is removing messages already.
+    pub(super) fn new(config: &StreamConfig, coming: Option<Limits>) -> Self {
+        let limits = coming.unwrap_or_else(|| limits_of(config));
+        Self { limits, has_other_causes: config.allow_rollup_hdrs || config.allow_msg_ttl }
     }
 
     /// Returns the key and the value of the limit that has just removed a message of `subject`.

@@ -614,7 +614,7 @@ impl Stream {
         if let Some(lasts) = self.consumers.long_work.as_mut().and_then(|work| work.lasts.as_mut()) {
             lasts.handle_removed(removed.seq);
         }
-        let blame = Blame::new(&self.config);
+        let blame = Blame::new(&self.config, self.rounds.coming_limits());
         self.lend(context, |set, upstream, context| {
             set.for_each_concerned(&removed.subject, |consumer| {
                 if departure == Departure::Unrequested {

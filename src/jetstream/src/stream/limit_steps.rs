@@ -4,8 +4,10 @@
 //! leave about one step to the update. They must not begin before the new configuration is durable, in a file or in the cluster
 //! metadata: a start or the next leader then removes the rest.
 
+use std::sync::Arc;
+
 use jetstream_api::{StorageType, StreamConfig};
-use store::{DiskFill, Position, Purge, Removal, Surplus, SurplusSearch};
+use store::{DiskFill, Limits, Position, Purge, Removal, Surplus, SurplusSearch};
 
 use super::Stream;
 use super::rules::limits_of;
@@ -26,6 +28,7 @@ pub enum LimitStep {
 /// The steps before one update.
 #[derive(Debug)]
 pub struct LimitSteps {
+    limits: Arc<Limits>,
     search: SurplusSearch,
     /// The last change of the last step.
     position: Position,
@@ -38,12 +41,13 @@ impl LimitSteps {
         if limits == limits_of(&stream.config) {
             return None;
         }
-        Some(Self { search: SurplusSearch::new(limits, stream.durable_seq), position: Position::default() })
+        let search = SurplusSearch::new(limits, stream.durable_seq);
+        Some(Self { limits: Arc::new(limits), search, position: Position::default() })
     }
 
     /// Whether they are still the right steps, after the configuration has changed again.
     pub fn lead_to(&self, config: &StreamConfig) -> bool {
-        self.search.limits() == limits_of(config)
+        *self.limits == limits_of(config)
     }
 
     /// Takes the next step. A failure ends the steps: the update then meets it again, and reports it.
@@ -57,6 +61,7 @@ impl LimitSteps {
         if lacks_space && stream.config.storage == StorageType::File {
             return LimitStep::Done;
         }
+        stream.rounds.announce_limits(&self.limits);
         let msgs_max = STEP_WORK / (1 + stream.consumer_counts().all);
         let removed = match stream.store.next_surplus(&mut self.search, msgs_max) {
             Ok(Some(Surplus::Below(seq))) => {

@@ -6,7 +6,7 @@
 use std::collections::VecDeque;
 use std::sync::{Arc, Weak};
 
-use store::{Filter, Position, StreamStore};
+use store::{Filter, Limits, Position, StreamStore};
 
 use super::expiry_pace::ExpiryPace;
 use super::forecast::Forecast;
@@ -52,6 +52,8 @@ struct Purges {
     pending: VecDeque<PendingPurge>,
     /// Each ends with its request, also if that is interrupted.
     in_steps: Vec<Weak<PurgeExtent>>,
+    /// The same for the limits that remove messages in steps before they come into force.
+    coming_limits: Weak<Limits>,
 }
 
 /// What a purge in steps removes in all.
@@ -92,6 +94,15 @@ impl Rounds {
     pub(super) fn purges_in_steps(&self, seq: u64, concerns: impl Fn(&Filter) -> bool) -> bool {
         let Some(purges) = &self.purges else { return false };
         purges.in_steps.iter().filter_map(Weak::upgrade).any(|purge| seq <= purge.last_seq && concerns(&purge.filter))
+    }
+
+    /// Has `limits` count as the cause of removals for as long as they exist.
+    pub(super) fn announce_limits(&mut self, limits: &Arc<Limits>) {
+        self.purges.get_or_insert_default().coming_limits = Arc::downgrade(limits);
+    }
+
+    pub(super) fn coming_limits(&self) -> Option<Limits> {
+        self.purges.as_ref()?.coming_limits.upgrade().map(|limits| *limits)
     }
 
     pub(super) fn push_purge(&mut self, purge: PendingPurge) {

@@ -5,7 +5,7 @@ use jetstream_api::StreamConfig;
 use super::Bench;
 use crate::input::{Input, InputKind};
 use crate::instant_log::as_leader;
-use crate::{LimitStep, LimitSteps};
+use crate::{LimitStep, LimitSteps, Lookup};
 
 /// Stores messages of `len` bytes on 3 subjects in turn, and updates the stream. Returns the sequences that are left, and the most
 /// that one step or the update has removed.
@@ -62,4 +62,42 @@ fn check_subjects() {
 fn a_lower_limit_per_subject_takes_steps() {
     check_subjects();
     as_leader(check_subjects);
+}
+
+fn check_both() {
+    let (left, removed_max) = lower(9000, 0, |config| (config.max_msgs, config.max_msgs_per_subject) = (8900, 2));
+    assert!(left == Vec::from_iter(8995..=9000) && removed_max <= 4096, "{left:?} {removed_max}");
+    // Each counts 16 bytes, its subject and its payload in memory, and 30 bytes in a file: 4 fit in either case.
+    let (left, _) = lower(70, 1000, |config| (config.max_bytes, config.max_msgs_per_subject) = (4200, 2));
+    assert_eq!(left, [67, 68, 69, 70]);
+}
+
+#[test]
+fn a_total_and_a_limit_per_subject_take_steps_together() {
+    check_both();
+    as_leader(check_both);
+}
+
+fn check_blame() {
+    let mut bench = Bench::new(|config| config.max_msgs = 1000);
+    bench.add_consumer("c", "");
+    for _ in 0..5 {
+        bench.publish("s.a", "", "");
+    }
+    let config = StreamConfig { max_msgs: 2, max_msgs_per_subject: 100, ..bench.stream.config().clone() };
+    let mut steps = LimitSteps::new(&config, &bench.stream).expect("the limits differ");
+    bench.context(|stream, context| assert_eq!(steps.step(stream, context), LimitStep::Taken));
+    bench.context(|stream, context| {
+        let history = stream.with_consumer("c", context, |consumer, upstream, context| {
+            consumer.history(Lookup::InFiles, upstream, context)
+        });
+        let limit = history.and_then(|history| history.removed_by).expect("a limit has removed messages");
+        assert_eq!((limit.setting.as_str(), limit.value, limit.removed.count), ("max_msgs", 2, 3));
+    });
+}
+
+#[test]
+fn what_the_steps_remove_is_blamed_on_the_new_limit() {
+    check_blame();
+    as_leader(check_blame);
 }

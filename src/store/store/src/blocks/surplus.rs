@@ -10,6 +10,7 @@ use store_scan::filter::Filter;
 use super::{Backing, BlockStore, STEP_LEN};
 use crate::config::Limits;
 use crate::error::Result;
+use crate::message::StoredMessage;
 
 /// A step looks at so many subjects, which takes about 5 ms.
 const SUBJECTS_MAX: usize = 1 << 16;
@@ -32,17 +33,15 @@ pub struct SurplusSearch {
     limits: Limits,
     /// Later messages are left to the update, so that publishers cannot keep the search from ending.
     last_seq: u64,
+    /// Whether the stream was within the totals once. From then on, the limit per subject comes first, as for any new message.
+    has_met_totals: bool,
     /// The last subject that needs no further step; empty at first.
     finished: Vec<u8>,
 }
 
 impl SurplusSearch {
     pub fn new(limits: Limits, last_seq: u64) -> Self {
-        Self { limits, last_seq, finished: Vec::new() }
-    }
-
-    pub fn limits(&self) -> Limits {
-        self.limits
+        Self { limits, last_seq, has_met_totals: false, finished: Vec::new() }
     }
 
     /// See [`StreamStore::next_surplus`](crate::StreamStore::next_surplus).
@@ -50,17 +49,43 @@ impl SurplusSearch {
         let (later_msgs, later_bytes) = store.ledger.in_flight();
         let msgs = store.catalog.msgs() - later_msgs;
         let bytes = store.held_bytes() - later_bytes;
-        // The totals act first. If subjects were trimmed before they are met, old messages would fit that have to go.
-        if !self.limits.refuses_new && self.limits.are_exceeded_by(msgs, bytes) {
-            return self.above_totals(store, (msgs, bytes), msgs_max);
-        }
         let present_max = store.config.limits.kept_per_subject().unwrap_or(u64::MAX);
-        match self.limits.kept_per_subject() {
-            Some(kept) if kept < present_max => self.on_subjects(store, kept, msgs_max.div_ceil(SINGLE_WORK)),
-            Some(_) | None => Ok(None),
+        let kept = self.limits.kept_per_subject().filter(|kept| *kept < present_max);
+        // The totals act first. If subjects were trimmed before they are met, old messages would fit that have to go.
+        if !self.has_met_totals && !self.limits.refuses_new && self.limits.are_exceeded_by(msgs, bytes) {
+            let surplus = self.above_totals(store, (msgs, bytes), msgs_max)?;
+            if surplus.is_some() || kept.is_none() {
+                return Ok(surplus);
+            }
+            self.has_met_totals = true;
+            return self.rest_above_totals(store, (msgs, bytes));
         }
+        self.has_met_totals = true;
+        kept.map_or(Ok(None), |kept| self.on_subjects(store, kept, msgs_max.div_ceil(SINGLE_WORK)))
     }
 
+    /// Returns all that the totals remove. It reads each of those messages, so they must be about one step.
+    fn rest_above_totals<B: Backing>(
+        &self,
+        store: &mut BlockStore<B>,
+        (mut msgs, mut bytes): (u64, u64),
+    ) -> Result<Option<Surplus>> {
+        let before = store.catalog.msgs();
+        let mut message = StoredMessage::default();
+        let mut next = store.catalog.first().seq;
+        while self.limits.are_exceeded_by(msgs, bytes) {
+            if !store.reader().load_next_into(&[], next, &mut message)? || message.seq >= self.last_seq {
+                return Ok(None);
+            }
+            msgs -= 1;
+            bytes = bytes.saturating_sub(store.config.counted_len(message.contents()));
+            next = message.seq + 1;
+        }
+        // If reading has found damage, fewer messages may have to go. The update counts again.
+        Ok((store.catalog.msgs() == before).then_some(Surplus::Below(next)))
+    }
+
+    /// Returns one step of what the totals remove; `None` if the rest may be less than that.
     fn above_totals<B: Backing>(
         &self,
         store: &mut BlockStore<B>,
