@@ -4,6 +4,7 @@
 
 mod faults;
 mod formats;
+mod full_disks;
 mod hostile;
 mod network;
 mod oracle;

@@ -79,7 +79,7 @@ fn suffer(world: &mut World) {
     }
 }
 
-fn recover(world: &mut World) {
+pub(super) fn recover(world: &mut World) {
     world.log_line(format_args!("=== healing"));
     world.heal_network();
     for slot in 0..world.servers.len() {

@@ -42,6 +42,8 @@ pub(super) struct Server {
     /// An older copy of the files.
     pub(super) image: Option<Files>,
     pub(super) is_disk_slow: bool,
+    /// Whether it drops the entries with messages that a leader sends.
+    pub(super) is_disk_full: bool,
     /// What each operation of its disk takes longer.
     pub(super) disk_stall: u64,
     pub(super) process: Option<Process>,
@@ -114,6 +116,7 @@ impl Server {
             files,
             image: None,
             is_disk_slow: false,
+            is_disk_full: false,
             disk_stall: 0,
             process: None,
             pace,
@@ -341,6 +344,7 @@ impl World {
         match item {
             Item::ServerHeartbeat(_) | Item::Hello(_) | Item::Control(..) => return concerns,
             Item::Leaders(leaders) => _ = self.with(slot, |local_peer, _| local_peer.handle_leaders(sender, &leaders)),
+            Item::Message(_, Message::Raft(message)) => self.receive_raft(slot, sender, message),
             Item::Message(_, message) => {
                 if let Message::Query { group, .. } = message {
                     self.process(slot).queried = group;
@@ -384,6 +388,7 @@ impl World {
     /// Performs all outputs, and sets the timer.
     pub(super) fn drain(&mut self, slot: usize) {
         self.start_local_peer(slot);
+        self.with_group(slot, RaftGroup::review_disks);
         while let Some(output) = self.with(slot, LocalPeer::poll_output).flatten() {
             self.log_line(format_args!("s{slot} {output:?}"));
             self.check_output(slot, &output);
