@@ -297,10 +297,11 @@ impl Connection {
         tokio::select! {
             biased;
             answer = answer => Ok(answer),
+            // First, because the subject may be the inbox itself.
+            denial = notices.wait(inbox_denial) => Err(Error::PermissionDenied { text: denial.text, is_inbox: true }),
             denial = notices.wait(|notices| notices.take_denial(subject)) => {
                 Err(Error::PermissionDenied { text: denial.text, is_inbox: false })
             }
-            denial = notices.wait(inbox_denial) => Err(Error::PermissionDenied { text: denial.text, is_inbox: true }),
         }
     }
 
