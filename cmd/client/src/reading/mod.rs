@@ -221,16 +221,24 @@ impl StreamReader {
 
     /// Returns the next message, or `None` once the reader has caught up. Beside fast writers, only a [`Scan`] is sure to end.
     pub async fn next_present(&mut self) -> Result<Option<ReadMessage>, Error> {
-        match &mut self.0 {
-            Source::Consumer(reader) => {
-                while reader.pending > 0 {
-                    if let Some(message) = reader.step().await? {
-                        return Ok(Some(message));
-                    }
-                }
-                Ok(None)
+        loop {
+            let reader = match &mut self.0 {
+                Source::Consumer(reader) if reader.pending == 0 => return Ok(None),
+                Source::Consumer(reader) => reader,
+                Source::Gets(reader) => return reader.next().await,
+            };
+            if let Some(message) = reader.step().await? {
+                return Ok(Some(message));
             }
-            Source::Gets(reader) => reader.next().await,
+            if let Some(gets) = Box::pin(reader.replacement()).await? {
+                self.0 = Source::Gets(Box::new(gets));
+            }
+        }
+    }
+
+    pub(crate) fn allow_gets(&mut self) {
+        if let Source::Consumer(reader) = &mut self.0 {
+            reader.allows_gets = true;
         }
     }
 

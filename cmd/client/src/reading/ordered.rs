@@ -16,7 +16,8 @@ use jetstream_api::request::ConsumerAction;
 use jetstream_api::{AckPolicy, ConsumerConfig, ConsumerInfo, ErrorCode, Nanos, StreamInfo};
 
 use super::continuity::{across_outage, same_stream};
-use super::{ReadMessage, ReadOptions, ReadStart, stored_headers};
+use super::gets::GetReader;
+use super::{ReadMessage, ReadMethod, ReadOptions, ReadStart, stored_headers};
 use crate::error::Error;
 use crate::headers::{HeaderMap, is_odd_block};
 use crate::jetstream::JetStream;
@@ -53,6 +54,7 @@ pub(super) struct OrderedReader {
     idle_heartbeats: u32,
     /// When the first of them said that the server awaits a response to flow control.
     stalled_since: Option<Instant>,
+    pub(super) allows_gets: bool,
 }
 
 impl OrderedReader {
@@ -81,6 +83,7 @@ impl OrderedReader {
             restarts: 0,
             idle_heartbeats: 0,
             stalled_since: None,
+            allows_gets: false,
         })
     }
 
@@ -98,6 +101,16 @@ impl OrderedReader {
             Some(_) | None => Box::pin(self.restart()).await?,
         }
         Ok(None)
+    }
+
+    /// Returns a reader for the remaining messages, if gets are allowed and the responses to flow control do not arrive.
+    pub(super) async fn replacement(&self) -> Result<Option<GetReader>, Error> {
+        if !self.allows_gets || self.stalled_since.is_none_or(|since| since.elapsed() < HEARTBEAT) {
+            return Ok(None);
+        }
+        GetReader::open(&self.jetstream, ReadMethod::Gets, &self.stream.config.name, self.options.clone())
+            .await
+            .map(Some)
     }
 
     /// Ends the reading; the server forgets the consumer at once.

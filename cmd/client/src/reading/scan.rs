@@ -109,6 +109,11 @@ impl Scan {
         self.seq_max = seq;
     }
 
+    /// Lets it continue with gets if permissions or imports block the flow control of its consumer.
+    pub fn allow_gets(&mut self) {
+        self.reader.allow_gets();
+    }
+
     /// The sequence at which it ends, as far as that is known.
     pub fn last_seq(&self) -> u64 {
         self.info.state.last_seq.min(self.seq_max)

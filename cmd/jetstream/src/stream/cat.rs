@@ -58,6 +58,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         Some(reading) => reading,
         None => Reading::of(&jetstream, info, &select, Some(ReadMethod::Gets)).await?,
     };
+    reading.allow_gets();
     invocation.output.expect_records();
     let mut printed = 0;
     while args.count.is_none_or(|most| printed < most) {

@@ -63,6 +63,11 @@ impl Reading {
         Ok(Self { stream, scan, last_time: select.until })
     }
 
+    /// See [`Scan::allow_gets`].
+    pub(crate) fn allow_gets(&mut self) {
+        self.scan.allow_gets();
+    }
+
     /// The sequence behind which it ends.
     pub(crate) fn last_seq(&self) -> u64 {
         self.scan.last_seq()
