@@ -263,11 +263,6 @@ impl Pull {
         Ok(None)
     }
 
-    /// Whether all messages were taken that were asked for.
-    pub(crate) fn is_complete(&self) -> bool {
-        self.missing == 0
-    }
-
     /// Requests the missing messages for the remaining time.
     async fn send_again(&mut self, ends_at: Instant) -> Result<(), Error> {
         let left = ends_at.saturating_duration_since(Instant::now());
