@@ -106,7 +106,7 @@ pub use jetstream::{JetStream, Listed, is_imported};
 pub use key_value::{KeyValue, KeyValueEntry, KeyValueScope, KeyValueWatch, bucket_name};
 pub use message::{Message, StatusCode};
 pub use notices::{Notice, NoticeKind, TraceSink};
-pub use object_store::{NewObject, ObjectStore, ObjectWatch, StrayChunks, has_content};
+pub use object_store::{NewObject, ObjectStore, ObjectWatch, StrayChunks, UploadedObject, has_content};
 pub use ordered_publisher::{Confirmation, Fate, OrderedPublisher, Outgoing, UNDER_WAY_MAX, Unconfirmed};
 pub use paging::ReportPaging;
 pub use reading::{

@@ -20,6 +20,7 @@ use jetstream_api::{ErrorCode, StreamInfo};
 use sha2::{Digest, Sha256};
 use tokio::io::{AsyncWrite, AsyncWriteExt};
 
+pub use self::writing::UploadedObject;
 use crate::error::{Error, ObjectFault};
 use crate::jetstream::JetStream;
 use crate::key_value::bucket_name;

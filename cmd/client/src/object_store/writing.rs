@@ -33,6 +33,14 @@ struct Upload {
     window: Option<AckWindow>,
 }
 
+/// An object whose chunks are stored. If it is dropped without a commit, they are purged.
+pub struct UploadedObject {
+    upload: Upload,
+    info: ObjectInfo,
+    old: Option<ObjectInfo>,
+    expected_seq: Option<u64>,
+}
+
 impl ObjectStore {
     /// Stores an object in place of the one of its name, whose chunks go when the new one is complete. `progress` hears of
     /// every chunk's bytes.
@@ -44,8 +52,21 @@ impl ObjectStore {
         &self,
         object: &NewObject,
         from: &mut (impl AsyncRead + Unpin),
-        mut progress: impl FnMut(u64),
+        progress: impl FnMut(u64),
     ) -> Result<ObjectInfo, Error> {
+        self.upload(object, from, progress).await?.commit().await
+    }
+
+    /// Does the first part of [`ObjectStore::put`], which no reader sees.
+    ///
+    /// # Errors
+    /// The old version stays, and the new chunks are purged in the background.
+    pub async fn upload(
+        &self,
+        object: &NewObject,
+        from: &mut (impl AsyncRead + Unpin),
+        mut progress: impl FnMut(u64),
+    ) -> Result<UploadedObject, Error> {
         self.check_sole_receiver().await?;
         let nuid = Rng::from_system().alphanumeric(ID_LEN);
         let chunk_len = self.chunk_len(object);
@@ -72,21 +93,7 @@ impl ObjectStore {
             return Err(Error::ObjectChanged { object: info.name });
         }
         let expected_seq = object.keeps_existing.then(|| seq.unwrap_or(0));
-        let commit = async move {
-            let window = upload.window.take();
-            if let Err(error) = upload.store.describe(&info, expected_seq).await {
-                if !matches!(error, Error::ObjectUnconfirmed { .. }) {
-                    upload.window = window;
-                    drop(upload);
-                }
-                return Err(error);
-            }
-            if let Some(old) = old {
-                upload.store.purge_old(old).await?;
-            }
-            Ok(ObjectInfo { mtime: Some(clock::Clock::real().wall()), ..info })
-        };
-        self.jetstream.connection().uninterrupted(commit).await
+        Ok(UploadedObject { upload, info, old, expected_seq })
     }
 
     /// Deletes an object; its description stays, and says so.
@@ -195,6 +202,32 @@ impl ObjectStore {
         }
         let request = PurgeRequest { filter: chunk_subject(&self.name, nuid), ..PurgeRequest::default() };
         self.jetstream.purge_stream(&self.info.config.name, &request).await.map(drop)
+    }
+}
+
+impl UploadedObject {
+    /// Stores the description, and purges the old version. Commits that run together are sent in the order of their first poll.
+    ///
+    /// # Errors
+    /// As of [`ObjectStore::put`].
+    pub async fn commit(self) -> Result<ObjectInfo, Error> {
+        let Self { mut upload, info, old, expected_seq } = self;
+        let connection = upload.store.jetstream.connection().clone();
+        let commit = async move {
+            let window = upload.window.take();
+            if let Err(error) = upload.store.describe(&info, expected_seq).await {
+                if !matches!(error, Error::ObjectUnconfirmed { .. }) {
+                    upload.window = window;
+                    drop(upload);
+                }
+                return Err(error);
+            }
+            if let Some(old) = old {
+                upload.store.purge_old(old).await?;
+            }
+            Ok(ObjectInfo { mtime: Some(clock::Clock::real().wall()), ..info })
+        };
+        connection.uninterrupted(commit).await
     }
 }
 

@@ -2,11 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
-use client::{NewObject, ObjectStore};
+use client::{NewObject, ObjectStore, UploadedObject};
 use cmd_base::argument::{self, Header};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use jetstream_api::object_store::ObjectInfo;
 use tokio::io::AsyncRead;
 
 use super::info::ObjectView;
@@ -77,42 +76,42 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     if chunk_len < object.chunk_len {
         invocation.remark(&format!("Using chunks of {chunk_len} bytes, the most that max_payload and the store allow"));
     }
-    let info = match &args.file {
-        Some(path) => put_file(&store, &object, path, args.progress.is_wanted(), invocation).await,
-        None => put_from(&store, &object, &mut tokio::io::stdin(), 0, false, invocation).await,
+    let uploaded = match &args.file {
+        Some(path) => upload_file(&store, &object, path, args.progress.is_wanted(), invocation).await,
+        None => upload_from(&store, &object, &mut tokio::io::stdin(), 0, false, invocation).await,
     };
-    let info = info.map_err(put_error)?;
+    let info = uploaded.map_err(put_error)?.commit().await.map_err(put_error)?;
     Ok(invocation.output.show(&ObjectView(info))?)
 }
 
-/// Stores a file with progress.
-pub(super) async fn put_file(
+/// Stores the chunks of a file, with progress.
+pub(super) async fn upload_file(
     store: &ObjectStore,
     object: &NewObject,
     path: &Path,
     is_wanted: bool,
     invocation: &Invocation,
-) -> Result<ObjectInfo, client::Error> {
+) -> Result<UploadedObject, client::Error> {
     let unreadable = |source| client::Error::File { action: "cannot read", path: path.to_owned(), source };
     let file = std::fs::File::open(path).map_err(unreadable)?;
     let len = file.metadata().map_err(unreadable)?.len();
     // Reads of a plain file come back at once; the library's own files need a thread of their own for each.
-    put_from(store, object, &mut Blocking(file), len, is_wanted, invocation).await
+    upload_from(store, object, &mut Blocking(file), len, is_wanted, invocation).await
 }
 
-async fn put_from(
+async fn upload_from(
     store: &ObjectStore,
     object: &NewObject,
     from: &mut (impl AsyncRead + Unpin),
     len: u64,
     is_wanted: bool,
     invocation: &Invocation,
-) -> Result<ObjectInfo, client::Error> {
+) -> Result<UploadedObject, client::Error> {
     let progress = invocation.progress(is_wanted);
     let bar = progress.byte_bar("put", len);
-    let info = store.put(object, from, |bytes| bar.inc(bytes)).await;
+    let uploaded = store.upload(object, from, |bytes| bar.inc(bytes)).await;
     progress.clear();
-    info
+    uploaded
 }
 
 pub(super) fn put_error(error: client::Error) -> CommandError {
