@@ -44,18 +44,19 @@ impl RecordLine {
             "{" | "[" | "[{" => ONE_DOCUMENT.to_owned(),
             _ => error.to_string(),
         })?;
-        let fields = match value {
+        let mut fields = match value {
             Value::Object(fields) => fields,
             Value::Array(_) => return Err(ONE_DOCUMENT.to_owned()),
             Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {
                 return Err("it is not a JSON object".to_owned());
             }
         };
-        let mut fields: Map<String, Value> = fields
-            .into_iter()
-            .map(|(name, value)| (name.to_ascii_lowercase(), value))
-            .map(|(name, value)| if NUMBERS.contains(&name.as_str()) { (name, whole(value)) } else { (name, value) })
-            .collect();
+        if fields.keys().any(|name| name.bytes().any(|letter| letter.is_ascii_uppercase())) {
+            fields = fields.into_iter().map(|(name, value)| (name.to_ascii_lowercase(), value)).collect();
+        }
+        for (_, value) in fields.iter_mut().filter(|(name, _)| NUMBERS.contains(&name.as_str())) {
+            *value = whole(value.take());
+        }
         // The response to a request for a message holds it in this field.
         if let Some(Value::Object(message)) = fields.get_mut("message") {
             return Ok(Self { fields: std::mem::take(message), is_response: true });
@@ -118,6 +119,9 @@ const UNCLEAR_DATA: &str =
 const NUMBERS: [&str; 4] = ["seq", "revision", "size", "delta"];
 
 fn whole(value: Value) -> Value {
+    if value.is_u64() {
+        return value;
+    }
     let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
     human_input::count(&text).map_or(value, Value::from)
 }

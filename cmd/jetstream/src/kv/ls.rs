@@ -67,21 +67,21 @@ async fn keys(args: &Args, name: &str, invocation: &mut Invocation) -> Result<()
     let filters: Vec<String> = args.key.iter().filter(|key| !key.is_empty()).cloned().collect();
     let has_values = args.verbose && args.display_value;
     let entries = bucket.entries(&filters, KeyValueScope::Last, !has_values).await?;
-    let present = entries.iter().filter(|entry| entry.operation == Operation::Put);
-    let records: Vec<EntryRecord> = present.map(|entry| EntryRecord::of(name, entry)).collect();
+    let present = entries.into_iter().filter(|entry| entry.operation == Operation::Put);
+    if !args.verbose && (args.names || invocation.output.is_table()) {
+        let names: Vec<String> = present.map(|entry| entry.key).collect();
+        if names.is_empty() && !args.names {
+            invocation.remark("No keys found in bucket");
+        }
+        return Ok(invocation.output.show_names(&names)?);
+    }
+    let records: Vec<EntryRecord> = present.map(|entry| EntryRecord::of(name, &entry)).collect();
     if has_values {
         return Ok(invocation.output.show_list(&records, |records| value_blocks(name, records))?);
     }
     let records: Vec<KeyRecord> = records.into_iter().map(EntryRecord::without_value).collect();
     if args.verbose {
         return Ok(invocation.output.show_list(&records, |records| key_blocks(name, records))?);
-    }
-    let names: Vec<String> = records.iter().map(|record| record.key.clone()).collect();
-    if args.names || invocation.output.is_table() {
-        if names.is_empty() && !args.names {
-            invocation.remark("No keys found in bucket");
-        }
-        return Ok(invocation.output.show_names(&names)?);
     }
     Ok(invocation.output.show_list(&records, |_| Vec::new())?)
 }
