@@ -104,6 +104,12 @@ impl AckWindow {
         })
     }
 
+    /// Whether a missing answer, or a denial in its place, seems to have arrived.
+    pub(crate) fn has_answer(&self) -> bool {
+        !self.unanswered.is_empty()
+            && (self.acks.has_unread() || self.jetstream.connection().wire().notices().has_denial())
+    }
+
     /// Waits for an answer, if one is missing.
     pub async fn take(&mut self) -> Result<Option<NumberedAck>, Error> {
         match self.answered.pop_front() {

@@ -5,6 +5,8 @@
 //!
 //! In a cluster, an election can take messages that are under way. They are sent again if that can neither store one twice nor
 //! put one behind a later one: every message from the first lost one on must be unreceived, or have an ID and no outcome.
+//! So in a cluster, a full window is confirmed whole before the next one is sent. If it moved on with each response, the late
+//! responses of an election would release messages to the new leader, and these would overtake the lost ones.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -42,6 +44,9 @@ pub struct OrderedPublisher<T> {
     under_way_bytes: usize,
     finished_count: u64,
     expects_conflicts: bool,
+    is_in_cluster: bool,
+    /// Whether a message under way has failed. Nothing is sent until it is known whether that stops the sending.
+    has_failure: bool,
     is_stopped: bool,
     /// What the caller has not taken yet.
     confirmed: VecDeque<(T, Confirmation)>,
@@ -92,6 +97,8 @@ impl<T: Clone> OrderedPublisher<T> {
             under_way_bytes: 0,
             finished_count: 0,
             expects_conflicts: false,
+            is_in_cluster: !jetstream.is_single_server(),
+            has_failure: false,
             is_stopped: false,
             confirmed: VecDeque::new(),
             failed: Vec::new(),
@@ -108,12 +115,7 @@ impl<T: Clone> OrderedPublisher<T> {
     /// This message or an earlier one has failed. Nothing is under way then, and nothing more may be sent.
     pub async fn publish(&mut self, item: T, message: Outgoing) -> Result<(), Unconfirmed<T>> {
         assert!(!self.is_stopped, "nothing is sent after a failure");
-        while self.is_full() {
-            if let Err(failure) = self.finish_oldest().await {
-                self.settle().await.ok();
-                return Err(failure);
-            }
-        }
+        self.make_room().await?;
         let sending = self.window.publish(&message.subject, message.headers.clone(), message.payload.clone());
         let refusal = sending.await.err();
         let is_refused = refusal.is_some();
@@ -131,6 +133,7 @@ impl<T: Clone> OrderedPublisher<T> {
         while !self.under_way.is_empty() {
             outcome = outcome.and(self.finish_oldest().await);
         }
+        self.has_failure = false;
         outcome
     }
 
@@ -153,6 +156,25 @@ impl<T: Clone> OrderedPublisher<T> {
         &self.failed
     }
 
+    /// Waits until another message may be sent.
+    async fn make_room(&mut self) -> Result<(), Unconfirmed<T>> {
+        loop {
+            while self.window.has_answer() {
+                self.receive().await;
+            }
+            if self.has_failure || (self.is_in_cluster && self.is_full()) {
+                return self.settle().await;
+            }
+            if !self.is_full() {
+                return Ok(());
+            }
+            if let Err(failure) = self.finish_oldest().await {
+                self.settle().await.ok();
+                return Err(failure);
+            }
+        }
+    }
+
     /// While this is false, the window has room too, so it never keeps a response for itself.
     fn is_full(&self) -> bool {
         self.under_way.len() >= UNDER_WAY_MAX || self.under_way_bytes >= UNANSWERED_BYTES_MAX || self.window.is_full()
@@ -163,7 +185,7 @@ impl<T: Clone> OrderedPublisher<T> {
             self.receive().await;
         }
         let is_repeatable = self.under_way.front().is_some_and(Sent::is_repeatable);
-        if !is_repeatable || self.is_stopped || self.jetstream.is_single_server() {
+        if !is_repeatable || self.is_stopped || !self.is_in_cluster {
             return self.record_oldest();
         }
         while self.under_way.iter().any(|sent| sent.response.is_none()) {
@@ -187,6 +209,7 @@ impl<T: Clone> OrderedPublisher<T> {
         let mut cause = match self.window.take().await {
             Ok(Some(response)) => {
                 let place = usize::try_from(response.number - self.finished_count).expect("it is within the window");
+                self.has_failure |= response.ack.is_err();
                 self.under_way[place].response = Some(response.ack);
                 return;
             }
@@ -194,6 +217,7 @@ impl<T: Clone> OrderedPublisher<T> {
             Ok(None) => None,
             Err(error) => Some(error),
         };
+        self.has_failure = true;
         self.window.forget_unanswered();
         for sent in self.under_way.iter_mut().filter(|sent| sent.response.is_none()) {
             sent.is_in_doubt = true;

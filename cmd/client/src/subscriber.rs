@@ -97,6 +97,10 @@ impl Subscriptions {
 }
 
 impl Subscriber {
+    pub(crate) fn has_unread(&self) -> bool {
+        !self.messages.is_empty()
+    }
+
     /// Takes no further messages. Those that have arrived can still be read.
     pub(crate) fn unsubscribe(&self) {
         let was_open = self.owner.routes.lock().by_sid.remove(&self.sid).is_some();

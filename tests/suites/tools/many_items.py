@@ -59,10 +59,10 @@ def started(scene: Scene, line: str, stdout: int = subprocess.PIPE) -> Iterator[
             process.kill()
 
 
-def deny(scene: Scene, subject: str) -> None:
+def deny(scene: Scene, *subjects: str) -> None:
     [server] = scene.members
     config = server.config_file.read_text()
-    user = f'{{ user: limited, password: limited, permissions {{ publish {{ deny: "{subject}" }} }} }}, {{ user: app,'
+    user = f"{{ user: limited, password: limited, permissions {{ publish {{ deny: {json.dumps(subjects)} }} }} }}, {{ user: app,"
     server.config_file.write_text(config.replace("{ user: app,", user))
     server.process.send_signal(signal.SIGHUP)
     wait_until("the reload has ended", lambda: "Reloaded server configuration" in server.log())
@@ -105,6 +105,17 @@ def small_files_are_stored_together(scene: Scene) -> None:
     assert dict(scene.connection.entries("OBJ_FILES")) == {text: text.encode() for text in TEXTS[:10]}
 
 
+def objects_appear_in_order(scene: Scene) -> None:
+    (scene.work / "ordered").mkdir()
+    # An empty file has no chunks to wait for.
+    for name, text in [("a", "text"), ("b", ""), ("c", "text"), ("d", "")]:
+        (scene.work / "ordered" / name).write_text(text)
+    scene.ok("object add ORDERED")
+    scene.ok("object sync ordered ORDERED")
+    descriptions = scene.ok("stream cat OBJ_ORDERED --raw --subject $O.ORDERED.M.>").stdout.splitlines()
+    assert [json.loads(line)["name"] for line in descriptions] == ["a", "b", "c", "d"], descriptions
+
+
 def a_failure_names_each_message(scene: Scene) -> None:
     scene.stream("SHORT", max_msg_size=10)
     lines = "a\nb\nthis is too long\nso is this line\nc\n"
@@ -113,7 +124,10 @@ def a_failure_names_each_message(scene: Scene) -> None:
     assert "not stored: messages 3 to 4" in run.stderr and scene.texts("SHORT") == ["a", "b", "c"], str(run)
 
     scene.stream("FULL", max_msgs=10, discard="new")
-    scene.fails("pub -J FULL x --count 100000", 1, "not stored: messages 11 to 266")
+    run = scene.run("pub", "-J", "FULL", "x", "--count", "100000")
+    [sent] = re.findall(r"stored 10 of the first (\d+) messages", run.stderr)
+    unstored = "message 11" if sent == "11" else f"messages 11 to {sent}"
+    assert run.status == 1 and int(sent) <= 266 and f"not stored: {unstored}\n" in run.stderr, str(run)
 
     scene.stream("CUT")
     relay = scene.relay()
@@ -154,6 +168,16 @@ def only_printed_messages_are_acknowledged(scene: Scene) -> None:
         assert info["num_ack_pending"] == info["delivered"]["stream_seq"] > 0, line
 
 
+def no_request_is_open_while_the_output_blocks(scene: Scene) -> None:
+    """It would receive the messages again whose ack_wait passes."""
+    scene.stream("SLOW")
+    scene.publish("SLOW", "x" * 200_000, "y" * 200_000)
+    scene.consumer("SLOW", "C")
+    with started(scene, "consumer sub SLOW C --raw") as process:
+        assert process.stdout.read(1) == "x"
+        assert consumer_info(scene, "SLOW", "C")["num_waiting"] == 0
+
+
 def limited_users_are_served(scene: Scene) -> None:
     scene.stream("READ", max_consumers=1)
     scene.publish("READ", *TEXTS)
@@ -164,8 +188,14 @@ def limited_users_are_served(scene: Scene) -> None:
     assert scene.ok("stream cat READ --raw").stdout == LINES
 
     scene.stream("PARTLY", subjects=["partly.*"])
-    deny(scene, "partly.2")
+    deny(scene, "partly.2", "$JS.FC.>")
     scene.fails("pub -J partly.{{Count}} x --count 3 --user limited --password limited", 7, "not stored: message 2")
+
+    scene.stream("LARGE")
+    texts = [text + "x" * 30_000 for text in TEXTS[:150]]
+    scene.publish("LARGE", *texts)
+    run = scene.ok("stream cat LARGE --raw --user limited --password limited")
+    assert run.stdout.split() == texts and not run.stderr, run.stderr
 
 
 def lost_messages_with_ids_are_sent_again_in_order(scene: Scene) -> None:
@@ -184,17 +214,26 @@ def lost_messages_with_ids_are_sent_again_in_order(scene: Scene) -> None:
     assert not repetitions
 
 
+def no_window_follows_a_missed_message(scene: Scene) -> None:
+    scene.stream("HOLE", subjects=[f"hole.{number}" for number in range(1, 301) if number != 200])
+    scene.fails("pub -J hole.{{Count}} x --count 300", 6, "not stored: message 200")
+    assert scene.state("HOLE")["messages"] <= 256
+
+
 def main() -> None:
     alone = [
         lines_are_published_without_waiting,
         keys_are_written_without_waiting,
         small_files_are_stored_together,
+        objects_appear_in_order,
         a_failure_names_each_message,
         a_pause_of_the_input_reports_a_failure,
         only_printed_messages_are_acknowledged,
+        no_request_is_open_while_the_output_blocks,
         limited_users_are_served,
     ]
-    for server_count, tests in [(1, alone), (3, [lost_messages_with_ids_are_sent_again_in_order])]:
+    clustered = [lost_messages_with_ids_are_sent_again_in_order, no_window_follows_a_missed_message]
+    for server_count, tests in [(1, alone), (3, clustered)]:
         chosen = [test for test in tests if "".join(sys.argv[1:]) in test.__name__]
         if not chosen:
             continue

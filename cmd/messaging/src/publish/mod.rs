@@ -13,7 +13,7 @@ use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, View, escaped_line};
 use cmd_base::payload::{Bodies, Body, PayloadArgs};
-use cmd_base::quantity::counted;
+use cmd_base::quantity::{self, counted};
 use cmd_base::sending::{failure_hints, numbered_messages, unless_paused};
 use cmd_base::template::{Template, TemplateInput, TemplateSource};
 use jetstream_api::PubAck;
@@ -318,7 +318,11 @@ impl Sender<'_> {
     }
 
     fn unconfirmed(&self, failure: Unconfirmed<Sent>) -> CommandError {
-        stored::failure(&failure.item.subject, *failure.error, self.jetstream)
+        let may_be_election = self.done.messages > 0
+            && matches!(*failure.error, client::Error::NoResponders { .. })
+            && self.jetstream.check_is_cluster().is_ok();
+        let error = stored::failure(&failure.item.subject, *failure.error, self.jetstream);
+        if may_be_election { error.hint("a stream also receives nothing while it elects a leader") } else { error }
     }
 
     /// Says what has become of the messages for a stream, unless the first has failed: the error says all about that one.
@@ -328,7 +332,11 @@ impl Sender<'_> {
             return Vec::new();
         }
         let sent_count = self.done.messages + publisher.failed().len() as u64;
-        let mut hints = vec![format!("stored {} of the first {}", self.done.messages, counted(sent_count, "message"))];
+        let mut hints = vec![format!(
+            "stored {} of the first {}",
+            quantity::count(self.done.messages),
+            counted(sent_count, "message")
+        )];
         hints.extend(failure_hints(publisher, |failed| numbered_messages(failed.iter().map(|sent| sent.number))));
         hints
     }
