@@ -230,6 +230,7 @@ impl Replicated {
                 ReplicaOutput::Work(work) => Effect::Work(work),
                 ReplicaOutput::Subscription(change) => Effect::Subscription(change),
                 ReplicaOutput::EraseLog(urgency) => Effect::EraseLog(urgency),
+                ReplicaOutput::Dropped(count) => Effect::Dropped(count),
                 ReplicaOutput::SlowingFor(server) => Effect::SlowingFor(server),
                 ReplicaOutput::MaintenanceDue => Effect::MaintainAt(now.wall + MAINTENANCE_DELAY),
                 ReplicaOutput::CommittedMembership(members) => {

@@ -6,6 +6,7 @@ use clock::Timestamp;
 use store::{Position, StreamStore};
 
 use super::Stream;
+use super::in_flight::Outcome;
 use crate::environment::StreamContext;
 use crate::late_responses::LateResponses;
 use crate::outputs::Outputs;
@@ -67,6 +68,14 @@ impl Stream {
         let context =
             &mut StreamContext { now: context.now, outputs, rng: context.rng, environment: context.environment };
         let in_flight = std::mem::take(&mut self.in_flight);
+        // The next leader copies the messages of an origin again.
+        if self.config.mirror.is_none() && self.config.sources.is_empty() {
+            for entry in in_flight.after(self.store.durable()) {
+                if entry.outcome == Outcome::Stored && in_flight.reply(entry).is_empty() {
+                    late.push_plain(entry.position);
+                }
+            }
+        }
         let held = self.held_acks.take();
         let held = held.iter().map(|held| (held.position, held.seq, held.reply.as_slice(), Some(&*held.extra), None));
         let waiting = in_flight.after(Position::default()).map(|entry| {

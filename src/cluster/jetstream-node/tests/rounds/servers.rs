@@ -44,6 +44,8 @@ pub(crate) struct Server {
     pub(crate) capacity: Option<u64>,
     /// What the server has measured. It is independent of `capacity`.
     pub(crate) room: DiskRoom,
+    /// How many plain messages it has reported as dropped.
+    pub(crate) dropped: usize,
     pub(crate) runner: Option<StreamRunner>,
     pub(crate) generation: Generation,
     availability: Availability,
@@ -178,6 +180,7 @@ impl Server {
             disk,
             capacity: None,
             room: DiskRoom::UNLIMITED,
+            dropped: 0,
             runner: None,
             generation: Generation::default(),
             availability: Availability::Ended,
@@ -513,6 +516,7 @@ impl Servers {
         match effect {
             Effect::Availability(availability) => server.availability = availability,
             Effect::Generation(generation) => server.generation = generation,
+            Effect::Dropped(count) => server.dropped += count,
             Effect::WakeAt(time) => set(&mut server.deadline, time),
             Effect::MaintainAt(time) => set(&mut server.maintenance, time),
             Effect::CheckpointAt(time) => set(&mut server.checkpoint, time),

@@ -140,8 +140,9 @@ fn a_purge_does_not_wait_for_a_message_that_the_quorum_has_no_space_for() {
         for &at in &followers {
             run.servers.all[at].room = DiskRoom { fill: DiskFill::Full, left_bytes: 1 << 20 };
         }
-        // The leader accepts the message before the server heartbeats arrive.
+        // The leader accepts the messages before the server heartbeats arrive.
         run.send(InputKind::Publish, ["s.a.1", "put.", ""], &[b'x'; 5000]);
+        run.send(InputKind::Publish, ["s.a.2", "", ""], b"plain");
         run.servers.advance(leader);
         for &at in &followers {
             run.servers.report_lack_of_space(at);
@@ -150,6 +151,7 @@ fn a_purge_does_not_wait_for_a_message_that_the_quorum_has_no_space_for() {
         for at in 0..replicas {
             assert_eq!(run.messages_on(at), 1, "the acknowledged message stays");
         }
+        assert_eq!(run.servers.all[leader].dropped, 1, "the plain message is reported");
         run.purge_all();
         for at in 0..replicas {
             assert_eq!(run.messages_on(at), 0, "{replicas} replicas");

@@ -123,7 +123,11 @@ impl StreamReplica {
             }
         }
         if let Some(mut last) = self.last_rounds.take() {
-            self.last_rounds = last.review(self.group(), context.outputs).then_some(last);
+            match last.review(self.group(), context.outputs) {
+                None => self.last_rounds = Some(last),
+                Some(0) => {}
+                Some(count) => self.outputs.push_back(ReplicaOutput::Dropped(count)),
+            }
         }
         Ok(has_changed)
     }

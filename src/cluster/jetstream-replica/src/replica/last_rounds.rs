@@ -18,14 +18,16 @@ pub(super) struct LastRounds {
 }
 
 impl LastRounds {
-    /// Sends the responses for the rounds that are committed. Returns whether any other may still be.
-    pub(super) fn review(&mut self, group: Option<&RaftGroup>, outputs: &mut Outputs) -> bool {
-        let Some(group) = group.filter(|group| group.identity() == self.log) else { return false };
+    /// Sends the responses for the rounds that are committed. Returns `None` while any other may still be, and then how many
+    /// messages without a reply subject are lost.
+    pub(super) fn review(&mut self, group: Option<&RaftGroup>, outputs: &mut Outputs) -> Option<usize> {
+        let Some(group) = group.filter(|group| group.identity() == self.log) else { return Some(0) };
         // A committed entry shows that those before it are, which may be compacted by now.
         if let Some(last) = self.rounds.iter().rposition(|(point, _)| group.is_committed(*point) == Some(true)) {
             self.responses.release(self.rounds[last].1, outputs);
             self.rounds.drain(..=last);
         }
-        self.rounds.back().is_some_and(|(point, _)| group.is_committed(*point).is_none())
+        let is_open = self.rounds.back().is_some_and(|(point, _)| group.is_committed(*point).is_none());
+        (!is_open).then(|| self.responses.plain_count())
     }
 }

@@ -22,6 +22,8 @@ pub enum ReplicaOutput {
         /// False if the leadership has ended because too many servers are offline.
         has_quorum: bool,
     },
+    /// So many messages without a reply subject were in flight when it resigned, and the next leader lacks them.
+    Dropped(usize),
     /// A mirror or source subscribes or unsubscribes.
     Subscription(SubscriptionChange),
     /// Report this to the meta group. It is repeated until the assignment shows it.
