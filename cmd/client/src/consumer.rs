@@ -192,8 +192,11 @@ async fn send_pull(
 ) -> Result<(Subscriber, Duration), Error> {
     let mut request = request.clone();
     let mut silence = request.expires.positive().unwrap_or(connection.timeout());
+    if request.no_wait {
+        silence = silence.max(connection.timeout());
+    }
     // The server requires room for two heartbeats.
-    if has_heartbeats && silence >= 2 * PULL_HEARTBEAT {
+    if has_heartbeats && !request.no_wait && silence >= 2 * PULL_HEARTBEAT {
         request.idle_heartbeat = Nanos::from(PULL_HEARTBEAT);
         silence = 2 * PULL_HEARTBEAT;
     }

@@ -62,7 +62,8 @@ def started(scene: Scene, line: str, stdout: int = subprocess.PIPE) -> Iterator[
 def deny(scene: Scene, *subjects: str) -> None:
     [server] = scene.members
     config = server.config_file.read_text()
-    user = f"{{ user: limited, password: limited, permissions {{ publish {{ deny: {json.dumps(subjects)} }} }} }}, {{ user: app,"
+    denied = json.dumps(subjects)
+    user = f"{{ user: limited, password: limited, permissions {{ publish {{ deny: {denied} }} }} }}, {{ user: app,"
     server.config_file.write_text(config.replace("{ user: app,", user))
     server.process.send_signal(signal.SIGHUP)
     wait_until("the reload has ended", lambda: "Reloaded server configuration" in server.log())
