@@ -32,12 +32,20 @@ pub(super) fn warnings(options: &Options) -> Vec<String> {
     }
     // A server does not start with users that are invalid.
     let Ok(authenticator) = authenticator(options, &Arc::default()) else { return Vec::new() };
-    ports.retain(|(_, _, connection_type)| authenticator.of_type(*connection_type).has_no_logins());
-    let warn = |block: &str| {
-        format!(
-            "{block} has \"verify: optional\" and there is no authorization, so anyone can connect without a certificate; add \
-             users, or set \"verify: true\""
-        )
-    };
-    ports.into_iter().map(|(block, ..)| warn(block)).collect()
+    let mut warnings = Vec::new();
+    for (block, _, connection_type) in ports {
+        let logins = authenticator.of_type(connection_type);
+        let (cause, remedy) = if logins.has_no_logins() {
+            ("no authorization", "add users")
+        } else if !logins.announces_required() {
+            ("a no_auth_user", "remove that")
+        } else {
+            continue;
+        };
+        warnings.push(format!(
+            "{block} has \"verify: optional\" and there is {cause}, so anyone can connect without a certificate; {remedy}, or \
+             set \"verify: true\""
+        ));
+    }
+    warnings
 }

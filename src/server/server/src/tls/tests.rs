@@ -372,10 +372,13 @@ fn the_check_warns_of_optional_certificates_without_a_login() {
         format!("tls {{ cert_file: {cert_file:?}, key_file: {key_file:?}, ca_file: {ca_file:?}, verify: optional }}");
     let login = "authorization { user: a, password: b }";
     let only_system = "accounts { SYS { users: [{user: a, password: b}] } }, system_account: SYS";
+    let users = "authorization { users: [{user: a, password: b}] }";
     for (text, blocks) in [
         (tls.clone(), &["tls"][..]),
         (format!("{tls}, {only_system}"), &["tls"]),
         (format!("{tls}, {login}"), &[]),
+        (format!("{tls}, {users}, no_auth_user: a"), &["tls"]),
+        (format!("{tls}, {users}, websocket {{ port: 1, {tls}, no_auth_user: a }}"), &["websocket.tls"]),
         (format!("{tls}, websocket {{ port: 1, {tls}, {login} }}"), &["tls"]),
         (
             format!("websocket {{ port: 1, {tls} }}, leafnodes {{ port: 2, {tls} }}"),
