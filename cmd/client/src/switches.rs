@@ -177,7 +177,12 @@ mod tests {
 
     #[test]
     fn only_a_listed_switch_is_supported() {
-        let listing = |names: &[&str]| Some(AccountFeatures { features: names.iter().map(|&it| it.into()).collect() });
+        let listing = |names: &[&str]| {
+            Some(AccountFeatures {
+                features: names.iter().map(|&it| it.into()).collect(),
+                ..AccountFeatures::default()
+            })
+        };
         let check = |nats_rs, key: &str| {
             let account = AccountInfo { nats_rs, ..AccountInfo::default() };
             match check_supported(&account, &[(key.to_owned(), "x".to_owned())].into()) {

@@ -144,3 +144,36 @@ fn exact_plans_and_confirms_a_reset_and_keeps_the_switches() {
     apply(&js, "", paused).succeeds();
     js.run_with_input(&["diff", "-"], paused.as_bytes()).succeeds();
 }
+
+#[test]
+fn exact_knows_the_defaults_that_the_limits_of_the_server_lower() {
+    let js = JetStream::start_ours_with_limits("duplicate_window: 30s, max_ack_pending: 50, max_request_batch: 20");
+    let file = "streams: [{name: S, consumers: [{name: C}]}]";
+    let diff = || js.run_with_input(&["diff", "-", "--exact"], file.as_bytes());
+    apply(&js, "", file).succeeds();
+    diff().succeeds();
+
+    let by_hand =
+        "streams: [{name: S, duplicate_window: 10s, consumers: [{name: C, max_ack_pending: 5, max_batch: 2}]}]";
+    apply(&js, "", by_hand).succeeds();
+    let planned = diff();
+    for change in ["duplicate_window: 10s → 30s", "max_ack_pending: 5 → 50", "max_batch: 2 → 20"] {
+        assert!(planned.status == 4 && planned.stdout.contains(change), "{planned:?}");
+    }
+    apply(&js, "--exact", file).succeeds();
+    diff().succeeds();
+}
+
+#[test]
+fn subjects_move_between_streams_in_one_run() {
+    let js = JetStream::start();
+    let before =
+        "streams: [{name: A, subjects: [a]}, {name: B, subjects: [b.>]}, {name: C, subjects: [c, d]}, {name: OLD}]";
+    apply(&js, "", before).succeeds();
+    // Each takes a subject of the next.
+    let after =
+        "streams: [{name: A, subjects: [a, b.1]}, {name: B, subjects: [b.2, c]}, {name: C, subjects: [d, OLD]}]";
+    assert_eq!(apply(&js, "--prune --dry-run", after).status, 4);
+    apply(&js, "--prune", after).succeeds();
+    js.run_with_input(&["diff", "-", "--prune"], after.as_bytes()).succeeds();
+}

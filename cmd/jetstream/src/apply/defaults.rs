@@ -103,19 +103,25 @@ pub(super) fn reset_consumer(old: &ConsumerConfig) -> ConsumerConfig {
 
 /// Checks a configuration by itself, and completes it as servers do.
 pub(super) fn checked_stream(config: &StreamConfig) -> Result<StreamConfig, ApiError> {
-    let context = StreamContext {
-        server: ServerLimits::default(),
-        account: AccountLimits::UNLIMITED,
-        find: &|_| None,
-        is_pedantic: false,
-    };
+    checked_stream_under(config, ServerLimits::default())
+}
+
+fn checked_stream_under(config: &StreamConfig, server: ServerLimits) -> Result<StreamConfig, ApiError> {
+    let context = StreamContext { server, account: AccountLimits::UNLIMITED, find: &|_| None, is_pedantic: false };
     check_stream(config, context)
+}
+
+/// Only nats-rs reports these to an account.
+fn server_limits(account: &AccountInfo) -> ServerLimits {
+    account.nats_rs.as_ref().map(|own| own.limits.into()).unwrap_or_default()
 }
 
 /// A configuration as servers store it, so that a setting in another spelling, such as a limit of 0 for none, is no difference.
 /// What is not valid stays as it is.
-pub(super) fn completed_stream(config: &StreamConfig) -> StreamConfig {
-    checked_stream(config).unwrap_or_else(|_| config.clone())
+pub(super) fn completed_stream(config: &StreamConfig, account: &AccountInfo) -> StreamConfig {
+    // An asset can be older than a limit that it exceeds.
+    let checked = checked_stream_under(config, server_limits(account)).or_else(|_| checked_stream(config));
+    checked.unwrap_or_else(|_| config.clone())
 }
 
 /// What decides the defaults of a consumer, besides its own settings.
@@ -128,16 +134,20 @@ pub(super) struct ConsumerDefaults<'a> {
 impl ConsumerDefaults<'_> {
     /// As [`checked_stream`].
     pub(super) fn checked(self, config: &ConsumerConfig) -> Result<ConsumerConfig, ApiError> {
+        self.checked_under(config, ServerLimits::default())
+    }
+
+    fn checked_under(self, config: &ConsumerConfig, server: ServerLimits) -> Result<ConsumerConfig, ApiError> {
         let tier = self.account.tiers.get(&format!("R{}", self.stream.num_replicas.max(1)));
         let account = tier.map_or(self.account.limits, |tier| tier.limits);
-        let context =
-            ConsumerContext { server: ServerLimits::default(), account, stream: self.stream, is_pedantic: false };
+        let context = ConsumerContext { server, account, stream: self.stream, is_pedantic: false };
         check_consumer(config, context)
     }
 
     /// As [`completed_stream`].
     pub(super) fn completed(self, config: &ConsumerConfig) -> ConsumerConfig {
-        let mut config = self.checked(config).unwrap_or_else(|_| config.clone());
+        let checked = self.checked_under(config, server_limits(self.account)).or_else(|_| self.checked(config));
+        let mut config = checked.unwrap_or_else(|_| config.clone());
         // Servers keep the spelling of these: with or without `%`, and a pause until the year 1 for none.
         config.sample_freq = match config.sample_percent() {
             0 => String::new(),

@@ -68,8 +68,10 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
         // Mirrors that became streams of their own may still have it, and no stream can be made so.
         info.config.mirror_direct &= info.config.mirror.is_some();
         let mut fields = described_fields(&info.config)?;
-        if args.brief {
-            omit_defaults(&mut fields, |fields| Ok(completed_stream(&over(&new_stream(), fields, "StreamConfig")?)))?;
+        if let Some(account) = &account {
+            omit_defaults(&mut fields, |fields| {
+                Ok(completed_stream(&over(&new_stream(), fields, "StreamConfig")?, account))
+            })?;
         }
         if !args.no_consumers {
             let brief = account.as_ref().map(|account| ConsumerDefaults { stream: &info.config, account });

@@ -17,7 +17,7 @@ use super::defaults::{
 };
 use super::document::{Document, WantedStream, consumer_name};
 use super::ownership::{Ownership, foreign};
-use super::step::{Action, Step, Target};
+use super::step::{Action, Step, Target, releases_first};
 use crate::kv::copied_ttls;
 
 #[derive(Default)]
@@ -70,7 +70,7 @@ impl<'a> Planner<'a> {
                 planner.prune_stream(info).await?;
             }
         }
-        Ok(planner.plan)
+        Ok(Plan { steps: releases_first(planner.plan.steps), ..planner.plan })
     }
 
     /// Servers keep the sessions and messages of MQTT clients in streams, which no file describes.
@@ -102,12 +102,15 @@ impl<'a> Planner<'a> {
         let mut removals = None;
         if let Some(old) = old {
             keep_what_servers_decide(old, &mut config);
-            changed = Some(changes(&completed_stream(old), &completed_stream(&config))?);
+            changed = Some(changes(&completed_stream(old, &self.account), &completed_stream(&config, &self.account))?);
             removals = client::describe_removals(self.jetstream, old, &config).await;
         }
         let mistake = checked_stream(&config).err();
-        let planned = completed_stream(&config);
-        self.add(Step::setting(wanted.kind, name, changed, removals, Target::Stream(Box::new(config))), mistake);
+        let planned = completed_stream(&config, &self.account);
+        let mut step = Step::setting(wanted.kind, name, changed, removals, Target::Stream(Box::new(config)));
+        let old_subjects = old.iter().flat_map(|old| &old.subjects);
+        step.released = old_subjects.filter(|subject| !planned.subjects.contains(subject)).cloned().collect();
+        self.add(step, mistake);
         Ok(planned)
     }
 
@@ -210,10 +213,10 @@ impl<'a> Planner<'a> {
                 .push(format!("Keeping the {kind} {name}, whose consumer {} belongs to {other:?}", consumer.name));
             return Ok(());
         }
-        // Another stream can take its subjects only when it is gone.
-        let successor = self.plan.steps.iter().position(|step| step.needs_subjects_of(&info.config));
-        let index = successor.unwrap_or(self.plan.steps.len());
-        self.plan.steps.insert(index, Step::deletion(kind, name, None, Target::Stream(Box::new(info.config))));
+        let released = info.config.subjects.clone();
+        let mut step = Step::deletion(kind, name, None, Target::Stream(Box::new(info.config)));
+        step.released = released;
+        self.plan.steps.push(step);
         Ok(())
     }
 

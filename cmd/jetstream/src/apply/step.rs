@@ -1,5 +1,7 @@
 //! [`Step`]: one change that `apply` makes.
 
+use std::collections::VecDeque;
+
 use client::{DryRun, Error, JetStream};
 use cmd_base::edit::Change;
 use cmd_base::error::CommandError;
@@ -38,6 +40,9 @@ pub(super) struct Step {
     /// What it does to the stored messages.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) removals: Option<String>,
+    /// The subjects that its stream gives up.
+    #[serde(skip)]
+    pub(super) released: Vec<String>,
     #[serde(skip)]
     target: Target,
 }
@@ -75,17 +80,20 @@ impl Step {
             Some([]) => Action::Unchanged,
             Some(_) => Action::Update,
         };
-        Self { kind, name, action, changes: changes.unwrap_or_default(), removals, target }
+        Self { kind, name, action, changes: changes.unwrap_or_default(), removals, released: Vec::new(), target }
     }
 
     pub(super) fn deletion(kind: &'static str, name: String, removals: Option<String>, target: Target) -> Self {
-        Self { kind, name, action: Action::Delete, changes: Vec::new(), removals, target }
+        Self { kind, name, action: Action::Delete, changes: Vec::new(), removals, released: Vec::new(), target }
     }
 
-    /// Whether it gives a stream a subject that `other` stores.
-    pub(super) fn needs_subjects_of(&self, other: &StreamConfig) -> bool {
-        let Target::Stream(config) = &self.target else { return false };
-        config.subjects.iter().any(|subject| other.subjects.iter().any(|taken| filters_overlap(subject, taken)))
+    /// Returns the index of the first of `others` that releases a subject which this step gives to a stream.
+    fn first_needed(&self, others: &VecDeque<Self>) -> Option<usize> {
+        let (Target::Stream(config), Action::Create | Action::Update) = (&self.target, self.action) else {
+            return None;
+        };
+        let is_needed = |released: &String| config.subjects.iter().any(|subject| filters_overlap(subject, released));
+        others.iter().position(|other| other.released.iter().any(is_needed))
     }
 
     /// Does it.
@@ -141,6 +149,22 @@ impl Step {
             }
         }
     }
+}
+
+/// Moves each step that releases a subject before the one that takes it, because two streams cannot share a subject.
+///
+/// No order helps streams that take subjects from each other. The server rejects those steps.
+pub(super) fn releases_first(steps: Vec<Step>) -> Vec<Step> {
+    let mut rest = VecDeque::from(steps);
+    let mut waiting = Vec::new();
+    let mut ordered = Vec::new();
+    while let Some(step) = waiting.pop().or_else(|| rest.pop_front()) {
+        match step.first_needed(&rest).and_then(|index| rest.remove(index)) {
+            Some(earlier) => waiting.extend([step, earlier]),
+            None => ordered.push(step),
+        }
+    }
+    ordered
 }
 
 fn name_of(config: &ConsumerConfig) -> &str {

@@ -191,7 +191,8 @@ fn order_by_key_moves_at_the_ack_floor_and_only_to_a_target_that_has_it() {
     let objections =
         |target: &Facts| Survey { consumers: &consumers, ..survey(target, &streams, &[]) }.plan().objections;
     assert!(objections(&target).concat().contains("would ignore the consumer's nats-rs.order_by"));
-    target.account.nats_rs = Some(AccountFeatures { features: vec![ORDER_BY.to_owned()] });
+    target.account.nats_rs =
+        Some(AccountFeatures { features: vec![ORDER_BY.to_owned()], ..AccountFeatures::default() });
     assert_eq!(objections(&target), [""; 0]);
 }
 

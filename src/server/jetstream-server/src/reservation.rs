@@ -39,7 +39,10 @@ impl JsAccount {
                 errors: counters.errors.load(Ordering::Relaxed),
                 inflight: 0,
             },
-            nats_rs: Some(AccountFeatures { features: [ORDER_BY, DEAD_LETTER, NAK_BACKOFF].map(str::to_owned).into() }),
+            nats_rs: Some(AccountFeatures {
+                features: [ORDER_BY, DEAD_LETTER, NAK_BACKOFF].map(str::to_owned).into(),
+                limits: self.context().settings().limits.into(),
+            }),
             ..AccountInfo::default()
         };
         let mut tiers = self.tiers.lock().clone();

@@ -10,9 +10,10 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use clock::Timestamp;
-use go_json::is_empty;
+use go_json::{Nanos, is_empty};
 use serde::{Deserialize, Serialize};
 
+use crate::account::ServerLimits;
 use crate::consumer_config::{AckPolicy, ConsumerConfig, DeliverPolicy, ReplayPolicy};
 
 /// The metadata key for order by key: `subject`, or ascending token positions from 1.
@@ -112,6 +113,39 @@ pub struct Switches {
 pub struct AccountFeatures {
     /// The switches that a new consumer may have.
     pub features: Vec<String>,
+    /// The limits of the server that responds.
+    #[serde(skip_serializing_if = "is_empty")]
+    pub limits: DefaultLimits,
+}
+
+/// The limits of a server that lower the defaults of streams and consumers; 0 is unlimited.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct DefaultLimits {
+    max_ack_pending: i64,
+    max_request_batch: i64,
+    duplicate_window: Nanos,
+}
+
+impl From<ServerLimits> for DefaultLimits {
+    fn from(limits: ServerLimits) -> Self {
+        Self {
+            max_ack_pending: limits.max_ack_pending.unwrap_or(0),
+            max_request_batch: limits.max_request_batch.unwrap_or(0),
+            duplicate_window: Nanos::from(limits.duplicate_window.unwrap_or_default()),
+        }
+    }
+}
+
+impl From<DefaultLimits> for ServerLimits {
+    fn from(limits: DefaultLimits) -> Self {
+        Self {
+            max_ack_pending: Some(limits.max_ack_pending).filter(|max| *max > 0),
+            max_request_batch: Some(limits.max_request_batch).filter(|max| *max > 0),
+            duplicate_window: limits.duplicate_window.positive(),
+            default_max_consumers: None,
+        }
+    }
 }
 
 /// What a consumer with a switch in force adds to its information. No other server echoes it.

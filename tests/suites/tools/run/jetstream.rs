@@ -14,18 +14,23 @@ pub(crate) struct JetStream {
 impl JetStream {
     /// Starts it. What may be reserved is given: by default it is a share of what is free on the disk.
     pub(crate) fn start() -> Self {
-        Self::launch(Launch::new(Implementation::NatsServer), "")
+        Self::launch(Launch::new(Implementation::NatsServer), "", "")
     }
 
     /// Starts another release of the reference server.
     pub(crate) fn start_release(version: &str) -> Self {
         let program = support::released_server(version).expect("tests/run installs it");
-        Self::launch(Launch::new(Implementation::NatsServer).program(program), "")
+        Self::launch(Launch::new(Implementation::NatsServer).program(program), "", "")
     }
 
     /// Starts nats-rs instead, with a monitoring port.
     pub(crate) fn start_ours() -> Self {
-        Self::launch(Launch::new(Implementation::NatsRs), "http: 127.0.0.1:@HTTP_PORT@\n")
+        Self::launch(Launch::new(Implementation::NatsRs), "http: 127.0.0.1:@HTTP_PORT@\n", "")
+    }
+
+    /// Starts nats-rs with these settings in `jetstream { limits {} }`.
+    pub(crate) fn start_ours_with_limits(limits: &str) -> Self {
+        Self::launch(Launch::new(Implementation::NatsRs), "", &format!(", limits {{ {limits} }}"))
     }
 
     /// The store directory.
@@ -33,10 +38,10 @@ impl JetStream {
         self.store.path()
     }
 
-    fn launch(launch: Launch, more: &str) -> Self {
+    fn launch(launch: Launch, more: &str, more_of_jetstream: &str) -> Self {
         let store = tempfile::tempdir().expect("a folder");
         let config = format!(
-            r#"{more}jetstream {{ store_dir: {:?}, max_file_store: 64G }}
+            r#"{more}jetstream {{ store_dir: {:?}, max_file_store: 64G{more_of_jetstream} }}
 accounts {{ A {{ jetstream: enabled, users: [{{user: a, password: a}}] }}, B {{ users: [{{user: b, password: b}}] }} }}"#,
             store.path()
         );
