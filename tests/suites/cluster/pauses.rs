@@ -126,6 +126,22 @@ fn adding_replicas_does_not_wait_for_the_usage_of_a_silent_server() {
     cluster.kill(silent).unwrap();
 }
 
+/// Many clients request it when they connect, also those whose streams are on other servers.
+#[test]
+fn account_info_does_not_wait_until_a_silent_server_is_offline() {
+    let mut cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
+    let leader = cluster.create_stream(&json!({"name": "S", "num_replicas": 3})).unwrap();
+    let meta_leader = cluster.meta_leader().unwrap();
+    let silent = (0..3).find(|index| ![leader, meta_leader].contains(index)).unwrap();
+    let mut client = cluster.client(meta_leader).unwrap();
+    cluster.pause(silent).unwrap();
+    let start = Instant::now();
+
+    assert_eq!(client.api("INFO", &Value::Null).unwrap()["streams"], 1);
+    assert!(start.elapsed() < Duration::from_millis(3500), "a silent server is offline after 3.8 s at the earliest");
+    cluster.kill(silent).unwrap();
+}
+
 #[test]
 fn a_list_of_streams_stops_waiting_for_a_server_that_crashes() {
     let mut cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Duration;
 
 use jetstream_api::request::{StreamListRequest, StreamNamesRequest};
 use jetstream_api::response::{AccountInfoGiven, INFOS_MAX, NAMES_MAX, Page, StreamList, StreamNames};
@@ -17,6 +18,9 @@ use crate::api::call::Call;
 use crate::api::stream_list::stores_part_of;
 use crate::cluster::Cluster;
 
+/// How long `INFO` waits for the counts of a server that has just fallen silent, or is busy.
+const COUNTS_TIMEOUT: Duration = Duration::from_secs(2);
+
 /// `INFO`.
 pub(in crate::api) fn account_info(call: &mut Call<'_>, cluster: &Cluster) -> Result<(), ApiError> {
     let account = Arc::clone(call.admit()?);
@@ -26,7 +30,7 @@ pub(in crate::api) fn account_info(call: &mut Call<'_>, cluster: &Cluster) -> Re
     let servers = metadata.servers().map(|server| server.id).filter(|server| cluster.node().is_heard(*server));
     let questions = servers.map(|server| (server, question.clone())).collect();
     let deferred = call.defer();
-    call.api.survey(cluster, call.batch, questions, SURVEY_TIMEOUT, move |findings, batch| {
+    call.api.survey(cluster, call.batch, questions, COUNTS_TIMEOUT, move |findings, batch| {
         let mut info = account.info(findings.consumers.values().sum());
         info.api.total = findings.requests;
         info.api.errors = findings.errors;
