@@ -104,12 +104,6 @@ pub fn literal_prefix_length(filter: impl AsRef<[u8]>) -> usize {
     literal.min(filter.len())
 }
 
-/// What follows after a prefix of whole tokens and the dot behind it; none if the subject does not begin with those
-/// tokens or ends with them.
-pub fn strip_tokens<'a, S: AsRef<[u8]> + ?Sized>(subject: &'a S, prefix: &[u8]) -> Option<&'a [u8]> {
-    subject.as_ref().strip_prefix(prefix)?.strip_prefix(&[SEPARATOR])
-}
-
 /// Whether a subject has the shape of one, which is all that a subscription needs: no token is empty, and `>` is only the
 /// last one.
 pub fn is_valid_shape(subject: impl AsRef<[u8]>) -> bool {
@@ -241,8 +235,5 @@ mod tests {
         {
             assert_eq!(&filter[..literal_prefix_length(filter)], prefix);
         }
-        assert_eq!(strip_tokens("_R_.abc.x.y", b"_R_.abc"), Some(&b"x.y"[..]));
-        assert_eq!(strip_tokens("_R_.abcd.x", b"_R_.abc"), None);
-        assert_eq!(strip_tokens("_R_.abc", b"_R_.abc"), None);
     }
 }

@@ -25,11 +25,6 @@ impl AccountLimits {
         Self { subscriptions_max, payload_max, ..self }
     }
 
-    /// Whether an account that has this many clients takes one more.
-    pub fn takes_connection(&self, connections: u64) -> bool {
-        self.connections_max.is_none_or(|max| connections < max)
-    }
-
     /// Whether an account that has this many leafnodes takes one more.
     pub fn takes_leafnode(&self, leafnodes: u64) -> bool {
         self.leafnodes_max.is_none_or(|max| leafnodes < max)
@@ -77,8 +72,8 @@ mod tests {
 
     #[test]
     fn a_full_account_takes_no_more() {
-        let account = AccountLimits { connections_max: Some(2), leafnodes_max: Some(0), ..AccountLimits::default() };
-        assert!(account.takes_connection(1) && !account.takes_connection(2) && !account.takes_leafnode(0));
-        assert!(AccountLimits::default().takes_connection(u64::MAX));
+        let account = AccountLimits { leafnodes_max: Some(2), ..AccountLimits::default() };
+        assert!(account.takes_leafnode(1) && !account.takes_leafnode(2));
+        assert!(AccountLimits::default().takes_leafnode(u64::MAX));
     }
 }

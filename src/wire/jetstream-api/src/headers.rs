@@ -94,12 +94,6 @@ pub const LAST_SEQUENCE: &str = "Nats-Last-Sequence";
 pub const NUM_PENDING: &str = "Nats-Num-Pending";
 /// Up to which sequence messages were collected.
 pub const UP_TO_SEQUENCE: &str = "Nats-UpTo-Sequence";
-/// How many messages a pull request did not get.
-pub const PENDING_MESSAGES: &str = "Nats-Pending-Messages";
-/// How many bytes a pull request did not get.
-pub const PENDING_BYTES: &str = "Nats-Pending-Bytes";
-/// The id of the client that a group is pinned to.
-pub const PIN_ID: &str = "Nats-Pin-Id";
 /// Who made a request, for servers.
 pub const CLIENT_INFO: &str = "Nats-Request-Info";
 

@@ -42,13 +42,6 @@ pub fn meta_subject(bucket: &BucketName, object: &str) -> String {
     format!("$O.{}.M.{}", bucket.as_str(), BASE64URL.encode(object.as_bytes()))
 }
 
-/// The object whose description has this subject.
-pub fn object_of_subject(bucket: &BucketName, subject: &str) -> Option<String> {
-    let encoded = subject.strip_prefix("$O.")?.strip_prefix(bucket.as_str())?.strip_prefix(".M.")?;
-    let bytes = BASE64URL_NOPAD.decode(encoded.trim_end_matches('=').as_bytes()).ok()?;
-    String::from_utf8(bytes).ok()
-}
-
 /// A digest as descriptions hold it.
 pub fn digest_text(digest: &[u8]) -> String {
     format!("{DIGEST_PREFIX}{}", BASE64URL.encode(digest))
@@ -157,7 +150,7 @@ pub struct ObjectLink {
 
 #[cfg(test)]
 mod tests {
-    use super::{ObjectInfo, bucket_of_stream, digest_of, meta_subject, object_of_subject, parse_digest};
+    use super::{ObjectInfo, bucket_of_stream, digest_of, meta_subject, parse_digest};
     use crate::key_value::BucketName;
     use go_json::{decode_fields, encode};
 
@@ -165,9 +158,7 @@ mod tests {
     fn names_of_objects_are_tokens() {
         let bucket = bucket_of_stream("OBJ_files").expect("valid");
         assert_eq!(bucket, BucketName::new("files").expect("valid"));
-        let subject = meta_subject(&bucket, "a b/ç.txt");
-        assert_eq!(object_of_subject(&bucket, &subject).as_deref(), Some("a b/ç.txt"));
-        assert_eq!(object_of_subject(&bucket, "$O.files.M.%"), None);
+        assert_eq!(meta_subject(&bucket, "a b/ç.txt"), "$O.files.M.YSBiL8OnLnR4dA==");
     }
 
     #[test]

@@ -86,8 +86,7 @@ pub use page::DEFAULT_LIMIT;
 pub use probe::{Probe, ProbeSource};
 pub use query::{Query, SubscriptionDetail};
 pub use raftz::{
-    META_GROUP, NO_GROUPS_REGISTERED, NO_GROUPS_RETURNED, RaftGroupInfo, RaftLog, RaftPeerInfo, RaftStatus, RaftTerm,
-    Raftz, RaftzOptions,
+    META_GROUP, NO_GROUPS_REGISTERED, RaftGroupInfo, RaftLog, RaftPeerInfo, RaftStatus, RaftTerm, Raftz, RaftzOptions,
 };
 pub use reload_preview::{AffectedConnection, EndedSubscription, ReloadEffects};
 pub use routez::{RouteActivity, RouteIdentity, RouteInfo, Routez, RoutezOptions};

@@ -17,8 +17,6 @@ pub const META_GROUP: &str = "_meta_";
 
 /// The body of the 404 that a server without groups answers over HTTP.
 pub const NO_GROUPS_REGISTERED: &str = "No Raft nodes registered";
-/// The body of the 404 when there is no account to look in.
-pub const NO_GROUPS_RETURNED: &str = "No Raft nodes returned, check supplied filters";
 
 /// One replicated group as this server sees it.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]

@@ -20,14 +20,6 @@ pub const USER_INFO: &str = "$SYS.REQ.USER.INFO";
 pub const DEBUG_SUBSCRIBERS: &str = "$SYS.DEBUG.SUBSCRIBERS";
 /// A failed login, published in the account that was meant.
 pub const ACCOUNT_AUTH_ERROR: &str = "$SYS.ACCOUNT.CLIENT.AUTH.ERR";
-/// Asks the resolver to store an account's JWT.
-pub const CLAIMS_UPDATE: &str = "$SYS.REQ.CLAIMS.UPDATE";
-/// Asks the resolver for the accounts it holds.
-pub const CLAIMS_LIST: &str = "$SYS.REQ.CLAIMS.LIST";
-/// Asks the resolver to delete accounts.
-pub const CLAIMS_DELETE: &str = "$SYS.REQ.CLAIMS.DELETE";
-/// Asks the resolver for all accounts that differ from a hash.
-pub const CLAIMS_PACK: &str = "$SYS.REQ.CLAIMS.PACK";
 
 /// A report that servers give on request, under `$SYS.REQ.SERVER.<id>.` and `$SYS.REQ.SERVER.PING.`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]

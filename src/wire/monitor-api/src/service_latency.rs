@@ -100,13 +100,6 @@ impl ServiceLatency {
         self.service = remote.service;
         self.responder = remote.responder;
     }
-
-    /// Round trips of both ends, and the way between the servers.
-    pub fn nats_total_time(&self) -> Duration {
-        let rtt =
-            |client: &Option<Box<ClientInfo>>| client.as_ref().map_or(Duration::ZERO, |client| client.connection.rtt);
-        self.system.saturating_add(rtt(&self.requestor)).saturating_add(rtt(&self.responder))
-    }
 }
 
 /// The half of a measurement that the responder's server sends to the requestor's.
@@ -140,7 +133,6 @@ mod tests {
         let mut local = ServiceLatency { service: Duration::from_micros(200), ..ServiceLatency::default() };
         local.join_responder(remote.clone());
         assert_eq!((local.service, local.system), (Duration::from_micros(100), Duration::from_micros(70)));
-        assert_eq!(local.nats_total_time(), Duration::from_micros(100));
         let mut quick = ServiceLatency { service: Duration::from_micros(20), ..ServiceLatency::default() };
         quick.join_responder(remote);
         assert_eq!(quick.system, Duration::ZERO);

@@ -79,16 +79,6 @@ impl<V: Clone> SubjectTree<V> {
         self.root.find_mut(subject.as_ref())
     }
 
-    /// The value of a subject, to change it; made if it has none.
-    pub fn find_or_insert_with(&mut self, subject: impl AsRef<[u8]>, make: impl FnOnce() -> V) -> &mut V {
-        let subject = subject.as_ref();
-        // Two searches: a reference from the first one can't be given back while the tree may still be changed.
-        if self.root.find(subject).is_none() {
-            self.insert(subject, make());
-        }
-        self.root.find_mut(subject).expect("found or inserted just above")
-    }
-
     /// Takes a subject out.
     pub fn remove(&mut self, subject: impl AsRef<[u8]>) -> Option<V> {
         let removed = self.root.remove(subject.as_ref());

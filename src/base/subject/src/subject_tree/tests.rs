@@ -182,12 +182,9 @@ fn filters_cover_all_subjects_or_not() {
 }
 
 #[test]
-fn values_are_made_once() {
+fn a_cleared_tree_is_empty() {
     let mut tree = SubjectTree::new();
-    *tree.find_or_insert_with("a.b", || 1) += 1;
-    *tree.find_or_insert_with("a.b", || 10) += 1;
-    assert_eq!(tree.find("a.b"), Some(&3));
-    assert_eq!(tree.len(), 1);
+    tree.insert("a.b", 1);
     tree.clear();
     assert!(tree.is_empty());
     assert_eq!(tree.find("a.b"), None);

@@ -169,18 +169,9 @@ impl<T: Item> Sublist<T> {
 
     /// Whether anybody subscribes to a literal subject.
     pub fn has_interest(&self, subject: impl AsRef<[u8]>) -> bool {
-        self.find_place(subject.as_ref(), |subscribers| !subscribers.is_none())
-    }
-
-    /// Whether anybody subscribes to a literal subject without a queue group.
-    pub fn has_plain_interest(&self, subject: impl AsRef<[u8]>) -> bool {
-        self.find_place(subject.as_ref(), |subscribers| !subscribers.plain().is_empty())
-    }
-
-    fn find_place(&self, subject: &[u8], is_wanted: impl Fn(&Subscribers<T>) -> bool) -> bool {
-        let found = Search::with(subject, &self.hasher, |subject| {
+        let found = Search::with(subject.as_ref(), &self.hasher, |subject| {
             walk::for_each_match(&self.root, subject, |subscribers| {
-                if is_wanted(subscribers) { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+                if subscribers.is_none() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
             })
         });
         found.is_some_and(|found| found.is_break())

@@ -126,7 +126,6 @@ proptest! {
                     list.match_into(&subject, &mut result);
                     assert_eq!(sorted(&result), expected);
                     assert_eq!(list.has_interest(&subject), !result.is_empty());
-                    assert_eq!(list.has_plain_interest(&subject), !result.plain.is_empty());
                     let members = result.queues.iter().map(|group| group.members.len()).sum::<usize>();
                     assert_eq!(list.matches_count(&subject), (result.plain.len(), members));
                 }

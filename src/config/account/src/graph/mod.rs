@@ -136,11 +136,6 @@ impl AccountView {
         self.exports.services()
     }
 
-    /// The service of this account that holds a subject, which may be a pattern.
-    pub fn service_export_of(&self, subject: &str) -> Option<&Arc<ExportedService>> {
-        self.exports.service_of(subject)
-    }
-
     /// The imported services that a request to a subject goes to, in file order.
     pub fn services_for(&self, subject: &[u8]) -> SmallVec<[&Arc<ImportedService>; 2]> {
         if self.services.is_empty() {

@@ -157,7 +157,6 @@ fn imports_know_the_narrowest_export_behind_them() {
     assert_eq!(imports[0].latency, Some(latency));
     assert_eq!((imports[1].response, imports[1].threshold), (ResponseKind::Stream, Duration::from_mins(2)));
     assert!(imports[1].allow_trace && Arc::ptr_eq(&imports[0], &imports[2]));
-    assert_eq!(view(&graph, "S").service_export_of("svc.q").unwrap().subject, "svc.>");
     assert_eq!(view(&graph, "S").service_exports().count(), 2);
 }
 
