@@ -115,3 +115,17 @@ fn a_leafnode_that_may_respond_does_not_choose_the_hub_for_other_messages() {
         assert_eq!(clients[1].request("service", "response").payload, b"response");
     });
 }
+
+#[test]
+fn a_leafnode_that_may_respond_reaches_an_inbox_in_a_queue_group() {
+    run(OURS, &[()], |network, ()| {
+        let h = network.start("H", &[ACCOUNTS, &hub("")]);
+        let l = network.start("L", &[ACCOUNTS, &spoke(&[remote("responder", "H", "account: ONE")])]);
+        let clients = [l.client("one"), h.client("one")];
+        let sid = clients[1].subscribe("_INBOX.shared requesters");
+        clients[0].serve("service");
+        sync_all(&clients);
+        clients[1].publish("service _INBOX.shared", "response");
+        assert_eq!(clients[1].next(&sid).payload, b"response");
+    });
+}

@@ -62,6 +62,7 @@ fn requests_about<'a>(accounts: impl Iterator<Item = &'a str>, reports: &[&str])
 /// A user who may respond needs reply subjects, which no allow list names. Only the hub knows the requests that it has sent, so it
 /// allows every subject, and drops what else arrives. But the leafnode must not choose the hub to serve a queue group with such a
 /// message, which another member could take. So queue groups keep the allow list, in the form of rules that name a group.
+/// Inboxes are the exception, because they carry the responses.
 pub(super) fn sendable(user: &PermissionsConfig) -> Option<SubjectPermission> {
     if user.responses.is_none() {
         return user.publish.clone();
@@ -72,7 +73,7 @@ pub(super) fn sendable(user: &PermissionsConfig) -> Option<SubjectPermission> {
         queue: queue.map(str::to_owned),
     };
     // Once a rule for some group matches a subject, only such rules allow a group.
-    let mut allow = vec![rule(">", None), rule(">", Some(SERVER_QUEUE))];
+    let mut allow = vec![rule(">", None), rule(">", Some(SERVER_QUEUE)), rule("_INBOX.>", Some(">"))];
     allow.extend(publish.allow.iter().flatten().map(|allowed| rule(&allowed.subject, Some(">"))));
     Some(SubjectPermission { allow: Some(allow), deny: publish.deny })
 }
