@@ -196,7 +196,7 @@ fn every_seed_keeps_the_invariants() {
 /// request to join replaces a learner.
 #[test]
 fn rare_seeds_keep_the_invariants() {
-    for seed in [2445, 2546, 1592, 362, 1483, FIRST_TRIAL_SEED + 642] {
+    for seed in [2445, 2546, 1592, 362, 1483, 194, FIRST_TRIAL_SEED + 642] {
         assert_eq!(attempt(seed, false).err(), None, "TEST_SEED={seed}");
     }
 }
