@@ -104,6 +104,7 @@ def a_denied_inbox_is_named() -> None:
         for command in "stream info S", "request S hello", "pub -J S hello", "events --since 1h", "doctor":
             scene.fails(command, 7, "--inbox-prefix")
         scene.fails("consumer next S C", 7, "--inbox-prefix")
+        scene.fails("bench js pub fast S --stream S --msgs 10", 7, "--inbox-prefix")
         scene.ok("stream info S --inbox-prefix _INBOX_app")
 
 
@@ -115,7 +116,6 @@ def a_denied_inbox_is_named_if_that_of_requests_is_allowed() -> None:
         scene.ok("stream info S")
         for command in "sub --stream S --all --direct", "sub --stream S --all", f"stream backup S {folder}/S":
             scene.fails(command, 7, "--inbox-prefix")
-        scene.fails("bench js pub fast S --stream S --msgs 10", 7, "--inbox-prefix")
 
 
 def a_stream_in_memory_is_named_after_a_restart() -> None:
