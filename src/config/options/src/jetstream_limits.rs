@@ -12,7 +12,7 @@ const CONSUMERS_DEFAULT_MAX: i64 = 1000;
 pub struct JetStreamLimitOptions {
     /// Unacknowledged messages of a consumer.
     pub ack_pending_max: Option<u64>,
-    /// Replicated streams and consumers.
+    /// Replicated streams.
     pub ha_assets_max: Option<u64>,
     /// Messages of a pull request.
     pub request_batch_max: Option<u64>,
@@ -96,7 +96,7 @@ pub(crate) const LIMITS: &[Field<JetStreamLimitOptions>] = &[
     Field::limit(&["max_ack_pending"], "Maximum number of unacknowledged messages per consumer (no limit).", |o| {
         &mut o.ack_pending_max
     }),
-    Field::limit(&["max_ha_assets"], "Maximum number of replicated streams and consumers (no limit).", |o| {
+    Field::limit(&["max_ha_assets"], "Maximum number of replicated streams on a server (no limit).", |o| {
         &mut o.ha_assets_max
     }),
     Field::limit(&["max_request_batch"], "Maximum batch size of a pull request (no limit).", |o| {
