@@ -1,6 +1,7 @@
 """Three servers, with the clients on different ones, while leaders fail."""
 
 import signal
+import time
 
 import packets
 from device import END, Closed, same
@@ -9,9 +10,11 @@ from scene import ours
 from support.size import size
 from support.wait import wait_until
 
+SERVER_UNAVAILABLE = 0x88
 
-def start_cluster(scene, config="", logins=({},)):
-    brokers = [scene.start(block + config) for block in scene.cluster_blocks()]
+
+def start_cluster(scene, config="", logins=({},), **parts):
+    brokers = [scene.start(block + config, **parts) for block in scene.cluster_blocks()]
 
     def accepts(broker, login):
         try:
@@ -70,6 +73,18 @@ def messages_that_are_lost_with_a_leader_are_repeated_in_order(scene):
     while len(first_copies) < len(ids):
         first_copies.setdefault(int(subscriber.receive().payload))
     same(list(first_copies), list(ids))
+
+
+@ours
+def a_login_without_a_quorum_is_refused_after_a_few_attempts(scene):
+    # The stream holds each request for 2 s, so this allows three attempts. Its pauses alone would allow 26.
+    leader, last, other = leader_and_others(start_cluster(scene, mqtt='js_api_timeout: "2500ms"'), "$MQTT_sess")
+    other.kill()
+    leader.kill()
+    wait_until("the leader is gone", lambda: not leader_of(last, "$MQTT_sess"))
+    begin = time.monotonic()
+    same(last.connack(level=5), SERVER_UNAVAILABLE)
+    assert time.monotonic() - begin < 40
 
 
 def leader_of(broker, stream):

@@ -198,7 +198,7 @@ pub(crate) struct StoredSession {
     deadline: Option<Moment>,
     /// When the running step is sent again; without a deadline, when the first one may start.
     send_at: Option<Moment>,
-    /// How often steps have had to pause since the session was last idle.
+    /// What pauses and their failed requests have taken since the session was last idle, in units of [`RETRY_PAUSE`].
     retries: u32,
     /// How often the deadline of the running step has been extended.
     extensions: u8,
@@ -586,12 +586,14 @@ impl StoredSession {
 
     /// Takes the response to the running request. After a failure, the other steps are dropped.
     pub(crate) fn handle_response(&mut self, response: &Response, now: Moment) -> Result<(), Failure> {
-        if response.tag.number != self.number || self.deadline.take().is_none() {
-            return Ok(());
-        }
+        let Some(deadline) = self.deadline.take_if(|_| response.tag.number == self.number) else { return Ok(()) };
         self.send_at = None;
         let is_temporary = self.requests.account.may_lose_requests && response.is_temporary_error();
         if (is_temporary || self.waits_for_room(response, now)) && self.pause(now) {
+            // A stream without a leader holds each request for seconds. If only the pauses counted, a login would hang for minutes.
+            let waited = (now + self.requests.account.server.timeout).since(deadline);
+            let pauses = u32::try_from(waited.as_millis() / RETRY_PAUSE.as_millis()).unwrap_or(0);
+            self.retries = self.retries.saturating_add(pauses);
             return Ok(());
         }
         let Some(step) = self.steps.pop_front() else { return Ok(()) };
@@ -602,7 +604,7 @@ impl StoredSession {
         result
     }
 
-    /// Delays the next step; `false` if the pauses have taken `js_api_timeout`.
+    /// Delays the next step; `false` if the retries have taken `js_api_timeout`.
     fn pause(&mut self, now: Moment) -> bool {
         self.retries += 1;
         self.send_at = (RETRY_PAUSE * self.retries <= self.requests.account.server.timeout).then(|| now + RETRY_PAUSE);
