@@ -6,6 +6,12 @@
 groups:
   - name: nats-rs
     rules:
+      - alert: NatsTargetDown
+        # The other rules are silent without metrics. Adapt the pattern if the names of your jobs lack 'nats'.
+        expr: up{job=~".*nats.*"} == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations: {summary: "Prometheus cannot scrape {{ $labels.instance }} of the job {{ $labels.job }}"}
       - alert: NatsUnhealthy
         expr: |
           {__name__=~"(gnatsd|nats)_healthz_status"} > 0

@@ -211,6 +211,9 @@ def main() -> None:
     consumers_and_mirrors(prometheus)
     findings(prometheus)
     cluster(prometheus)
+    # Prometheus writes this series itself.
+    prometheus.expect("reachable", {'up{instance="n1:8222"}': (1, 0)})
+    prometheus.expect("unreachable", {'up{instance="n1:8222"}': (0, 0)}, "NatsTargetDown")
     prometheus.evaluate()
 
 
