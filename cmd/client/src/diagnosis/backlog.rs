@@ -91,6 +91,31 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
     }
 }
 
+/// Finds jobs that stay in a work queue, although their consumer has nothing to deliver and waits for no acknowledgement.
+pub(super) fn abandoned_jobs(stream: &StreamInfo, info: &ConsumerInfo, now: Timestamp) -> Option<Reason> {
+    let config = info.config.as_ref()?;
+    let state = &stream.state;
+    if stream.config.retention != RetentionPolicy::WorkQueue || stream.config.allow_msg_schedules {
+        return None;
+    }
+    if state.messages == 0 || state.first_seq > info.delivered.stream_seq {
+        return None;
+    }
+    // Such jobs still count as redelivered, except with a `max_deliver` of 1. Then only the queue shows them, and its oldest
+    // job may be another consumer's, or have just been finished.
+    let has_just_acknowledged = info.ack_floor.last_active.is_some_and(|at| now.since(at) < REMOVAL_TIME);
+    let is_oldest_abandoned = config.max_deliver == 1 && config.filters().is_empty() && !has_just_acknowledged;
+    if info.num_redelivered == 0 && !is_oldest_abandoned {
+        return None;
+    }
+    let first = state.first_seq;
+    let text =
+        format!("leaves jobs in its work queue that have exceeded max_deliver; the queue starts at sequence {first}");
+    let advice = "Find out why its clients fail. Then deliver the jobs again with 'nats-rs consumer reset --sequence', or delete \
+                  them with 'nats-rs stream rmm'.";
+    Some(Reason::new(Cause::NeverTaken, text).advise(advice))
+}
+
 /// Returns the reset of the consumer that has most likely given up on jobs. A work queue still has exactly the unfinished ones.
 fn reset_command(stream: &LedStream) -> Option<Command> {
     let consumers = stream.consumers.iter().map(|consumer| &consumer.info);

@@ -72,6 +72,8 @@ pub enum Cause {
     Repeats,
     /// Messages have exceeded `max_deliver`, without dead letters.
     GaveUp,
+    /// Its work queue still has jobs that have exceeded `max_deliver`.
+    NeverTaken,
     /// Its clients terminate most messages, without dead letters.
     Terminates,
     /// Messages have become dead letters.
@@ -108,6 +110,7 @@ impl Cause {
             Self::LateAcks => Problem::LATE_ACKS,
             Self::Repeats => Problem::REPEATS,
             Self::GaveUp => Problem::GAVE_UP,
+            Self::NeverTaken => Problem::NEVER_TAKEN,
             Self::Terminates => Problem::TERMINATES,
             Self::StoredDeadLetters => Problem::STORED_DEAD_LETTERS,
             Self::KeepsChanging => Problem::KEEPS_CHANGING,
@@ -194,6 +197,11 @@ pub fn reasons(
     now: Timestamp,
 ) -> Vec<Reason> {
     let mut reasons = present_reasons(stream, info, earlier, now);
+    if let Some(caught_up) = reasons.iter_mut().find(|reason| reason.cause == Cause::CaughtUp)
+        && let Some(abandoned) = super::backlog::abandoned_jobs(stream, info, now)
+    {
+        *caught_up = abandoned;
+    }
     let troubles = troubles(stream, info, earlier, now).into_iter();
     // A loss that is only a notice is over.
     for (_, reason) in
@@ -669,6 +677,7 @@ fn stuck(now: &Observation, stream: &LedStream, info: &ConsumerInfo, before: Opt
         | Cause::LateAcks
         | Cause::Repeats
         | Cause::GaveUp
+        | Cause::NeverTaken
         | Cause::Terminates
         | Cause::StoredDeadLetters
         | Cause::FallsBehind

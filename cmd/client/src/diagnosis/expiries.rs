@@ -59,7 +59,11 @@ fn certificates(name: &str, varz: &Varz, found: &mut Vec<Finding>) {
             let finding =
                 Finding::new(severity, Problem::CERTIFICATE, format!("the {port} certificate of {name} {what}"))
                     .on_server(name);
-            found.push(finding.run(["server", "config", "reload", "--all"]));
+            if varz.implementation.implementation.is_empty() {
+                found.push(finding.run(["server", "config", "reload", "--all"]));
+            } else {
+                found.push(finding.run(["server", "check", "certs"]));
+            }
         }
     }
 }
@@ -86,7 +90,7 @@ fn chains<'a>(reports: impl Iterator<Item = (&'a str, &'a Varz)>, time: Timestam
         let finding =
             Finding::new(severity, Problem::OTHER_CERTIFICATE, format!("the {kind} {} {what}", one_line(subject)))
                 .because(files.iter().map(|(file, servers)| format!("{file} on {}", listed(servers))));
-        found.push(finding.run(["server", "config", "reload", "--all"]));
+        found.push(finding);
     }
 }
 

@@ -303,6 +303,38 @@ fn a_consumer_has_a_reason_for_each_state() {
 }
 
 #[test]
+fn a_consumer_is_not_caught_up_while_its_work_queue_has_jobs_that_it_gave_up() {
+    for (retention, config, redelivered, last_ack, expected) in [
+        ("workqueue", json!({"max_deliver": 2, "filter_subject": "s.a"}), 1, NOW, Cause::NeverTaken),
+        ("workqueue", json!({"max_deliver": 2, "filter_subject": "s.a"}), 0, START, Cause::CaughtUp),
+        ("workqueue", json!({"max_deliver": 1}), 0, START, Cause::NeverTaken),
+        ("workqueue", json!({"max_deliver": 1}), 0, NOW, Cause::CaughtUp),
+        ("limits", json!({"max_deliver": 2}), 1, START, Cause::CaughtUp),
+    ] {
+        let state = json!({
+            "num_redelivered": redelivered, "delivered": {"stream_seq": 10}, "ack_floor": {"last_active": last_ack},
+        });
+        let stream = ("abc", "$/config", json!({"retention": retention}));
+        let now = observed("abc", &[stream, ("a", "$c", state), ("a", "$c/config", config)]);
+        let (stream, info) = (&now.streams()[0].info, &now.streams()[0].consumers[0].info);
+        let cause = reasons(stream, info, Some(info), Timestamp::parse(NOW).unwrap())[0].cause;
+        assert_eq!(cause, expected, "{info:?}");
+        assert_eq!(cause.is_obstacle(), expected == Cause::NeverTaken);
+    }
+}
+
+#[test]
+fn only_a_nats_server_is_advised_to_reload_a_certificate() {
+    let command = |implementation: &str| {
+        let varz = json!({"tls_cert_not_after": NOW, "implementation": implementation});
+        let findings = diagnose(&observed("abc", &[("a", "/varz", varz)]), None).findings;
+        findings.into_iter().find(|finding| finding.rule == Rule::Certificate).unwrap().command
+    };
+    assert_eq!(command("nats-rs"), "nats-rs server check certs");
+    assert_eq!(command(""), "nats-rs server config reload --all");
+}
+
+#[test]
 fn keys_and_dead_letters_that_wait_are_found_while_the_consumer_advances() {
     let look = |floor: u64, key: &str, nats_rs: Value| {
         let state = json!({

@@ -90,7 +90,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         "the consumer loses messages"
     } else if has(Cause::FallsBehind) {
         "the consumer falls behind"
-    } else if has(Cause::Advancing) {
+    } else if has(Cause::Advancing) || has(Cause::NeverTaken) {
         "a part of the consumer's messages is stuck"
     } else {
         "the consumer does not advance"

@@ -149,7 +149,7 @@ catalogue! {
         "stream external delivery prefix {prefix} overlaps with stream subject {subject}",
         "Choose a delivery prefix that no subject of the stream matches.";
     InsufficientResources = 10023, 503, "JSInsufficientResourcesErr", "insufficient resources",
-        "The server has not enough memory or storage for the reservation.";
+        "The server is out of storage or memory. Delete data, or raise `max_file_store`, `max_memory_store` or its memory.";
     StreamInvalidExternalDeliverySubj = 10024, 400, "JSStreamInvalidExternalDeliverySubjErrF",
         "stream external delivery prefix {prefix} must not contain wildcards",
         "Give a literal subject as the delivery prefix.";

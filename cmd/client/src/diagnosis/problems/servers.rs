@@ -189,7 +189,7 @@ problems! {
     CERTIFICATE {
         title: "The certificate of a listener expires",
         rule: Certificate,
-        advice: "Replace its files, then reload.",
+        advice: "Replace its files. nats-rs loads them by itself, and nats-server needs a reload.",
         page: "guide/runbooks.md#certificates-expire",
     }
     /// The same for the chains of listeners, remotes and the resolver, and for each `ca_file`. An authority that expires
@@ -198,7 +198,7 @@ problems! {
     OTHER_CERTIFICATE {
         title: "An authority or another certificate expires",
         rule: Certificate,
-        advice: "New connections that depend on it fail from then on. Replace it in these files, then reload.",
+        advice: "New connections that depend on it fail from then on. Replace it in these files. The server loads them by itself, but those of resolver_tls only at a restart.",
         page: "guide/runbooks.md#certificates-expire",
     }
     /// A warning from 30 days before, and critical from 7 days.
