@@ -155,7 +155,7 @@ const fn state_of(cause: Cause) -> Option<&'static str> {
         Cause::LosesMessages => "loses msgs",
         Cause::LateAcks => "late acks",
         Cause::Terminates => "terminates",
-        Cause::GaveUp | Cause::StoredDeadLetters => "gave up",
+        Cause::GaveUp | Cause::NeverTaken | Cause::StoredDeadLetters => "gave up",
         Cause::NoQuorum
         | Cause::Paused
         | Cause::StartsLater
