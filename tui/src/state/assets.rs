@@ -164,7 +164,6 @@ const fn state_of(cause: Cause) -> Option<&'static str> {
         | Cause::MaxAckPending
         | Cause::DelayedNaks
         | Cause::NoSubscriber
-        | Cause::NeverTaken
         | Cause::AwaitingAcks
         | Cause::HeldBack
         | Cause::Advancing
