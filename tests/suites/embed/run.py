@@ -65,7 +65,7 @@ def output(directory: Path, *command: str) -> str:
 
 
 def manifest() -> str:
-    """Returns the manifest, with the lines of docs/topics/embedding.md and the dependencies of the tests, except tools."""
+    """Returns the manifest, with the lines of docs/topics/embedding.md and the tests' dependencies, except tools."""
     commit = output(ROOT, "git", "rev-parse", "HEAD")
     source = f'git = "{ROOT.as_uri()}", rev = "{commit}"'
     workspace = dict(re.findall(r"^([\w-]+) = (.*)$", (ROOT / "Cargo.toml").read_text(), re.MULTILINE))

@@ -63,7 +63,7 @@ def down_and_up(box: Sandbox) -> None:
 
 
 def move_state(box: Sandbox) -> None:
-    """The recipe of docs/topics/disks.md. A server that finds a file `level` beside its volume keeps its state there."""
+    """The recipe of docs/topics/disks.md. A server keeps its state beside its volume if a file `level` is there."""
     changes = {':/data"': ':/tmp/nats/jetstream"', '"/data"': '"/tmp/nats"', "read_only: true": "", **AS_ROOT}
     box.run("""
         podman run --name beside nats-rs sh -c 'mkdir -p /tmp/nats/nats-rs && echo 1 > /tmp/nats/nats-rs/level'

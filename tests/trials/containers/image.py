@@ -1,4 +1,4 @@
-"""Builds packaging/Dockerfile with Podman and without a registry, and checks what docs/topics/install.md says of the image."""
+"""Builds packaging/Dockerfile with Podman and no registry, and checks what docs/topics/install.md says of it."""
 
 import hashlib
 import os
