@@ -91,6 +91,8 @@ pub(crate) struct MatchCache {
     entries: Vec<Entry>,
     places: HashMap<Box<[u8]>, usize>,
     marks: Box<[[u16; MARKS_OF_SET]; MARK_SETS]>,
+    /// A pseudo-random number, whose highest bits choose the mark that a full set loses.
+    chance: u32,
     /// `None` where messages have been counted before, as on a route.
     counter: Option<FlowCounter>,
 }
@@ -103,6 +105,7 @@ impl MatchCache {
             entries: Vec::new(),
             places: HashMap::new(),
             marks: Box::new([[0; MARKS_OF_SET]; MARK_SETS]),
+            chance: 0,
             counter,
         }
     }
@@ -138,8 +141,14 @@ impl MatchCache {
         if marks.contains(&mark) {
             return true;
         }
-        marks.rotate_right(1);
-        marks[0] = mark;
+        if marks[MARKS_OF_SET - 1] == 0 {
+            marks.rotate_right(1);
+            marks[0] = mark;
+        } else {
+            // If the oldest mark went, five subjects of one set that take turns would each lose theirs just before they return.
+            self.chance = self.chance.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
+            marks[usize::from(self.chance.to_be_bytes()[0]) * MARKS_OF_SET / 256] = mark;
+        }
         false
     }
 
@@ -247,5 +256,16 @@ mod tests {
         assert!(new >= 198, "{new} are taken for new ones");
         let seen = subjects.iter().filter(|subject| cache.comes_again(subject.as_bytes())).count();
         assert!(seen >= 180, "{seen} are recognized");
+    }
+
+    #[test]
+    fn more_subjects_than_a_set_has_marks_get_their_entries_too() {
+        let mut cache = MatchCache::new(None);
+        // 500 subjects in 128 sets overfill many of them.
+        let mut without_entry: Vec<String> = (0..500).map(|number| format!("orders.{number}.new")).collect();
+        for _ in 0..30 {
+            without_entry.retain(|subject| !cache.comes_again(subject.as_bytes()));
+        }
+        assert!(without_entry.is_empty(), "{without_entry:?}");
     }
 }
