@@ -1,7 +1,6 @@
 //! Servers with routes between them.
 
-use std::net::{TcpListener, TcpStream};
-
+use crate::port::free_port;
 use crate::server::{Server, arguments_of};
 
 /// Three servers with routes between them.
@@ -15,7 +14,7 @@ pub struct Cluster {
 pub fn run_cluster(config: &str) -> Cluster {
     let routes = [(); 3].map(|()| format!("nats://127.0.0.1:{}", free_port()));
     let start = |(number, listen): (usize, &String)| {
-        let mut arguments = arguments_of(config, "-1");
+        let mut arguments = arguments_of(config, None);
         // On all interfaces, nats-server advertises no address if the machine only has the loopback interface.
         arguments.extend(["--addr", "127.0.0.1"].map(str::to_owned));
         let name = format!("node{}", number + 1);
@@ -25,18 +24,6 @@ pub fn run_cluster(config: &str) -> Cluster {
         Server::start(arguments)
     };
     Cluster { servers: routes.iter().enumerate().map(start).collect() }
-}
-
-/// Returns a port that only a server can take.
-///
-/// It is left in the state `TIME_WAIT`. For a minute, Linux then assigns it to no socket of the tests that run beside this one.
-fn free_port() -> u16 {
-    let listener = TcpListener::bind("127.0.0.1:0").expect("there is a free port");
-    let address = listener.local_addr().expect("a listener has an address");
-    let _client = TcpStream::connect(address).expect("it listens");
-    // The end that closes first enters `TIME_WAIT`.
-    drop(listener.accept().expect("the client has connected"));
-    address.port()
 }
 
 impl Cluster {

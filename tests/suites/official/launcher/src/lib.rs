@@ -4,6 +4,7 @@
 //! for its files and its log, and is killed when it is dropped. Failures panic: the caller is a test.
 
 mod cluster;
+mod port;
 mod server;
 
 pub use cluster::{Cluster, run_cluster};

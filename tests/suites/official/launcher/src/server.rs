@@ -7,6 +7,8 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 use std::{env, thread};
 
+use crate::port::free_port;
+
 /// How long a server may take to say where it listens.
 const START_MAX: Duration = Duration::from_secs(15);
 
@@ -40,7 +42,7 @@ pub fn run_server(config: &str) -> Server {
 
 /// Starts a server with a configuration file (none if the name is empty), on the given port or a free one.
 pub fn run_server_with_port(config: &str, port: Option<&str>) -> Server {
-    Server::start(arguments_of(config, port.unwrap_or("-1")))
+    Server::start(arguments_of(config, port))
 }
 
 /// Tells a server to send its clients away.
@@ -66,8 +68,6 @@ impl Server {
     /// Kills the server and starts it again, with the same files and on the same port.
     pub fn restart(&mut self) {
         self.kill();
-        let port = self.arguments.iter().position(|argument| argument == "--port").expect("every server has it");
-        self.arguments[port + 1] = self.client.port.to_string();
         self.child = spawn(&self.folder, &self.arguments);
         self.client = await_ports(&mut self.child, &self.folder);
     }
@@ -96,8 +96,9 @@ impl Drop for Server {
     }
 }
 
-pub(crate) fn arguments_of(config: &str, port: &str) -> Vec<String> {
-    let mut arguments = vec!["--port".to_owned(), port.to_owned()];
+pub(crate) fn arguments_of(config: &str, port: Option<&str>) -> Vec<String> {
+    let port = port.map_or_else(|| free_port().to_string(), str::to_owned);
+    let mut arguments = vec!["--port".to_owned(), port];
     if !config.is_empty() {
         arguments.extend(["--config".to_owned(), config.to_owned()]);
     }
