@@ -23,6 +23,7 @@ pub mod findings;
 pub mod global;
 pub mod graph;
 pub mod incomplete;
+pub mod input_lines;
 pub mod interrupt;
 pub mod invocation;
 pub mod live;
@@ -49,6 +50,12 @@ pub mod words;
 mod yaml_slips;
 
 pub use client::{AccountNames, local_file, quantity, shell};
+
+/// A command that moves many items.
+///
+/// The compiler generates the code of an `async fn` in the crate that polls it, and the program's own crate is optimised for size.
+/// A plain function that returns this has its code generated in the command's crate, which is optimised for speed.
+pub type Running<'a> = std::pin::Pin<Box<dyn Future<Output = Result<(), error::CommandError>> + 'a>>;
 
 /// Runs the one of several commands that was chosen: each variant is named with its function.
 ///

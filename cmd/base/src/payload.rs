@@ -4,9 +4,10 @@ use std::io::IsTerminal;
 
 use bytes::Bytes;
 use clap::ValueEnum;
-use tokio::io::{AsyncBufReadExt, AsyncReadExt, BufReader, Stdin};
+use tokio::io::AsyncReadExt;
 
 use crate::error::{CommandError, CommandErrorKind};
+use crate::input_lines::Lines;
 use crate::template::{Template, TemplateInput, TemplateSource};
 
 /// Each read of standard input goes through another thread. This is the capacity of a pipe.
@@ -52,17 +53,10 @@ pub enum Body {
 pub enum Bodies {
     /// The one given as argument.
     Argument(Option<Body>),
-    /// Standard input.
-    Stdin {
-        /// Where it is read.
-        reader: BufReader<Stdin>,
-        /// What ends a body.
-        send_on: SendOn,
-        /// Whether functions between double braces are replaced.
-        has_templates: bool,
-        /// Whether all was read.
-        is_over: bool,
-    },
+    /// All of standard input, as one.
+    Whole { has_templates: bool, is_over: bool },
+    /// Each line of standard input.
+    Lines { lines: Lines, has_templates: bool },
 }
 
 impl PayloadArgs {
@@ -74,18 +68,15 @@ impl PayloadArgs {
     /// Where the bodies come from.
     pub fn bodies(&self) -> Result<Bodies, CommandError> {
         let typed = std::io::stdin().is_terminal() && std::io::stdout().is_terminal();
+        let has_templates = self.has_templates();
         match &self.body {
-            Some(body) if !self.force_stdin => {
-                Ok(Bodies::Argument(Some(body_of(body.clone().into_bytes(), self.has_templates())?)))
-            }
+            Some(body) if !self.force_stdin => Ok(Bodies::Argument(Some(body_of(body.clone().into(), has_templates)?))),
             None if !self.force_stdin && std::io::stdin().is_terminal() && !typed => {
                 Ok(Bodies::Argument(Some(Body::Bytes(Bytes::new()))))
             }
-            Some(_) | None => Ok(Bodies::Stdin {
-                reader: BufReader::with_capacity(STDIN_BUFFER_LEN, tokio::io::stdin()),
-                send_on: self.send_on,
-                has_templates: self.has_templates(),
-                is_over: false,
+            Some(_) | None => Ok(match self.send_on {
+                SendOn::Eof => Bodies::Whole { has_templates, is_over: false },
+                SendOn::Newline => Bodies::Lines { lines: Lines::open(None)?, has_templates },
             }),
         }
     }
@@ -99,33 +90,26 @@ impl PayloadArgs {
 impl Bodies {
     /// Whether bodies come from standard input.
     pub fn is_stdin(&self) -> bool {
-        matches!(self, Self::Stdin { .. })
+        !matches!(self, Self::Argument(_))
     }
 
     /// The next body; at most `max` bytes long.
     pub async fn next(&mut self, max: usize) -> Result<Option<Body>, CommandError> {
         match self {
             Self::Argument(body) => Ok(body.take()),
-            Self::Stdin { is_over: true, .. } => Ok(None),
-            Self::Stdin { reader, send_on: SendOn::Eof, has_templates, is_over } => {
+            Self::Whole { is_over: true, .. } => Ok(None),
+            Self::Whole { has_templates, is_over } => {
                 *is_over = true;
-                let mut content = Vec::new();
-                reader.take(limit(max)).read_to_end(&mut content).await?;
+                let mut content = Vec::with_capacity(STDIN_BUFFER_LEN);
+                tokio::io::stdin().take(limit(max)).read_to_end(&mut content).await?;
                 check_size(content.len(), max)?;
-                Ok(Some(body_of(content, *has_templates)?))
+                Ok(Some(body_of(content.into(), *has_templates)?))
             }
-            Self::Stdin { reader, send_on: SendOn::Newline, has_templates, is_over } => {
-                let mut line = Vec::new();
-                let count = reader.take(limit(max).saturating_add(1)).read_until(b'\n', &mut line).await?;
-                if count == 0 {
-                    *is_over = true;
-                    return Ok(None);
-                }
-                if line.last() == Some(&b'\n') {
-                    line.pop();
-                    line.pop_if(|byte| *byte == b'\r');
-                }
-                check_size(line.len(), max)?;
+            Self::Lines { lines, has_templates } => {
+                let Some(mut line) = lines.next_within(limit(max).saturating_add(1)).await? else { return Ok(None) };
+                let len = line.strip_suffix(b"\r\n").or(line.strip_suffix(b"\n")).map_or(line.len(), <[u8]>::len);
+                line.truncate(len);
+                check_size(len, max)?;
                 Ok(Some(body_of(line, *has_templates)?))
             }
         }
@@ -151,12 +135,14 @@ pub fn template(text: &str) -> Result<Template, CommandError> {
 }
 
 /// Text is a template, other bytes are not.
-fn body_of(content: Vec<u8>, has_templates: bool) -> Result<Body, CommandError> {
-    match String::from_utf8(content) {
-        Ok(text) if has_templates && text.contains("{{") => Ok(Body::Template(template(&text)?)),
-        Ok(text) => Ok(Body::Bytes(Bytes::from(text))),
-        Err(error) => Ok(Body::Bytes(Bytes::from(error.into_bytes()))),
+fn body_of(content: Bytes, has_templates: bool) -> Result<Body, CommandError> {
+    if has_templates
+        && memchr::memchr_iter(b'{', &content).any(|place| content.get(place + 1) == Some(&b'{'))
+        && let Ok(text) = str::from_utf8(&content)
+    {
+        return Ok(Body::Template(template(text)?));
     }
+    Ok(Body::Bytes(content))
 }
 
 /// One byte more than allowed is read, which is how too much is noticed.

@@ -17,6 +17,11 @@ impl Progress {
         Self { bars: MultiProgress::with_draw_target(target) }
     }
 
+    /// Whether its bars can be seen. A hidden bar still takes time to make, and reads the clock at each step.
+    pub fn is_shown(&self) -> bool {
+        !self.bars.is_hidden()
+    }
+
     /// Adds a bar that counts up to a total.
     pub fn bar(&self, label: &str, total: u64) -> ProgressBar {
         let style =

@@ -1,7 +1,6 @@
 //! Lines of files with messages or entries, one JSON object each, as exports and the JetStream API write them.
 
-use bytes::Bytes;
-use client::{Headers, is_odd_block, stored_headers};
+use client::{HeaderMap, stored_headers};
 use data_encoding::BASE64;
 use serde_json::{Map, Value};
 
@@ -20,10 +19,7 @@ pub struct ApiMessage {
     /// The subject that it is stored under.
     pub subject: String,
     pub seq: u64,
-    /// Every header with its values.
-    pub headers: Headers,
-    /// Their bytes, if the text is only an approximation.
-    pub odd_block: Option<Bytes>,
+    pub headers: HeaderMap,
     pub body: Vec<u8>,
 }
 
@@ -90,12 +86,10 @@ impl RecordLine {
         if let Some(other) = self.fields.keys().find(|name| !FIELDS.contains(&name.as_str())) {
             return Err(format!("{other:?} does not belong to a message with \"hdrs\""));
         }
-        let block = bytes("hdrs")?;
         Ok(Some(ApiMessage {
             subject: self.fields.get("subject").and_then(Value::as_str).unwrap_or_default().to_owned(),
             seq: self.fields.get("seq").and_then(Value::as_u64).unwrap_or_default(),
-            headers: stored_headers(&block),
-            odd_block: is_odd_block(&block).then(|| block.into()),
+            headers: HeaderMap::from_block(bytes("hdrs")?),
             body: bytes("data")?,
         }))
     }

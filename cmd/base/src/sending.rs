@@ -5,13 +5,19 @@ use std::time::Duration;
 
 use client::{Fate, OrderedPublisher};
 
+use crate::output::if_ready;
+
 /// Input that takes longer has paused. Reading the next part of a file or a busy pipe takes less.
 const PAUSE_MIN: Duration = Duration::from_millis(5);
 
 /// Returns the next input, or `None` if it pauses. The caller then waits for its messages before it waits for the input.
 ///
 /// So a failure is reported at once. And a slow source has only one message under way, which can be sent again after an election.
-pub async fn unless_paused<T>(input: Pin<&mut impl Future<Output = T>>) -> Option<T> {
+pub async fn unless_paused<T>(mut input: Pin<&mut impl Future<Output = T>>) -> Option<T> {
+    // Most input has arrived already, and needs no timer.
+    if let Some(ready) = if_ready(input.as_mut()).await {
+        return Some(ready);
+    }
     tokio::time::timeout(PAUSE_MIN, input).await.ok()
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use client::{Headers, ReadMessage};
+use client::{Headers, ReadMessage, stored_headers};
 use clock::Timestamp;
 use data_encoding::BASE64;
 use serde::{Deserialize, Serialize};
@@ -44,14 +44,14 @@ pub struct StoredRecord {
 
 impl StoredRecord {
     pub fn of(stream: &str, message: impl Into<ReadMessage>) -> Self {
-        let ReadMessage { subject, seq, time, headers, odd_block, data, .. } = message.into();
+        let ReadMessage { subject, seq, time, headers, data, .. } = message.into();
         Self {
             stream: stream.to_owned(),
             seq,
             time: jetstream_api::time::time_text(time),
             subject,
-            headers,
-            headers_base64: odd_block.map(|block| BASE64.encode(&block)),
+            headers: stored_headers(headers.block()),
+            headers_base64: headers_base64(headers.block()),
             size: data.len(),
             encoded: BodyRecord::of(&data),
             body: data,
@@ -60,9 +60,9 @@ impl StoredRecord {
 
     /// The record of a line in the form of the API, whose stream and time are not read.
     pub(crate) fn of_api(message: ApiMessage) -> Self {
-        let ApiMessage { subject, seq, headers, odd_block, body } = message;
+        let ApiMessage { subject, seq, headers, body } = message;
         let time = Timestamp::default();
-        let message = ReadMessage { subject, seq, time, pending: 0, headers, odd_block, data: body.into() };
+        let message = ReadMessage { subject, seq, time, pending: 0, headers, data: body.into() };
         Self { time: String::new(), ..Self::of("", message) }
     }
 

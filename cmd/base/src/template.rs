@@ -82,10 +82,18 @@ impl Template {
         Self { parts: vec![Part::Text(text.to_owned())] }
     }
 
+    /// Returns the text of all messages, if it has no functions.
+    pub fn constant(&self) -> Option<&str> {
+        match self.parts.as_slice() {
+            [Part::Text(text)] => Some(text),
+            _ => None,
+        }
+    }
+
     /// Makes the text of one message.
     pub fn render(&self, input: TemplateInput<'_>, source: &mut TemplateSource) -> String {
-        if let [Part::Text(text)] = self.parts.as_slice() {
-            return text.clone();
+        if let Some(text) = self.constant() {
+            return text.to_owned();
         }
         self.parts.iter().map(|part| part.render(input, source)).collect()
     }

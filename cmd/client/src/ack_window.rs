@@ -85,7 +85,7 @@ impl AckWindow {
             self.answered.push_back(ack);
         }
         let connection = self.jetstream.connection();
-        let reply = format!("{}.{}", self.inbox, self.number);
+        let reply = [self.inbox.as_str(), ".", itoa::Buffer::new().format(self.number)].concat();
         let sent = Sent { subject: subject.to_owned(), len: payload.len(), connects: connection.wire().connects() };
         connection.publish(subject, Some(&reply), headers, payload).await?;
         self.unanswered_bytes += sent.len;

@@ -72,10 +72,8 @@ impl JetStream {
 
     /// Fails unless the server acts upon the headers of a message.
     pub(crate) async fn require_headers(&self, headers: Option<&HeaderMap>) -> Result<(), Error> {
-        match headers {
-            None => Ok(()),
-            Some(headers) => self.require(jetstream_api::message_features(|name| headers.get(name).is_some())).await,
-        }
+        let Some(headers) = headers.filter(|headers| !headers.is_empty()) else { return Ok(()) };
+        self.require(jetstream_api::message_features(|name| headers.get(name).is_some())).await
     }
 }
 

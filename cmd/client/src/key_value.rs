@@ -435,14 +435,15 @@ fn entry_value(entry: &KeyValueEntry) -> Bytes {
 
 fn entry_of(prefix: &str, message: ReadMessage) -> Option<KeyValueEntry> {
     let key = message.subject.strip_prefix(prefix).filter(|key| !key.is_empty())?.to_owned();
-    let operation = Operation::from_headers(message.header(OPERATION_HEADER), message.header(MARKER_REASON));
+    let operation =
+        Operation::from_headers(message.header(OPERATION_HEADER).as_deref(), message.header(MARKER_REASON).as_deref());
     Some(KeyValueEntry {
         key,
         revision: message.seq,
         created: message.time,
         delta: message.pending,
         operation,
-        ttl: message.header(TTL).map(str::to_owned),
+        ttl: message.header(TTL).map(String::from),
         value: message.data,
     })
 }

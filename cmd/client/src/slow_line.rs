@@ -6,6 +6,7 @@
 use std::pin::pin;
 use std::time::Duration;
 
+use futures_util::future::poll_immediate;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::connection::Connection;
@@ -26,9 +27,13 @@ impl Connection {
         sent_bytes: usize,
         response: impl Future<Output = T>,
     ) -> Option<T> {
+        let mut response = pin!(response);
+        // In a burst, most responses have arrived already, and need no timer.
+        if let Some(response) = poll_immediate(&mut response).await {
+            return Some(response);
+        }
         let mut received = self.wire().received_bytes();
         let connects = self.wire().connects();
-        let mut response = pin!(response);
         for span in [FIRST_WAIT, limit] {
             if let Ok(response) = timeout(span, &mut response).await {
                 return Some(response);

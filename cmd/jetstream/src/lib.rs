@@ -10,7 +10,6 @@ pub mod consumer;
 pub mod counter;
 pub mod errors;
 mod flag_table;
-mod input_lines;
 pub mod kv;
 mod leaders;
 mod message_hash;

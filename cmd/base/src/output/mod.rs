@@ -50,6 +50,9 @@ pub enum ColorChoice {
 /// The capacity of a pipe.
 const BUFFER_LEN: usize = 64 * 1024;
 
+/// Room for the JSON of most records, so that it is allocated once.
+const JSON_LEN: usize = 512;
+
 /// Clears a terminal and goes to its corner.
 const CLEAR_SCREEN: &str = "\u{1b}[H\u{1b}[2J";
 
@@ -165,9 +168,7 @@ impl Output {
     pub fn show_names<T: AsRef<str> + Serialize>(&mut self, names: &[T]) -> io::Result<()> {
         match self.format {
             // Scripts read these, so a name stays as it is unless it would become two.
-            OutputFormat::Table => {
-                names.iter().try_for_each(|name| self.text(&(name.as_ref().replace('\n', "\\n") + "\n")))
-            }
+            OutputFormat::Table => names.iter().try_for_each(|name| self.line(&name.as_ref().replace('\n', "\\n"))),
             OutputFormat::Json | OutputFormat::Yaml | OutputFormat::Jsonl => {
                 // Without names, there is no list there either.
                 self.show_list_as(names, |_| Vec::new(), || (!names.is_empty()).then_some(names))
@@ -179,7 +180,7 @@ impl Output {
     ///
     /// JSON gets an array that [`Output::finish`] closes, YAML a sequence, JSON lines one line.
     pub fn record<T: Serialize>(&mut self, item: &T, text: impl FnOnce(Style) -> String) -> io::Result<()> {
-        if self.is_table() { self.text(&text(self.style)) } else { self.json_record(&serde_json::to_string(item)?) }
+        if self.is_table() { self.text(&text(self.style)) } else { self.json_record(&to_json(item)?) }
     }
 
     fn json_record(&mut self, json: &str) -> io::Result<()> {
@@ -209,6 +210,11 @@ impl Output {
         } else {
             self.out.write_all(text.as_bytes())
         }
+    }
+
+    fn line(&mut self, text: &str) -> io::Result<()> {
+        self.text(text)?;
+        self.out.write_all(b"\n")
     }
 
     /// Makes room for tables that are drawn again and again, where people watch them on a terminal that can be cleared.
@@ -262,13 +268,13 @@ impl Output {
 
     /// All formats start from one line of JSON, so that the program contains the code that writes a type only once.
     fn document(&mut self, value: &impl Serialize) -> io::Result<()> {
-        self.json_document(&serde_json::to_string(value)?)
+        self.json_document(&to_json(value)?)
     }
 
     fn json_document(&mut self, json: &str) -> io::Result<()> {
         match self.format {
             OutputFormat::Yaml => self.text(&yaml::from_json(json).map_err(io::Error::other)?),
-            OutputFormat::Jsonl => self.text(&format!("{json}\n")),
+            OutputFormat::Jsonl => self.line(json),
             OutputFormat::Json | OutputFormat::Table => self.text(&(go_json::indent(json, "  ") + "\n")),
         }
     }
@@ -280,6 +286,13 @@ pub(crate) async fn if_ready<T>(mut future: Pin<&mut impl Future<Output = T>>) -
         Poll::Ready(ready) => Some(ready),
         Poll::Pending => None,
     }
+}
+
+/// A value as one line of JSON, without a line break.
+pub fn to_json(value: &impl Serialize) -> io::Result<String> {
+    let mut json = Vec::with_capacity(JSON_LEN);
+    serde_json::to_writer(&mut json, value)?;
+    String::from_utf8(json).map_err(io::Error::other)
 }
 
 /// A value as a YAML document.
@@ -298,7 +311,9 @@ pub fn harmless(text: &str, style: Style) -> String {
 /// For what people read in any case, since pipes often end at a terminal, too.
 pub fn escaped(text: &str) -> String {
     let is_harmful = |c: char| human_input::is_unprintable(c) && !matches!(c, '\n' | '\t');
-    if !text.contains(is_harmful) {
+    // Without an early exit, the compiler compares many bytes at once.
+    let is_plain = text.bytes().fold(true, |is_plain, byte| is_plain & matches!(byte, b' '..=b'~' | b'\n'));
+    if is_plain || !text.contains(is_harmful) {
         return text.to_owned();
     }
     let shown = |c: char| if is_harmful(c) { format!("\\u{:04x}", u32::from(c)) } else { c.to_string() };

@@ -22,6 +22,8 @@ use crate::second_stream::SecondStream;
 
 /// Chunks that are on their way at once.
 const CHUNKS_IN_FLIGHT: usize = 16;
+/// The buffer for the first chunk begins with this length.
+const FIRST_READ_LEN: usize = 8 << 10;
 /// Characters of an id of chunks, as in the official clients.
 const ID_LEN: usize = 22;
 
@@ -151,7 +153,8 @@ impl ObjectStore {
         let subject = chunk_subject(&self.name, &info.nuid);
         let mut digest = Sha256::new();
         loop {
-            let mut chunk = Vec::new();
+            // Most objects are small, or have many full chunks.
+            let mut chunk = Vec::with_capacity(if info.chunks == 0 { FIRST_READ_LEN } else { chunk_len as usize });
             let read = (&mut *from).take(chunk_len).read_to_end(&mut chunk).await;
             let len = read.map_err(|source| Error::Input { source })?;
             if len == 0 {
@@ -164,6 +167,9 @@ impl ObjectStore {
                 earlier.ack?;
             }
             progress(len as u64);
+            if (len as u64) < chunk_len {
+                break;
+            }
         }
         window.finish().await?;
         info.digest = digest_text(&digest.finalize());

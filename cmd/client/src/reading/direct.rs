@@ -10,10 +10,10 @@ use jetstream_api::request::MsgGetRequest;
 use jetstream_api::{StreamConfig, json};
 use protocol::HeaderBlock;
 
-use super::{ReadMessage, stored_headers};
+use super::ReadMessage;
 use crate::error::Error;
 use crate::features::BATCH_GET;
-use crate::headers::is_odd_block;
+use crate::headers::HeaderMap;
 use crate::jetstream::{JetStream, stream_name};
 use crate::message::{Message, StatusCode};
 
@@ -116,15 +116,13 @@ fn direct_message(stream: &str, answer: Message, appended: &[&str]) -> Result<Re
         let description = "the response lacks the subject, sequence or time of the message".to_owned();
         return Err(Error::DirectRefused { stream: stream.to_owned(), description });
     };
-    let block = without_appended(answer.header_block(), appended);
-    let headers = stored_headers(&block);
-    let odd_block = is_odd_block(&block).then_some(block);
+    let headers = HeaderMap::from_block(without_appended(answer.header_block(), appended));
     let pending = value(NUM_PENDING).and_then(|count| count.parse().ok()).unwrap_or(0);
-    Ok(ReadMessage { subject: subject.into_owned(), seq, time, pending, headers, odd_block, data: answer.payload })
+    Ok(ReadMessage { subject: subject.into_owned(), seq, time, pending, headers, data: answer.payload })
 }
 
 /// Removes the last line with each of the names from a header block.
-fn without_appended(block: &[u8], appended: &[&str]) -> Bytes {
+fn without_appended(block: &[u8], appended: &[&str]) -> Vec<u8> {
     let mut lines: Vec<&[u8]> = block.split_inclusive(|byte| *byte == b'\n').collect();
     for name in appended {
         let is_named = |line: &&[u8]| line.strip_prefix(name.as_bytes()).is_some_and(|rest| rest.starts_with(b":"));
@@ -132,5 +130,5 @@ fn without_appended(block: &[u8], appended: &[&str]) -> Bytes {
             lines.remove(at);
         }
     }
-    lines.concat().into()
+    lines.concat()
 }

@@ -1,7 +1,6 @@
 //! [`StreamReader`]: the messages of a stream in their order, without taking any from its consumers.
 //!
-//! It reads by a [`ReadMethod`], and each gives the same [`ReadMessage`]. Headers are text there, sorted by name. What needs
-//! their order uses [`JetStream::message`], a snapshot, or a [`crate::wire::Wire`].
+//! It reads by a [`ReadMethod`], and each gives the same [`ReadMessage`].
 
 mod continuity;
 mod direct;
@@ -9,6 +8,7 @@ mod gets;
 mod ordered;
 mod scan;
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
@@ -21,7 +21,7 @@ use self::gets::GetReader;
 use self::ordered::OrderedReader;
 pub use self::scan::{Scan, removed_count, replaces_by_subject, stored_subjects};
 use crate::error::Error;
-use crate::headers::{HeaderMap, is_odd_block};
+use crate::headers::HeaderMap;
 use crate::jetstream::JetStream;
 
 /// How messages are requested.
@@ -136,24 +136,21 @@ pub struct ReadMessage {
     pub time: Timestamp,
     /// How many matching messages were behind it; 0 if the server has not told.
     pub pending: u64,
-    pub headers: Headers,
-    /// The stored bytes of the headers, if the text is only [an approximation](is_odd_block).
-    pub odd_block: Option<Bytes>,
+    pub headers: HeaderMap,
     pub data: Bytes,
 }
 
 impl ReadMessage {
-    /// Returns the first value of a header.
-    pub fn header(&self, name: &str) -> Option<&str> {
-        self.headers.get(name)?.first().map(String::as_str)
+    /// Returns the first value of a header, as [`stored_headers`] has it.
+    pub fn header(&self, name: &str) -> Option<Cow<'_, str>> {
+        HeaderBlock::new(self.headers.block()).get(name).map(String::from_utf8_lossy)
     }
 }
 
 impl From<StoredMessage> for ReadMessage {
     fn from(message: StoredMessage) -> Self {
         let StoredMessage { subject, seq, headers, data, time } = message;
-        let odd_block = is_odd_block(&headers).then(|| Bytes::copy_from_slice(&headers));
-        Self { subject, seq, time, pending: 0, headers: stored_headers(&headers), odd_block, data: data.into() }
+        Self { subject, seq, time, pending: 0, headers: HeaderMap::from_block(headers), data: data.into() }
     }
 }
 

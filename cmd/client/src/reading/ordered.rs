@@ -17,9 +17,8 @@ use jetstream_api::{AckPolicy, ConsumerConfig, ConsumerInfo, ErrorCode, Nanos, S
 
 use super::continuity::{across_outage, same_stream};
 use super::gets::GetReader;
-use super::{ReadMessage, ReadMethod, ReadOptions, ReadStart, stored_headers};
+use super::{ReadMessage, ReadMethod, ReadOptions, ReadStart};
 use crate::error::Error;
-use crate::headers::{HeaderMap, is_odd_block};
 use crate::jetstream::JetStream;
 use crate::message::{Message, StatusCode};
 use crate::subscriber::Subscriber;
@@ -139,13 +138,11 @@ impl OrderedReader {
         if !self.has_old_revisions_ahead() {
             self.options.start = ReadStart::Sequence(self.stream_seq.saturating_add(1));
         }
-        let block = message.headers.as_ref().map(HeaderMap::block);
         Ok(Some(ReadMessage {
             seq: place.stream_seq,
             time: Timestamp::from_nanos(place.timestamp_ns),
             pending: place.pending,
-            headers: block.map(stored_headers).unwrap_or_default(),
-            odd_block: block.filter(|block| is_odd_block(block)).map(Bytes::copy_from_slice),
+            headers: message.headers.unwrap_or_default(),
             subject: message.subject,
             data: message.payload,
         }))

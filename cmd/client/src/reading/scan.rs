@@ -7,8 +7,9 @@
 //! A subject that is written faster than the reader advances stays ahead of it forever. After a few passes, the scan therefore
 //! requests the last message of each missing subject. It keeps subjects in memory, but no payloads.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::BTreeSet;
 
+use hashbrown::HashSet;
 use jetstream_api::object_store::bucket_of_stream;
 use jetstream_api::request::MsgGetRequest;
 use jetstream_api::{StreamConfig, StreamInfo, StreamState};

@@ -14,7 +14,7 @@ mod target;
 mod together;
 
 use clap::Subcommand;
-use cmd_base::error::CommandError;
+use cmd_base::Running;
 use cmd_base::invocation::Invocation;
 pub use cmd_store::backup::installation::manifest_paths;
 
@@ -42,11 +42,13 @@ pub enum Command {
 ///
 /// # Errors
 /// As the command says.
-pub async fn run(command: Command, invocation: &mut Invocation) -> Result<(), CommandError> {
-    match command {
-        Command::Create(args) => create::create(&args, invocation).await,
-        Command::Restore(args) => restore(&args, invocation).await,
-        Command::Compare(args) => installation::compare(&args, invocation).await,
-        Command::Offline(command) => cmd_store::backup::run(command, invocation),
-    }
+pub fn run(command: Command, invocation: &mut Invocation) -> Running<'_> {
+    Box::pin(async move {
+        match command {
+            Command::Create(args) => create::create(&args, invocation).await,
+            Command::Restore(args) => restore(&args, invocation).await,
+            Command::Compare(args) => installation::compare(&args, invocation).await,
+            Command::Offline(command) => cmd_store::backup::run(command, invocation),
+        }
+    })
 }

@@ -26,9 +26,8 @@ mod unpin;
 mod why;
 
 use clap::Subcommand;
-use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::run_chosen;
+use cmd_base::{Running, run_chosen};
 
 /// Consumer subcommands.
 #[derive(Debug, Subcommand)]
@@ -85,11 +84,13 @@ pub enum Command {
 }
 
 /// Runs one of them.
-pub async fn run(command: Command, invocation: &mut Invocation) -> Result<(), CommandError> {
-    run_chosen!(command, invocation, {
-        Add => add::run, Edit => edit::run, Copy => copy::run, Ls => ls::run, Report => report::run,
-        Find => find::run, Info => info::run, Rm => rm::run, Next => next::run, Sub => sub::run, Graph => graph::run,
-        Lag => lag::run, Pause => pause::run, Resume => resume::run, Unpin => unpin::run, Cluster => cluster::run,
-        Reset => reset::run, Why => why::run, Pending => pending::run, Clients => clients::run,
+pub fn run(command: Command, invocation: &mut Invocation) -> Running<'_> {
+    Box::pin(async move {
+        run_chosen!(command, invocation, {
+            Add => add::run, Edit => edit::run, Copy => copy::run, Ls => ls::run, Report => report::run,
+            Find => find::run, Info => info::run, Rm => rm::run, Next => next::run, Sub => sub::run, Graph => graph::run,
+            Lag => lag::run, Pause => pause::run, Resume => resume::run, Unpin => unpin::run, Cluster => cluster::run,
+            Reset => reset::run, Why => why::run, Pending => pending::run, Clients => clients::run,
+        })
     })
 }

@@ -45,14 +45,14 @@ impl Counter {
             let text = format!("the last message of {} is not a counter: {error}", message.subject);
             CommandError::message(CommandErrorKind::Failed, text)
         })?;
-        let sources = message.header(COUNTER_SOURCES).and_then(|text| serde_json::from_str::<Value>(text).ok());
+        let sources = message.header(COUNTER_SOURCES).and_then(|text| serde_json::from_str::<Value>(&text).ok());
         Ok(Self {
             subject: message.subject.clone(),
             value: value.val,
             stream: stream.to_owned(),
             seq: message.seq,
             time: message.time.to_string(),
-            increment: message.header(INCREMENT).map(str::to_owned),
+            increment: message.header(INCREMENT).map(String::from),
             sources: sources.map(|value| sources_of(&value)).unwrap_or_default(),
         })
     }

@@ -74,12 +74,12 @@ impl EntryRecord {
         let line = RecordLine::read(line)?;
         match line.api_message()? {
             Some(message) => entry_of_message(message),
-            None => line.record::<Self>(FIELDS)?.to_entry(),
+            None => line.record::<Self>(FIELDS)?.into_entry(),
         }
     }
 
     /// The entry that a record holds.
-    pub(super) fn to_entry(&self) -> Result<KeyValueEntry, String> {
+    fn into_entry(self) -> Result<KeyValueEntry, String> {
         let wrong = |what: &str| format!("the entry of the key {:?} {what}", self.key);
         if self.key.is_empty() {
             return Err("the key is missing".to_owned());
@@ -90,8 +90,8 @@ impl EntryRecord {
             "PURGE" => Operation::Purge,
             other => return Err(wrong(&format!("has an unknown operation {other:?}"))),
         };
-        let value = match (&self.value, &self.value_base64) {
-            (Some(text), None) => text.clone().into_bytes(),
+        let value = match (self.value, self.value_base64) {
+            (Some(text), None) => text.into_bytes(),
             (None, Some(encoded)) => {
                 BASE64.decode(encoded.as_bytes()).map_err(|_| wrong("has a value that is not valid base64"))?
             }
@@ -100,13 +100,13 @@ impl EntryRecord {
             (Some(_), Some(_)) => return Err(wrong("has both value and value_base64")),
         };
         Ok(KeyValueEntry {
-            key: self.key.clone(),
+            key: self.key,
             value: Bytes::from(value),
             revision: self.revision,
             created: Timestamp::parse(&self.created).unwrap_or_default(),
             delta: 0,
             operation,
-            ttl: self.ttl.clone(),
+            ttl: self.ttl,
         })
     }
 
@@ -142,7 +142,8 @@ impl EntryRecord {
 fn entry_of_message(message: ApiMessage) -> Result<KeyValueEntry, String> {
     let key = message.subject.strip_prefix("$KV.").and_then(|rest| rest.split_once('.')).map(|(_, key)| key);
     let key = key.ok_or_else(|| format!("{:?} is not the subject of an entry", message.subject))?;
-    let header = |name: &str| message.headers.get(name).and_then(|values| values.first()).map(String::as_str);
+    let headers = client::stored_headers(message.headers.block());
+    let header = |name: &str| headers.get(name).and_then(|values| values.first()).map(String::as_str);
     Ok(KeyValueEntry {
         key: key.to_owned(),
         value: Bytes::from(message.body),
@@ -175,7 +176,7 @@ impl View for EntryRecord {
 }
 
 /// What an entry does to its key, as the official tool says it.
-pub(super) fn operation_word(operation: Operation) -> &'static str {
+fn operation_word(operation: Operation) -> &'static str {
     match operation {
         Operation::Put => "PUT",
         Operation::Delete => "DELETE",

@@ -7,6 +7,7 @@ use client::{KeyValue, KeyValueScope};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::local_file::{Access, LocalFile};
+use cmd_base::output::to_json;
 use jetstream_api::key_value::Operation;
 
 use super::entry::EntryRecord;
@@ -44,7 +45,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         if entry.operation != Operation::Put && !args.history {
             continue;
         }
-        let mut line = serde_json::to_vec(&EntryRecord::of(&args.bucket, &entry)).map_err(std::io::Error::other)?;
+        let mut line = to_json(&EntryRecord::of(&args.bucket, &entry))?.into_bytes();
         line.push(b'\n');
         match file.as_mut().zip(args.file.as_ref()) {
             Some((file, path)) => file.write_all(&line).map_err(|error| CommandError::unwritable(path, &error))?,

@@ -1,18 +1,18 @@
 //! `nats-rs kv import`.
 
-use std::collections::HashMap;
 use std::path::PathBuf;
 
 use client::KeyValue;
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::input_lines::Lines;
 use cmd_base::invocation::Invocation;
+use hashbrown::HashMap;
 
 use super::entry::EntryRecord;
 use super::key_state::{KeyState, key_states};
+use super::spool::EntrySpool;
 use super::writer::{Condition, KeyWriter};
-use crate::input_lines::Lines;
-use crate::spool::Spool;
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -54,8 +54,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     if (over == 0 && !args.guard.is_dry()) || args.guard.allows(invocation, &question).await? {
         let mut writer = KeyWriter::open(&bucket).await?;
         let writing = async {
-            for record in entries.into_records()? {
-                let entry = record?.to_entry().map_err(std::io::Error::other)?;
+            for entry in entries.into_entries()? {
+                let entry = entry?;
                 if !keys.contains_key(&entry.key) {
                     continue;
                 }
@@ -93,9 +93,9 @@ fn counted_entries(count: u64) -> String {
 }
 
 /// Reads and checks the whole input, so that a mistake in it changes nothing.
-async fn read_entries(args: &Args) -> Result<(Spool<EntryRecord>, HashMap<String, ImportedKey>), CommandError> {
+async fn read_entries(args: &Args) -> Result<(EntrySpool, HashMap<String, ImportedKey>), CommandError> {
     let mut lines = Lines::open(args.file.as_deref())?;
-    let mut entries = Spool::new();
+    let mut entries = EntrySpool::new();
     let mut keys = HashMap::new();
     let mut number = 0_u64;
     while let Some(line) = lines.next().await? {
@@ -107,7 +107,7 @@ async fn read_entries(args: &Args) -> Result<(Spool<EntryRecord>, HashMap<String
             let text = format!("line {number} is not an exported entry: {problem}");
             CommandError::message(CommandErrorKind::Failed, text).hint("create such a file with 'nats-rs kv export'")
         })?;
-        entries.push(&EntryRecord::of("", &entry))?;
+        entries.push(&entry.key, entry.operation, entry.ttl.as_deref(), &entry.value)?;
         let last = KeyState::of(&entry);
         let key = keys.entry(entry.key).or_insert(ImportedKey { entries: 0, last, has_any_value: false });
         key.entries += 1;

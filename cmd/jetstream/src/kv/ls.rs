@@ -66,16 +66,25 @@ async fn keys(args: &Args, name: &str, invocation: &mut Invocation) -> Result<()
     let bucket = KeyValue::open(&jetstream, name).await?;
     let filters: Vec<String> = args.key.iter().filter(|key| !key.is_empty()).cloned().collect();
     let has_values = args.verbose && args.display_value;
-    let entries = bucket.entries(&filters, KeyValueScope::Last, !has_values).await?;
-    let present = entries.into_iter().filter(|entry| entry.operation == Operation::Put);
-    if !args.verbose && (args.names || invocation.output.is_table()) {
-        let names: Vec<String> = present.map(|entry| entry.key).collect();
+    let is_names_only = !args.verbose && (args.names || invocation.output.is_table());
+    let mut names = Vec::new();
+    let mut records = Vec::new();
+    // Entries are not collected, since each holds on to the buffer that it was received in.
+    let mut entries = bucket.watch(&filters, KeyValueScope::Last, !has_values).await?;
+    while let Some(entry) = entries.next_present().await? {
+        match entry.operation {
+            Operation::Put if is_names_only => names.push(entry.key),
+            Operation::Put => records.push(EntryRecord::of(name, &entry)),
+            Operation::Delete | Operation::Purge => {}
+        }
+    }
+    entries.close().await;
+    if is_names_only {
         if names.is_empty() && !args.names {
             invocation.remark("No keys found in bucket");
         }
         return Ok(invocation.output.show_names(&names)?);
     }
-    let records: Vec<EntryRecord> = present.map(|entry| EntryRecord::of(name, &entry)).collect();
     if has_values {
         return Ok(invocation.output.show_list(&records, |records| value_blocks(name, records))?);
     }

@@ -19,6 +19,7 @@ mod purge;
 mod put;
 mod revert;
 mod settings;
+mod spool;
 mod sync;
 mod ttl;
 mod update;
@@ -27,9 +28,8 @@ mod watch;
 mod writer;
 
 use clap::Subcommand;
-use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::run_chosen;
+use cmd_base::{Running, run_chosen};
 
 /// Key-value subcommands.
 #[derive(Debug, Subcommand)]
@@ -95,11 +95,13 @@ pub enum Command {
 }
 
 /// Runs one of them.
-pub async fn run(command: Command, invocation: &mut Invocation) -> Result<(), CommandError> {
-    run_chosen!(command, invocation, {
-        Add => add::run, Edit => edit::run, Put => put::run, Get => get::run, Create => create::run,
-        Update => update::run, Del => del::run, Purge => purge::run, History => history::run, Revert => revert::run,
-        Info => info::run, Watch => watch::run, Ls => ls::run, Compact => compact::run, Export => export::run,
-        Import => import::run, Diff => diff::run, Sync => sync::run,
+pub fn run(command: Command, invocation: &mut Invocation) -> Running<'_> {
+    Box::pin(async move {
+        run_chosen!(command, invocation, {
+            Add => add::run, Edit => edit::run, Put => put::run, Get => get::run, Create => create::run,
+            Update => update::run, Del => del::run, Purge => purge::run, History => history::run, Revert => revert::run,
+            Info => info::run, Watch => watch::run, Ls => ls::run, Compact => compact::run, Export => export::run,
+            Import => import::run, Diff => diff::run, Sync => sync::run,
+        })
     })
 }

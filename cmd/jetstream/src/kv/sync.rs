@@ -11,10 +11,9 @@ use cmd_base::shell;
 use jetstream_api::headers::{MessageTtl, parse_ttl};
 use jetstream_api::key_value::Operation;
 
-use super::entry::{EntryRecord, operation_word};
 use super::key_state::{KeyState, key_states};
+use super::spool::EntrySpool;
 use super::writer::{Condition, KeyWriter};
-use crate::spool::Spool;
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -34,7 +33,7 @@ pub struct Args {
 }
 
 struct Plan {
-    writes: Spool<EntryRecord>,
+    writes: EntrySpool,
     /// The last entries of the destination that the writes follow.
     replaced: BTreeMap<String, KeyState>,
     added: u64,
@@ -65,7 +64,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
 async fn plan(from: &KeyValue, to: &KeyValue, is_pruning: bool) -> Result<Plan, CommandError> {
     // The destination is read first, so that a key that is written to both buckets meanwhile is not taken for an extra one.
     let mut present = key_states(to).await?;
-    let mut plan = Plan { writes: Spool::new(), replaced: BTreeMap::new(), added: 0, changed: 0, deleted: 0 };
+    let mut plan = Plan { writes: EntrySpool::new(), replaced: BTreeMap::new(), added: 0, changed: 0, deleted: 0 };
     let mut prolonged = 0;
     let mut entries = from.watch(&[], KeyValueScope::Last, false).await?;
     while let Some(mut entry) = entries.next_present().await? {
@@ -82,7 +81,7 @@ async fn plan(from: &KeyValue, to: &KeyValue, is_pruning: bool) -> Result<Plan, 
             Some(old) if old.digest != wanted.digest || has_other_ttl(old) => plan.changed += 1,
             Some(_) => continue,
         }
-        plan.writes.push(&EntryRecord::of("", &entry))?;
+        plan.writes.push(&entry.key, entry.operation, entry.ttl.as_deref(), &entry.value)?;
         if let Some(old) = old {
             plan.replaced.insert(entry.key, old);
         }
@@ -94,8 +93,7 @@ async fn plan(from: &KeyValue, to: &KeyValue, is_pruning: bool) -> Result<Plan, 
     }
     if is_pruning {
         for (key, old) in present.into_iter().filter(|(_, old)| old.has_value()) {
-            let operation = operation_word(Operation::Delete).to_owned();
-            plan.writes.push(&EntryRecord { key: key.clone(), operation, ..EntryRecord::default() })?;
+            plan.writes.push(&key, Operation::Delete, None, b"")?;
             plan.replaced.insert(key, old);
             plan.deleted += 1;
         }
@@ -132,15 +130,11 @@ fn copied_ttl(entry: &KeyValueEntry, from: &KeyValue, to: &KeyValue) -> Result<O
     Err(CommandError::message(CommandErrorKind::Refused, text).hint_command("allow TTLs in the destination", edit))
 }
 
-async fn write(
-    to: &KeyValue,
-    writes: Spool<EntryRecord>,
-    replaced: &BTreeMap<String, KeyState>,
-) -> Result<(), CommandError> {
+async fn write(to: &KeyValue, writes: EntrySpool, replaced: &BTreeMap<String, KeyState>) -> Result<(), CommandError> {
     let mut writer = KeyWriter::open(to).await?;
     let writing = async {
-        for record in writes.into_records()? {
-            let entry = record?.to_entry().map_err(std::io::Error::other)?;
+        for entry in writes.into_entries()? {
+            let entry = entry?;
             let condition = Condition::Unchanged(replaced.get(&entry.key).copied());
             writer.write(entry, condition).await?;
         }

@@ -1,11 +1,10 @@
 //! [`KeyWriter`]: stores many entries in a bucket, in their order.
 
-use std::collections::HashMap;
-
 use client::{Confirmation, KeyValue, KeyValueEntry, OrderedPublisher, Unconfirmed};
 use cmd_base::error::CommandError;
 use cmd_base::quantity::listed;
 use cmd_base::sending::failure_hints;
+use hashbrown::HashMap;
 
 use super::key_state::KeyState;
 

@@ -16,9 +16,8 @@ mod verify;
 mod watch;
 
 use clap::Subcommand;
-use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::run_chosen;
+use cmd_base::{Running, run_chosen};
 
 pub use self::put::ProgressFlags;
 
@@ -78,10 +77,12 @@ pub enum Command {
 }
 
 /// Runs one of them.
-pub async fn run(command: Command, invocation: &mut Invocation) -> Result<(), CommandError> {
-    run_chosen!(command, invocation, {
-        Add => add::run, Edit => edit::run, Put => put::run, Get => get::run, Del => del::run, Info => info::run,
-        Ls => ls::run, Seal => seal::run, Watch => watch::run, Verify => verify::run, Sync => sync::run,
-        Export => export::run, Import => import::run,
+pub fn run(command: Command, invocation: &mut Invocation) -> Running<'_> {
+    Box::pin(async move {
+        run_chosen!(command, invocation, {
+            Add => add::run, Edit => edit::run, Put => put::run, Get => get::run, Del => del::run, Info => info::run,
+            Ls => ls::run, Seal => seal::run, Watch => watch::run, Verify => verify::run, Sync => sync::run,
+            Export => export::run, Import => import::run,
+        })
     })
 }

@@ -108,8 +108,8 @@ async fn upload_from(
     invocation: &Invocation,
 ) -> Result<UploadedObject, client::Error> {
     let progress = invocation.progress(is_wanted);
-    let bar = progress.byte_bar("put", len);
-    let uploaded = store.upload(object, from, |bytes| bar.inc(bytes)).await;
+    let bar = progress.is_shown().then(|| progress.byte_bar("put", len));
+    let uploaded = store.upload(object, from, |bytes| bar.iter().for_each(|bar| bar.inc(bytes))).await;
     progress.clear();
     uploaded
 }

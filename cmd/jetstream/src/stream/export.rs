@@ -7,6 +7,7 @@ use clock::Timestamp;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::incomplete;
 use cmd_base::invocation::Invocation;
+use cmd_base::output::to_json;
 use cmd_base::progress::Progress;
 use cmd_base::quantity::counted;
 use cmd_base::stored_message::StoredRecord;
@@ -77,7 +78,7 @@ async fn export(
     while count_max.is_none_or(|most| count < most) {
         let Some(record) = reading.next().await? else { break };
         let resume_after = Some(reading.position()).filter(|position| *position < record.seq);
-        let mut line = serde_json::to_vec(&ExportLine { record, resume_after }).map_err(std::io::Error::other)?;
+        let mut line = to_json(&ExportLine { record, resume_after })?.into_bytes();
         line.push(b'\n');
         write(&line)?;
         count += 1;

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use client::{Confirmation, Fate, HeaderMap, JetStream, OrderedPublisher, Outgoing, SecondStream, Unconfirmed};
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::input_lines::Lines;
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity::counted;
 use cmd_base::record_line::stored_record;
@@ -17,8 +18,6 @@ use jetstream_api::headers::{
     BATCH_PREFIX, EXPECTED_PREFIX, MSG_ID, SCHEDULE_NEXT, SCHEDULE_NEXT_PURGE, SCHEDULER, STREAM_SOURCE,
 };
 use subject::overlap::filters_overlap;
-
-use crate::input_lines::Lines;
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]

@@ -37,9 +37,8 @@ mod view;
 mod wait;
 
 use clap::Subcommand;
-use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::run_chosen;
+use cmd_base::{Running, run_chosen};
 
 pub(super) use self::add::{refused, unlimited};
 
@@ -166,14 +165,17 @@ pub enum Command {
 }
 
 /// Runs one of them.
-pub async fn run(command: Command, invocation: &mut Invocation) -> Result<(), CommandError> {
-    run_chosen!(command, invocation, {
-        Add => add::run, Edit => edit::run, Copy => copy::run, Ls => ls::run, Report => report::run,
-        Find => find::run, Info => info::run, State => state::run, Subjects => subjects::run, Rm => rm::run,
-        Purge => purge::run, Rmm => rmm::run, Seal => seal::run, View => view::run, Get => get::run,
-        Gaps => gaps::run, Graph => graph::run, Export => export::run, Import => import::run, Search => search::run,
-        Clone => clone::run, Redrive => redrive::run, Check => check::run, Cluster => cluster::run, Wait => wait::run,
-        Backup => backup::backup_stream, Restore => backup::restore, Cat => cat::run, Undelete => undelete::run,
+pub fn run(command: Command, invocation: &mut Invocation) -> Running<'_> {
+    Box::pin(async move {
+        run_chosen!(command, invocation, {
+            Add => add::run, Edit => edit::run, Copy => copy::run, Ls => ls::run, Report => report::run,
+            Find => find::run, Info => info::run, State => state::run, Subjects => subjects::run, Rm => rm::run,
+            Purge => purge::run, Rmm => rmm::run, Seal => seal::run, View => view::run, Get => get::run,
+            Gaps => gaps::run, Graph => graph::run, Export => export::run, Import => import::run, Search => search::run,
+            Clone => clone::run, Redrive => redrive::run, Check => check::run, Cluster => cluster::run,
+            Wait => wait::run, Backup => backup::backup_stream, Restore => backup::restore, Cat => cat::run,
+            Undelete => undelete::run,
+        })
     })
 }
 

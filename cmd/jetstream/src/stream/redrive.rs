@@ -8,6 +8,7 @@ use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::incomplete;
 use cmd_base::invocation::Invocation;
+use cmd_base::output::to_json;
 use cmd_base::quantity::counted;
 use cmd_base::sending::{failure_hints, numbered_messages};
 use cmd_base::shell;
@@ -84,7 +85,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     while let Some((seq, message)) = found.next().await {
         match message? {
             Some(message) => {
-                messages.push(&StoredRecord::of(&args.name, message))?;
+                messages.push([to_json(&StoredRecord::of(&args.name, message))?.as_bytes()])?;
                 seqs.push(seq);
             }
             None => gone.push(seq),
@@ -174,14 +175,15 @@ fn no_target(info: &ConsumerInfo) -> CommandError {
 
 /// Sends the messages once more. The publisher knows them by their old sequences.
 async fn publish_again(
-    messages: Spool<StoredRecord>,
+    messages: Spool<1>,
     to: Option<&str>,
     publisher: &mut OrderedPublisher<u64>,
     jetstream: &JetStream,
 ) -> Result<(), CommandError> {
     let failed = |text| CommandError::message(CommandErrorKind::Failed, text);
     for record in messages.into_records()? {
-        let record = record?;
+        let [json] = record?;
+        let record: StoredRecord = serde_json::from_slice(&json).map_err(std::io::Error::other)?;
         // With its own id it would be taken for a duplicate of itself.
         let id = format!("redrive:{}:{}:{}", record.stream, record.seq, record.time);
         let headers = Some(any_headers_again(&record, Some(&id)).map_err(failed)?);

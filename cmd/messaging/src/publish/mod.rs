@@ -8,6 +8,7 @@ use std::pin::pin;
 use std::time::{Duration, Instant};
 
 use client::{Confirmation, JetStream, NoticeKind, OrderedPublisher, Outgoing, Unconfirmed};
+use cmd_base::Running;
 use cmd_base::argument::{self, Header};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
@@ -76,6 +77,8 @@ struct Sender<'a> {
     invocation: &'a Invocation,
     jetstream: &'a JetStream,
     subject: Template,
+    /// The subject of the latest message, which was checked.
+    latest_subject: Option<Subject>,
     headers: Vec<(String, Template)>,
     /// Headers that are no templates.
     fixed: Vec<Header>,
@@ -87,6 +90,12 @@ struct Sender<'a> {
     untold: String,
     sent_count: u64,
     done: Published,
+}
+
+struct Subject {
+    text: String,
+    /// As the lines about messages have it.
+    quoted: String,
 }
 
 /// How messages are sent.
@@ -108,7 +117,11 @@ struct Sent {
 }
 
 /// Publishes, then waits until the server has seen everything; a refusal of the server fails the command.
-pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
+pub fn run<'a>(args: &'a Args, invocation: &'a mut Invocation) -> Running<'a> {
+    Box::pin(publish(args, invocation))
+}
+
+async fn publish(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let header = |header: &Header| Ok((header.name.clone(), cmd_base::payload::template(&header.value)?));
     let headers = args.headers.iter().map(header).collect::<Result<Vec<_>, CommandError>>()?;
     let subject = args.payload.template(&args.subject)?;
@@ -134,6 +147,7 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
         invocation,
         jetstream: &jetstream,
         subject,
+        latest_subject: None,
         headers,
         fixed,
         way,
@@ -192,7 +206,8 @@ impl Sender<'_> {
     async fn send_all(&mut self, body: &Body) -> Result<(), CommandError> {
         let Args { count, sleep, is_quiet, .. } = *self.args;
         let progress = (count > LINES_MAX).then(|| self.invocation.progress(!is_quiet));
-        let bar = progress.as_ref().map(|progress| progress.bar("publishing", count));
+        let bar =
+            progress.as_ref().filter(|progress| progress.is_shown()).map(|progress| progress.bar("publishing", count));
         for number in 1..=count {
             self.send(body, number).await?;
             if let Some(bar) = &bar {
@@ -213,8 +228,14 @@ impl Sender<'_> {
 
     async fn send(&mut self, body: &Body, number: u64) -> Result<(), CommandError> {
         let input = TemplateInput { count: number, ..TemplateInput::default() };
-        let subject = self.subject.render(input, &mut self.source);
-        argument::literal_subject(&subject)?;
+        let subject = match self.latest_subject.take() {
+            Some(subject) if self.subject.constant().is_some() => subject,
+            Some(_) | None => {
+                let text = self.subject.render(input, &mut self.source);
+                argument::literal_subject(&text)?;
+                Subject { quoted: format!("{text:?}"), text }
+            }
+        };
         let payload = body.render(input, &mut self.source);
         let mut headers = Vec::new();
         for (name, value) in &self.headers {
@@ -228,28 +249,29 @@ impl Sender<'_> {
             Way::Plain => {
                 self.check_notices()?;
                 let connection = self.jetstream.connection();
-                connection.publish(&subject, self.args.reply.as_deref(), headers, payload).await?;
+                connection.publish(&subject.text, self.args.reply.as_deref(), headers, payload).await?;
                 self.done.add(size);
                 if self.has_lines {
-                    writeln!(self.untold, "Published {size} bytes to {subject:?}").ok();
+                    writeln!(self.untold, "Published {size} bytes to {}", subject.quoted).ok();
                 }
-                Ok(())
             }
             Way::Stored(publisher) => {
-                let sent = Sent { number: self.sent_count, subject: subject.clone(), size };
-                let published = publisher.publish(sent, Outgoing { subject, headers, payload }).await;
+                let sent = Sent { number: self.sent_count, subject: subject.text.clone(), size };
+                let message = Outgoing { subject: subject.text.clone(), headers, payload };
+                let published = publisher.publish(sent, message).await;
                 self.note_confirmed();
-                published.map_err(|failure| self.unconfirmed(failure))
+                published.map_err(|failure| self.unconfirmed(failure))?;
             }
             Way::Batch(batch) => {
-                batch.add(self.jetstream, Outgoing { subject: subject.clone(), headers, payload }).await?;
+                batch.add(self.jetstream, Outgoing { subject: subject.text.clone(), headers, payload }).await?;
                 self.done.add(size);
                 if self.has_lines {
-                    writeln!(self.untold, "Added {size} bytes to the batch for {subject:?}").ok();
+                    writeln!(self.untold, "Added {size} bytes to the batch for {}", subject.quoted).ok();
                 }
-                Ok(())
             }
         }
+        self.latest_subject = Some(subject);
+        Ok(())
     }
 
     /// Waits until it is known what became of the messages so far, and prints their lines.

@@ -10,6 +10,7 @@ use std::pin::pin;
 use std::time::{Duration, Instant};
 
 use client::{Connection, JetStream, Message, Notice, NoticeKind};
+use cmd_base::Running;
 use cmd_base::argument;
 use cmd_base::consuming::Printed;
 use cmd_base::error::CommandError;
@@ -127,7 +128,11 @@ enum Event {
 type Messages<'a> = BoxStream<'a, Result<Incoming, CommandError>>;
 
 /// Prints until the count is reached, nothing comes for the time given, or a signal comes.
-pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
+pub fn run<'a>(args: &'a Args, invocation: &'a mut Invocation) -> Running<'a> {
+    Box::pin(subscribe_and_print(args, invocation))
+}
+
+async fn subscribe_and_print(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let jetstream = invocation.jetstream().await?;
     let connection = jetstream.connection().clone();
     // Between words, commas separate subjects. Inside of a word, a comma belongs to the subject, as in the official tool.

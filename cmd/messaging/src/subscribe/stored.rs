@@ -232,9 +232,9 @@ impl Stored {
 /// Returns a stored message as a subscriber would receive it.
 fn as_received(read: ReadMessage) -> Message {
     let mut headers = HeaderMap::new();
-    for (name, values) in &read.headers {
+    for (name, values) in client::stored_headers(read.headers.block()) {
         for value in values {
-            headers.append(name, value);
+            headers.append(&name, value);
         }
     }
     Message {

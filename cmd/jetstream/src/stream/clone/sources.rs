@@ -57,7 +57,7 @@ pub(super) async fn continued(cloning: &Cloning<'_>) -> Result<Vec<StreamSource>
         opened => opened?,
     };
     while let Some(message) = later.next().await? {
-        if let Some(header) = message.header(STREAM_SOURCE).and_then(SourceHeader::parse) {
+        if let Some(header) = message.header(STREAM_SOURCE).as_deref().and_then(SourceHeader::parse) {
             advance(&format!("{} {} {}", header.index_name, header.filter, header.destination), header.seq);
         }
     }
