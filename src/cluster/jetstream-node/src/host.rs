@@ -75,6 +75,8 @@ pub enum Effect {
     Configure(Arc<StreamConfig>),
     /// Count the stream with this against the limits of its account, and against the memory budget of the server.
     Count(StorageType, Footprint, store::StoreMemory),
+    /// The space that its maintenance is due to free on a short disk has changed. The server adds that up for all streams.
+    CountDue { before: u64, after: u64 },
     /// Count only its stored messages from now on.
     UncountMemory(StorageType),
     /// Show this to the threads that choose a server for a request, and to reports.

@@ -12,6 +12,7 @@
 //! a restore, and when a replica becomes standalone.
 
 mod balancer;
+mod disk_wait;
 mod eviction;
 mod file_jobs;
 mod generation;

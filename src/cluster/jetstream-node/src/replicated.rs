@@ -11,7 +11,7 @@ use jetstream_meta::StreamReport;
 use jetstream_replica::{
     Applied, LocalFault, Maintenance, ReplicaOutput, ReplicaParts, ReplicaRole, StreamLeader, StreamReplica, StreamSpec,
 };
-use raft_group::{Bug, HostEffect, HostInput, ReadId, ServerId};
+use raft_group::{Bug, HostEffect, HostInput, RaftContext, ReadId, ServerId};
 
 use crate::generation::Generation;
 use crate::hand_over::HandOver;
@@ -128,6 +128,18 @@ impl Replicated {
             && self.awaits_lead_until.is_none()
             && !self.hand_over.as_ref().is_some_and(|it| it.holds_messages())
             && self.replica.is_accepting(&host.servers(), host.context().now.mono)
+    }
+
+    /// Whether the publishers of this replica wait for a disk to free space.
+    pub(crate) fn awaits_rewrites(&self, host: &mut impl Host) -> bool {
+        let Some(group) = self.replica.group() else { return false };
+        if self.replica.role() != ReplicaRole::Leading {
+            return false;
+        }
+        let servers = host.servers();
+        let context = host.context();
+        context.environment.disk_room().awaits_rewrites
+            || group.awaits_rewrites(RaftContext { now: context.now.mono, servers: &servers })
     }
 
     /// Takes something from the links or the log.

@@ -62,6 +62,9 @@ pub struct ServerStats {
     pub time: Timestamp,
     /// The space that messages may still take on its disk. With 0, it [is full](LeaderEligibility::is_full), which
     /// has no flag on the wire. Up to release 0.7.0, it was the free space.
+    ///
+    /// On the wire, its lowest bit is [`LeaderEligibility::awaits_rewrites`]. No field can follow the optional last one, and
+    /// earlier releases send whole blocks of a file system.
     pub free_bytes: u64,
     /// How long its last sync took, or the current one if that is longer. Whole microseconds.
     pub sync_latency: Duration,
@@ -82,8 +85,9 @@ impl ServerStats {
     pub fn encode(&self) -> Bytes {
         let mut out = Vec::with_capacity(32);
         let micros = u64::try_from(self.sync_latency.as_micros()).unwrap_or(u64::MAX);
-        put(&mut out, &[self.time.nanos().cast_unsigned(), self.free_bytes, micros]);
-        let LeaderEligibility { avoids_leadership, lacks_space, .. } = self.eligibility;
+        let LeaderEligibility { avoids_leadership, lacks_space, awaits_rewrites, .. } = self.eligibility;
+        let space = (self.free_bytes & !1) | u64::from(awaits_rewrites);
+        put(&mut out, &[self.time.nanos().cast_unsigned(), space, micros]);
         let flags = [avoids_leadership, lacks_space, self.is_draining, self.has_failed, self.usage.is_some()];
         put(&mut out, &flags.map(u64::from));
         for usage in self.usage.iter().chain(&self.usage_changes) {
@@ -99,7 +103,8 @@ impl ServerStats {
     pub fn decode(bytes: &Bytes) -> Result<Self, WireError> {
         let reader = &mut Reader::new(bytes);
         let time = Timestamp::from_nanos(reader.number()?.cast_signed());
-        let free_bytes = reader.number()?;
+        let space = reader.number()?;
+        let free_bytes = space & !1;
         let sync_latency = Duration::from_micros(reader.number()?);
         let avoids_leadership = reader.flag()?;
         let lacks_space = reader.flag()?;
@@ -107,7 +112,12 @@ impl ServerStats {
             time,
             free_bytes,
             sync_latency,
-            eligibility: LeaderEligibility { avoids_leadership, lacks_space, is_full: lacks_space && free_bytes == 0 },
+            eligibility: LeaderEligibility {
+                avoids_leadership,
+                lacks_space,
+                is_full: lacks_space && free_bytes == 0,
+                awaits_rewrites: space & 1 == 1,
+            },
             is_draining: reader.flag()?,
             has_failed: reader.flag()?,
             // A copy, because it is kept for longer than the frame.

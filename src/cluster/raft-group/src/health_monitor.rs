@@ -129,6 +129,7 @@ pub(crate) struct HealthMonitor {
     /// The reserve, while less than that is free.
     lacking_reserve: Option<u64>,
     is_full: bool,
+    pub(crate) awaits_rewrites: bool,
     lacks_inodes: bool,
     slow_until: Option<Moment>,
     /// The last round that has seen a slow sync.
@@ -230,6 +231,7 @@ impl HealthMonitor {
             avoids_leadership: self.health_problem().is_some(),
             lacks_space: self.lacking_reserve.is_some(),
             is_full: self.is_full,
+            awaits_rewrites: self.awaits_rewrites,
         }
     }
 }

@@ -156,6 +156,8 @@ pub struct LeaderEligibility {
     pub lacks_space: bool,
     /// It has no space for any message, not even for a delete marker.
     pub is_full: bool,
+    /// Its disk is close to its reserve, and it is about to free much of it. Publishers wait for that.
+    pub awaits_rewrites: bool,
 }
 
 impl Liveness {
@@ -296,6 +298,11 @@ impl Liveness {
     /// Whether this or another server has no space for any message.
     pub(crate) fn is_full(&self, server: ServerId) -> bool {
         self.eligibility(server).is_full
+    }
+
+    /// Whether publishers wait for this or another server to free space.
+    pub(crate) fn awaits_rewrites(&self, server: ServerId) -> bool {
+        self.eligibility(server).awaits_rewrites
     }
 
     fn eligibility(&self, server: ServerId) -> LeaderEligibility {

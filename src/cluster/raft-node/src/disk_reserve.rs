@@ -7,6 +7,9 @@
 //!
 //! [`DiskFill`] says what each stage allows. A quota does not show in the free space. The first write that it stops takes a part of
 //! the spare file, and for as long as that cannot be refilled, the disk counts as having no free space.
+//!
+//! Between one and a half reserves and the last quarter, the space that maintenance is due to free is bounded like a queue: above a
+//! quarter of the reserve, publishers wait. So they stay clear of the stages that reject them for as long as waiting helps.
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -70,6 +73,9 @@ pub struct DiskReserve {
     fill: AtomicU8,
     left_bytes: AtomicU64,
     reserve_bytes: AtomicU64,
+    due_bytes_max: AtomicU64,
+    /// The space that the maintenance of all streams is due to free.
+    due_bytes: AtomicU64,
     rewriting: Mutex<()>,
 }
 
@@ -119,6 +125,8 @@ impl DiskReserve {
             fill: (DiskFill::Roomy as u8).into(),
             left_bytes: 0.into(),
             reserve_bytes: 0.into(),
+            due_bytes_max: u64::MAX.into(),
+            due_bytes: 0.into(),
             rewriting: Mutex::default(),
         }
     }
@@ -138,7 +146,22 @@ impl DiskReserve {
         if self.disk.has_run_full() && disk::may_wait() {
             self.measure();
         }
-        DiskRoom { fill: self.fill(), left_bytes: self.left_bytes.load(Ordering::Relaxed) }
+        DiskRoom {
+            fill: self.fill(),
+            left_bytes: self.left_bytes.load(Ordering::Relaxed),
+            awaits_rewrites: self.awaits_rewrites(),
+        }
+    }
+
+    /// Counts that the maintenance of one stream is due to free `after` bytes, instead of `before`.
+    pub fn count_due(&self, before: u64, after: u64) {
+        let sum_before = self.due_bytes.fetch_add(after.wrapping_sub(before), Ordering::Relaxed);
+        debug_assert!(sum_before >= before, "only bytes that were counted leave the sum");
+    }
+
+    #[inline]
+    pub(crate) fn awaits_rewrites(&self) -> bool {
+        self.due_bytes.load(Ordering::Relaxed) > self.due_bytes_max.load(Ordering::Relaxed)
     }
 
     /// Returns how full the disk is for `bytes` more. It may wait for the disk.
@@ -237,6 +260,8 @@ impl DiskReserve {
         self.credit_bytes.store(credit_bytes, Ordering::Relaxed);
         self.left_bytes.store(left_bytes, Ordering::Relaxed);
         self.reserve_bytes.store(reserve, Ordering::Relaxed);
+        let may_wait = space.free_bytes < reserve + reserve / 2 && fill < DiskFill::LastQuarter;
+        self.due_bytes_max.store(if may_wait { reserve / 4 } else { u64::MAX }, Ordering::Relaxed);
         let has_lacked = self.fill.swap(fill as u8, Ordering::Relaxed) >= DiskFill::Reserve as u8;
         match (has_lacked, is_lacking) {
             (false, true) => tracing::error!("{}", self.lack_text()),
@@ -352,6 +377,22 @@ mod tests {
         reserve.disk.replace(Path::new("/tombstones"), &[1; 500]).unwrap();
         assert_eq!([19_000, 19_001].map(fill_after), [Reserve, Full]);
         assert_eq!((fill_after(0), reserve.disk.held_bytes()), (Roomy, 1000));
+    }
+
+    #[test]
+    fn publishers_wait_only_near_the_reserve_and_only_while_much_is_due() {
+        let (_, reserve) = reserve_on(TOTAL_BYTES);
+        let waits_at = |free_bytes: u64| {
+            reserve.handle_space(|| DiskSpace { total_bytes: TOTAL_BYTES, free_bytes });
+            reserve.room().awaits_rewrites
+        };
+        let free = [5000, 1600, 1400, 900, 400, 200];
+        reserve.count_due(0, 200);
+        assert_eq!(free.map(waits_at), [false; 6]);
+        reserve.count_due(0, 200);
+        assert_eq!(free.map(waits_at), [false, false, true, true, true, false]);
+        reserve.count_due(200, 0);
+        assert_eq!(free.map(waits_at), [false; 6]);
     }
 
     #[test]

@@ -477,7 +477,10 @@ impl Node {
         self.logs.is_exhausted.store(measured.is_exhausted, Ordering::Relaxed);
         let free_inodes = free_inodes(&self.logs.directory);
         let space = raft_group::DiskSpace { free_bytes: measured.message_bytes, ..measured.space };
-        self.with_core(|core, _| core.handle_space(space, measured.lacks_reserve, free_inodes));
+        self.with_core(|core, _| {
+            core.handle_space(space, measured.lacks_reserve, free_inodes);
+            core.handle_rewrites(self.logs.reserve.awaits_rewrites());
+        });
         measured
     }
 }

@@ -136,6 +136,14 @@ impl JetStreamContext {
         self.membership.is_some()
     }
 
+    /// Measures the disk, and lets the other servers of a cluster know. It may wait for the disk.
+    pub(crate) fn measure_disk(&self) {
+        match self.membership() {
+            Some(cluster) => cluster.node().review_space(),
+            None => _ = self.disk_reserve.measure(),
+        }
+    }
+
     /// Checks that the disk is at most at the stage `fill_max`, for `bytes` that are no message of a running stream.
     ///
     /// # Errors

@@ -126,6 +126,11 @@ impl Inbox {
         self.messages.len()
     }
 
+    /// Whether any of them has a payload that is to be stored.
+    pub(super) fn has_payloads(&self) -> bool {
+        self.payload_bytes > 0
+    }
+
     /// How many bytes they have.
     pub(super) fn len_bytes(&self) -> usize {
         self.bytes.len()

@@ -6,6 +6,8 @@ pub struct DiskRoom {
     pub fill: DiskFill,
     /// The free space, with that of the spare file.
     pub left_bytes: u64,
+    /// Whether publishers wait: the disk is close to its reserve, and maintenance is due to free much of it.
+    pub awaits_rewrites: bool,
 }
 
 /// The stages by which a disk fills. Each keeps the restrictions of those before it.
@@ -25,5 +27,5 @@ pub enum DiskFill {
 }
 
 impl DiskRoom {
-    pub const UNLIMITED: Self = Self { fill: DiskFill::Roomy, left_bytes: u64::MAX };
+    pub const UNLIMITED: Self = Self { fill: DiskFill::Roomy, left_bytes: u64::MAX, awaits_rewrites: false };
 }

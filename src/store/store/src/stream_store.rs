@@ -128,6 +128,11 @@ macro_rules! stream_store {
             /// Takes the state of the disk. While that is short, maintenance frees dead records sooner.
             fn set_disk_room(&mut self, _room: DiskRoom) {}
 
+            /// Returns about how much space maintenance is due to free on a disk in this state. It looks at every block.
+            fn due_bytes(&self, _room: DiskRoom) -> u64 {
+                0
+            }
+
             /// Whether there are blocks before the last one. After a start, only maintenance finds out which of them are due.
             fn has_full_blocks(&self) -> bool {
                 false
@@ -289,6 +294,10 @@ macro_rules! stream_store {
 
             fn set_disk_room(&mut self, room: DiskRoom) {
                 DeadRecords::of(self).set_disk_room(room);
+            }
+
+            fn due_bytes(&self, room: DiskRoom) -> u64 {
+                BlockStore::count_due_bytes(self, room)
             }
 
             fn has_full_blocks(&self) -> bool {

@@ -9,8 +9,8 @@
 //! The role is private, and every command works in each of them. A caller that tested the role and acted afterwards could meet
 //! another one by then: a stream that had just become standalone would survive its deletion, and overwrite the files of its successor.
 //!
-//! A round is [`StreamRunner::handle_input`] for all inputs; then, if [`StreamRunner::is_accepting`], the messages of clients; then
-//! [`StreamRunner::advance`]. A round also follows each command.
+//! A round is [`StreamRunner::handle_input`] for all inputs; then, if [`StreamRunner::is_accepting`], the messages of clients, as far as
+//! [`StreamRunner::admit_publishes`] allows; then [`StreamRunner::advance`]. A round also follows each command.
 
 #[cfg(feature = "simulation")]
 mod inspection;
@@ -30,6 +30,7 @@ use jetstream_replica::{Applied, LocalFault, ReplicaRole, ReplicaStatus, StreamS
 use raft_group::{Bug, HostInput, Refusal, ServerId, StreamId};
 use store::{Position, ScrubStep, SyncOutcome};
 
+use crate::disk_wait::DiskWait;
 use crate::file_jobs::{ConfigWrite, ConfigWritten, ConsumerCreation, NewConsumer};
 use crate::generation::Generation;
 use crate::host::{Availability, Effect, Host, SyncTarget};
@@ -55,6 +56,7 @@ pub struct StreamRunner {
     /// Whether it has reported all its consumers since the last change of its leadership or its record.
     has_reported_consumers: bool,
     waiters: Waiters,
+    disk_wait: DiskWait,
 }
 
 enum Role {
@@ -129,6 +131,7 @@ impl StreamRunner {
             generation: Generation::default(),
             has_reported_consumers: false,
             waiters: Waiters::default(),
+            disk_wait: DiskWait::default(),
         }
     }
 
@@ -262,6 +265,23 @@ impl StreamRunner {
         }
     }
 
+    /// Returns about how many bytes of messages the caller passes in this round, if some of them are to be stored. With `None`, they
+    /// wait for the disk to free space, and the runner asks to be woken.
+    #[inline]
+    pub fn admit_publishes(&mut self, host: &mut impl Host) -> Option<usize> {
+        if self.storage != StorageType::File {
+            return Some(usize::MAX);
+        }
+        let awaits_rewrites = match &self.role {
+            Role::Standalone(_) => host.context().environment.disk_room().awaits_rewrites,
+            // A hand-over ends when a round has left nothing to pass on.
+            Role::Replicated(replicated) if replicated.hand_over.is_some() => return Some(usize::MAX),
+            Role::Replicated(replicated) => replicated.awaits_rewrites(host),
+            Role::Ended(_) => false,
+        };
+        self.disk_wait.admit(awaits_rewrites, host)
+    }
+
     /// Takes a message of a client.
     #[inline]
     pub fn handle_message(&mut self, input: &Input<'_>, host: &mut impl Host) {
@@ -355,7 +375,24 @@ impl StreamRunner {
         if let Some(at) = deadline {
             host.perform(Effect::WakeAt(at));
         }
+        if self.storage == StorageType::File {
+            self.count_due(host);
+        }
         delivered
+    }
+
+    #[inline]
+    fn count_due(&mut self, host: &mut impl Host) {
+        match &self.role {
+            Role::Standalone(standalone) => {
+                self.disk_wait.count(host, |room| standalone.stream.store().due_bytes(room))
+            }
+            Role::Replicated(replicated) => {
+                let replica = &replicated.replica;
+                self.disk_wait.count(host, |room| replica.applied().map_or(0, |it| it.store().due_bytes(room)));
+            }
+            Role::Ended(_) => self.disk_wait.end(host),
+        }
     }
 
     /// Takes a step of maintenance, which continues while `has_time`. Returns a job that leads to the next step.
@@ -365,6 +402,7 @@ impl StreamRunner {
         has_time: impl Fn() -> bool,
         host: &mut impl Host,
     ) -> Option<MaintenanceJob> {
+        self.disk_wait.outdate_count();
         match &mut self.role {
             Role::Standalone(standalone) => return standalone.maintain(step, has_time, host),
             Role::Replicated(replicated) => replicated.maintain(has_time, host),

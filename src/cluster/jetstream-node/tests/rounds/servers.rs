@@ -18,8 +18,9 @@ use jetstream_node::{
 use jetstream_replica::{ReplicaSettings, StreamSpec, SyncSettings, Work};
 use meter::Meter;
 use raft_group::{
-    Assignment, BootstrapServer, CommittedMembership, GroupId, HostEffect, HostInput, Leaders, Liveness, LogChange,
-    LogState, LogTrust, Membership, MemoryLog, RaftLog, ServerChange, ServerId, Settings, Start, StoredLog, StreamId,
+    Assignment, BootstrapServer, CommittedMembership, GroupId, HostEffect, HostInput, LeaderEligibility, Leaders,
+    Liveness, LogChange, LogState, LogTrust, Membership, MemoryLog, RaftLog, ServerChange, ServerId, Settings, Start,
+    StoredLog, StreamId,
 };
 use store::{DiskRoom, Durability, StoreDirectory, SyncRequest};
 
@@ -44,6 +45,10 @@ pub(crate) struct Server {
     pub(crate) capacity: Option<u64>,
     /// What the server has measured. It is independent of `capacity`.
     pub(crate) room: DiskRoom,
+    /// The space that its maintenance is due to free, as it has reported it.
+    pub(crate) due_bytes: u64,
+    /// Whether it sends and receives no server heartbeats.
+    pub(crate) is_offline: bool,
     /// How many plain messages it has reported as dropped.
     pub(crate) dropped: usize,
     pub(crate) runner: Option<StreamRunner>,
@@ -180,6 +185,8 @@ impl Server {
             disk,
             capacity: None,
             room: DiskRoom::UNLIMITED,
+            due_bytes: 0,
+            is_offline: false,
             dropped: 0,
             runner: None,
             generation: Generation::default(),
@@ -270,6 +277,7 @@ impl Servers {
         let (now, server) = (self.now(), &mut self.all[at]);
         server.runner = None;
         server.leaders = None;
+        server.due_bytes = 0;
         server.disk = server.disk.after_crash(crash.unwrap_or(CrashOutcome::Killed));
         if crash.is_some_and(|outcome| outcome != CrashOutcome::Killed) {
             server.log.cut_power(&mut self.rng);
@@ -281,11 +289,14 @@ impl Servers {
 
     /// Lets all servers know that one lacks the reserve of its disk, and whether it is full, as its server heartbeats would.
     pub(crate) fn report_lack_of_space(&mut self, at: usize) {
-        let full = self.all[at].id();
         let is_full = self.all[at].room.fill == store::DiskFill::Full;
-        let eligibility = raft_group::LeaderEligibility { avoids_leadership: false, lacks_space: true, is_full };
+        self.report(at, LeaderEligibility { lacks_space: true, is_full, ..LeaderEligibility::default() });
+    }
+
+    pub(crate) fn report(&mut self, at: usize, eligibility: LeaderEligibility) {
+        let id = self.all[at].id();
         for server in &mut self.all {
-            server.liveness.set_eligibility(full, eligibility);
+            server.liveness.set_eligibility(id, eligibility);
         }
     }
 
@@ -473,6 +484,10 @@ impl Servers {
         for (from, to) in [(0, 1), (0, 2), (1, 0), (1, 2), (2, 0), (2, 1)] {
             let Ok([sender, receiver]) = self.all.get_disjoint_mut([from, to]) else { continue };
             let mut changes = Vec::from_iter(receiver.liveness.handle_deadline(now));
+            if sender.is_offline || receiver.is_offline {
+                self.jobs.extend(changes.iter().map(|change| (to, Job::Input(HostInput::Server(*change)))));
+                continue;
+            }
             let heartbeat = sender.liveness.heartbeat(receiver.id(), receiver.liveness.incarnation(), 0, Bytes::new());
             let change = receiver.liveness.handle_heartbeat(sender.id(), &heartbeat);
             changes.extend(change.into_iter().chain(change.map(|_| ServerChange::Connected(sender.id()))));
@@ -516,6 +531,7 @@ impl Servers {
         match effect {
             Effect::Availability(availability) => server.availability = availability,
             Effect::Generation(generation) => server.generation = generation,
+            Effect::CountDue { before, after } => server.due_bytes = server.due_bytes + after - before,
             Effect::Dropped(count) => server.dropped += count,
             Effect::WakeAt(time) => set(&mut server.deadline, time),
             Effect::MaintainAt(time) => set(&mut server.maintenance, time),

@@ -6,12 +6,14 @@ use clock::Rng;
 use disk::CrashOutcome;
 use jetstream::InputKind;
 use jetstream_api::request::PurgeRequest;
+use jetstream_node::{EndKind, Progress};
+use raft_group::LeaderEligibility;
 use store::{DiskFill, DiskRoom};
 use stream_model::Config;
 
 use crate::profile::Profile;
 use crate::run::Run;
-use crate::servers::Servers;
+use crate::servers::{Servers, TICK};
 
 const BLOCK_LEN: usize = 20_000;
 const VALUE_LEN: usize = 500;
@@ -29,7 +31,7 @@ fn bucket(replicas: usize) -> Run {
 
 impl Run {
     fn set_fill(&mut self, at: usize, fill: DiskFill) {
-        self.servers.all[at].room = DiskRoom { fill, left_bytes: 8 << 20 };
+        self.servers.all[at].room = DiskRoom { fill, left_bytes: 8 << 20, awaits_rewrites: false };
     }
 
     /// Returns the code of the error, or 0.
@@ -51,6 +53,10 @@ impl Run {
         assert!(purged.expect("it leads").0);
         self.servers.advance(leader);
         self.servers.pass(Duration::from_secs(1));
+    }
+
+    fn admit_publishes(&mut self, at: usize) -> Option<usize> {
+        self.servers.call(at, |runner, shell| runner.admit_publishes(shell))
     }
 
     fn block_bytes(&self, at: usize) -> usize {
@@ -138,7 +144,7 @@ fn a_purge_does_not_wait_for_a_message_that_the_quorum_has_no_space_for() {
         let leader = run.servers.leader().expect("the stream runs");
         let followers = Vec::from_iter((0..replicas).filter(|at| *at != leader));
         for &at in &followers {
-            run.servers.all[at].room = DiskRoom { fill: DiskFill::Full, left_bytes: 1 << 20 };
+            run.servers.all[at].room = DiskRoom { fill: DiskFill::Full, left_bytes: 1 << 20, awaits_rewrites: false };
         }
         // The leader accepts the messages before the server heartbeats arrive.
         run.send(InputKind::Publish, ["s.a.1", "put.", ""], &[b'x'; 5000]);
@@ -156,6 +162,113 @@ fn a_purge_does_not_wait_for_a_message_that_the_quorum_has_no_space_for() {
         for at in 0..replicas {
             assert_eq!(run.messages_on(at), 0, "{replicas} replicas");
         }
+    }
+}
+
+/// The restarted leader cannot know whether the offline replica has completed a quorum for its last message, so it must keep that.
+#[test]
+fn after_a_restart_the_only_follower_stores_what_fits_and_the_rest_waits_for_space() {
+    for (len, fits) in [(5000, true), (500_000, false)] {
+        let mut run = bucket(3);
+        assert_eq!(run.put(0, "", VALUE_LEN), 0);
+        let leader = run.servers.leader().expect("the stream runs");
+        let (full, offline) = ((leader + 1) % 3, (leader + 2) % 3);
+        run.servers.restart(offline, None);
+        run.servers.all[offline].is_offline = true;
+        run.servers.pass(Duration::from_secs(6));
+
+        // The follower has not reported its lack yet, so it expects the quorum to do without it.
+        run.servers.all[full].room = DiskRoom { fill: DiskFill::Full, left_bytes: 2 << 20, awaits_rewrites: false };
+        run.send(InputKind::Publish, ["s.a.1", "put.", ""], &vec![b'x'; len]);
+        run.servers.advance(leader);
+        run.servers.settle();
+        run.servers.restart(leader, Some(CrashOutcome::Killed));
+        run.servers.open(leader).expect("the disk works");
+        for _ in 0..15 {
+            run.servers.report_lack_of_space(full);
+            run.servers.pass(Duration::from_secs(1));
+        }
+        assert_eq!(run.servers.leader().is_some(), fits, "{len} bytes");
+
+        if !fits {
+            run.set_fill(full, DiskFill::Roomy);
+            run.servers.report(full, LeaderEligibility::default());
+            run.servers.pass(Duration::from_secs(6));
+        }
+        assert_eq!([leader, full].map(|at| run.messages_on(at)), [2, 2], "{len} bytes");
+        run.purge_all();
+        assert_eq!([leader, full].map(|at| run.messages_on(at)), [0, 0], "{len} bytes");
+    }
+}
+
+#[test]
+fn replicas_report_the_space_that_is_due_until_they_have_freed_it_or_ended() {
+    for (replicas, ends) in [(1, false), (3, false), (1, true), (3, true)] {
+        let mut run = bucket(replicas);
+        for at in 0..replicas {
+            run.set_fill(at, DiskFill::Short);
+        }
+        for key in 0..200 {
+            assert_eq!(run.put(key, "", VALUE_LEN), 0);
+        }
+        run.servers.pass(Duration::from_secs(2));
+        assert!(run.servers.all.iter().all(|server| server.due_bytes == 0), "nothing was replaced");
+
+        for key in 0..100 {
+            assert_eq!(run.put(2 * key, "", VALUE_LEN), 0);
+        }
+        run.servers.pass(TICK);
+        for at in 0..replicas {
+            run.servers.advance(at);
+            let values = run.servers.all[at].due_bytes / VALUE_LEN as u64;
+            assert!((80..120).contains(&values), "{values} values are due, {replicas} replicas");
+        }
+        if ends {
+            run.servers.call(0, |runner, shell| {
+                assert!(matches!(runner.end(EndKind::Delete, true, shell), Progress::Done(_)));
+                runner.advance(shell)
+            });
+        } else {
+            run.servers.pass(Duration::from_secs(4));
+        }
+        assert_eq!(run.servers.all[0].due_bytes, 0, "{replicas} replicas");
+    }
+}
+
+#[test]
+fn publishers_wait_for_rewrites_but_not_for_long_and_are_then_taken_in_parts() {
+    for replicas in [1, 3] {
+        let mut run = bucket(replicas);
+        let leader = run.servers.leader().expect("the stream runs");
+        assert_eq!(run.admit_publishes(leader), Some(usize::MAX));
+
+        run.set_fill(leader, DiskFill::Short);
+        run.servers.all[leader].room.awaits_rewrites = true;
+        assert_eq!(run.admit_publishes(leader), None);
+        run.servers.pass(TICK);
+        assert_eq!(run.admit_publishes(leader), None);
+        run.purge_all();
+        assert!(run.admit_publishes(leader).is_some_and(|bytes| bytes < 1 << 20), "a second has passed");
+        assert_eq!(run.admit_publishes(leader), None);
+
+        run.set_fill(leader, DiskFill::Short);
+        assert!(run.admit_publishes(leader).is_some_and(|bytes| bytes <= 1 << 20));
+        run.servers.pass(Duration::from_secs(2));
+        assert_eq!(run.admit_publishes(leader), Some(usize::MAX));
+    }
+}
+
+#[test]
+fn publishers_wait_for_the_rewrites_of_a_follower_unless_it_is_full_and_not_needed() {
+    let mut run = bucket(3);
+    let leader = run.servers.leader().expect("the stream runs");
+    let short = LeaderEligibility { awaits_rewrites: true, ..LeaderEligibility::default() };
+    let full = LeaderEligibility { avoids_leadership: true, lacks_space: true, ..short };
+    for (step, eligibility, waits) in [(1, short, true), (1, full, false), (2, full, true)] {
+        let follower = (leader + step) % 3;
+        run.servers.report(follower, eligibility);
+        assert_eq!(run.admit_publishes(leader).is_none(), waits, "follower {step} is {eligibility:?}");
+        assert!(run.admit_publishes(follower).is_some(), "a follower turns publishers away at once");
     }
 }
 

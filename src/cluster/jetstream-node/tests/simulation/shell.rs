@@ -241,6 +241,7 @@ impl World {
             | Effect::StopListening
             | Effect::Configure(_)
             | Effect::Count(..)
+            | Effect::CountDue { .. }
             | Effect::UncountMemory(_)
             | Effect::EraseLog(_)
             | Effect::Holding

@@ -5,6 +5,9 @@
 //!
 //! It may have appended many before it learned of that. Raft removes entries only by electing a leader that lacks them, so after a
 //! [`Stall`] the leader calls on such a follower to campaign. No client has an acknowledgement of the entries that are lost.
+//!
+//! Only the leader that has appended entries knows that. For a later one, they may have been committed with a member that is offline
+//! now, so it must keep them. If they do not fit on the follower, the group waits until that has space or the other member returns.
 
 use meter::Meter;
 
@@ -86,6 +89,19 @@ impl RaftGroup {
             !servers.lacks_space(member.server) || leader.is_current(&self.driver, member)
         };
         membership.members.iter().any(is_full) && !membership.has_quorum(can_store)
+    }
+
+    /// Whether the publishers of a leader wait for a member that is about to free space.
+    ///
+    /// A member that avoids leadership is already full, or has a disk that hangs. It may fall behind while the others have space.
+    pub fn awaits_rewrites(&self, context: RaftContext<'_>) -> bool {
+        let servers = context.servers;
+        self.driver.membership.members.iter().any(|member| {
+            if !servers.awaits_rewrites(member.server) || !context.is_live(member.server) {
+                return false;
+            }
+            !servers.avoids_leadership(member.server) || !self.has_space(servers.server(), context)
+        })
     }
 
     /// Returns the bytes of the entries that are appended but not applied.

@@ -257,6 +257,13 @@ impl<L: Link> NodeCore<L> {
         }
     }
 
+    /// Takes whether this server [awaits rewrites](crate::LeaderEligibility::awaits_rewrites).
+    pub fn handle_rewrites(&mut self, are_awaited: bool) {
+        if std::mem::replace(&mut self.health.monitor.awaits_rewrites, are_awaited) != are_awaited {
+            self.effects.push(NodeEffect::HeartbeatDue);
+        }
+    }
+
     /// Stops all groups until the next start. The server heartbeats continue, and make the others take this server for offline.
     ///
     /// After a failed write or sync, the kernel may have dropped the data, and a later sync can succeed without it. Any

@@ -90,7 +90,7 @@ fn the_bytes_of_the_figures_in_a_heartbeat_stay() {
         time: Timestamp::from_nanos(3),
         free_bytes: 4,
         sync_latency: Duration::from_micros(5),
-        eligibility: LeaderEligibility { avoids_leadership: true, lacks_space: false, is_full: false },
+        eligibility: LeaderEligibility { avoids_leadership: true, ..LeaderEligibility::default() },
         is_draining: true,
         has_failed: false,
         usage: Some("u".into()),
@@ -100,6 +100,9 @@ fn the_bytes_of_the_figures_in_a_heartbeat_stay() {
     assert_eq!((stats.encode(), ServerStats::decode(&bytes)), (bytes.clone(), Ok(stats.clone())));
     let stats = ServerStats { usage: None, usage_changes: Some("c".into()), ..stats };
     let bytes = Bytes::from_static(&[3, 4, 5, 1, 0, 1, 0, 0, 1, b'c']);
+    assert_eq!((stats.encode(), ServerStats::decode(&bytes)), (bytes.clone(), Ok(stats.clone())));
+    let stats = ServerStats { eligibility: LeaderEligibility { awaits_rewrites: true, ..stats.eligibility }, ..stats };
+    let bytes = Bytes::from_static(&[3, 5, 5, 1, 0, 1, 0, 0, 1, b'c']);
     assert_eq!((stats.encode(), ServerStats::decode(&bytes)), (bytes.clone(), Ok(stats)));
 }
 

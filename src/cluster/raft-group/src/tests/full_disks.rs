@@ -35,7 +35,12 @@ impl World {
         let disks = Vec::from_iter(self.servers.iter().map(|server| (server.id, server.is_disk_full)));
         for process in self.servers.iter_mut().filter_map(|server| server.process.as_mut()) {
             for &(id, is_full) in &disks {
-                let eligibility = LeaderEligibility { avoids_leadership: is_full, lacks_space: is_full, is_full };
+                let eligibility = LeaderEligibility {
+                    avoids_leadership: is_full,
+                    lacks_space: is_full,
+                    is_full,
+                    awaits_rewrites: false,
+                };
                 process.liveness.set_eligibility(id, eligibility);
             }
         }

@@ -22,7 +22,7 @@ fn accepting(world: &mut World, slot: usize) -> Result<(), Refusal> {
 }
 
 fn avoid_leadership(liveness: &mut crate::Liveness) {
-    let eligibility = crate::LeaderEligibility { avoids_leadership: true, lacks_space: false, is_full: false };
+    let eligibility = crate::LeaderEligibility { avoids_leadership: true, ..Default::default() };
     liveness.set_eligibility(liveness.server(), eligibility);
 }
 

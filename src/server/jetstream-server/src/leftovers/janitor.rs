@@ -86,10 +86,7 @@ impl Janitor {
 
 /// Measures the disk, and returns its stage. When that has changed on a short disk, other blocks may be due, also in idle streams.
 fn review_disk(context: &JetStreamContext, accounts: &RwLock<JsAccounts>, before: DiskFill) -> DiskFill {
-    match context.membership() {
-        Some(cluster) => cluster.node().review_space(),
-        None => _ = context.disk_reserve.measure(),
-    }
+    context.measure_disk();
     let fill = context.disk_reserve.room().fill;
     if fill != before && fill >= DiskFill::Short {
         let now = context.stream_clock()().wall;

@@ -623,6 +623,7 @@ impl StreamOwner {
         }
         let reserve = &self.context.disk_reserve;
         let clock = &self.context.clock;
+        let is_awaited = reserve.room().awaits_rewrites;
         let mut next = Some(MaintenanceStep::first(is_checkpoint));
         while let Some(step) = next {
             let calling = self.callers.enter();
@@ -648,9 +649,10 @@ impl StreamOwner {
             batch.flush();
             drop(calling);
             next = job.flatten().and_then(|job| self.use_files(|| job.run()));
-            if turn.is_some() && next.is_some() {
-                // The job may have copied a block, whose old file stays until the next step. Other streams can come first.
-                reserve.measure();
+            if is_awaited || (turn.is_some() && next.is_some()) {
+                // Publishers wait for the space that the step has freed. And the job may have copied a block, whose old file stays
+                // until the next step, before which other streams can come.
+                self.context.measure_disk();
             }
         }
         if let Some(running) = self.running.try_lock() {

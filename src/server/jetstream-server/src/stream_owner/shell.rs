@@ -221,12 +221,23 @@ impl<'a> Shell<'a> {
         let mut taken = self.workspace.taken.take().unwrap_or_default();
         taken.clear(self.owner.context.published.memory.kept_bytes());
         let has_messages = inbox.take_inputs(&mut taken);
+        let has_payloads = inbox.has_payloads();
         drop(inbox);
         let mut is_fed = !taken.inputs.is_empty();
         for input in taken.inputs.drain(..) {
             runner.handle_input(input, self);
         }
-        if has_messages && runner.is_accepting(self) {
+        let is_accepting = has_messages && runner.is_accepting(self);
+        let admitted_bytes = if !is_accepting {
+            None
+        } else if has_payloads && !self.owner.subjects.is_retired() {
+            runner.admit_publishes(self)
+        } else {
+            // Requests need no space, and a stream that ends has no later round for its messages.
+            Some(usize::MAX)
+        };
+        if let Some(admitted_bytes) = admitted_bytes {
+            let bytes_max = bytes_max.min(admitted_bytes);
             self.owner.inbox.lock().take_counted(&mut taken, bytes_max, &self.owner.memory, &mut self.workspace.round);
             // They may have arrived while this thread waited for the claim. A reader from the time of sending would miss them.
             self.batch.now = self.owner.context.clock.now();
@@ -241,8 +252,8 @@ impl<'a> Shell<'a> {
             }
             taken.clear(self.owner.context.published.memory.kept_bytes());
         } else if has_messages {
-            // The step that follows ends the hold if the reason is over.
-            self.workspace.is_holding = true;
+            // The step that follows ends the hold if the reason is over. A wait for the disk ends with a timer instead.
+            self.workspace.is_holding = !is_accepting;
             is_fed |= !self.owner.inbox.lock().hold(true);
         }
         self.workspace.taken = Some(taken);
@@ -398,6 +409,7 @@ impl Host for Shell<'_> {
                 let (messages, unsynced) = (memory.message_bytes, memory.unsynced_bytes);
                 owner.memory.count(Held { messages, indexes, ids: footprint.id_bytes, unsynced });
             }
+            Effect::CountDue { before, after } => context.disk_reserve.count_due(before, after),
             Effect::UncountMemory(storage) => {
                 owner.account.usage().uncount_memory(&owner.usage, storage);
                 uncount_memory(owner);

@@ -158,6 +158,8 @@ struct RetiredBlock {
     number: u64,
     lowest_seq: u64,
     last_seq: u64,
+    /// The length of its plain bytes; 0 if that is not known.
+    len: u64,
     /// The file may go once this is durable; after that, its absence is durable with this.
     position: Position,
     is_removed: bool,

@@ -344,7 +344,9 @@ impl<B: Backing> BlockStore<B> {
             let position = self.ledger.assign();
             let number = block.number;
             let last_seq = block.last.seq;
-            self.pending.retired.push_back(RetiredBlock { number, lowest_seq, last_seq, position, is_removed: false });
+            let len = block.raw_len.unwrap_or(0) as u64;
+            let retired = RetiredBlock { number, lowest_seq, last_seq, len, position, is_removed: false };
+            self.pending.retired.push_back(retired);
             if self.is_applying() {
                 // A replica never recovers from its blocks alone, so nothing in this one needs a tombstone.
                 self.pending.removed_by_limits.remove_range(lowest_seq, last_seq);

@@ -158,7 +158,8 @@ impl<B: Backing> BlockStore<B> {
     /// Lets maintenance remove the files of blocks that the snapshot of [`BlockStore::resume_applying`] does not list.
     pub(crate) fn retire_files(&mut self, numbers: Vec<u64>) {
         let position = self.ledger.assigned();
-        let retired = |number| RetiredBlock { number, lowest_seq: u64::MAX, last_seq: 0, position, is_removed: false };
+        let retired =
+            |number| RetiredBlock { number, lowest_seq: u64::MAX, last_seq: 0, len: 0, position, is_removed: false };
         self.pending.retired.extend(numbers.into_iter().map(retired));
     }
 
