@@ -413,6 +413,47 @@ def a_log_without_any_space_waits_for_it() -> None:
         application.check_messages()
 
 
+def servers_recover_from_a_program_that_takes_each_freed_byte(count: int) -> None:
+    with Workspace() as workspace:
+        site = Site(workspace, count)
+        application = Application(site)
+        store_data(application, random.Random(0))
+        application.create("NOISE", max_msgs_per_subject=1)
+        consumer = {"durable_name": "N", "ack_policy": "explicit"}
+        application.api("CONSUMER.CREATE.NOISE.N", {"stream_name": "NOISE", "config": consumer})
+        application.check_replicas()
+        spare_files = [volume.place / "nats-rs" / ".spare" for volume in site.volumes]
+        numbers = itertools.count()
+
+        # The outcomes of these requests are unknown, so the model leaves NOISE out.
+        def is_used_up() -> bool:
+            for volume in site.volumes:
+                volume.fill()
+            number = next(numbers)
+            application.attempt(f"NOISE.{number % 8}", b"x" * 30_000, [("Nats-Rollup", "sub")])
+            metadata = {"number": str(number), "text": "x" * 100_000}
+            update = application.config("NOISE", max_msgs_per_subject=1, allow_rollup_hdrs=True, metadata=metadata)
+            application.attempt("$JS.API.STREAM.UPDATE.NOISE", json.dumps(update).encode())
+            job = application.attempt("$JS.API.CONSUMER.MSG.NEXT.NOISE.N", b'{"no_wait": true}')
+            if job:
+                application.attempt(job.reply, b"+ACK")
+            # A server of a cluster keeps this much for its next start.
+            return any(file.stat().st_size <= (256 << 10 if count > 1 else 0) for file in spare_files)
+
+        wait_until("a spare file is used up", is_used_up)
+        is_used_up()
+        del application.messages["NOISE"]
+        for volume in site.volumes:
+            volume.filler.unlink()
+        await_space(application, "KV.new")
+        for step in removals(application):
+            step()
+        wait_until("NOISE accepts messages", lambda: not code(application.ask("NOISE.x", b"accepted")))
+        wait_until("the spare files are whole", lambda: all(file.stat().st_size >= 4 * MIB for file in spare_files))
+        application.check_replicas()
+        application.check_messages()
+
+
 def a_cluster_that_the_last_release_has_left_full_recovers() -> None:
     with Workspace() as workspace:
         site = Site(workspace, 3, LAST_RELEASE)
@@ -456,6 +497,29 @@ def a_bucket_within_its_limits_fills_no_disk(count: int, first_side: str) -> Non
         application.check_replicas()
 
 
+def a_flood_of_replacements_waits_for_space(count: int) -> None:
+    """The bucket is as large as the manual allows on the smallest volume."""
+    dice = random.Random(0)
+    with Workspace() as workspace:
+        site = Site(workspace, count, mib=1024)
+        application = Application(site)
+        application.create("KV", max_msgs_per_subject=1)
+        value = dice.randbytes(200_000)
+        keys = site.store_bytes_max * 99 // 100 // (len(value) + 50)
+        client = site.servers[0].nats()
+        workspace.callback(client.close)
+        load = [*range(keys), *(dice.randrange(keys) for _ in range(keys // 2))]
+        for start in range(0, len(load), 8):
+            window = load[start : start + 8]
+            for key in window:
+                client.publish(f"KV.{key:04}", value, client.inbox)
+            for _ in window:
+                ack = json.loads(client.wait_for("inbox").payload)
+                assert not code(ack), f"after {start} messages to {keys} keys: {ack}"
+        state = application.api("STREAM.INFO.KV")["state"]
+        assert (state["messages"], state["last_seq"]) == (keys, len(load)), state
+
+
 def main(part: str = "") -> None:
     seeds = [int(os.environ["TEST_SEED"])] if os.environ.get("TEST_SEED") else range(size(1, 4, 20))
     full_counts = [1, 2, 3] if is_long() else [3]
@@ -468,6 +532,8 @@ def main(part: str = "") -> None:
         trials.append((a_cluster_that_the_last_release_has_left_full_recovers,))
         trials += [(a_bucket_within_its_limits_fills_no_disk, 1, LAST_RELEASE)]
         trials += [(a_bucket_within_its_limits_fills_no_disk, 3, OURS)]
+        trials += [(a_flood_of_replacements_waits_for_space, count) for count in (1, 3)]
+        trials += [(servers_recover_from_a_program_that_takes_each_freed_byte, count) for count in (1, 3)]
     for trial, *arguments in trials:
         name = " ".join([trial.__name__, *map(str, arguments)])
         if part in name:
