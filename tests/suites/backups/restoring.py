@@ -86,6 +86,18 @@ def a_source_continues_from_a_backup_of_0_5_0() -> None:
         assert scene.texts("LOG") == ["1", "2", "3"] and scene.take("WORK", "C", 1) == [3]
 
 
+def a_consumer_with_order_by_key_continues_from_a_backup_of_c1f9ac26() -> None:
+    with Scene() as scene:
+        archive = ROOT / "tests/fixtures/rs-backups-c1f9ac26/backups.tar.gz"
+        subprocess.run(["tar", "-xzf", archive, "-C", scene.work], check=True)
+        scene.ok("backup restore --all b")
+        assert scene.api("CONSUMER.INFO.JOBS.C")["nats_rs"]["dying"] == 1
+        assert scene.take("JOBS", "C", 1) == [6]
+        scene.stream("DEAD", subjects=["$DLQ.JOBS.>"])
+        assert scene.await_text("DEAD", "job 2") == ["job 2"]
+        assert scene.take("JOBS", "C", 1) == [5]
+
+
 def a_source_starts_over_in_an_origin_that_was_created_again(is_saved: bool) -> None:
     with Scene() as scene:
         scene.stream("LOG")
@@ -179,6 +191,7 @@ def buckets_and_object_stores_work_under_another_name(side: str) -> None:
 AT_ONCE = 2
 CASES = [
     (a_source_continues_from_a_backup_of_0_5_0,),
+    (a_consumer_with_order_by_key_continues_from_a_backup_of_c1f9ac26,),
     (until_keeps_the_dead_letters_of_earlier_jobs,),
     (a_copy_waits_for_an_origin_whose_restore_has_failed,),
     (sources_neither_repeat_nor_skip, OURS, OURS, "--all"),

@@ -144,3 +144,8 @@ fn the_killed_cluster_of_0_6_0_opens_whole_and_its_work_is_finished() {
 fn the_killed_and_encrypted_cluster_of_0_7_0_opens_whole_and_its_work_is_finished() {
     open_and_continue("rs-cluster-0.7.0-killed-sealed", 4);
 }
+
+#[test]
+fn the_killed_and_encrypted_cluster_of_c1f9ac26_opens_whole_and_its_work_is_finished() {
+    open_and_continue("rs-cluster-c1f9ac26-killed-sealed", 4);
+}

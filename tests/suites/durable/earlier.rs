@@ -14,6 +14,10 @@ const ENDINGS: [&str; 3] = ["stopped", "killed", "killed-sealed"];
 fn open(fixture: &Fixture) -> Server {
     let mut server = start(Implementation::NatsRs, &fixture.settings(fixture.folder()));
     assert_whole(server.address(), fixture.truth());
+    for name in fixture.truth()["in_memory"].as_array().into_iter().flatten() {
+        let warning = format!("'$G > {}' was in memory", name.as_str().unwrap());
+        assert!(server.log().contains(&warning), "{}", server.log());
+    }
     server.kill().and_then(|()| server.restart()).unwrap();
     assert_whole(server.address(), fixture.truth());
     server
@@ -57,6 +61,7 @@ fn the_stores_since_c8804cb2_open_whole_with_the_messages_that_only_their_journa
         "rs-store-ab25beb0-killed-sealed",
         "rs-store-0.6.0-killed-sealed",
         "rs-store-0.7.0-killed-sealed",
+        "rs-store-c1f9ac26-killed-sealed",
     ] {
         println!("{name}");
         let fixture = Fixture::unpack(name);
