@@ -388,6 +388,13 @@ mod repeated {
     }
 
     #[test]
+    fn disks_that_the_earlier_release_has_filled_are_freed() {
+        if has_namespaces() {
+            succeed(script("trials/full_disks.py").arg("--last-release"));
+        }
+    }
+
+    #[test]
     fn the_image_runs_with_podman_compose_and_kubernetes() {
         succeed(&mut script("trials/containers/run.py"));
     }

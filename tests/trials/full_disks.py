@@ -1,6 +1,7 @@
 """Servers on real file systems that are full: removals work, and publishers are accepted again without a restart.
 
 NATS_RS_BIN=… tests/trials/full_disks.py [PART_OF_A_NAME]
+NATS_RS_BIN=… NATS_RS_RELEASES=target/released tests/trials/full_disks.py --last-release
 
 It needs root, and mounts its volumes in a namespace of its own.
 `TEST_FILE_SYSTEM=xfs` chooses XFS, and `TEST_SEED` one seed.
@@ -521,6 +522,11 @@ def a_flood_of_replacements_waits_for_space(count: int) -> None:
 
 
 def main(part: str = "") -> None:
+    # These need the program of the last release, which only the stages `upgrade` and `hour` build.
+    if part == "--last-release":
+        a_cluster_that_the_last_release_has_left_full_recovers()
+        a_bucket_within_its_limits_fills_no_disk(1, LAST_RELEASE)
+        return
     seeds = [int(os.environ["TEST_SEED"])] if os.environ.get("TEST_SEED") else range(size(1, 4, 20))
     full_counts = [1, 2, 3] if is_long() else [3]
     filled = a_cluster_frees_disks_that_another_program_has_filled
@@ -529,8 +535,6 @@ def main(part: str = "") -> None:
     if is_long():
         followers = a_purge_frees_the_followers_of_a_leader_that_has_space
         trials += [(followers, count, load) for count in (2, 3) for load in ("flood", "rollups")]
-        trials.append((a_cluster_that_the_last_release_has_left_full_recovers,))
-        trials += [(a_bucket_within_its_limits_fills_no_disk, 1, LAST_RELEASE)]
         trials += [(a_bucket_within_its_limits_fills_no_disk, 3, OURS)]
         trials += [(a_flood_of_replacements_waits_for_space, count) for count in (1, 3)]
         trials += [(servers_recover_from_a_program_that_takes_each_freed_byte, count) for count in (1, 3)]
