@@ -122,7 +122,7 @@ problems! {
     NO_TARGET {
         title: "The stream for dead letters is missing",
         rule: Consumer,
-        advice: "Create one, unless another account or domain stores them.",
+        advice: "Create one in the same account and domain. Dead letters wait in the consumer until then.",
         page: "topics/dead-letters.md#the-target-stream",
     }
     /// A notice if its next message has waited for 30 s and its backlog grows. A warning once that message has waited for 5
