@@ -166,21 +166,24 @@ impl Dialer {
         Ok(self)
     }
 
-    /// Returns the addresses that the last server has advertised, without the named ones.
-    pub(crate) fn advertised(&self) -> impl Iterator<Item = &ServerAddress> {
-        self.advertised.iter().map(|target| &target.address)
+    /// Returns the servers that the last one has advertised, without the named ones.
+    pub(crate) fn advertised(&self) -> impl Iterator<Item = &Target> {
+        self.advertised.iter()
     }
 
     /// Opens a TCP connection and closes it. It sends no login, since the address may be that of another program.
-    pub(crate) async fn knock(&self, address: &ServerAddress) -> Result<(), DialError> {
+    pub(crate) async fn knock(&self, target: &Target) -> Result<(), DialError> {
+        let address = &target.address;
         let connect = async {
             match &self.handshake.proxy {
-                Some(proxy) => drop(proxy.connect(address).await?),
-                None => drop(tokio::net::TcpStream::connect((address.host(), address.port())).await?),
+                Some(proxy) => proxy.connect(address).await,
+                None => tokio::net::TcpStream::connect((address.host(), address.port())).await.map_err(DialError::Io),
             }
-            Ok(())
         };
-        timeout(self.handshake.timeout, connect).await.unwrap_or(Err(DialError::TimedOut))
+        let socket = timeout(self.handshake.timeout, connect).await.unwrap_or(Err(DialError::TimedOut))?;
+        // The address is reachable, however that ends.
+        timeout(self.handshake.timeout, Box::pin(self.handshake.leave(socket, target))).await.ok();
+        Ok(())
     }
 
     /// Takes the addresses from an `INFO` of the last server.

@@ -72,7 +72,7 @@ pub(crate) struct Target {
     pub(crate) login: Option<UrlLogin>,
 }
 
-/// A connection whose login a server has accepted.
+/// A connection that a server has greeted. Outside this module, the server has also accepted its login.
 pub(crate) struct Link {
     pub(crate) stream: Box<dyn ByteStream>,
     /// What has arrived since the greeting. The `PONG` of the handshake is among these bytes, or follows them.
@@ -114,7 +114,34 @@ impl Handshake {
         Err(failure.unwrap_or_else(|| DialError::Lookup(io::Error::other("the name has no address"))))
     }
 
+    /// Ends a connection without a login, after a whole TLS handshake. nats-server logs an error for one that ends earlier.
+    pub(crate) async fn leave(&self, socket: TcpStream, target: &Target) -> Result<(), DialError> {
+        if !self.requires_tls && !target.address.requires_tls() {
+            return Ok(());
+        }
+        let (mut link, _) = self.greet(socket, target).await?;
+        link.stream.shutdown().await?;
+        // Unread bytes would reset the connection, perhaps before the server has read the end of the handshake.
+        tokio::io::copy(&mut link.stream, &mut tokio::io::sink()).await?;
+        Ok(())
+    }
+
     async fn log_in(&self, socket: TcpStream, target: &Target) -> Result<Link, DialError> {
+        let (mut link, has_tls) = self.greet(socket, target).await?;
+        let request = self.login_request(target, &link.greeting.nonce, has_tls)?;
+        let written = async {
+            link.stream.write_all(request.as_bytes()).await?;
+            link.stream.flush().await
+        };
+        let written = written.await;
+        // After a failed write, the reason that the server gave may still be unread.
+        await_acceptance(&mut link.stream, &mut link.input).await?;
+        written?;
+        Ok(link)
+    }
+
+    /// Does all that precedes the login. Also returns whether the connection has TLS.
+    async fn greet(&self, socket: TcpStream, target: &Target) -> Result<(Link, bool), DialError> {
         socket.set_nodelay(true)?;
         let address = &target.address;
         let requires_tls = self.requires_tls || address.requires_tls();
@@ -144,16 +171,7 @@ impl Handshake {
             has_tls = true;
         }
         assert!(has_tls || !requires_tls, "the login is not sent in clear");
-        let request = self.login_request(target, &greeting.nonce, has_tls)?;
-        let written = async {
-            stream.write_all(request.as_bytes()).await?;
-            stream.flush().await
-        };
-        let written = written.await;
-        // After a failed write, the reason that the server gave may still be unread.
-        await_acceptance(&mut stream, &mut input).await?;
-        written?;
-        Ok(Link { stream, input, greeting, certificates })
+        Ok((Link { stream, input, greeting, certificates }, has_tls))
     }
 
     async fn secure(

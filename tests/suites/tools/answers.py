@@ -19,7 +19,7 @@ sys.path[:0] = [str(Path(__file__).resolve().parents[2] / each) for each in ("su
 
 from suites.backups.scene import Scene
 from support.busy.connection import Json, Request
-from support.programs import OURS
+from support.programs import GO, OURS
 from support.server import HOST, HTTP, Server
 from support.wait import wait_until
 
@@ -166,6 +166,31 @@ def a_cluster_with_names_and_a_closed_advertised_port() -> None:
         assert failures() == before
 
 
+def doctor_causes_no_error_at_an_advertised_port_with_tls() -> None:
+    with Scene() as scene:
+        authority = trustme.CA()
+        authority.cert_pem.write_to_path(scene.work / "ca.pem")
+        path = scene.work / "both.pem"
+        authority.issue_cert(HOST).private_key_and_cert_chain_pem.write_to_path(path)
+        tls = f'tls {{ cert_file: "{path}", key_file: "{path}", timeout: 50 }}'
+        named, advertised = [Server(scene, GO, name) for name in ("A", "B")]
+        ports = [scene.reserve_port() for _ in range(2)]
+        routes = f'routes: ["nats://{HOST}:{ports[0]}"]'
+        for server, port in zip((named, advertised), ports, strict=True):
+            server.configure(f'{SYSTEM}{tls}\ncluster {{ name: N, listen: "{HOST}:{port}", {routes} }}')
+            server.start()
+        wait_until("they have routes", lambda: len(named.monitor("/varz").get("connect_urls", [])) == 2)
+
+        def reasons() -> list[str]:
+            closed = advertised.monitor("/connz?state=closed")["connections"]
+            return [each["reason"] for each in closed]
+
+        before = len(reasons())
+        findings(scene, f"--no-context --tlsca ca.pem -s admin:admin@{HOST}:{named.nats_port}")
+        wait_until("its connection has ended", lambda: len(reasons()) > before)
+        assert reasons()[before:] == ["Client Closed"], reasons()
+
+
 def findings_describe_the_past_as_it_was() -> None:
     with Scene(jetstream_options="keep_deleted: 1h") as scene:
         scene.stream("BACK")
@@ -241,6 +266,7 @@ def main() -> None:
         a_denied_inbox_is_named_if_that_of_requests_is_allowed,
         a_stream_in_memory_is_named_after_a_restart,
         a_cluster_with_names_and_a_closed_advertised_port,
+        doctor_causes_no_error_at_an_advertised_port_with_tls,
         findings_describe_the_past_as_it_was,
         an_account_is_healthy_without_the_system_account,
         sources_and_certificates_have_their_series,

@@ -91,11 +91,9 @@ impl Unreachable {
     /// Tries the addresses that the server of a connection has advertised.
     pub async fn find(connection: &Connection) -> Self {
         let dialer = &impatient_dialer(connection);
-        let knocks = dialer.advertised().take(ADVERTISED_MAX).map(async |address| {
-            let error = dialer.knock(address).await.err()?;
-            let host = address.host();
-            let host = if host.contains(':') { format!("[{host}]") } else { host.to_owned() };
-            Some((format!("{host}:{}", address.port()), error.reason()))
+        let knocks = dialer.advertised().take(ADVERTISED_MAX).map(async |target| {
+            let error = dialer.knock(target).await.err()?;
+            Some((target.address.endpoint(), error.reason()))
         });
         let mut failures: Vec<_> = join_all(knocks).await.into_iter().flatten().collect();
         failures.sort();
