@@ -138,6 +138,19 @@ def the_tool_completes_a_piped_bucket_of_nats_server() -> None:
         assert max(live) > len(KEYS) and scene.connection.messages("KV_B") == live
 
 
+def a_piped_bucket_of_nats_server_needs_no_room_for_a_temporary_file() -> None:
+    with Scene(GO) as scene:
+        scene.bucket("B")
+        scene.fill(KEYS[:10], VALUE_BYTES)
+        scene.write_contexts(None)
+        small_files = ["sh", "-c", 'trap "" XFSZ; ulimit -f 64; exec "$@"', "sh"]
+        command = [program("NATS_RS_BIN"), "--context", "app", "backup", "create", "KV_B", "-", *NARROW_WINDOW]
+        created = subprocess.run([*small_files, *command], env=scene.environment, capture_output=True, check=True)
+        assert not list((scene.work / "tmp").iterdir())
+        (scene.work / "piped").write_bytes(created.stdout)
+        assert scene.json("backup info piped")["messages"] == 10
+
+
 def a_completed_bucket_has_no_purged_or_discarded_value() -> None:
     with Scene(GO) as scene:
         scene.bucket("B", history=5, max_msgs=400)
@@ -214,6 +227,7 @@ CASES = [
     *((a_backup_is_of_one_moment, *each) for each in SOME_MOMENTS + size([], MOMENTS, MOMENTS)),
     *((the_tool_completes_a_bucket_of_nats_server, each) for each in (False, True)),
     (the_tool_completes_a_piped_bucket_of_nats_server,),
+    (a_piped_bucket_of_nats_server_needs_no_room_for_a_temporary_file,),
     (a_backup_without_a_damaged_message_fails,),
     (a_renamed_copy_fails_if_it_pushes_to_the_subscribers_of_the_original,),
     (a_backup_of_an_account_fails_without_an_offline_stream,),

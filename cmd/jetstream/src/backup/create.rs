@@ -162,24 +162,34 @@ async fn one(name: &str, target: &Path, how: &HowArgs, invocation: &mut Invocati
 
 /// Writes a backup to standard output.
 ///
-/// One that may have to be completed goes through a temporary directory, because its first bytes count its messages. If there is
-/// no such directory, or the stream cannot be looked up, the backup is sent as it comes, and the command fails if it lacks keys.
+/// One that may have to be completed goes through a temporary directory, because its first bytes count its messages. If that
+/// is missing or full, or the stream cannot be looked up, the backup is sent as it comes, and the command fails if it lacks keys.
 async fn piped(jetstream: &JetStream, name: &str, how: &HowArgs, invocation: &Invocation) -> Result<(), CommandError> {
     if !jetstream.is_nats_rs()
         && jetstream.stream(name).await.is_ok_and(|info| client::replaces_by_subject(&info.config))
         && let Ok(scratch) = private_directory(&std::env::temp_dir())
     {
-        how.take(jetstream, name, scratch.path(), invocation).await?;
-        let mut data = File::open(data_file(scratch.path()))?;
-        while io::copy(&mut (&mut data).take(OUTPUT_CHUNK_LEN), &mut io::stdout())? > 0 {
-            // A signal is noticed only between two chunks.
-            tokio::task::yield_now().await;
+        match how.take(jetstream, name, scratch.path(), invocation).await {
+            Ok(_) => return Ok(print_file(&data_file(scratch.path())).await?),
+            Err(error) if error.kind() == CommandErrorKind::Failed => {
+                invocation
+                    .remark(&format!("Repeating the backup of {name} without a temporary file: {}", error.summary()));
+            }
+            Err(error) => return Err(error),
         }
-        return Ok(io::Write::flush(&mut io::stdout())?);
     }
     let warnings = Download { jetstream, stream: name, options: how.options()? }.to_output().await?;
     warn(invocation, name, &warnings);
     Ok(())
+}
+
+async fn print_file(path: &Path) -> io::Result<()> {
+    let mut file = File::open(path)?;
+    while io::copy(&mut (&mut file).take(OUTPUT_CHUNK_LEN), &mut io::stdout())? > 0 {
+        // A signal is noticed only between two chunks.
+        tokio::task::yield_now().await;
+    }
+    io::Write::flush(&mut io::stdout())
 }
 
 async fn all(target: &Path, names: &[String], how: &HowArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
