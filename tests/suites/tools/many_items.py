@@ -179,17 +179,24 @@ def no_request_is_open_while_the_output_blocks(scene: Scene) -> None:
         assert consumer_info(scene, "SLOW", "C")["num_waiting"] == 0
 
 
+def printing_a_stream_leaves_room_for_its_worker(scene: Scene) -> None:
+    scene.stream("SINGLE", max_consumers=1)
+    scene.publish("SINGLE", *["x" * 2000] * 150)
+    with started(scene, "stream cat SINGLE --raw") as process:
+        assert process.stdout.read(1) == "x"
+        scene.consumer("SINGLE", "WORKER")
+
+
 def limited_users_are_served(scene: Scene) -> None:
-    scene.stream("READ", max_consumers=1)
+    scene.stream("READ")
     scene.publish("READ", *TEXTS)
     relay = scene.relay()
     relay.after(lambda: None, sent=b"$JS.API.CONSUMER.CREATE")
     assert scene.ok("stream cat READ --raw", through=relay).stdout == LINES
-    scene.consumer("READ", "ONLY")
-    assert scene.ok("stream cat READ --raw").stdout == LINES
 
     scene.stream("PARTLY", subjects=["partly.*"])
-    deny(scene, "partly.2", "$JS.FC.>")
+    deny(scene, "partly.2", "$JS.FC.>", "$JS.API.CONSUMER.CREATE.READ.>")
+    assert scene.ok("stream cat READ --raw --user limited --password limited").stdout == LINES
     scene.fails("pub -J partly.{{Count}} x --count 3 --user limited --password limited", 7, "not stored: message 2")
 
     scene.stream("LARGE")
@@ -231,6 +238,7 @@ def main() -> None:
         a_pause_of_the_input_reports_a_failure,
         only_printed_messages_are_acknowledged,
         no_request_is_open_while_the_output_blocks,
+        printing_a_stream_leaves_room_for_its_worker,
         limited_users_are_served,
     ]
     clustered = [lost_messages_with_ids_are_sent_again_in_order, no_window_follows_a_missed_message]

@@ -2,13 +2,14 @@
 //!
 //! It reads as `stream export` does, but needs only the permission to get messages.
 
-use client::ReadMethod;
+use client::{JetStream, ReadMethod};
 use clock::Timestamp;
 use cmd_base::argument;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::stored_message::StoredRecord;
 use cmd_base::translate::{Words, split_words_value};
+use jetstream_api::StreamConfig;
 
 use super::reading::{Reading, SelectFlags};
 
@@ -50,8 +51,10 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         SelectFlags { subject: args.subject.clone(), from: args.from, to: args.to, since: args.since, until: None };
     let info = jetstream.stream(&args.name).await?;
     let mut fastest = None;
-    if info.state.messages.min(args.count.unwrap_or(u64::MAX)) > FEW_MAX {
-        // Permissions or limits can forbid a consumer. If the cause is another one, the gets report it.
+    if info.state.messages.min(args.count.unwrap_or(u64::MAX)) > FEW_MAX
+        && !may_limit_consumers(&jetstream, &info.config).await
+    {
+        // Permissions can forbid a consumer. If the cause is another one, the gets report it.
         fastest = Reading::of(&jetstream, info.clone(), &select, None).await.ok();
     }
     let mut reading = match fastest {
@@ -68,6 +71,15 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     }
     reading.close().await;
     Ok(())
+}
+
+/// Whether a consumer of this command could take the place of a worker's. Output into a pager can last for hours.
+async fn may_limit_consumers(jetstream: &JetStream, stream: &StreamConfig) -> bool {
+    if stream.consumers_max().is_some() {
+        return true;
+    }
+    let Ok(account) = jetstream.account_info().await else { return true };
+    account.limits.max_consumers > 0 || account.tiers.values().any(|tier| tier.limits.max_consumers > 0)
 }
 
 /// Prints one message of several.
