@@ -163,18 +163,7 @@ pub(crate) const USER: &[Field<UserDraft>] = &[
     Field::new(&["nkey"], FieldKind::Text, "The user's public nkey, instead of user and password.", |d, e, r| {
         d.nkey = r.nkey(e).filter(|nkey| !nkey.is_empty());
     }),
-    Field::<UserDraft>::new(
-        &["name"],
-        FieldKind::Text,
-        "Shown in place of the nkey; not in nats-server.",
-        |d, e, r| {
-            // A file for nats-server can have a variable of this name.
-            if !e.is_used_as_variable {
-                r.text_to(e, &mut d.name);
-            }
-        },
-    )
-    .own(),
+    Field::user_name(|d| &mut d.name),
     Field::new(
         &["permissions", "permission", "authorization"],
         FieldKind::Map,

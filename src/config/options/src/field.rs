@@ -93,6 +93,7 @@ enum Read<T> {
     OptionalBoolean(Slot<T, Option<bool>>),
     Text(Slot<T, String>),
     OptionalText(Slot<T, Option<String>>),
+    UserName(Slot<T, Option<String>>),
     Secret(Slot<T, Option<Passwords>>),
     SecretFile(Slot<T, Option<Passwords>>),
     Texts(Slot<T, Vec<String>>),
@@ -163,6 +164,12 @@ impl<T> Field<T> {
     /// Empty text is none.
     pub(crate) const fn optional_text(names: Names, about: &'static str, slot: Slot<T, Option<String>>) -> Self {
         Self { names, kind: FieldKind::Text, about, is_own: false, read: Read::OptionalText(slot) }
+    }
+
+    /// The key `name` of an nkey user. Only nats-rs has it.
+    pub(crate) const fn user_name(slot: Slot<T, Option<String>>) -> Self {
+        let about = "Shown in place of the nkey; not in nats-server.";
+        Self { names: &["name"], kind: FieldKind::Text, about, is_own: true, read: Read::UserName(slot) }
     }
 
     /// A password or token, or a list of them; empty text is none.
@@ -257,7 +264,9 @@ impl<T> Field<T> {
             Read::Opposite(slot) => reader.opposite_to(entry, slot(target)),
             Read::OptionalBoolean(slot) => reader.boolean_to(entry, slot(target).insert(false)),
             Read::Text(slot) => set(slot(target), reader.text(entry)),
-            Read::OptionalText(slot) => reader.text_to(entry, slot(target)),
+            // A file for nats-server can have a variable of this name.
+            Read::UserName(_) if entry.is_used_as_variable => {}
+            Read::OptionalText(slot) | Read::UserName(slot) => reader.text_to(entry, slot(target)),
             Read::Secret(slot) => *slot(target) = passwords::read(entry, reader),
             Read::SecretFile(slot) => *slot(target) = passwords::read_files(entry, reader),
             Read::Texts(slot) => reader.texts_to(entry, slot(target)),

@@ -189,18 +189,7 @@ pub(crate) const AUTH: &[Field<LeafAuthOptions>] = &[
         }
         o.nkey = Some(nkey);
     }),
-    Field::<LeafAuthOptions>::new(
-        &["name"],
-        FieldKind::Text,
-        "Shown in place of the nkey; not in nats-server.",
-        |o, e, r| {
-            // A file for nats-server can have a variable of this name.
-            if !e.is_used_as_variable {
-                r.text_to(e, &mut o.name);
-            }
-        },
-    )
-    .own(),
+    Field::user_name(|o| &mut o.name),
     Field::new(&["timeout"], FieldKind::Seconds, "Authentication timeout.", |o, e, r| {
         o.timeout = read_timeout(e, r);
     }),
