@@ -1,4 +1,4 @@
-//! A leafnode extends the JetStream of its hub only if the name of each account means the same tenant on both sides.
+//! A leafnode shares an account with the JetStream of its hub only if its name means the same tenant on both sides.
 //!
 //! The hub has two tenants for each account `X` of the leafnode: its own `X`, and `BRANCH_X`. Each has the stream `HUB`, and marks
 //! its messages with its name.
@@ -141,10 +141,9 @@ fn start_member(name: &str, more: &str) -> Server {
     leafnode
 }
 
-/// Waits until `/healthz` fails and names the cause. The leafnode's clients then reach its stream `FILE`, and none of the hub.
+/// Waits until `/healthz` names the cause. The leafnode's clients in `MAIN` then reach its stream `FILE`, and none of the hub.
 fn expect_offline(leafnode: &Server, cause: &str) {
     wait_for_health(leafnode, cause);
-    wait_for_health(leafnode, "unavailable");
     let requests = [("STREAM.MSG.GET.HUB", json!({"seq": 1})), ("STREAM.DELETE.HUB", Value::Null)];
     expect_unavailable(leafnode, "MAIN", &requests);
     expect_marks(leafnode, "MAIN", "FILE", &["MAIN"]);
@@ -155,6 +154,13 @@ fn expect_online(hub: &Server, leafnode: &Server) {
     wait_for_health(leafnode, "\"ok\"");
     expect_marks(leafnode, "MAIN", "HUB", &["MAIN"]);
     expect_marks(hub, "MAIN", "FILE", &["MAIN"]);
+}
+
+/// Checks that a tenant of the hub cannot place a stream on the leafnode `L`.
+fn expect_no_placement(hub: &Server, tenant: &str) {
+    let config = json!({"name": "NEAR", "placement": {"cluster": "L"}});
+    let placed = connect(hub, tenant).api("STREAM.CREATE.NEAR", &config).unwrap();
+    assert_eq!(placed["error"]["err_code"], 10035, "{placed}");
 }
 
 /// Whether the server `far` responds when a user of `near` requests a report about its account.
@@ -183,14 +189,14 @@ fn expect_no_reports(hub: &Server, leafnode: &Server, account: &str) {
 }
 
 #[test]
-fn a_member_is_offline_while_a_reload_has_left_an_account_without_its_login() {
+fn an_account_is_offline_while_a_reload_has_left_it_without_its_login() {
     let (hub, port) = start_hub(&["MAIN"]);
     let hub = hub.server(0);
     let with = |remote: Remote| remotes(&port, &remote.config("MAIN", &port));
     let leafnode = start_member("L", &with(Remote::Same));
     let table = [
         (Remote::Other, "rename the account, or run the leafnode without a store"),
-        (Remote::Down, "waits until the remote of the account \\\"MAIN\\\""),
+        (Remote::Down, "has rejected its login"),
         (Remote::None, "\\\"MAIN\\\" has JetStream and no remote"),
     ];
     let mut before = Remote::Same;
@@ -216,6 +222,8 @@ fn an_account_that_a_reload_adds_reaches_the_hub_only_after_its_login() {
     reloaded(&leafnode, &account("MAIN"), &both);
     expect_unavailable(&leafnode, "NEW", &[("STREAM.DELETE.HUB", Value::Null)]);
     wait_for_health(&leafnode, "\\\"NEW\\\" has JetStream and no remote");
+    expect_no_placement(hub, "NEW");
+    expect_online(hub, &leafnode);
 
     reloaded(&leafnode, &both, &account("MAIN"));
     expect_online(hub, &leafnode);
@@ -223,10 +231,11 @@ fn an_account_that_a_reload_adds_reaches_the_hub_only_after_its_login() {
     rewrite(&leafnode, |config| config.replace(&account("MAIN"), &both));
     reloaded(&leafnode, &main, &(main.clone() + &Remote::Same.config("NEW", &port)));
     expect_marks(&leafnode, "NEW", "HUB", &["NEW"]);
+    assert_eq!(leafnode.log().matches("Extending JetStream").count(), 1, "the link stays open:\n{}", leafnode.log());
 }
 
 #[test]
-fn a_member_goes_offline_when_the_hub_gives_its_user_to_another_tenant_and_serves_after_a_restart_without_the_hub() {
+fn an_account_goes_offline_when_the_hub_gives_its_user_to_another_tenant_and_serves_after_a_restart_without_the_hub() {
     let (mut hub, port) = start_hub(&["MAIN"]);
     let site = "{user: site, password: site}, ";
     let [of_main, of_branch] = ["{user: MAIN,", "{user: BRANCH_MAIN,"];
@@ -247,16 +256,41 @@ fn a_member_goes_offline_when_the_hub_gives_its_user_to_another_tenant_and_serve
 }
 
 #[test]
-fn a_member_whose_login_the_hub_has_withdrawn_does_not_reach_the_next_tenant() {
-    let (hub, port) = start_hub(&["MAIN"]);
+fn a_login_that_the_hub_rejects_keeps_its_own_account_from_the_hub_and_no_other() {
+    let (hub, port) = start_hub(&["MAIN", "NEXT"]);
     let hub = hub.server(0);
     let of_main = "{user: MAIN,";
     let with_site = format!("{{user: site, password: site}}, {of_main}");
     reloaded(hub, of_main, &with_site);
     let remote = Remote::Same.config("MAIN", &port).replace("MAIN:MAIN", "site:site");
-    let leafnode = start_member("L", &remotes(&port, &remote));
+    let remotes = remotes(&port, &(remote + &Remote::Same.config("NEXT", &port)));
+    let mut leafnode = start_leafnode("L", &["MAIN", "NEXT"], &remotes);
+    wait_for_health(&leafnode, "\"ok\"");
+    create(&leafnode, "MAIN", json!({"name": "FILE"}));
+
     reloaded(hub, &with_site, of_main);
-    expect_offline(&leafnode, "waits until the remote");
+    expect_offline(&leafnode, "has rejected its login");
+    expect_marks(&leafnode, "NEXT", "HUB", &["NEXT"]);
+    create(&leafnode, "NEXT", json!({"name": "FILE"}));
+    // The hub may have given the name to another tenant by now.
+    expect_no_placement(hub, "MAIN");
+    let requests = [
+        ("STREAM.MSG.GET.FILE", json!({"seq": 1})),
+        ("STREAM.PURGE.FILE", Value::Null),
+        ("STREAM.UPDATE.FILE", json!({"name": "FILE", "placement": {"cluster": "C"}})),
+        ("STREAM.DELETE.FILE", Value::Null),
+    ];
+    expect_unavailable(hub, "MAIN", &requests);
+    let listed = connect(hub, "MAIN").expect_api("STREAM.LIST", &Value::Null);
+    assert_eq!(listed["streams"].as_array().map(Vec::len), Some(1), "{listed}");
+
+    leafnode.kill().unwrap();
+    leafnode.restart().unwrap();
+    let newcomer = start_leafnode("M", &["MAIN", "NEXT"], &remotes);
+    expect_marks(&leafnode, "NEXT", "HUB", &["NEXT"]);
+    expect_marks(&newcomer, "NEXT", "FILE", &["NEXT"]);
+    expect_marks(&leafnode, "MAIN", "FILE", &["MAIN"]);
+
     reloaded(hub, of_main, &with_site);
     expect_online(hub, &leafnode);
 }
@@ -375,11 +409,9 @@ fn the_hub_reaches_nothing_of_a_local_account_without_jetstream_and_deletes_none
     expect_marks(&leafnode, "BRANCH_MAIN", "HUB", &["BRANCH_MAIN"]);
     expect_no_reports(hub, &leafnode, "MAIN");
 
-    let mut tenant = connect(hub, "MAIN");
-    let placed = tenant.api("STREAM.CREATE.NEAR", &json!({"name": "NEAR", "placement": {"cluster": "L"}})).unwrap();
-    assert_eq!(placed["error"]["err_code"], 10035, "{placed}");
-    tenant.api("STREAM.DELETE.FILE", &Value::Null).unwrap();
-    wait_for_log(&leafnode, "Stream 'MAIN > FILE' does not run and keeps its files");
+    expect_no_placement(hub, "MAIN");
+    connect(hub, "MAIN").api("STREAM.DELETE.FILE", &Value::Null).unwrap();
+    wait_for_log(&leafnode, "Stream 'MAIN > FILE' does not follow the cluster and keeps its files");
     assert!(leafnode.folder().join("store/jetstream/MAIN/streams/FILE/msgs/1.blk").is_file());
 }
 

@@ -84,6 +84,11 @@ pub trait Observations {
     fn has_hub(&self) -> bool {
         false
     }
+
+    /// Whether an account of this leafnode has logged in to the hub, and so means the same tenant there.
+    fn has_hub_login(&self, _account: &str) -> bool {
+        true
+    }
 }
 
 /// What the streams of a server use.

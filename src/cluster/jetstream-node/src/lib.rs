@@ -48,8 +48,8 @@ pub use open_pulls::{
 pub use quorum_watch::QuorumWatch;
 pub use reconciler::{
     Action, AnnouncedRevision, COMMIT_DELAY, ChosenConsumers, Idle, LocalState, MemoryStream, ReconcileRound,
-    Reconciler, Reconciliation, RoundEnd, RunningStream, StaleLogs, StreamName, TakeOver, creation_report, name_of,
-    retires,
+    Reconciler, Reconciliation, RoundEnd, RunningStream, StaleLogs, StreamName, TakeOver, WITHOUT_HUB_LOGIN,
+    creation_report, name_of, retires,
 };
 pub use request::{
     HOLD_TIMEOUT, RequestState, Submission, UpdateCheck, UpdateStep, check_consumers, pause_after, pause_for_interest,

@@ -98,7 +98,7 @@ pub trait ClusterView {
     /// Returns the streams of a cluster of nats-servers, until all its servers have been taken over.
     fn awaited_streams(&self) -> Option<Arc<AwaitedStreams>>;
 
-    /// Whether a server is a leafnode of 0.7.0 that has announced that the hub may mean another tenant by this account.
+    /// Whether a server is a leafnode that has announced that the hub may mean another tenant by this account.
     fn withholds(&self, _server: ServerId, _account: &str) -> bool {
         false
     }

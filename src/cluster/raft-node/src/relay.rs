@@ -169,18 +169,6 @@ impl Node {
         });
     }
 
-    /// Ends this leafnode's links through its hub at once, and closes the connections that carry them.
-    pub fn close_hub_links(self: &Arc<Self>) {
-        self.change_relay(|state| {
-            for hub in state.table.hubs().to_vec() {
-                state.table.remove(hub);
-                if let Some(carrier) = state.carriers.remove(&hub) {
-                    carrier.connection.send(ConnectionCommand::Close(ClosedReason::ClientClosed));
-                }
-            }
-        });
-    }
-
     /// Closes the leafnode connections. Their next ones find the JetStream that runs by then, if any.
     pub(crate) fn close_relay(&self) {
         let mut state = self.relay.state.lock();

@@ -1,8 +1,10 @@
 //! The seam between the connections that carry replicated JetStream and the part of the server that reads their frames.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 use std::sync::{Arc, Weak};
 
+use arc_swap::ArcSwap;
 use parking_lot::Mutex;
 use protocol::Frame;
 
@@ -49,9 +51,16 @@ pub enum HubState {
     Conflict(String),
 }
 
-/// The [`HubState`], and the leafnode connections whose rules depend on it. The lock is a leaf.
+/// The accounts of this leafnode that have logged in to a hub under their names, by the cluster of that hub.
+pub type HubLogins = BTreeMap<String, BTreeSet<String>>;
+
+/// The [`HubState`] with the leafnode connections whose rules depend on it, and the [`HubLogins`].
 #[derive(Debug, Default)]
-pub struct HubStateCell(Mutex<Watched>);
+pub struct HubStateCell {
+    /// The lock is a leaf.
+    watched: Mutex<Watched>,
+    logins: ArcSwap<HubLogins>,
+}
 
 #[derive(Debug, Default)]
 struct Watched {
@@ -62,19 +71,29 @@ struct Watched {
 impl HubStateCell {
     /// Returns the state.
     pub fn get(&self) -> HubState {
-        self.0.lock().state.clone()
+        self.watched.lock().state.clone()
+    }
+
+    /// Whether an account has logged in at a cluster for which `is_hub` holds.
+    pub fn has_login(&self, account: &str, is_hub: impl Fn(&str) -> bool) -> bool {
+        self.logins.load().iter().any(|(cluster, accounts)| accounts.contains(account) && is_hub(cluster))
+    }
+
+    /// Replaces all logins.
+    pub fn set_logins(&self, logins: HubLogins) {
+        self.logins.store(Arc::new(logins));
     }
 
     /// Has a connection check its rules after each later change.
     pub fn watch(&self, connection: &Arc<Connection>) {
-        let watchers = &mut self.0.lock().watchers;
+        let watchers = &mut self.watched.lock().watchers;
         watchers.retain(|watcher| watcher.strong_count() > 0);
         watchers.push(Arc::downgrade(connection));
     }
 
     /// Sets the state, and returns whether it has changed.
     pub fn set(&self, state: HubState) -> bool {
-        let mut cell = self.0.lock();
+        let mut cell = self.watched.lock();
         if std::mem::replace(&mut cell.state, state) == cell.state {
             return false;
         }

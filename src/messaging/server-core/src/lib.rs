@@ -60,7 +60,7 @@ pub use deliver::{Message, Publisher, deliver};
 pub use event_source::EventSource;
 pub use flows::Flows;
 pub use frames::{
-    FrameReceiver, HubState, HubStateCell, LeafnodeCarrier, Neighbours, ReplicationHost, ReplicationSender,
+    FrameReceiver, HubLogins, HubState, HubStateCell, LeafnodeCarrier, Neighbours, ReplicationHost, ReplicationSender,
 };
 pub use imports::{
     CROSSINGS_MAX, ImportChain, ImportingSubscription, OwedReply, ReplyRoutes, ServiceRoute, sweep_replies,

@@ -7,7 +7,9 @@ use std::time::Duration;
 use clock::{Moment, Rng};
 use parking_lot::Mutex;
 use protocol::{ClosedReason, PeerInfo};
-use server_core::{AccountDirectory, BufferPool, Connection, ConnectionCommand, ConnectionId, Peer, ReplicationHost};
+use server_core::{
+    AccountDirectory, BufferPool, Connection, ConnectionCommand, ConnectionId, HubStateCell, Peer, ReplicationHost,
+};
 
 use crate::s2::Compressor;
 use crate::settings::PeerSettings;
@@ -148,6 +150,12 @@ impl Peering {
     pub fn connections_with_purposes(&self) -> Vec<(Arc<Connection>, Option<Purpose>)> {
         let state = self.state.lock();
         state.connections.values().map(|entry| (Arc::clone(&entry.connection), entry.purpose.clone())).collect()
+    }
+
+    /// Shows JetStream which accounts have logged in to a hub. It is due after a login and after [`Self::configure`].
+    pub fn publish_hub_logins(&self, to: &HubStateCell) {
+        // Under the lock, so that an older state never replaces a newer one.
+        self.read(|topology| to.set_logins(topology.hub_logins()));
     }
 
     /// Why this leafnode has a JetStream of its own under the domain of its hub, with the remedy.

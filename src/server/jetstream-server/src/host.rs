@@ -462,12 +462,6 @@ impl JetStream {
         self.scrubber.signal.wake();
         if let Some(cluster) = self.cluster() {
             cluster.reload(options, &self.context);
-            // The link to a hub ends before a new account takes requests, because that account may not have logged in there. The
-            // leafnode connection would notice that only after this reload.
-            let is_new = |name: &&str| !self.accounts.read().contains_key(*name);
-            if options.accounts_that_need_a_login().iter().any(is_new) {
-                cluster.node().close_hub_links();
-            }
         }
         self.configure(options);
     }

@@ -122,6 +122,7 @@ impl Hub {
         self.shared.tls.publish(tls);
         self.reports.reloaded(file, Arc::clone(&self.options));
         self.shared.peering.configure(peers);
+        self.shared.peering.publish_hub_logins(&self.shared.published.hub_state);
         for connection in crate::tls::unpinned(&self.shared.registry, &self.shared.peering, &self.options) {
             connection.send(ConnectionCommand::Close(ClosedReason::TlsHandshakeError));
         }

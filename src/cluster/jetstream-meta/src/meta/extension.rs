@@ -88,6 +88,15 @@ impl Meta {
             return;
         }
         self.own_streams.due = now + self.own_streams.collision.as_ref().map_or(NAMING_PAUSE, |_| COLLISION_PAUSE);
+        // The hub would compare the streams with those of its account of that name, which may belong to another tenant.
+        if let Some(offer) = self.own_streams.streams.0.iter().find(|it| !turn.observations.has_hub_login(&it.account))
+        {
+            self.reported.obstacle = Some(MemberState::Refused(format!(
+                "the leafnode has streams in the account '{}', and waits until the remote of that account has logged in to the hub",
+                offer.account
+            )));
+            return;
+        }
         for server in hub {
             self.send(server, MetaMessage::Brings(Arc::clone(&self.own_streams.streams)));
         }

@@ -86,8 +86,8 @@ pub trait LocalState {
         false
     }
 
-    /// Whether this leafnode has a link to a server of its hub, for which all its accounts with JetStream have logged in there.
-    fn is_linked_to_hub(&self) -> bool {
+    /// False on a leafnode while the account has not logged in to the hub, which may then mean another tenant by its name.
+    fn has_hub_login(&self) -> bool {
         true
     }
 

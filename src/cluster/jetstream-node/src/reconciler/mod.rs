@@ -13,11 +13,11 @@
 //! |---|---|---|
 //! | `Faulty` | an action fails, or a fault ends the replica | every 5 s |
 //! | `WithoutAccount` | its account has no JetStream here | every 5 s, and when the account opens |
-//! | `Kept` | a leafnode would delete or offer the files, and its account has not logged in to the hub | every 5 s |
+//! | `Kept` | a leafnode would start, move or delete it, and its account has not logged in to the hub | every 5 s, and after the login |
 //! | `BelowLevel` | it needs a replica, and the cluster is below the required format level | every 5 s, and when the level rises |
 //! | `Undecided` | the inventories of nats-servers have not chosen a replica | every 5 s, and when one arrives |
 //! | `Offered` | the files are offered for adoption | every 5 s, and on the response |
-//! | `OfferFailed` | `Offered`, and the cluster was not available | within 5 s, with a new offer |
+//! | `OfferFailed` | `Offered`, and the cluster was not available, or the account has not logged in to the hub | within 5 s, with a new offer |
 //! | `Refused` | `Offered`, and the cluster has refused | at once; it becomes an `Orphan` |
 //! | `Orphan` | the metadata neither assigns nor deletes the files | only when the metadata changes |
 //!
@@ -45,6 +45,9 @@ pub use action::{Action, LocalState, RunningStream, creation_report};
 pub use reconciliation::Reconciliation;
 use reservations::Reservations;
 pub use take_over::{ChosenConsumers, MemoryStream, TakeOver};
+
+/// Why the hub cannot use a stream of a leafnode.
+pub const WITHOUT_HUB_LOGIN: &str = "its account has not logged in to the hub";
 
 /// How often streams that could not start are tried again, and lost quorums are looked for.
 const RETRY_INTERVAL: Duration = Duration::from_secs(5);
@@ -74,7 +77,8 @@ pub enum Idle {
     Faulty(String),
     /// The same while its account has no JetStream here.
     WithoutAccount,
-    /// This leafnode neither deletes nor offers the files, because their account has not logged in to the hub.
+    /// This leafnode does not follow the metadata, because the account has not logged in to the hub. The files stay. A stream that is
+    /// to be moved to another cluster keeps running.
     Kept,
     /// The stream needs a replica here, and the cluster is below [`Level::REQUIRED`]. One that is standalone so far keeps running.
     BelowLevel,
@@ -463,7 +467,7 @@ impl Reconciler {
             Idle::Faulty(reason) => Some(reason.clone()),
             Idle::BelowLevel => Some(format!("its cluster is below format level {}", Level::REQUIRED)),
             Idle::WithoutAccount => Some("its account has no JetStream on this server".to_owned()),
-            Idle::Kept => Some("its account has not logged in to the hub".to_owned()),
+            Idle::Kept => Some(WITHOUT_HUB_LOGIN.to_owned()),
             Idle::Undecided | Idle::Offered(_) | Idle::OfferFailed | Idle::Refused(_) | Idle::Orphan(_) => None,
         }
     }

@@ -23,7 +23,7 @@ use store::Label;
 
 use super::action::{Action, LocalState, RunningStream, creation_report};
 use super::take_over::{self, MAJORITY_WAIT, Step};
-use super::{Idle, StreamName, may_have_data};
+use super::{Idle, StreamName, WITHOUT_HUB_LOGIN, may_have_data};
 use crate::{EndKind, Past};
 
 /// Why a stream does not run, as a sentence.
@@ -167,7 +167,7 @@ impl Reconciliation {
                 "Stream '{account} > {stream}' is an orphan, because {reason}; its files stay, see 'nats-rs store adopt --help'"
             ),
             Some(Idle::Kept) => tracing::warn!(
-                "Stream '{account} > {stream}' does not run and keeps its files, because its account has not logged in to the hub"
+                "Stream '{account} > {stream}' does not follow the cluster and keeps its files, because {WITHOUT_HUB_LOGIN}"
             ),
             Some(Idle::BelowLevel) => {
                 tracing::info!("Stream '{account} > {stream}' waits for format level {}", Level::REQUIRED);
@@ -211,6 +211,9 @@ impl Reconciliation {
             self.stage = Stage::Done;
             if !record.is_standalone && self.awaits_level() {
                 self.idle = Some(Idle::BelowLevel);
+            } else if !self.may_run(&record, true, local) {
+                // It keeps its former assignment, and so sends its messages to no further server.
+                self.idle = Some(Idle::Kept);
             } else if record.phase != Phase::Restoring {
                 // A restored stream waits until the meta group has noted that it is in place.
                 self.actions.push_back(Action::Update(Arc::clone(&record), self.spec(&record)));
@@ -223,8 +226,9 @@ impl Reconciliation {
         let dropped = self.metadata.find_dropped(&self.name.0, &self.name.1, running.created);
         // A history that the cluster has lost may have moved the stream here, and its present servers lack those messages.
         let has_moved = |it: &StreamRecord| it.releases_unseen(own) && !local.has_other_history();
-        let is_deleted = dropped.is_some_and(|it| it.releases(own))
+        let is_released = dropped.is_some_and(|it| it.releases(own))
             || record.is_some_and(|it| has_moved(it) || is_deleted_early(it, own));
+        let is_deleted = is_released && local.has_hub_login();
         let id = record.map(|record| record.id).or(dropped.map(|dropped| dropped.id));
         self.has_stopped = !is_deleted;
         self.actions.push_back(if is_deleted {
@@ -244,12 +248,25 @@ impl Reconciliation {
     ///
     /// Releases up to 0.6.0 filed the streams of a leafnode under the hub's account of the same name, even if that belonged to another
     /// tenant. That tenant may have deleted such a stream, and the metadata on this disk may say so already. So a leafnode removes
-    /// files only while it has the link to its hub, which shows that the account means the same tenant on both sides.
+    /// files only after a login, which shows that the account means the same tenant on both sides.
     fn may_remove_files(&self, local: &impl LocalState) -> bool {
-        if !self.metadata.is_leafnode(local.id()) {
+        !self.is_local_account(local) && local.has_hub_login()
+    }
+
+    /// Whether the login of its account lets a stream run as its record says. `was_here`: it has run on this server before.
+    ///
+    /// A leafnode must keep serving without a login. But the hub's account may then belong to another tenant, who must not bring a
+    /// stream here or take one away.
+    fn may_run(&self, record: &StreamRecord, was_here: bool, local: &impl LocalState) -> bool {
+        if local.has_hub_login() {
             return true;
         }
-        !self.is_local_account(local) && local.is_linked_to_hub()
+        let is_moving = record.origin.as_ref().is_some_and(|origin| origin.cluster != record.cluster);
+        if !was_here || is_moving {
+            return false;
+        }
+        let mut servers = record.assignment.servers_with_data.iter().filter_map(|it| self.metadata.server(*it));
+        servers.all(|server| *server.info.cluster == *record.cluster)
     }
 
     /// Returns how a stream ends that this server deletes. If it has only moved, other servers have it.
@@ -287,6 +304,8 @@ impl Reconciliation {
         match decided {
             FileAction::Delete | FileAction::SetAside if !self.may_remove_files(local) => self.idle = Some(Idle::Kept),
             FileAction::Offer if self.is_local_account(local) => self.idle = Some(Idle::Kept),
+            // Unlike `Kept`, this lets the adoption last until the login.
+            FileAction::Offer if !local.has_hub_login() => self.idle = Some(Idle::OfferFailed),
             FileAction::Follow => {
                 self.actions.extend([Label::Adopt, Label::Orphan].map(|label| Action::Label(label, None)));
                 self.stage =
@@ -419,6 +438,8 @@ impl Reconciliation {
             local.take_over().forget_memory_stream(&self.name);
         } else if self.is_local_account(local) {
             self.idle = Some(Idle::Kept);
+        } else if !local.has_hub_login() {
+            self.idle = Some(Idle::OfferFailed);
         } else {
             match take_over::decide(local, &self.name, None, &mut self.actions)? {
                 Some(Step::Offer(offer)) => self.offer(offer, local),
@@ -461,6 +482,23 @@ impl Reconciliation {
             }
             self.idle = Some(Idle::WithoutAccount);
             return;
+        }
+        let has_had_group = record.assignment.version > 0 || record.assignment.reported.is_some();
+        let is_new = may_fail && !self.has_run && !(record.is_standalone && has_had_group);
+        if !local.has_hub_login() {
+            // A stream in memory leaves nothing on the disk. Its record shows that it has begun, unless this server is to begin it.
+            let has_begun = !is_new && record.phase != (Phase::Bootstrapping { is_empty: true });
+            let was_here = files != Files::Missing
+                || local.has_logs(record.id)
+                || (record.config.storage == StorageType::Memory && has_begun);
+            if !self.may_run(&record, was_here, local) {
+                if is_new && !was_here {
+                    self.actions
+                        .push_back(Action::Report(record.id, StreamReport::Failed(ErrorCode::NoAccount.error())));
+                }
+                self.idle = Some(Idle::Kept);
+                return;
+            }
         }
         if may_fail {
             self.on_failure = Some(Action::Report(record.id, creation_report(&record, false)));

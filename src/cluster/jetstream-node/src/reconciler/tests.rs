@@ -4,9 +4,9 @@ use std::cell::RefCell;
 use std::ops::DerefMut;
 
 use clock::Timestamp;
-use jetstream_api::StreamConfig;
+use jetstream_api::{StorageType, StreamConfig};
 use jetstream_meta::take_over::Inventories;
-use jetstream_meta::{Dropped, StoredStream, StreamReport};
+use jetstream_meta::{Dropped, Origin, StoredStream, StreamReport};
 use raft_group::{Assignment, BootstrapServer, GroupId, Incarnation};
 
 use super::*;
@@ -17,7 +17,7 @@ const OWN: BootstrapServer = BootstrapServer { server: ServerId(1), incarnation:
 struct Server {
     now: Moment,
     lacks_account: bool,
-    has_lost_hub: bool,
+    lacks_login: bool,
     running: Option<RunningStream>,
     files: Option<StoredStream>,
     has_logs: bool,
@@ -52,8 +52,8 @@ impl LocalState for Server {
         self.lacks_account
     }
 
-    fn is_linked_to_hub(&self) -> bool {
-        !self.has_lost_hub
+    fn has_hub_login(&self) -> bool {
+        !self.lacks_login
     }
 
     fn running(&mut self) -> Option<RunningStream> {
@@ -375,32 +375,75 @@ fn a_stream_waits_for_its_account() {
 }
 
 #[test]
-fn a_leafnode_removes_and_offers_files_only_for_an_account_that_has_logged_in_to_the_hub() {
-    let of = |streams, dropped| Arc::new(ClusterMetadata::of(streams, dropped).with_leafnode(OWN.server));
-    // The actions with a link to the hub, without one, and in an account without JetStream.
+fn a_leafnode_starts_moves_deletes_and_offers_streams_only_for_an_account_that_has_logged_in_to_the_hub() {
+    let in_memory =
+        |record| StreamRecord { config: Arc::new(StreamConfig { storage: StorageType::Memory, ..config() }), ..record };
+    let restarted = |mut record: StreamRecord| {
+        Arc::make_mut(&mut record.assignment).bootstrap_server.incarnation = Incarnation(0);
+        record
+    };
+    let moving = |record| {
+        let origin = Origin { servers: vec![], cluster: "E".into(), replicas: 3, placement: None, is_move: true };
+        StreamRecord { origin: Some(Arc::new(origin)), ..record }
+    };
+    let single = || record(5, &[1]);
+    let group = || record(5, &[1, 2, 3]);
+    let new_group = || StreamRecord { phase: Phase::Bootstrapping { is_empty: true }, ..group() };
+    let deleted = || Arc::new(ClusterMetadata::of(Vec::new(), vec![dropped(5, None)]));
+    let empty: fn() -> Server = Server::default;
+    let files: fn() -> Server = || Server::with_files(5, false);
+    let replica: fn() -> Server = || Server::with_replica(5);
+    // The actions with a login and without one. A report makes the meta leader drop the record.
     let table = [
-        ("assigned", of(vec![record(5, &[1])], vec![]), ["Open Update", "Open Update", "LoadAccount"]),
-        ("deleted", of(vec![], vec![dropped(5, None)]), ["DeleteFiles", "", ""]),
-        ("replaced", of(vec![record(6, &[1])], vec![]), ["SetAside Create", "", ""]),
-        ("not in the metadata", of(vec![], vec![]), ["Offer", "Offer", ""]),
+        ("placed", empty, listing(single()), ["Create", "Report"]),
+        ("placed in memory", empty, listing(in_memory(single())), ["Create", "Report"]),
+        ("placed group", empty, listing(in_memory(new_group())), ["OpenReplica", "Report"]),
+        ("placed follower", empty, listing(restarted(in_memory(new_group()))), ["OpenReplica", ""]),
+        ("scaled here", empty, listing(group()), ["OpenReplica", ""]),
+        ("moved here", empty, listing(moving(in_memory(group()))), ["OpenReplica", ""]),
+        ("restart", files, listing(restarted(single())), ["Open Update", "Open Update"]),
+        ("restart in memory", empty, listing(restarted(in_memory(single()))), ["Create", "Create"]),
+        ("restart of a group in memory", empty, listing(in_memory(group())), ["OpenReplica", "OpenReplica"]),
+        ("restart without files", empty, listing(restarted(single())), ["Create", ""]),
+        ("scaled down, files lost", empty, listing(scaled_down(5)), ["Create", ""]),
+        ("running", replica, listing(group()), ["Update", "Update"]),
+        ("running, moved away", replica, listing(moving(group())), ["Update", ""]),
+        ("restart, moved away", files, listing(moving(group())), ["OpenReplica", ""]),
+        ("running, deleted", replica, deleted(), ["Delete", "Stop"]),
+        ("restart, deleted", files, deleted(), ["DeleteFiles", ""]),
+        ("replaced", files, listing(record(6, &[1])), ["SetAside Create", ""]),
+        ("not in the metadata", files, Arc::default(), ["Offer", ""]),
+    ];
+    for (case, server, metadata, expected) in table {
+        for (lacks_login, expected) in [false, true].into_iter().zip(expected) {
+            let mut server = Server { lacks_login, ..server() };
+            assert_eq!(server.reconcile(&metadata), expected, "{case}, {lacks_login}");
+            let is_waiting = matches!(server.idle(), Some(Idle::Kept | Idle::OfferFailed));
+            assert_eq!(is_waiting, matches!(expected, "" | "Report" | "Stop"), "{case}, {lacks_login}");
+        }
+    }
+}
+
+#[test]
+fn a_leafnode_neither_removes_nor_offers_the_files_of_an_account_without_jetstream() {
+    let of = |streams, dropped| Arc::new(ClusterMetadata::of(streams, dropped).with_leafnode(OWN.server));
+    let table = [
+        ("assigned", of(vec![record(5, &[1])], vec![]), "LoadAccount"),
+        ("deleted", of(vec![], vec![dropped(5, None)]), ""),
+        ("replaced", of(vec![record(6, &[1])], vec![]), ""),
+        ("not in the metadata", of(vec![], vec![]), ""),
     ];
     for (case, metadata, expected) in table {
-        let servers = [
-            Server::with_files(5, false),
-            Server { has_lost_hub: true, ..Server::with_files(5, false) },
-            Server { lacks_account: true, ..Server::with_files(5, false) },
-        ];
-        for (mut server, expected) in servers.into_iter().zip(expected) {
-            assert_eq!(server.reconcile(&metadata), expected, "{case}");
-            assert_eq!(server.idle() == Some(&Idle::Kept), expected.is_empty(), "{case}");
-        }
+        let mut server = Server { lacks_account: true, ..Server::with_files(5, false) };
+        assert_eq!(server.reconcile(&metadata), expected, "{case}");
+        assert_eq!(server.idle() == Some(&Idle::Kept), expected.is_empty(), "{case}");
     }
 }
 
 #[test]
 fn a_leafnode_keeps_the_logs_of_a_deleted_stream_with_its_files() {
     let deleted = Arc::new(ClusterMetadata::of(Vec::new(), vec![dropped(5, None)]).with_leafnode(OWN.server));
-    let mut server = Server { has_lost_hub: true, ..Server::with_files(5, true) };
+    let mut server = Server { lacks_login: true, ..Server::with_files(5, true) };
     assert_eq!(server.reconcile(&deleted), "");
     server.reconciler.handle_metadata([]);
     assert_eq!(server.reconciler.plan(OWN.server, server.now, deleted, |_| None, Vec::new()).names, [name()]);

@@ -101,11 +101,6 @@ impl RelayTable {
         self.hubs.push(carrier);
     }
 
-    /// Returns the connections to hubs.
-    pub fn hubs(&self) -> &[CarrierId] {
-        &self.hubs
-    }
-
     /// Takes the replication connection of a server, in place of any earlier one.
     pub fn add_direct(&mut self, carrier: CarrierId, server: Reachable) {
         self.direct.retain(|_, (known, _)| known.server != server.server);

@@ -7,8 +7,8 @@
 //! open. That conflict is reported for as long as it lasts, because two JetStreams then run under one name.
 //!
 //! Messages follow logins, and JetStream follows the names of accounts. The two must agree, or one tenant would reach the streams of
-//! another. So both ends close a login under another name ([`Sharing::check_names`]), and the leafnode replicates only when all its
-//! accounts with JetStream have logged in ([`AccountLogins`]).
+//! another. So both ends close a login under another name ([`Sharing::check_names`]), and the leafnode shares only the accounts
+//! that have logged in ([`AccountLogins`]).
 //!
 //! The check of names has these limits:
 //!
@@ -154,12 +154,12 @@ pub(super) fn review(wire: &Wire, remote: &RemoteLeafOptions, hub: &PeerInfo) ->
     let state = wire.published.hub_state.get();
     // A login that is still to come is no conflict: with streams of its own, the leafnode could not join afterwards.
     let refusal = || {
-        let missing = account_logins(wire)?.err().filter(MissingLogin::is_refusal)?;
+        let missing = account_logins(wire)?.missing.filter(MissingLogin::is_refusal)?;
         Some(missing.to_string())
     };
     let cause = match &state {
         HubState::Member => None,
-        // It may turn out to be a member, which a refusal only keeps offline.
+        // It may turn out to be a member, on which a refusal only concerns its account.
         HubState::Unknown => obstacle(options, hub),
         HubState::Unrelated => obstacle(options, hub).or_else(refusal),
         HubState::Conflict(cause) => obstacle(options, hub).or_else(refusal).or_else(|| Some(cause.clone())),

@@ -5,7 +5,6 @@ mod denied_imports;
 mod extension;
 mod rules;
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -62,7 +61,7 @@ pub(crate) struct Leafnode {
     reported_conflict: Option<String>,
     /// Whether there is such a conflict. The hub learns it from the leafnode.
     has_conflict: bool,
-    /// The login that the connection of the system account waits for, as last logged.
+    /// The missing login that the connection of the system account has last reported.
     reported_login: Option<MissingLogin>,
     pub(crate) carrier: Option<Carrier>,
     interest: Option<LeafInterest>,
@@ -490,34 +489,37 @@ impl Leafnode {
         exchange.announcing.set_rules(batch, announced);
         exchange.announcing.set_accounts(batch, std::iter::once(account));
         interest.follow_imports(batch, &wire.view);
-        logins.map_or(Ok(()), |logins| self.follow_logins(wire, batch, logins.err()))
+        logins.map_or(Ok(()), |logins| self.follow_logins(wire, batch, logins.missing))
     }
 
-    /// Replicates on the connection of the system account while no login is `missing`.
+    /// Replicates on the connection of the system account, unless a `missing` login keeps this server from joining the hub.
     ///
     /// # Errors
-    /// A login is missing now. The hub notices the end of the link only if the connection closes.
+    /// It does so now. The hub notices the end of the link only if the connection closes.
     fn follow_logins(&mut self, wire: &mut Wire, batch: &Batch, missing: Option<MissingLogin>) -> Handled {
-        match missing {
-            None if self.carrier.is_some() => {}
-            None => {
-                if !self.has_conflict {
-                    wire.log(LogLine::Info(extending(&self.info.domain, &self.info.server_name)));
-                }
-                self.carrier = Some(Carrier::new(wire, &self.info, batch.now.mono));
-            }
-            Some(_) if self.carrier.is_some() => return Err(reconnect()),
-            // The log has it as a conflict already.
-            Some(_) if self.has_conflict => {}
-            Some(missing) => {
-                if missing.is_refusal() && self.reported_login.as_ref() != Some(&missing) {
-                    wire.log(LogLine::Error(missing.to_string()));
-                } else if self.reported_login.is_none() {
-                    wire.log(LogLine::Info(missing.to_string()));
-                }
-                self.reported_login = Some(missing);
-            }
+        let is_member = wire.published.hub_state.get() == HubState::Member;
+        let may_replicate = is_member || !missing.as_ref().is_some_and(MissingLogin::prevents_joining);
+        if !may_replicate && self.carrier.is_some() {
+            return Err(reconnect());
         }
+        if may_replicate && self.carrier.is_none() {
+            if !self.has_conflict {
+                wire.log(LogLine::Info(extending(&self.info.domain, &self.info.server_name)));
+            }
+            self.carrier = Some(Carrier::new(wire, &self.info, batch.now.mono));
+        }
+        // The log has a conflict already.
+        if self.has_conflict || missing == self.reported_login {
+            return Ok(());
+        }
+        match &missing {
+            None => {}
+            // At a start, each account may be awaited in turn.
+            Some(MissingLogin::Awaited { .. }) if self.reported_login.is_some() => {}
+            Some(awaited @ MissingLogin::Awaited { .. }) => wire.log(LogLine::Info(awaited.to_string())),
+            Some(lasting) => wire.log(LogLine::Error(lasting.to_string())),
+        }
+        self.reported_login = missing;
         Ok(())
     }
 
@@ -581,8 +583,7 @@ impl Leafnode {
         let rules = shared.filter(|_| !is_early && !self.has_conflict).unwrap_or_else(separate)?;
         let rules = if self.remote.is_some() && view.is_system_account(account) {
             let mut reports = match logins {
-                Some(Ok(shared)) => unshared_reports(options, &account.name, shared),
-                Some(Err(_)) => unshared_reports(options, &account.name, &BTreeSet::new()),
+                Some(logins) => unshared_reports(options, &account.name, &logins.shared),
                 None => Vec::new(),
             };
             if logins.is_none() || self.has_conflict {
@@ -686,13 +687,14 @@ pub(crate) fn forget_login_after(wire: &Wire, error: &str) {
         ServerError::AccountAuthenticationExpired,
     ];
     if withdrawals.iter().any(|withdrawal| error.contains(&withdrawal.to_string())) {
-        record_login(wire, None);
+        record_login(wire, Some(RemoteLogin::Rejected));
     }
 }
 
 fn record_login(wire: &Wire, login: Option<RemoteLogin>) {
     if let Some(dial) = &wire.dial {
         wire.peering.change(|topology| topology.set_remote_login(dial.target, login));
+        wire.peering.publish_hub_logins(&wire.published.hub_state);
     }
 }
 

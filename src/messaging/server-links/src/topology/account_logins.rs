@@ -1,11 +1,10 @@
 //! [`AccountLogins`]: whether the accounts of this leafnode have logged in to the hub whose JetStream it extends.
 //!
 //! Requests and the cluster metadata name accounts, and the hub may have another tenant of the same name. Only a login shows that it
-//! has not. So the link of JetStream opens only when each account with JetStream has logged in, and nothing that crosses the link has
-//! to ask. Until then the leafnode is offline.
+//! has not. So JetStream shares an account with the hub only while that account has a login.
 //!
 //! A login counts until its remote logs in again, the hub rejects it, or a reload changes or removes that remote. It outlasts its
-//! connection, so that an outage of one account does not take the whole leafnode offline.
+//! connection, so that requests do not fail while the account reconnects.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -13,8 +12,14 @@ use std::fmt;
 use account::AccountName;
 use options::{Options, RemoteLeafOptions, ServerUrl};
 
-/// The accounts that have logged in to the hub under their names, once they include all that have JetStream.
-pub(crate) type AccountLogins = Result<BTreeSet<String>, MissingLogin>;
+/// How the accounts of this leafnode stand with one hub.
+#[derive(Debug)]
+pub(crate) struct AccountLogins {
+    /// The accounts that have logged in there under their names.
+    pub(crate) shared: BTreeSet<String>,
+    /// The first of the other accounts with JetStream, in the order of [`MissingLogin::rank`].
+    pub(crate) missing: Option<MissingLogin>,
+}
 
 /// Where the login of a remote has led.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,6 +30,8 @@ pub(crate) enum RemoteLogin {
     Renamed { on_hub: String },
     /// To a server that does not share its JetStream. It may still be in the hub's cluster, if it has neither JetStream nor the domain.
     Separate { cluster: String, other_name: Option<String> },
+    /// Nowhere: the other server has rejected or withdrawn it.
+    Rejected,
 }
 
 impl RemoteLogin {
@@ -33,7 +40,7 @@ impl RemoteLogin {
         match self {
             Self::Renamed { on_hub } => Some(on_hub),
             Self::Separate { cluster, other_name } if cluster == hub_cluster => other_name.as_deref(),
-            Self::Separate { .. } | Self::Extended { .. } => None,
+            Self::Separate { .. } | Self::Extended { .. } | Self::Rejected => None,
         }
     }
 }
@@ -43,6 +50,10 @@ impl RemoteLogin {
 pub(crate) enum MissingLogin {
     /// One of its remotes has not logged in anywhere yet.
     Awaited {
+        account: String,
+    },
+    /// The login of one of its remotes was rejected.
+    Rejected {
         account: String,
     },
     WithoutRemote {
@@ -61,7 +72,24 @@ pub(crate) enum MissingLogin {
 impl MissingLogin {
     /// Whether only a change of a configuration ends it.
     pub(crate) const fn is_refusal(&self) -> bool {
-        !matches!(self, Self::Awaited { .. })
+        !matches!(self, Self::Awaited { .. } | Self::Rejected { .. })
+    }
+
+    /// Whether it keeps a server that is not a member yet from joining the hub.
+    ///
+    /// A server with a refusal runs a JetStream of its own, and an awaited login may turn out to be one. A rejected login may last,
+    /// and the other tenants must not wait for it.
+    pub(crate) const fn prevents_joining(&self) -> bool {
+        !matches!(self, Self::Rejected { .. })
+    }
+
+    /// A refusal comes first, since waiting would not help.
+    const fn rank(&self) -> u8 {
+        match self {
+            Self::WithoutRemote { .. } | Self::Renamed { .. } | Self::Elsewhere { .. } => 0,
+            Self::Awaited { .. } => 1,
+            Self::Rejected { .. } => 2,
+        }
     }
 }
 
@@ -72,6 +100,10 @@ impl fmt::Display for MissingLogin {
             Self::Awaited { account } => {
                 write!(out, "JetStream waits until the remote of the account {account:?} has logged in to the hub")
             }
+            Self::Rejected { account } => write!(
+                out,
+                "The account {account:?} cannot use the JetStream of the hub, which has rejected its login; correct the login of its remote"
+            ),
             Self::WithoutRemote { account } => write!(
                 out,
                 "{CANNOT} its account {account:?} has JetStream and no remote; add a remote, or remove the account's JetStream"
@@ -111,11 +143,8 @@ pub(super) fn at_hub<'a>(
     let lacking = options.accounts_that_need_a_login().into_iter().filter(|account| !shared.contains(*account));
     let missing =
         lacking.map(|account| why_missing(account, others.get(account).map_or(&[], Vec::as_slice), hub_cluster));
-    // A refusal comes first, since waiting would not help.
-    match missing.min_by_key(|missing| !missing.is_refusal()) {
-        Some(missing) => Err(missing),
-        None => Ok(shared),
-    }
+    let missing = missing.min_by_key(MissingLogin::rank);
+    AccountLogins { shared, missing }
 }
 
 /// Whether a remote has logged in to the hub that the remote `system` has reached in `hub_cluster`.
@@ -127,7 +156,7 @@ fn is_at_hub((remote, login): Remote<'_>, system: &RemoteLeafOptions, hub_cluste
         Some(RemoteLogin::Extended { cluster }) => cluster,
         // All servers of a cluster have the same tenants.
         Some(RemoteLogin::Separate { cluster, other_name }) => return cluster == hub_cluster && other_name.is_none(),
-        Some(RemoteLogin::Renamed { .. }) | None => return false,
+        Some(RemoteLogin::Renamed { .. } | RemoteLogin::Rejected) | None => return false,
     };
     if cluster == hub_cluster {
         return true;
@@ -144,6 +173,9 @@ fn why_missing(account: &str, remotes: &[Remote<'_>], hub_cluster: &str) -> Miss
     }
     if remotes.iter().any(|(_, login)| login.is_none()) {
         return MissingLogin::Awaited { account };
+    }
+    if remotes.iter().any(|(_, login)| matches!(login, Some(RemoteLogin::Rejected))) {
+        return MissingLogin::Rejected { account };
     }
     for (_, login) in remotes {
         if let Some(on_hub) = login.and_then(|login| login.other_name_in(hub_cluster)) {

@@ -6,7 +6,7 @@ use std::time::Duration;
 use clock::Moment;
 use options::{LeaderMigration, RemoteLeafOptions, ServerUrl};
 use protocol::ClosedReason;
-use server_core::{ConnectionId, Neighbours};
+use server_core::{ConnectionId, HubLogins, Neighbours};
 
 use super::account_logins::{self, AccountLogins, MissingLogin, RemoteLogin};
 use super::target::{Dial, Goal, Purpose, Target, TargetId};
@@ -150,9 +150,20 @@ impl Topology {
         Some(account_logins::at_hub(options, remotes, system, cluster))
     }
 
-    /// Returns the login that keeps this leafnode from the JetStream of a hub that it has reached.
+    /// Returns the accounts that have logged in to each hub that this leafnode has reached.
+    pub(crate) fn hub_logins(&self) -> HubLogins {
+        let mut all = HubLogins::new();
+        for id in self.targets.keys() {
+            if let (Some((_, cluster)), Some(logins)) = (self.hub_of(*id), self.account_logins(*id)) {
+                all.entry(cluster.to_owned()).or_default().extend(logins.shared);
+            }
+        }
+        all
+    }
+
+    /// Returns a login that keeps an account from the JetStream of a hub that this leafnode has reached.
     pub(crate) fn missing_login(&self) -> Option<MissingLogin> {
-        self.targets.keys().find_map(|id| self.account_logins(*id)?.err())
+        self.targets.keys().find_map(|id| self.account_logins(*id)?.missing)
     }
 
     /// Why this server cannot extend the JetStream of its hub.

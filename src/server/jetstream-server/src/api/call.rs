@@ -365,6 +365,13 @@ impl<'a> Call<'a> {
         match self.api.cluster().filter(|_| self.stage() == Stage::Overdue) {
             Some(cluster) => {
                 let (account, request) = request_of(&self.api.context, &self.message.as_delivery());
+                // The usual causes would describe the streams of the hub's account, which may belong to another tenant.
+                let has_login = cluster.has_hub_login(&self.api.context, account, raft_group::LinkKind::Direct);
+                if !has_login && jetstream_node::ClusterView::meta_leader(cluster).is_some() {
+                    let mut error = ErrorCode::ClusterNotAvail.error();
+                    error.description.push_str(": the account has not logged in to the hub");
+                    return Err(error);
+                }
                 Err(unavailable(cluster, &cluster.metadata(), account, request))
             }
             None => Ok(()),

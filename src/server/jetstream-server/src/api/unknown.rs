@@ -27,7 +27,7 @@ pub(super) fn no_responders(message: &InternalMessage) -> Option<Answer> {
     (message.others == OtherReceivers::None).then(|| Answer::bare(no_responders_headers(&message.subject)))
 }
 
-fn no_responders_headers(subject: &str) -> Vec<u8> {
+pub(super) fn no_responders_headers(subject: &str) -> Vec<u8> {
     let mut headers = header_line("Nats-Subject", subject);
     headers.splice(.."NATS/1.0".len(), *b"NATS/1.0 503");
     headers

@@ -174,6 +174,10 @@ impl Observations for Cluster {
     fn has_hub(&self) -> bool {
         self.node.has_hub()
     }
+
+    fn has_hub_login(&self, account: &str) -> bool {
+        self.context.upgrade().is_some_and(|context| self.has_hub_login(&context, account, LinkKind::Hub))
+    }
 }
 
 /// Returns what the meta replica takes from the configuration.

@@ -4,6 +4,7 @@
 //! `reconciler` makes the streams and files of this server match that metadata.
 
 mod health;
+mod hub_logins;
 mod listener;
 mod meta_owner;
 mod opening;

@@ -190,8 +190,8 @@ impl LocalState for Local<'_> {
         self.account.is_none() && !self.pass.context.settings().has_resolver
     }
 
-    fn is_linked_to_hub(&self) -> bool {
-        self.pass.cluster.node.servers().iter().any(|server| server.is_linked && server.link_kind == LinkKind::Hub)
+    fn has_hub_login(&self) -> bool {
+        self.pass.cluster.has_hub_login(self.pass.context, &self.name.0, LinkKind::Direct)
     }
 
     fn running(&mut self) -> Option<RunningStream> {

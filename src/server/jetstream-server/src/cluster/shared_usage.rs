@@ -13,7 +13,7 @@ use jetstream_api::json::encode;
 use jetstream_meta::StreamRecord;
 use jetstream_node::AnnouncedRevision;
 use parking_lot::Mutex;
-use raft_group::ServerId;
+use raft_group::{LinkKind, ServerId};
 use serde::{Deserialize, Serialize};
 
 use super::Cluster;
@@ -35,8 +35,8 @@ struct Held {
     /// The kinds of storage for which leaders must accept no more messages.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     overfull: Vec<StorageType>,
-    /// Only a leafnode of 0.7.0 sends it: the accounts whose streams there the hub must not change, because it may mean another tenant.
-    #[serde(skip_serializing)]
+    /// The accounts of a leafnode that have not logged in to the hub, which must not change their streams there.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     withheld: BTreeSet<String>,
     /// The whole list leaves out the accounts that hold nothing, and a list of changes those that are as in the whole list.
     accounts: BTreeMap<String, TierBytes>,
@@ -183,7 +183,8 @@ impl Cluster {
             memory: context.usage.bytes(StorageType::Memory),
             file: context.usage.bytes(StorageType::File),
             overfull: overfull(context),
-            ..Held::default()
+            withheld: self.review_hub_logins(context, accounts),
+            accounts: BTreeMap::new(),
         };
         let others = self.node.servers();
         let (sent, received) = &mut *self.reconciler.usage.lists.lock();
@@ -206,6 +207,22 @@ impl Cluster {
             tracing::warn!("JetStream server {name:?} is far above its storage limit, so its streams reject messages");
         }
         self.reconciler.usage.servers.store(Arc::new(servers));
+    }
+
+    /// Returns the accounts that lack a login at the hub, and has the streams of those reconciled that have got one.
+    fn review_hub_logins(&self, context: &JetStreamContext, accounts: &JsAccounts) -> BTreeSet<String> {
+        let mut withheld = BTreeSet::new();
+        if !self.metadata().is_leafnode(self.node.id()) {
+            return withheld;
+        }
+        for name in accounts.keys() {
+            if !self.has_hub_login(context, name, LinkKind::Direct) {
+                withheld.insert(name.clone());
+            } else if self.reconciler.usage.withholds(self.node.id(), name) {
+                self.open_account(name);
+            }
+        }
+        withheld
     }
 
     /// Returns what the other servers have announced about their metadata.

@@ -25,6 +25,7 @@ use super::survey::send_carried;
 use crate::api::answer::Answer;
 use crate::api::call::Api;
 use crate::api::queue::Held;
+use crate::api::unknown::no_responders_headers;
 use crate::cluster::Cluster;
 
 /// Larger responses do not fit into a frame.
@@ -118,15 +119,16 @@ impl Api {
         }
     }
 
-    /// Whether the name of an account means the same tenant on the other side of a leafnode connection.
+    /// Whether the other side of a leafnode connection may name an account, provided that it [has a login](Cluster::has_hub_login).
     ///
-    /// A leafnode has its link only when all its accounts with JetStream have logged in to the hub under their names. Its other
-    /// accounts need no login. The names of an operator's accounts are keys, which mean the same everywhere.
+    /// An account without JetStream takes nothing from the link. The names of an operator's accounts are keys, which mean the same
+    /// everywhere.
     pub(super) fn is_shared_account(&self, name: &str) -> bool {
         self.settings().has_resolver || self.account(name).is_some()
     }
 
-    /// Takes a request or a response of another server, which has `waited` here for its account or for the client's interest.
+    /// Takes a request or a response of another server, which has `waited` here for its account, for the login of that, or
+    /// for the client's interest.
     pub(super) fn take_carried(&self, from: ServerId, carried: Carried, waited: Duration, batch: &mut Batch) {
         let (context, Some(cluster)) = (self.context(), self.cluster()) else { return };
         let view = context.published.view();
@@ -142,8 +144,10 @@ impl Api {
         }
         // A stream responds to these by itself, so its messages cannot take the detour.
         let needs_interest = !carried.reply.is_empty() && ApiRequest::parse(&carried.subject).is_some_and(is_traffic);
-        let is_ready =
-            state.as_ref().is_some_and(|state| !needs_interest || state.has_receiver(carried.reply.as_bytes()));
+        let link = cluster.node().link_kind(from);
+        let lacks_login = state.as_ref().is_some_and(|it| !cluster.has_hub_login(&context, it.name.as_str(), link));
+        let is_ready = !lacks_login
+            && state.as_ref().is_some_and(|state| !needs_interest || state.has_receiver(carried.reply.as_bytes()));
         if !is_ready && waited < HOLD_TIMEOUT {
             if state.is_none() && waited.is_zero() {
                 cluster.load_account(&carried.account);
@@ -159,10 +163,17 @@ impl Api {
         }
         let Carried { is_response, account: name, subject, reply, headers, payload, others, .. } = carried;
         // The refusal returns on the link. In the account, another tenant could receive it, or the audit advisory with the request.
-        let Some(account) = state else {
-            // The client would get the same from an account without JetStream on this server.
-            let payload = Answer::system_refusal(ErrorCode::NotEnabledForAccount.error()).payload;
-            let response = Carried { is_response: true, account: name, subject: reply, payload, ..Carried::default() };
+        let Some(account) = state.filter(|_| !lacks_login) else {
+            let mut response = Carried { is_response: true, account: name, subject: reply, ..Carried::default() };
+            if !lacks_login {
+                // The client would get the same from an account without JetStream on this server.
+                response.payload = Answer::system_refusal(ErrorCode::NotEnabledForAccount.error()).payload;
+            } else if needs_interest {
+                // The client would take a body for a message of the stream.
+                response.headers = no_responders_headers(&subject);
+            } else {
+                response.payload = Answer::system_refusal(ErrorCode::ClusterNotAvail.error()).payload;
+            }
             if !response.subject.is_empty() {
                 send_carried(cluster, from, response, batch);
             }

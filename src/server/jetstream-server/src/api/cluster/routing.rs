@@ -67,6 +67,10 @@ pub(crate) fn route(
     }
     let link = server.as_ref().map_or(LinkKind::Direct, |server| server.link_kind);
     let crosses_leafnode = link != LinkKind::Direct;
+    if crosses_leafnode && !cluster.has_hub_login(context, message.account.name.as_str(), link) {
+        hold(context, account, message, envelope.unwrap_or_else(|| Envelope::of(context, message)));
+        return false;
+    }
     if responder == Responder::Anyone || responder == Responder::Server(own) {
         // The error for a missing stream can return on the link to a leafnode, and needs no interest there.
         let has_detour = responder == Responder::Anyone && envelope.as_ref().is_some_and(|it| it.entrance.is_some());

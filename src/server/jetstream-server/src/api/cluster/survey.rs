@@ -202,7 +202,14 @@ impl Api {
         let metadata = cluster.metadata();
         let now = batch.now;
         let mut findings = Findings::default();
+        let context = self.context();
+        let link = cluster.node().link_kind(to);
+        let lacks_login = |account: &str| link != LinkKind::Direct && !cluster.has_hub_login(&context, account, link);
         for record in question.streams.iter().filter_map(|stream| metadata.stream(StreamId(*stream))) {
+            if lacks_login(&record.account) {
+                findings.offline.insert(record.name().to_owned(), jetstream_node::WITHOUT_HUB_LOGIN.to_owned());
+                continue;
+            }
             let Some(owner) = cluster.owner(record.id) else {
                 findings.offline.extend(cluster.local_fault(record.id).map(|why| (record.name().to_owned(), why)));
                 continue;
@@ -213,10 +220,9 @@ impl Api {
             }
         }
         if question.wants_usage {
-            let context = self.context();
             findings.own_usage = [StorageType::Memory, StorageType::File].map(|it| context.usage.bytes(it)).into();
         }
-        if cluster.node().link_kind(to) != LinkKind::Direct && !self.is_shared_account(&question.account) {
+        if lacks_login(&question.account) || (link != LinkKind::Direct && !self.is_shared_account(&question.account)) {
             return findings;
         }
         if let Some(account) = self.account(&question.account).filter(|_| question.wants_counts) {
