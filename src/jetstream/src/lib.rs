@@ -33,6 +33,7 @@ mod occurrence;
 mod outputs;
 mod step_pace;
 mod stream;
+pub mod unstored;
 
 pub use consumer::{
     ClientList, ClientOrigin, Consumer, ConsumerParts, Delivered, Departure, HOLD_PULLS, Lifetime, Lookup, Pause,

@@ -2,13 +2,15 @@
 
 use std::ops::Range;
 
+use crate::unstored;
+
 /// The end of a message's body on the wire; kept behind each one so that a body need not be copied to be sent.
 const END: &[u8] = b"\r\n";
 
 /// A message to be published in the stream's account.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct OutputMessage<'a> {
-    /// Who gets it: those that listen on this subject.
+    /// Who gets it: those that listen on this subject. It may have the tag of [`unstored`].
     pub to: &'a [u8],
     /// The subject that they see; the same as `to` but for deliveries of consumers.
     pub subject: &'a [u8],
@@ -99,11 +101,16 @@ impl Outputs {
         self.bytes.extend_from_slice(to);
         self.bytes.extend_from_slice(subject);
         self.bytes.extend_from_slice(reply);
-        let header_length = write(&mut self.bytes);
+        let body_start = self.bytes.len();
+        let mut header_length = write(&mut self.bytes);
         debug_assert!(
             start + to.len() + subject.len() + reply.len() + header_length <= self.bytes.len(),
             "the headers are part of the body"
         );
+        let destination = if to.is_empty() { subject } else { to };
+        if unstored::is_tagged(destination) {
+            header_length = self.mark_unstored(body_start..body_start + header_length, destination);
+        }
         self.bytes.extend_from_slice(END);
         let end = self.bytes.len();
         let is_request = false;
@@ -116,6 +123,15 @@ impl Outputs {
             end,
             is_request,
         });
+    }
+
+    /// Adds the header of [`unstored`] to the last message, and returns the new length of its `headers`.
+    #[cold]
+    fn mark_unstored(&mut self, headers: Range<usize>, destination: &[u8]) -> usize {
+        let marked = unstored::mark(self.slice(headers.clone()), unstored::untagged(destination));
+        let length = marked.len();
+        self.bytes.splice(headers, marked);
+        length
     }
 
     /// Moves the messages of `other` to the end.

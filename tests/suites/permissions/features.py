@@ -58,7 +58,6 @@ def a_reader_changes_nothing_else(reader: NatsClient) -> None:
         consumer_request("ORDERS", "billing", ack_policy="explicit", description="changed"),
         consumer_request("ORDERS", "new", direct=True, sourcing=True, deliver_subject="_INBOX.mirror"),
         consumer_request("ORDERS", "new", ack_policy="explicit", metadata=DEAD_LETTERS),
-        consumer_request("ORDERS", "new", ack_policy="none", deliver_subject="audit.forged"),
         consumer_request("JOBS", "new", ack_policy="none", direct=True, deliver_subject="_INBOX.drain"),
         consumer_request("JOBS", "new", ack_policy="explicit"),
         consumer_request("ORDERS", "new", ack_policy="none", inactive_threshold=3600 * 10**9),
@@ -73,6 +72,25 @@ def a_reader_changes_nothing_else(reader: NatsClient) -> None:
     # These take the same ways, behind the others.
     succeed(reader, "STREAM.INFO.JOBS")
     reader.request("$JS.API.DIRECT.GET.ORDERS.orders.new")
+
+
+def a_reader_receives_on_subjects_that_a_stream_stores(reader: NatsClient, name: str) -> None:
+    inbox = f"audit.{name}"
+    reader.subscribe(inbox)
+
+    def request(operation: str, body: object = None) -> Message:
+        reader.publish(f"$JS.API.{operation}", json.dumps(body).encode() if body else b"", reply=inbox)
+        return reader.receive()
+
+    assert json.loads(request("STREAM.INFO.ORDERS").payload)["state"]["messages"] == 1
+    assert request("DIRECT.GET.ORDERS.orders.new").payload == b"order"
+    assert "error" not in json.loads(request(*consumer_request("ORDERS", name, ack_policy="none")).payload)
+    assert request(f"CONSUMER.MSG.NEXT.ORDERS.{name}").payload == b"order"
+    assert request(f"CONSUMER.MSG.NEXT.ORDERS.{name}", {"expires": 10**6}).header_block.startswith(b"NATS/1.0 408")
+    assert json.loads(request(f"CONSUMER.DELETE.ORDERS.{name}").payload)["success"]
+    succeed(reader, *consumer_request("ORDERS", name, ack_policy="none", deliver_subject=inbox))
+    assert reader.receive().payload == b"order"
+    succeed(reader, f"CONSUMER.DELETE.ORDERS.{name}")
 
 
 def a_reader_names_only_subjects_that_it_may_subscribe_to(reader: NatsClient, is_checked_here: bool) -> None:
@@ -102,6 +120,7 @@ def readers_only_read(site: Installation) -> None:
         # Behind the leafnode `role`, only the hub knows of the role.
         reader = site.client(name, "owner" if name == "role" else "reader")
         a_reader_uses_its_own_consumers(reader, name)
+        a_reader_receives_on_subjects_that_a_stream_stores(reader, name)
         a_reader_changes_nothing_else(reader)
         a_reader_names_only_subjects_that_it_may_subscribe_to(reader, is_checked_here=name != "role")
         assert store(owner, "audit.marker") == count, f"a reader on {name} has written to a stream"
@@ -109,6 +128,8 @@ def readers_only_read(site: Installation) -> None:
     consumers = {it["name"]: it for it in owner.consumers("ORDERS")}
     assert sorted(consumers) == ["billing", "own"] and consumers["billing"]["delivered"]["consumer_seq"] == 0, consumers
     assert [owner.stored("ORDERS"), owner.stored("JOBS")] == [1, 1]
+    owner.publish("$JS.API.STREAM.INFO.JOBS", reply="audit.owner")
+    wait_until("the responses to other users are stored", lambda: owner.stored("AUDIT") == len(site.named) + 1)
 
 
 def dead_letters_reach_only_their_target(site: Installation) -> None:

@@ -10,6 +10,7 @@ use super::pull::{Choice, Next};
 use super::stored_state::deliveries;
 use super::upstream::{Departure, Upstream};
 use crate::environment::StreamContext;
+use crate::unstored;
 
 /// Whether a consumer is done.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -255,6 +256,7 @@ impl Consumer {
             !self.settings.is_pull || !self.pulls.waiting().is_empty(),
             "a pull consumer delivers only on request"
         );
+        let tagged;
         let to = match self.pulls.waiting().front() {
             Some(request) if self.settings.is_pull => {
                 let ack_floor = self.settings.expects_acks().then_some(ack_floor);
@@ -263,7 +265,12 @@ impl Consumer {
             }
             Some(_) | None => {
                 self.clients.record_pushed();
-                self.config.deliver_subject.as_bytes()
+                if self.settings.is_unstored {
+                    tagged = unstored::tagged(self.config.deliver_subject.as_bytes());
+                    tagged.as_slice()
+                } else {
+                    self.config.deliver_subject.as_bytes()
+                }
             }
         };
         let pin_id = (self.settings.priority == PriorityPolicy::PinnedClient).then(|| self.pulls.pin().id());

@@ -13,6 +13,7 @@ use super::line_pace::{self, Answer, LinePace};
 use super::status::{self, Heartbeat};
 use super::upstream::Upstream;
 use crate::environment::{InterestWatch, StreamContext};
+use crate::unstored;
 
 /// The most bytes that may be on their way before the receiver answers.
 const WINDOW_MAX: u64 = 32 << 20;
@@ -201,7 +202,7 @@ impl Push {
             }
         }
         let stalled = self.window.as_ref().map_or(&b""[..], |window| &window.request);
-        status::idle_heartbeat(context.outputs, config.deliver_subject.as_bytes(), Heartbeat { stalled, ..heartbeat });
+        status::idle_heartbeat(context.outputs, &unstored::destination(config), Heartbeat { stalled, ..heartbeat });
         if let Some(window) = self.window.as_mut().filter(|window| has_acks_to_come && window.request.is_empty()) {
             window.send_request(config, upstream, context);
         }
@@ -221,7 +222,7 @@ impl Window {
         if let Some(pace) = &mut self.pace {
             pace.record_request(context.now.mono);
         }
-        status::flow_control_request(context.outputs, config.deliver_subject.as_bytes(), &self.request);
+        status::flow_control_request(context.outputs, &unstored::destination(config), &self.request);
     }
 }
 

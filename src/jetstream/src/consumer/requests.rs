@@ -12,6 +12,7 @@ use super::status::{self, Heartbeat};
 use super::upstream::Upstream;
 use super::waiting::Rest;
 use crate::environment::StreamContext;
+use crate::unstored;
 
 /// The name of a field in requests.
 const NO_WAIT: &[u8] = b"no_wait";
@@ -29,7 +30,8 @@ impl Consumer {
             return;
         }
         self.history.record_pull(now);
-        let client = self.clients.record_pull(reply, headers, context.now.wall, context.environment);
+        let client =
+            self.clients.record_pull(unstored::untagged(reply), headers, context.now.wall, context.environment);
         if let Err(status) = self.take_pull((client, reply), body, now, context)
             && !status.is_empty()
         {

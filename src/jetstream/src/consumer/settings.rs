@@ -6,6 +6,8 @@ use jetstream_api::switches::Switches;
 use jetstream_api::{AckPolicy, ConsumerConfig, INACTIVE_THRESHOLD_DEFAULT, PriorityPolicy, ReplayPolicy};
 use store::{ConsumerStoreConfig, Durability, Filter};
 
+use crate::unstored;
+
 /// Bursts of acknowledgements that are overdue are handled in one go: a check comes this much later than it could.
 pub(super) const CHECK_DELAY: Duration = Duration::from_millis(1);
 
@@ -25,6 +27,8 @@ pub(super) struct Settings {
     /// How long the consumer may be unused.
     pub(super) inactive_after: Option<Duration>,
     pub(super) is_pull: bool,
+    /// Whether streams must ignore what it pushes.
+    pub(super) is_unstored: bool,
     pub(super) is_headers_only: bool,
     pub(super) replays_original: bool,
     pub(super) has_flow_control: bool,
@@ -50,6 +54,7 @@ impl Settings {
                 .positive()
                 .or((!config.is_durable()).then_some(INACTIVE_THRESHOLD_DEFAULT)),
             is_pull: config.is_pull(),
+            is_unstored: config.metadata.contains_key(unstored::CONSUMER_KEY),
             is_headers_only: config.headers_only,
             replays_original: config.replay_policy == ReplayPolicy::Original,
             has_flow_control: config.flow_control,

@@ -146,7 +146,7 @@ impl Waiting {
     }
 
     pub(super) fn hold(&mut self, reply: &[u8], until: Moment) {
-        for request in self.queue.iter_mut().filter(|request| *request.reply == *reply) {
+        for request in self.queue.iter_mut().filter(|request| crate::unstored::untagged(&request.reply) == reply) {
             request.held_until = until;
         }
     }

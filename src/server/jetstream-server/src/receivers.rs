@@ -7,10 +7,8 @@ use clock::Timestamp;
 use jetstream::InputKind;
 use jetstream::ack_route;
 use jetstream_api::api_subjects::{ACK_PREFIX, API_PREFIX, FLOW_CONTROL_PREFIX, strip_domain};
-use jetstream_api::reader;
 use monitor_api::message_trace::{TraceEvent, TraceServiceImport};
-use monitor_api::{Symptom, shown_subject};
-use server_core::{About, Batch, InternalDelivery, InternalReceiver, OtherReceivers, SERVER_QUEUE, Traced};
+use server_core::{Batch, InternalDelivery, InternalReceiver, OtherReceivers, SERVER_QUEUE, Traced};
 
 use super::account::JsAccount;
 use super::api::{self, ApiContext};
@@ -86,23 +84,6 @@ impl JsReceiver {
         }
     }
 
-    /// Whether a request is that of a reader, and a stream would store its response. If so, it is counted. Even an error
-    /// would be a write, so the reader gets none.
-    fn refuses_reply(&self, batch: &Batch, message: &InternalDelivery<'_>) -> bool {
-        if message.reply.is_empty() || store::header_value(message.headers, reader::MARK).is_none() {
-            return false;
-        }
-        let reply = String::from_utf8_lossy(message.reply);
-        if !self.account.has_stream_on(&reply) {
-            return false;
-        }
-        let place = (self.account.name(), About { subject: &reply, ..About::default() });
-        let example =
-            || format!("a reading role does not allow a reply on {}: a stream stores it", shown_subject(message.reply));
-        self.context.published.symptoms.record_about(Symptom::PublishDenied, place, 1, batch.now.mono, example);
-        true
-    }
-
     /// Lets whoever waits for an answer be told that nobody is there.
     fn report_no_listener(&self, message: &InternalDelivery<'_>) {
         if !message.reply.is_empty() && message.others == OtherReceivers::None {
@@ -162,7 +143,7 @@ impl InternalReceiver for JsReceiver {
     }
 
     fn receive(&self, batch: &mut Batch, message: &InternalDelivery<'_>) {
-        if !message.may_command || self.refuses_reply(batch, message) {
+        if !message.may_command {
             return;
         }
         let (stream, kind) = match self.endpoint {

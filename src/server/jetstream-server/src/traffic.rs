@@ -1,7 +1,8 @@
 //! Pull requests and direct gets: they look like requests, but go straight to the owner of their stream.
 
-use jetstream::InputKind;
+use jetstream::{InputKind, unstored};
 use jetstream_api::api_subjects::DIRECT_GET_PREFIX;
+use jetstream_api::reader;
 use server_core::{Batch, InternalDelivery};
 
 use super::account::JsAccount;
@@ -32,11 +33,21 @@ impl JsAccount {
                 self.stream(name).filter(|owner| !self.context().is_clustered() || owner.is_serving())
             }
         };
-        let owner = std::str::from_utf8(name).ok().and_then(find);
-        if let Some(owner) = &owner {
+        let Some(owner) = std::str::from_utf8(name).ok().and_then(find) else { return false };
+        if self.stores_reply_of_reader(message) {
+            owner.take(kind, batch, &InternalDelivery { reply: &unstored::tagged(message.reply), ..*message });
+        } else {
             owner.take(kind, batch, message);
         }
-        owner.is_some()
+        true
+    }
+
+    /// Whether a request is that of a reader, and a stream would store its responses. They must be [`unstored`] then.
+    pub(crate) fn stores_reply_of_reader(&self, request: &InternalDelivery<'_>) -> bool {
+        if request.reply.is_empty() || store::header_value(request.headers, reader::MARK).is_none() {
+            return false;
+        }
+        self.has_stream_on(&String::from_utf8_lossy(request.reply))
     }
 }
 

@@ -28,20 +28,12 @@ pub fn check_consumer(config: &ConsumerConfig) -> Result<(), ApiError> {
     Ok(())
 }
 
-/// Checks the configuration that a reader requests for a consumer of `stream`. `is_stored` says whether a stream of the account
-/// stores a subject.
+/// Checks the configuration that a reader requests for a consumer of `stream`.
 ///
 /// # Errors
-/// As [`check_consumer`], or the consumer would add messages to a stream, or decide which messages a stream keeps.
-pub fn check_requested_consumer(
-    config: &ConsumerConfig,
-    stream: &StreamConfig,
-    is_stored: impl FnOnce(&str) -> bool,
-) -> Result<(), ApiError> {
+/// As [`check_consumer`], or the consumer would decide which messages a stream keeps.
+pub fn check_requested_consumer(config: &ConsumerConfig, stream: &StreamConfig) -> Result<(), ApiError> {
     check_consumer(config)?;
-    if !config.is_pull() && is_stored(&config.deliver_subject) {
-        return Err(ErrorCode::ReaderDenied.because("a deliver subject that a stream stores"));
-    }
     // It would remove the messages, or take the place of the worker's consumer.
     if stream.retention == RetentionPolicy::WorkQueue {
         return Err(ErrorCode::ReaderDenied.because("a consumer of a work queue"));

@@ -45,7 +45,10 @@ pub(super) fn create(call: &mut Call<'_>, subject: ConsumerCreateSubject<'_>) ->
     adapt_to_sourcing(call, &mut request, &stream);
     let is_of_reader = call.is_of_reader();
     if is_of_reader {
-        reader::check_requested_consumer(&request.config, &stream, |subject| account.has_stream_on(subject))?;
+        reader::check_requested_consumer(&request.config, &stream)?;
+        if !request.config.is_pull() && account.has_stream_on(&request.config.deliver_subject) {
+            request.config.metadata.insert(jetstream::unstored::CONSUMER_KEY.to_owned(), "true".to_owned());
+        }
     }
     let tier = account.consumers_by_tier(&stream, std::iter::once(&request.config)).into_keys().next();
     let (account_limits, _) = account.policy().select(tier.unwrap_or(stream.num_replicas))?;

@@ -8,7 +8,7 @@ use std::time::Duration;
 use clock::{Moment, Timestamp};
 use jetstream::{
     BatchKind, Delivered, Environment, Footprint, InputKind, InterestWatch, Need, OutputMessage, Outputs,
-    PublishLimits, StreamContext, TraceResult,
+    PublishLimits, StreamContext, TraceResult, unstored,
 };
 use jetstream_api::{ApiError, ErrorCode, PubAckResponse, StorageType, StreamConfig};
 use jetstream_meta::ClusterMetadata;
@@ -342,8 +342,8 @@ impl<'a> Shell<'a> {
         let messages = outputs.iter().filter_map(|output| {
             let header_length = (output.header_length > 0).then_some(output.header_length);
             let OutputMessage { to, subject, reply, body, is_request, .. } = output;
-            let message = Message::checked(to, reply, header_length, body)?;
-            Some((Message { shown: protocol::Word::required(subject)?, ..message }, is_request))
+            let message = Message::checked(unstored::untagged(to), reply, header_length, body)?;
+            Some((Message { shown: protocol::Word::required(unstored::untagged(subject))?, ..message }, is_request))
         });
         // The connection whose thread runs the stream is not the sender of these messages.
         let of_connection = std::mem::take(&mut self.batch.awaited);
@@ -552,7 +552,7 @@ impl Environment for StreamEnvironment<'_> {
     }
 
     fn has_interest(&self, subject: &[u8]) -> bool {
-        self.owner.account.state().has_receiver(subject)
+        self.owner.account.state().has_receiver(unstored::untagged(subject))
     }
 
     fn client_of(&self, inbox: &[u8], headers: &[u8]) -> Option<jetstream::ClientOrigin> {
@@ -582,14 +582,18 @@ impl Environment for StreamEnvironment<'_> {
     }
 
     fn pressure(&self, subject: &[u8]) -> u8 {
-        if self.owner.context.published.may_be_congested() { self.owner.account.state().pressure(subject) } else { 0 }
+        if self.owner.context.published.may_be_congested() {
+            self.owner.account.state().pressure(unstored::untagged(subject))
+        } else {
+            0
+        }
     }
 
     fn holds_deliveries(&self, subject: &[u8]) -> bool {
         if !self.owner.context.published.may_be_congested() {
             return false;
         }
-        let congestion = self.owner.account.state().congestion(subject);
+        let congestion = self.owner.account.state().congestion(unstored::untagged(subject));
         if congestion == Some(Congestion::Budget) {
             record_slowed(self.owner, Cause::ConsumersWait);
         }

@@ -56,6 +56,9 @@ impl InternalReceiver for ImportReceiver {
         if message.trace.is_some_and(|trace| trace.is_only()) || !self.import.carries(message.subject) {
             return;
         }
+        if is_for_reader(message) {
+            return;
+        }
         let local = self.import.local_subject(message.subject);
         let subject = if message.shown == message.subject { &*local } else { message.shown };
         self.owner.take(InputKind::Publish, batch, &InternalDelivery { subject, trace: None, ..*message });
@@ -72,6 +75,11 @@ impl InternalReceiver for ImportReceiver {
     fn trace(&self, _message: &InternalDelivery<'_>, _now: Timestamp) -> Traced {
         Traced::Followed
     }
+}
+
+/// Whether JetStream sends a message to a reader, who must not write to streams that way. No client can publish such a message.
+fn is_for_reader(message: &InternalDelivery<'_>) -> bool {
+    !message.may_command && jetstream::unstored::is_marked(message.headers, message.subject)
 }
 
 /// Has a worker run a stream whose hand-over has received a PONG.
@@ -311,6 +319,9 @@ impl InternalReceiver for StreamOwner {
     }
 
     fn receive(&self, batch: &mut Batch, message: &InternalDelivery<'_>) {
+        if is_for_reader(message) {
+            return;
+        }
         // A stream stores what clients would see, also of what a consumer of another stream delivers to its subjects.
         self.take(InputKind::Publish, batch, &InternalDelivery { subject: message.shown, ..*message });
     }

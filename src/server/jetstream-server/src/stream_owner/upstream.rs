@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 
-use jetstream::{InputKind, Listener, SubscriptionChange};
+use jetstream::{InputKind, Listener, SubscriptionChange, unstored};
 use parking_lot::Mutex;
 use server_core::{AccountState, Batch, InternalDelivery, InternalReceiver, Receiver, Subscription, SubscriptionRef};
 
@@ -31,8 +31,12 @@ struct UpstreamReceiver {
 impl InternalReceiver for UpstreamReceiver {
     fn receive(&self, batch: &mut Batch, message: &InternalDelivery<'_>) {
         if let Some(owner) = self.owner.upgrade() {
+            // The user of a leafnode may be a reader. The copy must not differ from the original for that.
+            let unmarked = unstored::is_marked(message.headers, message.subject)
+                .then(|| protocol::remove_header(message.headers, unstored::HEADER));
+            let headers = unmarked.as_deref().unwrap_or(message.headers);
             // The subject under which the other stream has stored the message.
-            let message = InternalDelivery { subject: message.shown, ..*message };
+            let message = InternalDelivery { subject: message.shown, headers, ..*message };
             owner.take(InputKind::Heard(self.listener), batch, &message);
         }
     }

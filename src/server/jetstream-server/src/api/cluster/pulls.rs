@@ -172,7 +172,12 @@ fn review(api: &Api, batch: &mut Batch) {
         let leaders = stream_leaders(&streams, view, &cluster.metadata(), |it| process_of(cluster, it));
         let ended = watcher.pulls.lock().end_lost(&streams, &leaders, batch.now.mono, |it| state.has_receiver(it));
         for reply in ended {
-            api.publish(batch, state, (&reply, b""), STATUS, b"");
+            let mut status = STATUS.to_vec();
+            // The request may be that of a reader, and no stream needs this status.
+            if account.has_stream_on(&String::from_utf8_lossy(&reply)) {
+                status = jetstream::unstored::mark(&status, &reply);
+            }
+            api.publish(batch, state, (&reply, b""), &status, b"");
         }
         if !streams.is_empty() {
             schedule_review(&context);
