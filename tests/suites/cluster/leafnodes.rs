@@ -180,6 +180,24 @@ fn a_leafnode_gets_only_streams_that_ask_for_it_and_returns_responses_above_max_
 }
 
 #[test]
+fn a_leafnode_does_not_keep_to_a_max_payload_that_its_hub_has_raised_unannounced() {
+    let port = ReservedPort::new().unwrap();
+    let limited = format!("max_payload: 100\n{}", accept(&port));
+    let hub = start(Implementation::NatsServer, "go-hub", "store_dir: \"@DIR@/store\", domain: hub", &limited);
+    let jetstream = "store_dir: \"@DIR@/store\", domain: edge";
+    let leafnode = start(Implementation::NatsRs, "L", jetstream, &remotes(&port, &["APP"]));
+    wait_for_log(&leafnode, "Leafnode connection created for account");
+    reloaded(&hub, "max_payload: 100", "max_payload: 10000");
+    let responds = || {
+        let mut client = Client::connect(hub.address(), "")?;
+        client.set_patience(Duration::from_secs(1));
+        let response = client.request("$JS.edge.API.INFO", &[], b"")?;
+        if response.payload.len() > 100 { Ok(()) } else { Err("no responders".into()) }
+    };
+    retry("a large response", responds).unwrap_or_else(|error| panic!("{error}\n{}", leafnode.log()));
+}
+
+#[test]
 fn a_leafnode_keeps_to_the_max_payload_of_its_hub_with_responses_and_direct_gets() {
     let port = ReservedPort::new().unwrap();
     let launch = Cluster::launch(Implementation::NatsRs, 1).accounts(ACCOUNTS).jetstream("domain: all");

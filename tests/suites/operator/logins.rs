@@ -222,11 +222,8 @@ fn a_leafnode_logs_in_and_is_revoked() {
         let (operator, [a], port) = (Operator::new(), account_keys(), ReservedPort::new()?);
         let rest = format!("resolver: MEM\nleafnodes {{ listen: \"{}\" }}", port.address());
         let hub = start(implementation, &operator.config(&rest, &[operator.account(&a, json!({}))]))?;
-        let (leaf, file) =
-            (user(&a, json!({"allowed_connection_types": ["LEAFNODE"]})), hub.folder().join("leaf.creds"));
-        let block = |name, text| format!("-----BEGIN {name}-----\n{text}\n------END {name}------\n\n");
-        std::fs::write(&file, block("NATS USER JWT", leaf.jwt) + &block("USER NKEY SEED", leaf.key.seed().unwrap()))
-            .unwrap();
+        let leaf = user(&a, json!({"allowed_connection_types": ["LEAFNODE"]}));
+        let file = write_credentials(&hub, &leaf);
         let spoke = start(
             other(implementation),
             &format!("leafnodes {{ remotes: [{{ url: \"nats://{}\", credentials: {file:?} }}] }}", port.address()),
@@ -238,4 +235,38 @@ fn a_leafnode_logs_in_and_is_revoked() {
         operator.admin(&hub)?.push(&operator.account(&a, json!({"revocations": {leaf.key.public_key(): now()}})))?;
         eventually("the revocation", || Ok(hub.monitor("/leafz")?.json()?["leafnodes"] == 0))
     });
+}
+
+#[test]
+fn a_leafnode_keeps_its_responses_to_the_payload_limit_of_its_account() {
+    on_ours(|implementation| {
+        let (operator, [a], port) = (Operator::new(), account_keys(), ReservedPort::new()?);
+        let limited = |payload: u64| operator.account(&a, json!({"limits": {"payload": payload}}));
+        let rest = format!("resolver: MEM\nleafnodes {{ listen: \"{}\" }}", port.address());
+        let hub = start(implementation, &operator.config(&rest, &[limited(50)]))?;
+        let file = write_credentials(&hub, &user(&a, json!({})));
+        let remote = format!("{{ url: \"nats://{}\", credentials: {file:?} }}", port.address());
+        let jetstream = "jetstream { store_dir: \"@DIR@/store\", domain: edge }";
+        let spoke = start(implementation, &format!("{jetstream}\nleafnodes {{ remotes: [{remote}] }}"))?;
+        let mut client = Client::of(&hub, &a)?;
+        client.run("SUB inbox 1\r\n")?;
+        let request = "PUB $JS.edge.API.INFO inbox 0\r\n\r\n";
+        eventually("the loss is logged", || {
+            client.run(request)?;
+            Ok(spoke.log().contains("exceed the max_payload of a hub"))
+        })?;
+        operator.admin(&hub)?.push(&limited(5000))?;
+        eventually("a response", || Ok(client.run(request)?.contains("account_info_response")))?;
+        assert_eq!(hub.log().matches("Leafnode connection created for account").count(), 1, "{}", hub.log());
+        Ok(())
+    });
+}
+
+/// Writes the credentials file of a user into the directory of a server.
+fn write_credentials(server: &support::Server, user: &User) -> std::path::PathBuf {
+    let file = server.folder().join("leaf.creds");
+    let block = |name, text: &str| format!("-----BEGIN {name}-----\n{text}\n------END {name}------\n\n");
+    let text = block("NATS USER JWT", &user.jwt) + &block("USER NKEY SEED", &user.key.seed().unwrap());
+    std::fs::write(&file, text).unwrap();
+    file
 }

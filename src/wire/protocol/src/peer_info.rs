@@ -119,6 +119,9 @@ pub struct PeerInfo {
     pub waits_for_room: bool,
     /// On a route or a leafnode connection: it knows the mark of messages that are passed on for a queue group, and gives those to no other subscriber.
     pub tried_mark: bool,
+    /// From a hub: the size above which it closes this leafnode connection, with the limits of the account and the user. A hub that
+    /// sends it once also sends each change.
+    pub payload_limit: Option<u64>,
 }
 
 /// Allowed and denied subjects; a blank and a queue group may follow each.

@@ -146,7 +146,7 @@ pub struct Peer {
     /// [`PeerTraits::cluster`] for lines. The handshake rejects a name that is not a word.
     origin: WordBuf,
     pings: fence::Pings,
-    /// The largest message that it is known to accept. Only a server that this one has connected to as a leafnode has a limit.
+    /// The largest message that it is known to accept. Only a hub that announces its limit has one.
     payload_max: AtomicUsize,
     is_other_domain: AtomicBool,
     /// It is on a leafnode connection whose two sides have one JetStream.

@@ -67,7 +67,7 @@ pub(crate) struct Leafnode {
     interest: Option<LeafInterest>,
     denied_imports: DeniedImports,
     limits: AccountLimits,
-    /// The `max_payload` that an accepted leafnode knows.
+    /// The limit that an accepted leafnode knows.
     announced_payload_max: Option<usize>,
     established_at: Moment,
 }
@@ -93,27 +93,31 @@ impl Leafnode {
     /// The largest message of an accepted leafnode.
     pub(crate) fn payload_max(&self, wire: &Wire) -> Option<usize> {
         let of_account = self.limits.payload_max.and_then(|max| usize::try_from(max).ok());
-        let of_server = self.with_added_headers(wire.view.settings.payload_max);
+        let added = if self.sharing == Sharing::Extended { extension::ADDED_HEADER_BYTES_MAX } else { 0 };
+        let of_server = wire.view.settings.payload_max.saturating_add(added);
         self.remote.is_none().then(|| of_server.min(of_account.unwrap_or(usize::MAX)))
     }
 
-    fn with_added_headers(&self, payload_max: usize) -> usize {
-        let added = if self.sharing == Sharing::Extended { extension::ADDED_HEADER_BYTES_MAX } else { 0 };
-        payload_max.saturating_add(added)
+    /// Lets an accepted leafnode know its [`Self::payload_max`], so that it can drop what would close the connection.
+    fn announce_payload_max(&mut self, wire: &Wire, batch: &mut Batch) {
+        // A leafnode without this mark is a nats-server or an earlier release, and would ignore the limit.
+        let Some(limit) = self.payload_max(wire).filter(|_| self.info.tried_mark) else { return };
+        if self.announced_payload_max.replace(limit) != Some(limit) {
+            let max_payload = i32::try_from(wire.view.settings.payload_max).unwrap_or(i32::MAX).into();
+            wire.send(batch, &PeerInfo { max_payload, payload_limit: Some(limit as u64), ..wire.own_info() }.line());
+        }
     }
 
-    /// Keeps a leafnode's idea of its hub's `max_payload` current, on either side.
-    fn follow_payload_max(&mut self, wire: &Wire, batch: &mut Batch) {
-        if self.remote.is_some() {
-            if let (Some(exchange), Some(max)) = (&wire.exchange, self.remote_payload_max()) {
-                exchange.peer.set_payload_max(self.with_added_headers(max));
-            }
-            return;
-        }
-        let current = wire.view.settings.payload_max;
-        if self.announced_payload_max.replace(current).is_some_and(|announced| announced != current) {
-            let max_payload = i32::try_from(current).unwrap_or(i32::MAX).into();
-            wire.send(batch, &PeerInfo { max_payload, ..wire.own_info() }.line());
+    /// Takes the limit that the hub has announced.
+    ///
+    /// The `max_payload` of other hubs is no such limit. They do not announce a reload, so this server would keep dropping messages
+    /// that they accept.
+    fn follow_payload_limit(&self, wire: &Wire, limit: u64) {
+        let Some(Exchange { peer, account: Some(account), .. }) = &wire.exchange else { return };
+        peer.set_payload_max(usize::try_from(limit).unwrap_or(usize::MAX));
+        if self.sharing == Sharing::Extended {
+            let of_server = u64::try_from(self.info.max_payload).unwrap_or(0);
+            account.hub_payload_max.store(limit.min(of_server), Ordering::Relaxed);
         }
     }
 
@@ -160,11 +164,9 @@ impl Leafnode {
             Arc::make_mut(&mut self.info).frames = info.frames;
             self.refresh(wire, batch)?;
         }
-        // A reload can change the limit. A lower one in the response to CONNECT is that of the account, which changes unannounced.
-        let is_lowered = !info.connect_info && (1..self.info.max_payload).contains(&info.max_payload);
-        if is_lowered || info.max_payload > self.info.max_payload {
+        if let Some(limit) = info.payload_limit {
             Arc::make_mut(&mut self.info).max_payload = info.max_payload;
-            self.refresh(wire, batch)?;
+            self.follow_payload_limit(wire, limit);
         }
         if info.connect_info || info.import.is_some() || info.export.is_some() {
             let payload_max = u64::try_from(info.max_payload).unwrap_or(0);
@@ -469,10 +471,10 @@ impl Leafnode {
     pub(crate) fn refresh(&mut self, wire: &mut Wire, batch: &mut Batch) -> Handled {
         let Some(account) = wire.exchange.as_ref().and_then(|exchange| exchange.account.clone()) else { return Ok(()) };
         self.follow_hub(wire, batch)?;
-        self.follow_payload_max(wire, batch);
         let logins = extension::account_logins(wire);
         self.limits = wire.view.accounts.get(&account.name).ok_or_else(|| missing_account(&account.name))?.limits;
         self.limits = self.limits.for_user(wire.connection.details().jwt_user.as_deref());
+        self.announce_payload_max(wire, batch);
         let (mut rules, announced) = self.rules(wire, &account, logins.as_ref()).map_err(Failure::violation)?;
         if let Some(remote) = &self.remote {
             let restricted = self.denied_imports.restrict(wire, remote, &self.info, &rules.from_peer, rules.to_peer);
