@@ -27,10 +27,10 @@ TEXTS = [f"text{number}" for number in range(1, 301)]
 LINES = "".join(f"{text}\n" for text in TEXTS)
 
 
-def withholding(scene: Scene, response: bytes, until: Callable[[], bool]) -> Relay:
-    """Holds back the second response with a text. A command that waits for each response never gets further."""
+def withholding(scene: Scene, response: bytes, until: Callable[[], bool], nth: int = 2) -> Relay:
+    """Holds back the `nth` response with a text. A command that waits for each response never gets further."""
     relay = scene.relay()
-    relay.after(lambda: wait_until("the command has sent more", until), received=response, nth=2)
+    relay.after(lambda: wait_until("the command has sent more", until), received=response, nth=nth)
     return relay
 
 
@@ -43,8 +43,10 @@ def consumer_info(scene: Scene, stream: str, name: str) -> Json:
 
 
 @contextlib.contextmanager
-def started(scene: Scene, line: str, stdout: int = subprocess.PIPE) -> Iterator[subprocess.Popen[str]]:
-    scene.write_contexts()
+def started(
+    scene: Scene, line: str, stdout: int = subprocess.PIPE, through: Relay | None = None
+) -> Iterator[subprocess.Popen[str]]:
+    scene.write_contexts(through)
     with subprocess.Popen(
         [program("NATS_RS_BIN"), *line.split()],
         env=scene.environment | {"NATS_CONTEXT": scene.app.name},
@@ -149,8 +151,12 @@ def only_printed_messages_are_acknowledged(scene: Scene) -> None:
     scene.publish("JOBS", *TEXTS)
     for name, line in [("N", "consumer next JOBS {}"), ("S", "consumer sub JOBS {}"), ("D", "sub JOBS --durable {}")]:
         scene.consumer("JOBS", name)
+        # Message 21 begins a batch of three.
         relay = withholding(
-            scene, b" 0\r\n\r\n", lambda name=name: consumer_info(scene, "JOBS", name)["ack_floor"]["stream_seq"] > 2
+            scene,
+            b" 0\r\n\r\n",
+            lambda name=name: consumer_info(scene, "JOBS", name)["ack_floor"]["stream_seq"] > 21,
+            21,
         )
         assert scene.ok(f"{line.format(name)} --count 299 --raw", through=relay).stdout.split() == TEXTS[:299]
         info = consumer_info(scene, "JOBS", name)
@@ -167,6 +173,20 @@ def only_printed_messages_are_acknowledged(scene: Scene) -> None:
         os.close(writing)
         info = consumer_info(scene, "JOBS", f"{name}_UNREAD")
         assert info["num_ack_pending"] == info["delivered"]["stream_seq"] > 0, line
+
+
+def a_reader_of_one_line_costs_one_message(scene: Scene) -> None:
+    scene.stream("HEAD")
+    scene.publish("HEAD", *TEXTS)
+    for name, line in [("N", "consumer next HEAD {}"), ("S", "consumer sub HEAD {}"), ("D", "sub HEAD --durable {}")]:
+        scene.consumer("HEAD", name)
+        reading, writing = os.pipe()
+        relay = scene.relay()
+        relay.after(lambda reading=reading: os.close(reading), received=b" 0\r\n\r\n")
+        with started(scene, f"{line.format(name)} --count 299 --raw", writing, relay) as process:
+            assert process.wait(PATIENCE_SECONDS) == 141, line
+        os.close(writing)
+        assert consumer_info(scene, "HEAD", name)["ack_floor"]["stream_seq"] == 1, line
 
 
 def no_request_is_open_while_the_output_blocks(scene: Scene) -> None:
@@ -237,6 +257,7 @@ def main() -> None:
         a_failure_names_each_message,
         a_pause_of_the_input_reports_a_failure,
         only_printed_messages_are_acknowledged,
+        a_reader_of_one_line_costs_one_message,
         no_request_is_open_while_the_output_blocks,
         printing_a_stream_leaves_room_for_its_worker,
         limited_users_are_served,
