@@ -416,16 +416,15 @@ impl StoreDirectory {
 
     fn remove_account_if_empty(&self, account: &str) -> Result<()> {
         for part in [self.streams_dir(account), self.account_dir(account)] {
-            let removed = match self.disk.list(&part) {
-                Ok(entries) if !entries.is_empty() => return Ok(()),
-                Ok(_) => self.disk.remove_dir(&part),
-                Err(error) => Err(error),
-            };
-            match removed {
+            match self.disk.remove_dir(&part) {
+                // The attempt shows this at once. A list would read the names of all other streams.
+                Err(error) if error.source.kind() == ErrorKind::DirectoryNotEmpty => return Ok(()),
                 // Another deletion may be removing the directories at the same time.
                 Err(error) if error.is_not_found() => return Ok(()),
                 // A link to a place on another disk, which is to stay in use.
                 Err(error) if error.source.kind() == ErrorKind::NotADirectory => return Ok(()),
+                // A mount point, or a parent without the permission to write, fails before the entries are looked at.
+                Err(_) if self.disk.list(&part).is_ok_and(|entries| !entries.is_empty()) => return Ok(()),
                 removed => removed?,
             }
         }
@@ -781,6 +780,22 @@ mod tests {
         directory.delete_stream("A", "S").expect("the disk works");
         directory.delete_stream("A", "S").expect("a second time is no error");
         assert_eq!((disk.files(), directory.accounts().expect("readable")), (Vec::new(), Vec::new()));
+    }
+
+    #[test]
+    fn a_deletion_neither_lists_the_other_streams_nor_has_to_remove_their_directory() {
+        for operation in [Operation::List, Operation::RemoveDir] {
+            let disk = SimDisk::new(1);
+            let directory = directory(&disk);
+            directory.create_stream("A", "S", META).expect("there is space");
+            let (path_part, kind) = ("jetstream/A/streams".to_owned(), disk::FaultKind::Device);
+            // The first two lists look for what an earlier deletion has left in `.T`.
+            let skip = if operation == Operation::List { 2 } else { 0 };
+            disk.add_fault(disk::Fault { operation, path_part, skip, times: u64::MAX, kind });
+            directory.delete_stream("A", "T").expect("another stream is left");
+            disk.heal();
+            assert_eq!(names(&directory.streams("A").expect("readable")), ["S"]);
+        }
     }
 
     #[test]
