@@ -1,6 +1,7 @@
 //! Requests about one stream: create, show, delete, purge.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use jetstream::{Outputs, PurgeSteps, Stream, StreamContext};
 use jetstream_api::advisory::Action;
@@ -220,6 +221,10 @@ pub(super) fn announce_deleted(call: &mut Call<'_>, account: &JsAccount, name: &
     call.api.announce_stream(call.batch, account.state(), name, Action::Delete);
 }
 
+/// Blocks that a purge has left mostly dead are rewritten soon, since space may be what it is about. The delay lets a series of purges,
+/// such as one for each key of a bucket, share one round of maintenance.
+const MAINTENANCE_AFTER_PURGE: Duration = Duration::from_millis(10);
+
 /// `STREAM.PURGE`.
 pub(super) fn purge(call: &mut Call<'_>, name: &str) -> Option<Answer> {
     let (owner, mut steps, end) = match begin_purge(call, name) {
@@ -252,8 +257,7 @@ fn finish_purge(
     owner: &Arc<StreamOwner>,
     (purged, receipt): (jetstream::Purged, Receipt),
 ) -> Option<Answer> {
-    // Blocks that are mostly dead now are written anew at once, since space may be what this is about.
-    owner.ask_maintenance(call.batch.now.wall);
+    owner.ask_maintenance(call.batch.now.wall + MAINTENANCE_AFTER_PURGE);
     let body = |purged| Done::from(StreamPurged { success: true, purged });
     if let Some(count) = receipt.purged_msgs(purged) {
         call.record_change(owner, receipt, ChangeKind::Stream);
