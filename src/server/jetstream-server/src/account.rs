@@ -1,6 +1,6 @@
 //! [`JsAccount`]: an account with JetStream: its streams by name, its limits, what it uses, and its subscriptions.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
@@ -186,6 +186,13 @@ impl JsAccount {
         self.streams.read().values().cloned().collect()
     }
 
+    /// The streams with a subject that overlaps a valid filter, in the order of their names.
+    pub(crate) fn streams_on(&self, filter: &str) -> Vec<Arc<StreamOwner>> {
+        let found = self.stored.streams_on(filter);
+        let names: BTreeSet<&str> = found.iter().map(|owner| owner.name()).collect();
+        names.into_iter().filter_map(|name| self.stream(name)).collect()
+    }
+
     /// The next stream behind this name, or the first one.
     pub(crate) fn stream_after(&self, name: Option<&str>) -> Option<Arc<StreamOwner>> {
         let from = name.map_or(Bound::Unbounded, Bound::Excluded);
@@ -235,7 +242,7 @@ impl JsAccount {
         let config = owner.config();
         self.usage.reserve(&config);
         self.record_tier(&owner, &config);
-        self.stored.insert(&owner, &config.subjects);
+        self.stored.replace(&owner, &[], &config.subjects);
         self.streams.write().insert(owner.name().to_owned(), owner);
     }
 
@@ -247,7 +254,7 @@ impl JsAccount {
         drop(streams);
         let config = owner.config();
         self.usage.release(&config);
-        self.stored.remove(&owner, &config.subjects);
+        self.stored.replace(&owner, &config.subjects, &[]);
     }
 
     /// Takes note that a stream has another configuration.
@@ -255,8 +262,7 @@ impl JsAccount {
         self.usage.release(old);
         self.usage.reserve(new);
         self.record_tier(owner, new);
-        self.stored.remove(owner, &old.subjects);
-        self.stored.insert(owner, &new.subjects);
+        self.stored.replace(owner, &old.subjects, &new.subjects);
     }
 
     /// Every stream of a single server has one replica, whatever its configuration says.

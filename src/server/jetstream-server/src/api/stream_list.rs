@@ -7,6 +7,7 @@ use jetstream_api::json::Strictness;
 use jetstream_api::request::{StreamListRequest, StreamNamesRequest, decode_request};
 use jetstream_api::response::{INFOS_MAX, NAMES_MAX, Page, StreamList, StreamNames};
 use subject::overlap::filters_overlap;
+use subject::subject::is_valid_shape;
 
 use super::answer::Outcome;
 use super::call::Call;
@@ -37,7 +38,9 @@ pub(super) fn stores_part_of(config: &StreamConfig, filter: &str) -> bool {
 /// The streams that store something on subjects of a filter, by name; all of them if it is empty.
 fn matching(account: &JsAccount, filter: &str) -> Vec<Entry> {
     let stores = |config: &StreamConfig| stores_part_of(config, filter);
-    let running = account.streams().into_iter().filter(|owner| stores(&owner.config()));
+    // Clients look up the stream of a subject for each subscription, so that must not take longer with more streams.
+    let candidates = if is_valid_shape(filter) { account.streams_on(filter) } else { account.streams() };
+    let running = candidates.into_iter().filter(|owner| stores(&owner.config()));
     let mut found: Vec<Entry> = running.map(Entry::Running).collect();
     let is_wanted = |config: &Option<StreamConfig>| config.as_ref().map_or(filter.is_empty(), stores);
     let offline = account.offline_streams().into_iter().filter(|(_, stream)| is_wanted(&stream.config));
