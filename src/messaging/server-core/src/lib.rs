@@ -72,6 +72,7 @@ pub use internal::{
 };
 pub use outbound::{
     Appended, BufferPool, CHUNK_BYTES, Flushed, Line, Link, Outbound, OutboundTotals, QueueEnd, SHARED_BODY_MIN,
+    WRITE_AT_ONCE_MIN,
 };
 pub use peer::{
     Arrival, Copies, Destination, Fence, Gateways, HandOverMember, HandOverQueue, Ingress, MQTT_STORED_IN, NameHash,

@@ -26,9 +26,6 @@ use crate::translator::{Offer, translate};
 /// A run is delivered when it holds so many bytes.
 const RUN_BYTES_MAX: usize = 32 * 1024;
 
-/// A run of this size is worth a write of its own to each receiver.
-const WRITE_AT_ONCE_MIN: usize = 8 * 1024;
-
 /// Who gets the messages of a subject.
 #[derive(Debug, Clone)]
 pub(crate) struct Receivers {
@@ -323,7 +320,7 @@ fn run_to_peer(batch: &mut Batch, from: &Publisher<'_>, run: &Run, input: &[u8],
 /// Appends lines to a connection's queue, and writes it if it holds enough; `false` if it takes nothing any more.
 fn append_lines<'a>(batch: &mut Batch, connection: &Arc<Connection>, lines: impl Iterator<Item = Line<'a>>) -> bool {
     let number = batch.number();
-    let flush_at = batch.flush_at().min(WRITE_AT_ONCE_MIN);
+    let flush_at = batch.flush_at();
     let (appended, count) = connection.outbound.append_run(lines, number, flush_at, &mut batch.pool);
     let Appended::Queued { first, full } = appended else { return false };
     batch.out.add(count.messages, count.bytes);

@@ -9,7 +9,7 @@ use std::task::{Wake, Waker};
 use memory_budget::Growth;
 use parking_lot::{Mutex, RwLock};
 use rustix::net::SendFlags;
-use server_core::Link;
+use server_core::{CHUNK_BYTES, Link, WRITE_AT_ONCE_MIN};
 use server_links::Compressor;
 use tokio::net::tcp::OwnedWriteHalf;
 use websocket::FrameWriter;
@@ -74,6 +74,7 @@ struct FrameSide {
     writer: Mutex<FrameWriter>,
     /// Of a leafnode: S2, which encloses the frames.
     compressor: Option<Compressor>,
+    has_deflate: bool,
 }
 
 /// A connection that has got TLS already.
@@ -139,7 +140,8 @@ impl SocketLink {
 
     /// From now on everything is written in WebSocket frames. Only the first call counts.
     pub(crate) fn begin_frames(&self, writer: FrameWriter, compressor: Option<Compressor>) {
-        self.frames.get_or_init(|| Box::new(FrameSide { writer: Mutex::new(writer), compressor }));
+        let has_deflate = writer.has_deflate();
+        self.frames.get_or_init(|| Box::new(FrameSide { writer: Mutex::new(writer), compressor, has_deflate }));
     }
 
     /// Changes the writer of frames, if there is one. [`Self::flush`] sends the frames that this prepares.
@@ -320,5 +322,10 @@ impl Link for ConnectionLink {
 
     fn wake(&self) {
         self.0.owner.wake();
+    }
+
+    /// Each compressed message clears 128 KiB of hashes, builds its own Huffman codes, and begins without earlier text to refer to.
+    fn write_at_once_min(&self) -> usize {
+        if self.0.frames.get().is_some_and(|frames| frames.has_deflate) { CHUNK_BYTES } else { WRITE_AT_ONCE_MIN }
     }
 }

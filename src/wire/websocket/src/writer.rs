@@ -51,6 +51,11 @@ impl FrameWriter {
         }
     }
 
+    /// Whether it compresses messages.
+    pub fn has_deflate(&self) -> bool {
+        self.framing.has_deflate
+    }
+
     /// Whether bytes wait for the socket.
     pub fn has_waiting(&self) -> bool {
         !self.waiting.is_empty()

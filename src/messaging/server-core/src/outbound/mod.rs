@@ -11,6 +11,8 @@
 //! price is that a producer which also sends to others sometimes waits for one receiver. For a route or a hub, it waits until
 //! there is room instead, because the streams of the other server may be behind.
 
+mod link;
+
 use std::collections::VecDeque;
 use std::io::{self, IoSlice};
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -20,26 +22,12 @@ use bytes::Bytes;
 use memory_budget::{MemoryBudget, Queue, Receiver};
 use parking_lot::Mutex;
 
+pub use self::link::{Link, WRITE_AT_ONCE_MIN};
 use crate::batch::MessageCount;
 use crate::subscription::Subscription;
 
 /// Queues count in whole pieces in the memory budget, so a connection that keeps up causes no shared write.
 pub(crate) const PIECE_BYTES: usize = 128 << 10;
-
-/// The socket side of a connection, reachable from every thread.
-pub trait Link: Send + Sync {
-    /// Writes what the peer takes without waiting.
-    ///
-    /// # Errors
-    /// `WouldBlock` when the peer takes nothing now; anything else ends the connection.
-    fn try_write(&self, parts: &[IoSlice<'_>]) -> io::Result<usize>;
-
-    /// Pushes out what the link itself still holds (an encrypted record, say).
-    fn try_flush(&self) -> io::Result<()>;
-
-    /// Wakes the owner of the connection: there is something to write later, or the connection is to be closed.
-    fn wake(&self);
-}
 
 /// A buffer is handed on once it holds this much; larger queues are lists of such pieces.
 pub const CHUNK_BYTES: usize = 64 * 1024;
@@ -423,6 +411,8 @@ impl Outbound {
         flush_at: usize,
         pool: &mut BufferPool,
     ) -> (Appended, MessageCount) {
+        // What is held back must leave room for the next run, or the peer would count as slow.
+        let flush_at = flush_at.min(self.link.write_at_once_min()).min(self.pending_max / 4);
         let claimed = lines.filter(|line| line.subscription.claim_delivery());
         self.append_parts(claimed.map(|line| line.parts()), batch, flush_at, pool)
     }

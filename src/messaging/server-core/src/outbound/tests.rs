@@ -13,6 +13,7 @@ struct Peer {
     broken: AtomicBool,
     panics: AtomicBool,
     woken: AtomicUsize,
+    compresses: AtomicBool,
 }
 
 struct PeerLink(Arc<Peer>);
@@ -42,6 +43,10 @@ impl Link for PeerLink {
     fn wake(&self) {
         self.0.woken.fetch_add(1, Ordering::Relaxed);
     }
+
+    fn write_at_once_min(&self) -> usize {
+        if self.0.compresses.load(Ordering::Relaxed) { CHUNK_BYTES } else { WRITE_AT_ONCE_MIN }
+    }
 }
 
 fn queue(room: usize, pending_max: usize) -> (Arc<Peer>, Outbound, BufferPool) {
@@ -63,6 +68,24 @@ fn subscription() -> Subscription {
 fn line<'a>(body: &'a [u8], shared: Option<&'a Bytes>) -> Line<'a> {
     static SUBSCRIPTION: LazyLock<Subscription> = LazyLock::new(subscription);
     Line { prefix: b"MSG a ", subscription: &SUBSCRIPTION, suffix: b" 0\r\n", body, shared }
+}
+
+#[test]
+fn runs_share_a_write_if_the_link_wants_that_and_max_pending_has_room() {
+    let body = [b'x'; 1024];
+    for (compresses, pending_max, expected) in [(false, 1 << 20, 12), (true, 1 << 20, 4), (true, 64 << 10, 12)] {
+        let (peer, outbound, mut pool) = queue(usize::MAX, pending_max);
+        peer.compresses.store(compresses, Ordering::Relaxed);
+        let mut writes = 0;
+        for _ in 0..12 {
+            let (appended, _) = outbound.append_run((0..30).map(|_| line(&body, None)), 7, CHUNK_BYTES, &mut pool);
+            if matches!(appended, Appended::Queued { full: true, .. }) {
+                assert_eq!(outbound.flush(&mut pool), Flushed::Done);
+                writes += 1;
+            }
+        }
+        assert_eq!(writes, expected, "compresses: {compresses}, max_pending: {pending_max}");
+    }
 }
 
 #[test]
