@@ -39,6 +39,17 @@ def one_purge(rig: Rig, count: int, request: dict, share: float, **config: objec
         assert client.call("STREAM.PURGE.S", request)["purged"] >= share * count
 
 
+@load(100_000, "subject", scope="sub")
+@load(100_000, "stream", scope="all")
+@load(100_000, "memory", scope="sub", storage="memory")
+@load(50_000, "replicated", scope="sub", replicas=3)
+def one_rollup(rig: Rig, count: int, scope: str, **config: object) -> None:
+    client = rig.stream(allow_rollup_hdrs=True, **config)
+    client.store(count, lambda index: f"s.{index % 2}")
+    rig.time_pump(client, client.requests(1, "s.0", headers={"Nats-Rollup": scope}), BESIDE)
+    assert client.call("STREAM.INFO.S", {"subjects_filter": "s.0"})["state"]["subjects"] == {"s.0": 1}
+
+
 @load(50_000, "literal", last_token="created")
 @load(50_000, "wildcard", last_token=">")
 def purges_of_one_entity(rig: Rig, count: int, last_token: str) -> None:
