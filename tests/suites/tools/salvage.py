@@ -161,7 +161,11 @@ class Row:
             bound, intact = "--from=100", range(100, COUNT + 1)
         else:
             bound, intact = "--to=10", range(1, 11)
-        part = self.run("store", "cat", store, "ORDERS", "-o", "jsonl", bound, status=0, names_losses=False)
+        # The Raft log of a replica cannot be applied without a block, so even an intact part may lack changes.
+        lacks_log = len(self.scene.members) > 1 and len(block_contents(store)) * BLOCK_RECORDS < COUNT
+        status = 9 if lacks_log else 0
+        part = self.run("store", "cat", store, "ORDERS", "-o", "jsonl", bound, status=status, names_losses=False)
+        assert ("the log cannot be applied" in part.stderr) == lacks_log, str(part)
         assert sequences_in(part.stdout) == list(intact) and "lost" not in part.stderr, str(part)
         self.run("store", "hash", store, "ORDERS")
         self.run("store", "diff", store, store, "ORDERS")
