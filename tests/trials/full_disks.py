@@ -510,8 +510,8 @@ def a_flood_of_replacements_waits_for_space(count: int) -> None:
         client = site.servers[0].nats()
         workspace.callback(client.close)
         load = [*range(keys), *(dice.randrange(keys) for _ in range(keys // 2))]
-        for start in range(0, len(load), 8):
-            window = load[start : start + 8]
+        for start in range(0, len(load), 40):
+            window = load[start : start + 40]
             for key in window:
                 client.publish(f"KV.{key:04}", value, client.inbox)
             for _ in window:
