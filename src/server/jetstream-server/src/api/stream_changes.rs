@@ -113,7 +113,7 @@ fn update_group(api: &Arc<Api>, account: &Arc<JsAccount>, requests: &[StreamRequ
         if claimed.overlap(&config.subjects, |_| true) {
             break;
         }
-        claimed.insert(&0, &config.subjects);
+        claimed.replace(&0, &[], &config.subjects);
         let growth = Growth::reserve(account, &owner.config(), &config);
         writes.push(owner.query(batch, |runner, shell| runner.start_config_write(&config, shell)).flatten());
         begun.push((request, owner, changing, config, growth));
