@@ -82,7 +82,7 @@ def a_reader_receives_on_subjects_that_a_stream_stores(reader: NatsClient, name:
         reader.publish(f"$JS.API.{operation}", json.dumps(body).encode() if body else b"", reply=inbox)
         return reader.receive()
 
-    assert json.loads(request("STREAM.INFO.ORDERS").payload)["state"]["messages"] == 1
+    assert json.loads(request("STREAM.INFO.JOBS").payload)["state"]["messages"] == 1
     assert request("DIRECT.GET.ORDERS.orders.new").payload == b"order"
     assert "error" not in json.loads(request(*consumer_request("ORDERS", name, ack_policy="none")).payload)
     assert request(f"CONSUMER.MSG.NEXT.ORDERS.{name}").payload == b"order"
