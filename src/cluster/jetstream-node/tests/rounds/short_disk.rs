@@ -226,7 +226,7 @@ fn replicas_report_the_space_that_is_due_until_they_have_freed_it_or_ended() {
         if ends {
             run.servers.call(0, |runner, shell| {
                 assert!(matches!(runner.end(EndKind::Delete, true, shell), Progress::Done(_)));
-                runner.advance(shell)
+                let _ = runner.advance(shell);
             });
         } else {
             run.servers.pass(Duration::from_secs(4));
