@@ -20,8 +20,9 @@ const POLL: Duration = Duration::from_millis(20);
 
 const WAIT_MAX: Duration = Duration::from_millis(500);
 
-/// What is taken after [`WAIT_MAX`]. At 512 KiB/s, rewrites that copy seven times as much keep up on a disk of 4 MB/s.
-const OVERDUE_PART_BYTES: usize = 256 << 10;
+/// What is taken after [`WAIT_MAX`], and at least one message. A hundred flooded streams then take 6.5 MB/s, for which rewrites copy
+/// up to 46 MB/s.
+const OVERDUE_PART_BYTES: usize = 32 << 10;
 
 /// An inbox that has grown during a wait or a rewrite may have more than the reserve. So it is taken in parts of this size, until
 /// [`PARTS_PERIOD`] after the last wait.
