@@ -56,13 +56,22 @@ impl PubAckResponse {
     /// # Errors
     /// The text is not JSON or not of this shape.
     pub fn decode(text: &[u8]) -> Result<Self, go_json::JsonProblem> {
+        // A publisher reads one for each message, so all fields are read in one pass.
         #[derive(Default, Deserialize)]
         #[serde(default)]
-        struct Envelope {
+        struct Fields {
             error: Option<ApiError>,
+            stream: String,
+            seq: u64,
+            domain: String,
+            duplicate: bool,
+            val: String,
+            batch: String,
+            count: u64,
         }
-        let Envelope { error } = go_json::decode_fields(text, "JSPubAckResponse")?;
-        let ack: PubAck = go_json::decode_fields(text, "JSPubAckResponse")?;
+        let Fields { error, stream, seq, domain, duplicate, val, batch, count } =
+            go_json::decode_fields(text, "JSPubAckResponse")?;
+        let ack = PubAck { stream, seq, domain, duplicate, value: val, batch_id: batch, batch_size: count };
         Ok(Self { error, ack: Some(ack).filter(|ack| !ack.stream.is_empty()) })
     }
 }
@@ -125,6 +134,12 @@ mod tests {
         for answer in [stored, refused] {
             assert_eq!(PubAckResponse::decode(&encode(&answer)), Ok(answer));
         }
+    }
+
+    #[test]
+    fn every_field_of_an_acknowledgement_is_read() {
+        let response = r#"{"stream":"S","seq":3,"domain":"D","duplicate":true,"val":"7","batch":"B","count":2}"#;
+        assert_eq!(text(&PubAckResponse::decode(response.as_bytes()).unwrap()), response);
     }
 
     #[test]
