@@ -10,7 +10,7 @@ use cmd_base::personality::Personality;
 
 use crate::effects::{self, Effects};
 use crate::repeated_flags::SingleFlags;
-use crate::{commands, examples, help, mistakes, numbers};
+use crate::{commands, early_flags, examples, help, mistakes, numbers, on_demand};
 
 /// The version of nats-server whose behaviour this program follows.
 const EMULATED_VERSION: &str = "2.15.1";
@@ -78,9 +78,36 @@ const SHARED_OPTIONS: &str = "Options of all commands, such as --server and --ou
 /// The same for commands that connect to nothing.
 const SHARED_OPTIONS_OFFLINE: &str = "Options of all commands, such as --output: nats-rs --help";
 
-/// Returns all commands and flags. Building them takes most of the time of a short command, so the program does it once.
+/// Returns all commands and flags.
 pub(crate) fn definition() -> Command {
-    mistakes::with_synonyms(Cli::command())
+    mistakes::with_synonyms(on_demand::defined(Cli::command(), |_| true))
+}
+
+/// Returns what is needed to read these arguments: nouns that they do not name may lack their verbs.
+pub(crate) fn definition_for(arguments: &[OsString]) -> Command {
+    let root = Cli::command();
+    // Any other flag before the command is looked up in all commands.
+    let needs_all = !has_command_after_global_flags(arguments, &root);
+    mistakes::with_synonyms(on_demand::defined(root, |noun| needs_all || is_named(noun, arguments)))
+}
+
+fn has_command_after_global_flags(arguments: &[OsString], root: &Command) -> bool {
+    let mut words = arguments.iter().skip(1).map(|word| word.to_str().unwrap_or_default());
+    while let Some(word) = words.next() {
+        let Some(flag) = root.get_arguments().find(|flag| early_flags::is(flag, word)) else {
+            return root.find_subcommand(word).is_some();
+        };
+        if early_flags::takes_next(flag, word) {
+            words.next();
+        }
+    }
+    false
+}
+
+/// Whether any argument is a name of the command. clap enters no other command.
+fn is_named(command: &Command, arguments: &[OsString]) -> bool {
+    let mut names = command.get_all_aliases().chain([command.get_name()]);
+    names.any(|name| arguments.iter().any(|word| word == name))
 }
 
 /// The command line as people see it: the help of a command lists its own options and refers to the shared ones.
@@ -126,13 +153,9 @@ pub(crate) fn parse(arguments: &[OsString]) -> Result<Cli, clap::Error> {
     parse_with(definition(), arguments)
 }
 
-/// As [`parse`], with the result of [`definition`].
+/// As [`parse`], with the result of [`definition`] or [`definition_for`].
 pub(crate) fn parse_with(definition: Command, arguments: &[OsString]) -> Result<Cli, clap::Error> {
-    // clap enters only a command that the arguments name. Preparing the others would take a fifth of the time of a short command.
-    let is_typed = |command: &Command| {
-        let mut names = command.get_all_aliases().chain([command.get_name()]);
-        names.any(|name| arguments.iter().any(|word| word == name))
-    };
+    let is_typed = |command: &Command| is_named(command, arguments);
     let (mut command, single_flags) = SingleFlags::prepare(with_references(definition, is_typed), &is_typed);
     if personality(arguments).is_official() {
         command = requiring_stream(command);
@@ -187,6 +210,18 @@ mod tests {
     #[test]
     fn the_definition_is_consistent() {
         command().debug_assert();
+    }
+
+    #[test]
+    fn only_the_nouns_that_a_line_can_need_have_their_verbs() {
+        let nouns = |root: Command| -> Vec<String> {
+            let nouns = root.get_subcommands().filter(|noun| noun.has_subcommands());
+            nouns.map(|noun| noun.get_name().to_owned()).collect()
+        };
+        let needed = |line: &str| nouns(definition_for(&line.split(' ').map(OsString::from).collect::<Vec<_>>()));
+        assert_eq!(needed("x -s url --output=json str ls"), ["stream"]);
+        assert_eq!(needed("x backup account dir"), ["account", "backup"]);
+        assert_eq!(needed("x --force kv del B"), nouns(definition()));
     }
 
     #[test]

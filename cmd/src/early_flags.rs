@@ -71,7 +71,7 @@ mod tests {
 
     #[test]
     fn flags_reach_the_verb_that_knows_them() {
-        let root = <crate::cli::Cli as clap::CommandFactory>::command();
+        let root = crate::cli::definition();
         let settled = |line: &str| {
             let words = settle(line.split(' ').map(OsString::from).collect(), &root);
             words.iter().map(|word| word.to_string_lossy()).collect::<Vec<_>>().join(" ")

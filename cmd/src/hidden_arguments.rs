@@ -132,7 +132,7 @@ mod tests {
 
     #[test]
     fn no_flag_of_the_tools_is_forgotten() {
-        for flag in suspicious_flags(&<crate::cli::Cli as clap::CommandFactory>::command()) {
+        for flag in suspicious_flags(&crate::cli::definition()) {
             assert!(SECRET_FLAGS.contains(&flag.as_str()), "--{flag} takes a secret: hide it");
         }
     }

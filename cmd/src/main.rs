@@ -21,6 +21,7 @@ mod mistakes;
 mod names;
 mod nats_top;
 mod numbers;
+mod on_demand;
 mod repeated_flags;
 mod runtime;
 mod server_log;
@@ -51,7 +52,7 @@ fn main() -> ExitCode {
     match serve_arguments(&arguments) {
         Some(serve) => commands::serve::run(&serve),
         None => {
-            let definition = cli::definition();
+            let definition = cli::definition_for(&arguments);
             // The translation moves flags, so this looks at them as they were typed.
             let misplaced = mistakes::server_flags(&arguments, &definition);
             let arguments = spelling::translate(arguments, &definition);

@@ -113,7 +113,7 @@ mod tests {
 
     #[test]
     fn top_has_every_flag() {
-        let mut root = <crate::cli::Cli as clap::CommandFactory>::command();
+        let mut root = crate::cli::definition();
         root.build();
         let top = root.find_subcommand("top").expect("the command exists");
         for (_, own) in VALUES.iter().chain(&SWITCHES).filter(|(_, own)| *own != "version") {

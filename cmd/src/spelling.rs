@@ -239,7 +239,7 @@ mod tests {
     /// What the official tool knows stands in the list, one command a line; what is meant to be absent here, too.
     #[test]
     fn the_flags_and_names_of_the_official_tool_are_known() {
-        let mut root = <crate::cli::Cli as clap::CommandFactory>::command();
+        let mut root = crate::on_demand::defined(<crate::cli::Cli as clap::CommandFactory>::command(), |_| true);
         root.build();
         let list = include_str!("../testdata/official-flags.txt");
         let lines = || list.lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
@@ -272,7 +272,7 @@ mod tests {
     #[test]
     fn all_may_stand_in_front_of_the_verb() {
         for line in ["x stream -a ls", "x stream ls -a", "x stream --all ls"] {
-            let cli = <crate::cli::Cli as clap::Parser>::try_parse_from(line.split(' ')).expect(line);
+            let cli = crate::cli::parse(&line.split(' ').map(OsString::from).collect::<Vec<_>>()).expect(line);
             let told = format!("{:?}", cli.command);
             assert_eq!(told.matches("all: true").count(), 2, "{told}");
         }

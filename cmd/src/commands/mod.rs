@@ -24,6 +24,7 @@ use cmd_server::{audit, doctor, meta, raft, server};
 use cmd_store::store;
 
 use crate::cli::ServeArgs;
+use crate::on_demand::OnDemand;
 
 /// All commands.
 #[derive(Debug, Subcommand)]
@@ -56,7 +57,7 @@ pub(crate) enum Command {
     Latency(latency::Args),
     /// Benchmark publishing, subscribing, JetStream, KV and object stores
     #[command(subcommand)]
-    Bench(bench::Command),
+    Bench(OnDemand<bench::Command>),
     /// Trace the path of a message through servers and accounts
     Trace(trace::Args),
     /// Show what has happened, or live advisories
@@ -68,19 +69,19 @@ pub(crate) enum Command {
     Traffic(traffic::Args),
     /// Wait until a server, a responder or a message is available
     #[command(subcommand)]
-    Wait(wait::Command),
+    Wait(OnDemand<wait::Command>),
     /// Explain server and JetStream errors
     #[command(subcommand, visible_aliases = ["error", "err"])]
-    Errors(errors::Command),
+    Errors(OnDemand<errors::Command>),
     /// Show JetStream's JSON schemas and validate documents
     #[command(subcommand)]
-    Schema(schema::Command),
+    Schema(OnDemand<schema::Command>),
     /// Inspect, report on and monitor servers
     #[command(subcommand, visible_aliases = ["srv", "sys", "system"])]
-    Server(server::Command),
+    Server(OnDemand<server::Command>),
     /// Find and call services
     #[command(subcommand, visible_alias = "micro")]
-    Service(service::Command),
+    Service(OnDemand<service::Command>),
     /// Manage streams and view their messages
     #[command(visible_aliases = ["str", "st", "ms", "s"])]
     Stream(Assets<stream::Command>),
@@ -89,7 +90,7 @@ pub(crate) enum Command {
     Consumer(Assets<consumer::Command>),
     /// Manage key-value buckets
     #[command(subcommand)]
-    Kv(kv::Command),
+    Kv(OnDemand<kv::Command>),
     /// Manage object stores
     ///
     /// Give object stores different names on the two sides of a leafnode connection. Their subjects cross it whatever
@@ -98,10 +99,10 @@ pub(crate) enum Command {
     /// A command that finds such a store exits with 8. It can only find one if you may publish on '_INBOX.>', and all
     /// servers are nats-rs, or nats-server 2.11 or later. Without that permission, the server logs one violation.
     #[command(subcommand, visible_alias = "obj")]
-    Object(object::Command),
+    Object(OnDemand<object::Command>),
     /// Read and change distributed counters
     #[command(subcommand, visible_alias = "ctr")]
-    Counter(counter::Command),
+    Counter(OnDemand<counter::Command>),
     /// Create or update streams and consumers from a file
     Apply(apply::Args),
     /// Compare streams and consumers with a file
@@ -110,7 +111,7 @@ pub(crate) enum Command {
     ExportConfig(apply::ExportArgs),
     /// Show the usage, limits and connections of the account
     #[command(subcommand, visible_alias = "a")]
-    Account(account::Command),
+    Account(OnDemand<account::Command>),
     /// Find what is wrong with servers, streams and consumers
     #[command(long_about = doctor::LONG_ABOUT)]
     Doctor(doctor::Args),
@@ -119,31 +120,31 @@ pub(crate) enum Command {
     Top(Box<top::Args>),
     /// Manage saved connection settings
     #[command(subcommand, visible_alias = "ctx")]
-    Context(context::Command),
+    Context(OnDemand<context::Command>),
     /// Check, compare, format and explain server configuration files
     #[command(subcommand)]
-    Config(config::Command),
+    Config(OnDemand<config::Command>),
     /// Inspect, verify and repair JetStream stores offline
     #[command(subcommand)]
-    Store(Box<store::Command>),
+    Store(OnDemand<Box<store::Command>>),
     /// Back up and restore streams; inspect and convert backups
     #[command(subcommand)]
-    Backup(backup::Command),
+    Backup(OnDemand<backup::Command>),
     /// Move an account's streams to other servers while they are in use
     #[command(subcommand)]
-    Migrate(cmd_migrate::Command),
+    Migrate(OnDemand<cmd_migrate::Command>),
     /// Show and steer the meta group of a JetStream cluster (system account)
     #[command(subcommand)]
-    Meta(meta::Command),
+    Meta(OnDemand<meta::Command>),
     /// Inspect the Raft groups of running servers, or of a store
     #[command(subcommand)]
-    Raft(raft::Command),
+    Raft(OnDemand<raft::Command>),
     /// Manage operators, accounts, users and nkeys
     #[command(subcommand)]
-    Auth(auth::Command),
+    Auth(OnDemand<auth::Command>),
     /// Collect monitoring data of servers in an archive, and check it
     #[command(subcommand)]
-    Audit(audit::Command),
+    Audit(OnDemand<audit::Command>),
     /// Print command examples by topic
     Cheat(cheat::Args),
     /// Print shell completions
@@ -162,7 +163,7 @@ pub(crate) struct Assets<C: Subcommand> {
     #[arg(short, long, global = true, hide = true)]
     all: bool,
     #[command(subcommand)]
-    command: C,
+    command: OnDemand<C>,
 }
 
 impl Command {
@@ -184,36 +185,36 @@ pub(crate) async fn run(command: Command, invocation: &mut Invocation) -> Result
         Command::Reply(args) => reply::run(&args, invocation).await,
         Command::Rtt(args) => rtt::run(&args, invocation).await,
         Command::Latency(args) => latency::run(&args, invocation).await,
-        Command::Bench(command) => bench::run(command, invocation).await,
+        Command::Bench(OnDemand(command)) => bench::run(command, invocation).await,
         Command::Trace(args) => trace::run(&args, invocation).await,
         Command::Events(args) => events::run(&args, invocation).await,
         Command::Flows(args) => flows::run(&args, invocation).await,
         Command::Traffic(args) => traffic::run(&args, invocation).await,
-        Command::Wait(command) => wait::run(command, invocation).await,
-        Command::Errors(command) => errors::run(command, invocation),
-        Command::Schema(command) => schema::run(command, invocation).await,
-        Command::Server(command) => server::run(command, invocation).await,
-        Command::Service(command) => service::run(command, invocation).await,
-        Command::Stream(assets) => stream::run(assets.command, invocation).await,
-        Command::Consumer(assets) => consumer::run(assets.command, invocation).await,
-        Command::Kv(command) => kv::run(command, invocation).await,
-        Command::Object(command) => object::run(command, invocation).await,
-        Command::Counter(command) => counter::run(command, invocation).await,
+        Command::Wait(OnDemand(command)) => wait::run(command, invocation).await,
+        Command::Errors(OnDemand(command)) => errors::run(command, invocation),
+        Command::Schema(OnDemand(command)) => schema::run(command, invocation).await,
+        Command::Server(OnDemand(command)) => server::run(command, invocation).await,
+        Command::Service(OnDemand(command)) => service::run(command, invocation).await,
+        Command::Stream(assets) => stream::run(assets.command.0, invocation).await,
+        Command::Consumer(assets) => consumer::run(assets.command.0, invocation).await,
+        Command::Kv(OnDemand(command)) => kv::run(command, invocation).await,
+        Command::Object(OnDemand(command)) => object::run(command, invocation).await,
+        Command::Counter(OnDemand(command)) => counter::run(command, invocation).await,
         Command::Apply(args) => apply::run(&args, invocation).await,
         Command::Diff(args) => apply::diff(&args, invocation).await,
         Command::ExportConfig(args) => apply::export(&args, invocation).await,
-        Command::Account(command) => account::run(command, invocation).await,
+        Command::Account(OnDemand(command)) => account::run(command, invocation).await,
         Command::Doctor(args) => Box::pin(doctor::run(&args, invocation)).await,
         Command::Top(args) => top::run(&args, invocation).await,
-        Command::Context(command) => context::run(command, invocation).await,
-        Command::Config(command) => config::run(command, invocation).await,
-        Command::Store(command) => store::run(*command, invocation).await,
-        Command::Backup(command) => backup::run(command, invocation).await,
-        Command::Migrate(command) => cmd_migrate::run(&command, invocation).await,
-        Command::Meta(command) => meta::run(&command, invocation).await,
-        Command::Raft(command) => raft::run(command, invocation).await,
-        Command::Auth(command) => auth::run(&command, invocation).await,
-        Command::Audit(command) => audit::run(&command, invocation).await,
+        Command::Context(OnDemand(command)) => context::run(command, invocation).await,
+        Command::Config(OnDemand(command)) => config::run(command, invocation).await,
+        Command::Store(OnDemand(command)) => store::run(*command, invocation).await,
+        Command::Backup(OnDemand(command)) => backup::run(command, invocation).await,
+        Command::Migrate(OnDemand(command)) => cmd_migrate::run(&command, invocation).await,
+        Command::Meta(OnDemand(command)) => meta::run(&command, invocation).await,
+        Command::Raft(OnDemand(command)) => raft::run(command, invocation).await,
+        Command::Auth(OnDemand(command)) => auth::run(&command, invocation).await,
+        Command::Audit(OnDemand(command)) => audit::run(&command, invocation).await,
         Command::Cheat(args) => cheat::run(&args, invocation),
         Command::Completions(args) => completions::run(&args, invocation),
         Command::Man(args) => man::run(&args, invocation).await,
