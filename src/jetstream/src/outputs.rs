@@ -109,7 +109,7 @@ impl Outputs {
         );
         let destination = if to.is_empty() { subject } else { to };
         if unstored::is_tagged(destination) {
-            header_length = self.mark_unstored(body_start..body_start + header_length, destination);
+            header_length = self.mark_unstored(body_start..body_start + header_length);
         }
         self.bytes.extend_from_slice(END);
         let end = self.bytes.len();
@@ -127,8 +127,8 @@ impl Outputs {
 
     /// Adds the header of [`unstored`] to the last message, and returns the new length of its `headers`.
     #[cold]
-    fn mark_unstored(&mut self, headers: Range<usize>, destination: &[u8]) -> usize {
-        let marked = unstored::mark(self.slice(headers.clone()), unstored::untagged(destination));
+    fn mark_unstored(&mut self, headers: Range<usize>) -> usize {
+        let marked = unstored::mark(self.slice(headers.clone()));
         let length = marked.len();
         self.bytes.splice(headers, marked);
         length

@@ -12,6 +12,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
 from suites.permissions.installation import (
     ACCOUNTS,
+    JETSTREAM,
     Installation,
     add_durable,
     add_stream,
@@ -132,6 +133,15 @@ def readers_only_read(site: Installation) -> None:
     wait_until("the responses to other users are stored", lambda: owner.stored("AUDIT") == len(site.named) + 1)
 
 
+def a_mapping_on_a_leafnode_lets_no_reader_write(site: Installation) -> None:
+    owner, reader = site.client("C1", "owner"), site.client("C1", "reader")
+    add_stream(owner, "EDGE", "edge.>", "extension")
+    assert store(owner, "edge.marker") == 1
+    reader.publish("$JS.API.DIRECT.GET.ORDERS.orders.new", reply="edge.unmapped")
+    reader.request("$JS.API.DIRECT.GET.ORDERS.orders.new")
+    assert store(owner, "edge.marker") == 2
+
+
 def dead_letters_reach_only_their_target(site: Installation) -> None:
     owner = site.client("C1", "owner")
     tenant = site.client("C1", "tenant")
@@ -181,7 +191,32 @@ def readers_and_dead_letters_keep_their_bounds_on_every_path() -> None:
     with Installation() as site:
         site.start_all()
         readers_only_read(site)
+        a_mapping_on_a_leafnode_lets_no_reader_write(site)
         dead_letters_reach_only_their_target(site)
+
+
+def no_publisher_keeps_a_copy_out_of_a_stream() -> None:
+    with Installation() as site:
+        site.add("S", ACCOUNTS + JETSTREAM)
+        owner = site.client("S", "owner")
+        succeed(owner, "STREAM.CREATE.AUDIT", {"name": "AUDIT", "subjects": ["audit.>"]})
+        republish = {"src": "ORDERS", "dest": "audit.copy"}
+        succeed(owner, "STREAM.CREATE.ORDERS", {"name": "ORDERS", "republish": republish})
+        succeed(owner, *consumer_request("ORDERS", "copier", ack_policy="none", deliver_subject="audit.copy"))
+        for before in b"", b"A: 1\n", b"A: 1\r\n\r\n":
+            owner.request("ORDERS", headers=b"NATS/1.0\r\n" + before + b"Nats-Rs-Unstored: audit.copy\r\n\r\n")
+        wait_until("each message is republished and delivered", lambda: owner.stored("AUDIT") == 6)
+
+
+def a_stream_does_not_keep_the_consumer_of_a_reader_that_has_left() -> None:
+    with Installation() as site:
+        site.add("S", ACCOUNTS + JETSTREAM)
+        owner, reader = site.client("S", "owner"), site.client("S", "reader")
+        succeed(owner, "STREAM.CREATE.AUDIT", {"name": "AUDIT", "subjects": ["audit.>"]})
+        succeed(owner, "STREAM.CREATE.ORDERS", {"name": "ORDERS", "retention": "interest"})
+        config = {"ack_policy": "explicit", "deliver_subject": "audit.inbox", "inactive_threshold": 10**8}
+        succeed(reader, *consumer_request("ORDERS", "left", **config))
+        wait_until("the consumer has expired", lambda: not owner.consumers("ORDERS"))
 
 
 def events_need_a_rule_or_an_import_that_names_them() -> None:
@@ -286,6 +321,8 @@ def a_permit_to_respond_lifts_no_restriction() -> None:
 if __name__ == "__main__":
     run(
         readers_and_dead_letters_keep_their_bounds_on_every_path,
+        no_publisher_keeps_a_copy_out_of_a_stream,
+        a_stream_does_not_keep_the_consumer_of_a_reader_that_has_left,
         events_need_a_rule_or_an_import_that_names_them,
         a_restricted_leafnode_gets_no_events_and_stays_connected,
         the_examples_of_symptoms_have_no_subjects,

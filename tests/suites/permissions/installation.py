@@ -17,6 +17,7 @@ accounts {
   SYS { users: [{ user: admin, password: p }] }
   A {
     jetstream: enabled
+    mappings { "edge.unmapped": "edge.mapped" }
     exports: [{ stream: "$DLQ.>" }, { stream: "$JSC.>" }, { service: ">" }]
     imports: [{ service: { account: B, subject: "$DLQ.>" } }]
     users: [
@@ -28,7 +29,7 @@ accounts {
       { user: auditor, password: p, permissions { publish: "$SYS.REQ.ACCOUNT.PING.EVENTS" } }
       { user: reader, password: p, permissions {
         publish: ["$ROLE.read.ORDERS", "$ROLE.read.JOBS", "$ROLE.consume.ORDERS.own"]
-        subscribe: ["_INBOX.>", "audit.>"]
+        subscribe: ["_INBOX.>", "audit.>", "edge.>"]
       } }
     ]
   }

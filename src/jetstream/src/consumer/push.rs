@@ -234,5 +234,5 @@ pub(super) fn is_congested(subject: &[u8], context: &StreamContext<'_>) -> bool 
 /// Whether it is a push consumer whose deliver subject has a subscriber at this moment.
 pub(super) fn is_bound(config: &ConsumerConfig, context: &StreamContext<'_>) -> bool {
     !config.is_pull()
-        && context.environment.has_listener(config.deliver_subject.as_bytes(), config.deliver_group.as_bytes())
+        && context.environment.has_listener(&unstored::destination(config), config.deliver_group.as_bytes())
 }

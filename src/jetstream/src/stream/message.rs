@@ -11,6 +11,7 @@ use store_format::record::encoded_len;
 use crate::environment::Footprint;
 use crate::header_block::{self, Fields};
 use crate::input::Input;
+use crate::unstored;
 
 /// A message on its way in; what changes on the way is owned.
 #[derive(Debug, Clone)]
@@ -95,9 +96,10 @@ impl From<ApiError> for Refused {
     }
 }
 
-/// What is stored of a header block: not a status, nor what servers have noted of the client.
+/// What is stored of a header block: not a status, nor what servers have noted of the client, nor the header of [`unstored`].
 pub(super) fn stored_headers(block: &[u8]) -> Cow<'_, [u8]> {
     let block = header_block::without_status(block);
+    let block = unstored::unmarked(&block).map_or(block, Cow::Owned);
     if !block.is_empty() && Fields::read(&block).has_client_info {
         return header_block::without(&block, |name| name == headers::CLIENT_INFO.as_bytes()).into();
     }

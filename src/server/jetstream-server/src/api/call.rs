@@ -153,7 +153,7 @@ impl Api {
         }
         self.record_answer(message, &answer, batch.now.mono);
         if account.is_some_and(|account| account.stores_reply_of_reader(&message.as_delivery())) {
-            answer.headers = jetstream::unstored::mark(&answer.headers, message.reply.as_bytes());
+            answer.headers = jetstream::unstored::mark(&answer.headers);
         }
         let pending = answer.waits_for.take();
         let held = answer.holds.take();

@@ -572,7 +572,10 @@ impl Environment for StreamEnvironment<'_> {
     }
 
     fn has_listener(&self, subject: &[u8], group: &[u8]) -> bool {
-        self.owner.account.state().has_listener(subject, group)
+        let state = self.owner.account.state();
+        let untagged = unstored::untagged(subject);
+        // A stream listens with wildcards too. If it ignores the deliveries, it must not keep the consumer after its reader has left.
+        state.has_listener(untagged, group) && (untagged == subject || state.has_exact_subscriber(untagged))
     }
 
     fn watch_interest(&self, subject: &[u8], stream: &str, consumer: &str) -> Option<InterestWatch> {

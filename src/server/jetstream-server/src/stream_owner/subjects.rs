@@ -79,7 +79,7 @@ impl InternalReceiver for ImportReceiver {
 
 /// Whether JetStream sends a message to a reader, who must not write to streams that way. No client can publish such a message.
 fn is_for_reader(message: &InternalDelivery<'_>) -> bool {
-    !message.may_command && jetstream::unstored::is_marked(message.headers, message.subject)
+    !message.may_command && jetstream::unstored::is_marked(message.headers)
 }
 
 /// Has a worker run a stream whose hand-over has received a PONG.

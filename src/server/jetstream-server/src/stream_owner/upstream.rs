@@ -32,8 +32,7 @@ impl InternalReceiver for UpstreamReceiver {
     fn receive(&self, batch: &mut Batch, message: &InternalDelivery<'_>) {
         if let Some(owner) = self.owner.upgrade() {
             // The user of a leafnode may be a reader. The copy must not differ from the original for that.
-            let unmarked = unstored::is_marked(message.headers, message.subject)
-                .then(|| protocol::remove_header(message.headers, unstored::HEADER));
+            let unmarked = unstored::unmarked(message.headers);
             let headers = unmarked.as_deref().unwrap_or(message.headers);
             // The subject under which the other stream has stored the message.
             let message = InternalDelivery { subject: message.shown, headers, ..*message };

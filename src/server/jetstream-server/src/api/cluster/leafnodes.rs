@@ -175,7 +175,7 @@ impl Api {
                 response.payload = Answer::system_refusal(ErrorCode::ClusterNotAvail.error()).payload;
             }
             if store::header_value(&headers, jetstream_api::reader::MARK).is_some() {
-                response.headers = jetstream::unstored::mark(&response.headers, response.subject.as_bytes());
+                response.headers = jetstream::unstored::mark(&response.headers);
             }
             if !response.subject.is_empty() {
                 send_carried(cluster, from, response, batch);

@@ -175,7 +175,7 @@ fn review(api: &Api, batch: &mut Batch) {
             let mut status = STATUS.to_vec();
             // The request may be that of a reader, and no stream needs this status.
             if account.has_stream_on(&String::from_utf8_lossy(&reply)) {
-                status = jetstream::unstored::mark(&status, &reply);
+                status = jetstream::unstored::mark(&status);
             }
             api.publish(batch, state, (&reply, b""), &status, b"");
         }
