@@ -107,7 +107,6 @@ const CIRCLE_LIMITS: &[(&str, usize, &str)] = &[
     ("account", 36, "`AccountName`, which all parts use, is defined beside `AccountConfig`, which uses all parts"),
     ("cmd-auth", 17, "the commands share the types of the crate's root, which calls them"),
     ("cmd-server", 18, "the reports use their parent modules, which call them"),
-    ("jetstream-node", 16, "the runner and the reconciler use each other's types"),
     ("jetstream-server", 11, "relayed requests schedule tasks in the queue of requests, which relays them"),
     ("mqtt", 30, "sessions use the service that they share, and the service holds their stored state"),
     ("options", 21, "`Options` has a field for each block, and the table of each block fills `Options`"),

@@ -48,8 +48,8 @@ pub use open_pulls::{
 pub use quorum_watch::QuorumWatch;
 pub use reconciler::{
     Action, AnnouncedRevision, COMMIT_DELAY, ChosenConsumers, Idle, LocalState, MemoryStream, ReconcileRound,
-    Reconciler, Reconciliation, RoundEnd, RunningStream, StaleLogs, StreamName, TakeOver, WITHOUT_HUB_LOGIN,
-    creation_report, name_of, retires,
+    Reconciler, Reconciliation, RoundEnd, RunningStream, StaleLogs, TakeOver, WITHOUT_HUB_LOGIN, creation_report,
+    name_of, retires,
 };
 pub use request::{
     HOLD_TIMEOUT, RequestState, Submission, UpdateCheck, UpdateStep, check_consumers, pause_after, pause_for_interest,
@@ -61,6 +61,6 @@ pub use response::{
 pub use route::{ClusterView, Responder, Routing, Stage, visible};
 pub use runner::{Progress, RunnerInput, StreamRunner, not_leading};
 pub use standalone::{MaintenanceJob, MaintenanceStep, Past};
-pub use storage::{EndKind, Ending, OfflineStream, Storage};
+pub use storage::{EndKind, Ending, OfflineStream, Storage, StreamName};
 pub use undeletion::{is_config_of, keep_identity, latest_replicas};
 pub use waiters::{Answer, Waiter};

@@ -16,7 +16,8 @@ use store::{
     Deletion, Durability, FileStore, FoundAsset, KeptStream, MemoryStore, StoreConfig, StoreDirectory, StreamStore,
 };
 
-use crate::StreamName;
+/// An account and a stream.
+pub type StreamName = (Arc<str>, String);
 
 /// The longest record of a memory stream on a single server: the most that a backup can hold.
 const MEMORY_RECORD_LEN_MAX: usize = 256 << 20;

@@ -9,7 +9,7 @@ use store_format::sources::{SourceEntry, Sources};
 use store_scan::filter::Filter;
 
 use crate::blocks::catalog::lasts::LastSteps;
-use crate::blocks::compaction::DeadRecords;
+use crate::blocks::compaction::{DeadRecords, DueSpace};
 use crate::blocks::enforcement::Enforcer;
 use crate::blocks::expiry_step::ExpiryStep;
 use crate::blocks::full_disk::FullDisk;
@@ -297,7 +297,7 @@ macro_rules! stream_store {
             }
 
             fn due_bytes(&self, room: DiskRoom) -> u64 {
-                BlockStore::count_due_bytes(self, room)
+                DueSpace::of(self).count_bytes(room)
             }
 
             fn has_full_blocks(&self) -> bool {

@@ -40,7 +40,7 @@ use jetstream_meta::{ClusterMetadata, FileAction, Phase, StoredStream, StreamRec
 use level::Level;
 use raft_group::{ServerId, StreamId};
 
-use crate::Event;
+use crate::{Event, StreamName};
 pub use action::{Action, LocalState, RunningStream, creation_report};
 pub use reconciliation::Reconciliation;
 use reservations::Reservations;
@@ -66,9 +66,6 @@ pub struct AnnouncedRevision {
 
 /// How long the files of new replicas may wait for their sync. Their log rebuilds them after a crash.
 pub const COMMIT_DELAY: Duration = Duration::from_millis(50);
-
-/// An account and a stream.
-pub type StreamName = (Arc<str>, String);
 
 /// Why no stream runs under a name.
 #[derive(Clone, Debug, PartialEq, Eq)]

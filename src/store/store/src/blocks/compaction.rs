@@ -71,49 +71,6 @@ impl<B: Backing> BlockStore<B> {
         Ok(true)
     }
 
-    /// See [`StreamStore::due_bytes`](crate::StreamStore::due_bytes).
-    pub(crate) fn count_due_bytes(&self, room: DiskRoom) -> u64 {
-        if self.ledger.failure().is_some() {
-            return 0;
-        }
-        let rule = self.rule_for(room);
-        let full = self.catalog.blocks().iter().take(self.catalog.last_index());
-        let dead_len = |block: &Block| (block.raw_len.unwrap_or(0) as u64).saturating_sub(block.bytes);
-        let in_full: u64 = full.filter(|block| rule.is_due(block)).map(dead_len).sum();
-        // Only those of a replica wait for maintenance. Others go with the next sync.
-        let retired = self.pending.retired.iter().map(|retired| retired.len);
-        let in_retired: u64 = if self.is_applying() { retired.sum() } else { 0 };
-        in_full + in_retired + self.due_in_last_block(rule).unwrap_or(0)
-    }
-
-    fn rule_for(&self, room: DiskRoom) -> RewriteRule {
-        if B::IS_VOLATILE || room.fill == DiskFill::Roomy {
-            return RewriteRule::Roomy;
-        }
-        // That is 4 KiB, a page. It must exceed the record that a rewrite may add, or the block would be due again.
-        let freed_len_min = (self.config.window_len / 32).max(2 * RECORD_LEN_MIN) as u64;
-        RewriteRule::Short { left_bytes: room.left_bytes, freed_len_min }
-    }
-
-    /// Returns the dead bytes of the last block, if they are enough to end it.
-    ///
-    /// The least is 16 KiB for each block of the stream. Blocks are never merged, so with a fixed amount, one busy key among many
-    /// new ones would leave a tiny file each second.
-    fn due_in_last_block(&self, rule: RewriteRule) -> Option<u64> {
-        let RewriteRule::Short { left_bytes, freed_len_min } = rule else { return None };
-        let last = self.catalog.blocks().back()?;
-        if last.is_damaged || last.bytes > left_bytes || self.pending.obstacle.is_some() {
-            return None;
-        }
-        // Only in a full block can the tombstones be counted that are still needed, so here they all count as dead.
-        let len = last.raw_len.unwrap_or(self.backing.written_len()) as u64;
-        let dead_len = len.saturating_sub(last.bytes);
-        if dead_len < len / SHORT_DISK_PARTS || dead_len <= 4 * freed_len_min * self.catalog.blocks().len() as u64 {
-            return None;
-        }
-        Some(dead_len)
-    }
-
     /// Removes one empty block that is not needed, or reads one for the first time; whether there was one.
     pub(super) fn drop_next_empty(&mut self) -> Result<bool> {
         let last = self.catalog.last_index();
@@ -337,6 +294,58 @@ impl<B: Backing> BlockStore<B> {
     }
 }
 
+/// Finds the space that maintenance is due to free on a short disk.
+pub(crate) struct DueSpace<'a, B>(&'a BlockStore<B>);
+
+impl<'a, B: Backing> DueSpace<'a, B> {
+    pub(crate) fn of(store: &'a BlockStore<B>) -> Self {
+        Self(store)
+    }
+
+    /// See [`StreamStore::due_bytes`](crate::StreamStore::due_bytes).
+    pub(crate) fn count_bytes(&self, room: DiskRoom) -> u64 {
+        if self.0.ledger.failure().is_some() {
+            return 0;
+        }
+        let rule = self.rule_for(room);
+        let full = self.0.catalog.blocks().iter().take(self.0.catalog.last_index());
+        let dead_len = |block: &Block| (block.raw_len.unwrap_or(0) as u64).saturating_sub(block.bytes);
+        let in_full: u64 = full.filter(|block| rule.is_due(block)).map(dead_len).sum();
+        // Only those of a replica wait for maintenance. Others go with the next sync.
+        let retired = self.0.pending.retired.iter().map(|retired| retired.len);
+        let in_retired: u64 = if self.0.is_applying() { retired.sum() } else { 0 };
+        in_full + in_retired + self.in_last_block(rule).unwrap_or(0)
+    }
+
+    fn rule_for(&self, room: DiskRoom) -> RewriteRule {
+        if B::IS_VOLATILE || room.fill == DiskFill::Roomy {
+            return RewriteRule::Roomy;
+        }
+        // That is 4 KiB, a page. It must exceed the record that a rewrite may add, or the block would be due again.
+        let freed_len_min = (self.0.config.window_len / 32).max(2 * RECORD_LEN_MIN) as u64;
+        RewriteRule::Short { left_bytes: room.left_bytes, freed_len_min }
+    }
+
+    /// Returns the dead bytes of the last block, if they are enough to end it.
+    ///
+    /// The least is 16 KiB for each block of the stream. Blocks are never merged, so with a fixed amount, one busy key among many
+    /// new ones would leave a tiny file each second.
+    fn in_last_block(&self, rule: RewriteRule) -> Option<u64> {
+        let RewriteRule::Short { left_bytes, freed_len_min } = rule else { return None };
+        let last = self.0.catalog.blocks().back()?;
+        if last.is_damaged || last.bytes > left_bytes || self.0.pending.obstacle.is_some() {
+            return None;
+        }
+        // Only in a full block can the tombstones be counted that are still needed, so here they all count as dead.
+        let len = last.raw_len.unwrap_or(self.0.backing.written_len()) as u64;
+        let dead_len = len.saturating_sub(last.bytes);
+        if dead_len < len / SHORT_DISK_PARTS || dead_len <= 4 * freed_len_min * self.0.catalog.blocks().len() as u64 {
+            return None;
+        }
+        Some(dead_len)
+    }
+}
+
 /// The lengths of so many blocks are looked up in one step.
 const MEASURED_MAX: usize = 256;
 
@@ -350,7 +359,7 @@ impl<'a, B: Backing> DeadRecords<'a, B> {
 
     /// See [`StreamStore::set_disk_room`](crate::StreamStore::set_disk_room).
     pub(crate) fn set_disk_room(&mut self, room: DiskRoom) {
-        self.0.maintenance.rewrite_rule = self.0.rule_for(room);
+        self.0.maintenance.rewrite_rule = DueSpace::of(self.0).rule_for(room);
     }
 
     /// Returns the index of the full block that is rewritten next.
@@ -386,7 +395,7 @@ impl<'a, B: Backing> DeadRecords<'a, B> {
     /// Ends the last block on a short disk, if enough of it is dead. Returns whether it did.
     pub(super) fn end_last_block(&mut self) -> Result<bool> {
         let store = &mut *self.0;
-        if store.due_in_last_block(store.maintenance.rewrite_rule).is_none() {
+        if DueSpace::of(store).in_last_block(store.maintenance.rewrite_rule).is_none() {
             return Ok(false);
         }
         store.reader().ensure_appendable()?;
