@@ -63,8 +63,8 @@ pub struct ServerStats {
     /// The space that messages may still take on its disk. With 0, it [is full](LeaderEligibility::is_full), which
     /// has no flag on the wire. Up to release 0.7.0, it was the free space.
     ///
-    /// On the wire, its lowest bit is [`LeaderEligibility::awaits_rewrites`]. No field can follow the optional last one, and
-    /// earlier releases send whole blocks of a file system.
+    /// On the wire, it has 62 bits, and the two above them are `10` for [`LeaderEligibility::awaits_rewrites`]. No field can follow
+    /// the optional last one. Release 0.7.0 ignores the number that it receives, and sends any number of bytes, or `u64::MAX`.
     pub free_bytes: u64,
     /// How long its last sync took, or the current one if that is longer. Whole microseconds.
     pub sync_latency: Duration,
@@ -80,13 +80,17 @@ pub struct ServerStats {
     pub usage_changes: Option<Bytes>,
 }
 
+/// The parts of the number that has [`ServerStats::free_bytes`].
+const FREE_BYTES_MAX: u64 = u64::MAX >> 2;
+const AWAITS_REWRITES: u64 = 1 << 63;
+
 impl ServerStats {
     /// Returns the bytes for a server heartbeat.
     pub fn encode(&self) -> Bytes {
         let mut out = Vec::with_capacity(32);
         let micros = u64::try_from(self.sync_latency.as_micros()).unwrap_or(u64::MAX);
         let LeaderEligibility { avoids_leadership, lacks_space, awaits_rewrites, .. } = self.eligibility;
-        let space = (self.free_bytes & !1) | u64::from(awaits_rewrites);
+        let space = self.free_bytes.min(FREE_BYTES_MAX) | if awaits_rewrites { AWAITS_REWRITES } else { 0 };
         put(&mut out, &[self.time.nanos().cast_unsigned(), space, micros]);
         let flags = [avoids_leadership, lacks_space, self.is_draining, self.has_failed, self.usage.is_some()];
         put(&mut out, &flags.map(u64::from));
@@ -104,7 +108,7 @@ impl ServerStats {
         let reader = &mut Reader::new(bytes);
         let time = Timestamp::from_nanos(reader.number()?.cast_signed());
         let space = reader.number()?;
-        let free_bytes = space & !1;
+        let free_bytes = space & FREE_BYTES_MAX;
         let sync_latency = Duration::from_micros(reader.number()?);
         let avoids_leadership = reader.flag()?;
         let lacks_space = reader.flag()?;
@@ -116,7 +120,7 @@ impl ServerStats {
                 avoids_leadership,
                 lacks_space,
                 is_full: lacks_space && free_bytes == 0,
-                awaits_rewrites: space & 1 == 1,
+                awaits_rewrites: space & !FREE_BYTES_MAX == AWAITS_REWRITES,
             },
             is_draining: reader.flag()?,
             has_failed: reader.flag()?,

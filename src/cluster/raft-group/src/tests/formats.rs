@@ -102,8 +102,17 @@ fn the_bytes_of_the_figures_in_a_heartbeat_stay() {
     let bytes = Bytes::from_static(&[3, 4, 5, 1, 0, 1, 0, 0, 1, b'c']);
     assert_eq!((stats.encode(), ServerStats::decode(&bytes)), (bytes.clone(), Ok(stats.clone())));
     let stats = ServerStats { eligibility: LeaderEligibility { awaits_rewrites: true, ..stats.eligibility }, ..stats };
-    let bytes = Bytes::from_static(&[3, 5, 5, 1, 0, 1, 0, 0, 1, b'c']);
+    let bytes = Bytes::from_static(b"\x03\x84\x80\x80\x80\x80\x80\x80\x80\x80\x01\x05\x01\0\x01\0\0\x01c");
     assert_eq!((stats.encode(), ServerStats::decode(&bytes)), (bytes.clone(), Ok(stats)));
+}
+
+/// On a short disk, release 0.7.0 adds the length of its log to the free space, so the number can be odd.
+#[test]
+fn the_free_space_of_an_earlier_release_lets_no_publisher_wait() {
+    for free_bytes in [&b"\x05"[..], b"\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01"] {
+        let bytes = Bytes::from([&[3][..], free_bytes, &[5, 0, 0, 0, 0, 0][..]].concat());
+        assert_eq!(ServerStats::decode(&bytes).map(|stats| stats.eligibility), Ok(LeaderEligibility::default()));
+    }
 }
 
 #[test]
