@@ -520,6 +520,15 @@ def a_flood_of_replacements_waits_for_space(count: int) -> None:
         state = application.api("STREAM.INFO.KV")["state"]
         assert (state["messages"], state["last_seq"]) == (keys, len(load)), state
 
+        # A request overtakes no message that waits.
+        for _ in range(20):
+            for _ in range(40):
+                client.publish(f"KV.{dice.randrange(keys):04}", value, client.inbox)
+            client.publish("$JS.API.STREAM.INFO.KV", b"", client.inbox)
+            responses = [json.loads(client.wait_for("inbox").payload) for _ in range(41)]
+            state = next(response["state"] for response in responses if "state" in response)
+            assert state["last_seq"] >= max(response.get("seq", 0) for response in responses), state
+
 
 def main(part: str = "") -> None:
     # These need the program of the last release, which only the stages `upgrade` and `hour` build.

@@ -4,7 +4,7 @@
 //! [decides](store::DiskRoom::awaits_rewrites) when the sum is too large. Messages then stay in the inboxes of all its streams in
 //! files, and of the leaders that replicate to it. A disk on which little is due causes no wait, so it rejects messages at once.
 //!
-//! Requests such as a purge do not pass through the inbox, and overtake these messages. Acknowledgements and pull requests do, so a
+//! A request such as a purge makes the stream take all messages before it. Acknowledgements and pull requests queue behind them, so a
 //! part of the inbox is taken after each [`WAIT_MAX`].
 
 use std::time::Duration;

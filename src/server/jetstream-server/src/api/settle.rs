@@ -50,7 +50,7 @@ impl Api {
         let parked = Arc::new(Parked { queued: Some(queued), context: self.context() });
         for owner in owners {
             owner.command(batch, |runner, shell| {
-                shell.feed_up_to(runner, usize::MAX);
+                shell.feed_all(runner);
                 runner.when_settled(Arc::<Parked>::clone(&parked), is_read, shell);
             });
         }
@@ -67,7 +67,7 @@ impl Api {
             return false;
         };
         let can_delete = owner.command(batch, |runner, shell| {
-            shell.feed_up_to(runner, usize::MAX);
+            shell.feed_all(runner);
             runner.can_delete_at_once(request, shell)
         });
         can_delete == Some(true)

@@ -209,11 +209,16 @@ impl<'a> Shell<'a> {
     pub(super) fn feed(&mut self, runner: &mut StreamRunner) -> bool {
         let takes_part = self.workspace.is_replica() && self.workspace.hand_over.is_none();
         let part_bytes = || self.owner.context.published.memory.replication().max() as usize / 4;
-        self.feed_up_to(runner, if takes_part { part_bytes() } else { usize::MAX })
+        self.feed_up_to(runner, if takes_part { part_bytes() } else { usize::MAX }, true)
     }
 
-    /// The same with at most about so many bytes of messages.
-    pub(crate) fn feed_up_to(&mut self, runner: &mut StreamRunner, bytes_max: usize) -> bool {
+    /// The same with all messages, also those that wait for the disk. A request must not overtake them: they would survive a purge.
+    pub(crate) fn feed_all(&mut self, runner: &mut StreamRunner) {
+        self.feed_up_to(runner, usize::MAX, false);
+    }
+
+    /// Passes at most about so many bytes of messages.
+    fn feed_up_to(&mut self, runner: &mut StreamRunner, bytes_max: usize, may_await_disk: bool) -> bool {
         let mut inbox = self.owner.inbox.lock();
         if inbox.has_nothing() {
             return false;
@@ -230,7 +235,7 @@ impl<'a> Shell<'a> {
         let is_accepting = has_messages && runner.is_accepting(self);
         let admitted_bytes = if !is_accepting {
             None
-        } else if has_payloads && !self.owner.subjects.is_retired() {
+        } else if may_await_disk && has_payloads && !self.owner.subjects.is_retired() {
             runner.admit_publishes(self)
         } else {
             // Requests need no space, and a stream that ends has no later round for its messages.
