@@ -397,9 +397,12 @@ fn new_key(key: &str) -> Result<&str, Error> {
     if is_valid_key(key) { Ok(key) } else { Err(Error::Key { key: key.to_owned() }) }
 }
 
-/// Checks a key that may exist already. Other clients, and older ones, write keys that [`new_key`] rejects; they can be read,
+/// Checks a key that may exist already. Other clients, and older ones, write keys that `new_key` rejects; they can be read,
 /// copied and removed as long as they are part of a subject.
-fn existing_key(key: &str) -> Result<&str, Error> {
+///
+/// # Errors
+/// [`Error::Key`] when it is not part of a subject.
+pub fn existing_key(key: &str) -> Result<&str, Error> {
     let is_literal = subject::subject::is_valid_literal_subject(key);
     if is_literal && !key.contains(char::is_whitespace) { Ok(key) } else { Err(Error::Key { key: key.to_owned() }) }
 }

@@ -103,7 +103,7 @@ pub use gather::{Patience, gather};
 pub use headers::{HeaderMap, is_odd_block};
 pub use histogram::Histogram;
 pub use jetstream::{JetStream, Listed, is_imported};
-pub use key_value::{KeyValue, KeyValueEntry, KeyValueScope, KeyValueWatch, bucket_name};
+pub use key_value::{KeyValue, KeyValueEntry, KeyValueScope, KeyValueWatch, bucket_name, existing_key};
 pub use message::{Message, StatusCode};
 pub use notices::{Notice, NoticeKind, TraceSink};
 pub use object_store::{NewObject, ObjectStore, ObjectWatch, StrayChunks, UploadedObject, has_content};

@@ -99,6 +99,13 @@ def keys_are_written_without_waiting(scene: Scene) -> None:
         assert scene.texts(f"KV_{bucket}") == TEXTS, line
 
 
+def an_invalid_key_prevents_the_whole_import(scene: Scene) -> None:
+    (scene.work / "spaced").write_text('{"key":"a","value":"1"}\n{"key":"a b","value":"2"}\n')
+    scene.bucket("SPACED")
+    scene.fails("kv import SPACED spaced", 2, 'line 2: "a b" is not a valid key')
+    assert scene.state("KV_SPACED")["messages"] == 0
+
+
 def small_files_are_stored_together(scene: Scene) -> None:
     (scene.work / "files").mkdir()
     for text in TEXTS[:10]:
@@ -252,6 +259,7 @@ def main() -> None:
     alone = [
         lines_are_published_without_waiting,
         keys_are_written_without_waiting,
+        an_invalid_key_prevents_the_whole_import,
         small_files_are_stored_together,
         objects_appear_in_order,
         a_failure_names_each_message,

@@ -107,6 +107,7 @@ async fn read_entries(args: &Args) -> Result<(EntrySpool, HashMap<String, Import
             let text = format!("line {number} is not an exported entry: {problem}");
             CommandError::message(CommandErrorKind::Failed, text).hint("create such a file with 'nats-rs kv export'")
         })?;
+        client::existing_key(&entry.key).map_err(|error| CommandError::from(error).at(&format!("line {number}")))?;
         entries.push(&entry.key, entry.operation, entry.ttl.as_deref(), &entry.value)?;
         let last = KeyState::of(&entry);
         let key = keys.entry(entry.key).or_insert(ImportedKey { entries: 0, last, has_any_value: false });
