@@ -182,6 +182,17 @@ impl Interest {
         matches.any(|found| subject.as_bytes().starts_with(crate::imports::REPLY_PREFIX) || is_exact(found))
     }
 
+    /// Whether another server wants `subject` through precisely `filter`, in a queue group or not.
+    pub fn has_remote_filter(&self, subject: &[u8], filter: &str) -> bool {
+        let lists = self.lists.read();
+        let Some(remote) = &lists.remote else { return false };
+        let mut is_found = false;
+        remote.entries.visit_matches(subject, |queue, item| {
+            is_found = is_found || remote.entries.get(filter, queue.map(|name| &**name), item.identity()).is_some();
+        });
+        is_found
+    }
+
     /// Whether one destination wants `subject` itself, outside of queue groups.
     pub(crate) fn is_exact_interest_of(&self, destination: &Arc<Destination>, subject: &str) -> bool {
         let identity = destination.identity();

@@ -17,7 +17,8 @@ use jetstream_api::api_subjects::ApiRequest;
 use jetstream_node::{HOLD_TIMEOUT, pause_after};
 use raft_group::ServerId;
 use serde::{Deserialize, Serialize};
-use server_core::{AccountState, Arrival, Batch, InternalDelivery, InternalMessage, OtherReceivers};
+use server_core::{AccountState, Arrival, Batch, InternalDelivery, InternalMessage, Matches, OtherReceivers};
+use subject::subject::is_literal;
 
 use super::envelope::Envelope;
 use super::routing::{is_traffic, route_again};
@@ -48,19 +49,53 @@ pub(super) struct Carried {
     payload: Vec<u8>,
     /// Whether subscribers, and whether services, have received the request too.
     others: (bool, bool),
+    /// See [`reply_filter`]. Most pull requests and direct gets have no [`Entrance`].
+    #[serde(skip_serializing_if = "String::is_empty")]
+    reply_filter: String,
 }
 
 /// The server on which a request was before it first crossed a leafnode connection, or a pull request a gateway.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(in crate::api) struct Entrance {
     pub(super) server: u64,
     /// Whether that is a leafnode on which the account has no connection to the hub.
     is_cut_off: bool,
+    /// See [`reply_filter`].
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    reply_filter: String,
 }
 
 impl Entrance {
-    pub(super) fn here(cluster: &Cluster, account: &AccountState) -> Self {
-        Self { server: cluster.node().id().0, is_cut_off: is_cut_off(cluster, account) }
+    pub(super) fn here(cluster: &Cluster, request: &InternalDelivery<'_>) -> Self {
+        Self {
+            server: cluster.node().id().0,
+            is_cut_off: is_cut_off(cluster, request.account),
+            reply_filter: reply_filter(request),
+        }
+    }
+}
+
+/// Returns the subject of the subscription on which the sender of a request awaits the response.
+///
+/// It is empty if the sender has none on this server, such as a client of another one. Release 0.7.0 never names one.
+fn reply_filter(request: &InternalDelivery<'_>) -> String {
+    let Some(sender) = request.from.filter(|_| !request.reply.is_empty()) else { return String::new() };
+    let mut matches = Matches::default();
+    request.account.interest.matches(request.reply, &mut matches);
+    let members = matches.queues.iter().flat_map(|group| &group.members);
+    let subscriptions = matches.plain.iter().chain(members);
+    let own = subscriptions.filter(|it| it.connection().is_some_and(|connection| Arc::ptr_eq(connection, sender)));
+    let narrowest = own.map(|it| it.subject()).max_by_key(|filter| (is_literal(filter), filter.len()));
+    narrowest.unwrap_or_default().to_owned()
+}
+
+/// Whether the client's interest in `reply` has arrived. Without its [`reply_filter`], that of anybody else passes for it, such
+/// as a subscriber on `>` or a stream.
+fn has_interest_arrived(account: &AccountState, reply: &str, reply_filter: &str) -> bool {
+    if reply_filter.is_empty() {
+        account.has_receiver(reply.as_bytes())
+    } else {
+        account.interest.has_remote_filter(reply.as_bytes(), reply_filter)
     }
 }
 
@@ -79,7 +114,9 @@ pub(super) fn send_request(
     let InternalMessage { subject, reply, headers, payload, account, others, .. } = request.to_message();
     let others = (others == OtherReceivers::Subscribers, others == OtherReceivers::Services);
     let account = account.name.to_string();
-    let request = Carried { is_response: false, account, is_system, subject, reply, headers, payload, others };
+    let reply_filter = reply_filter(request);
+    let request =
+        Carried { is_response: false, account, is_system, subject, reply, headers, payload, others, reply_filter };
     send_carried(cluster, to, request, batch)
 }
 
@@ -89,8 +126,9 @@ impl Api {
         let cluster = self.cluster().filter(|_| request.arrival == Arrival::Relayed && !request.reply.is_empty())?;
         let entrance = Envelope::read(&request.as_delivery())?.entrance?;
         let account = &request.account;
-        let is_reached =
-            !entrance.is_cut_off && !is_cut_off(cluster, account) && account.has_receiver(request.reply.as_bytes());
+        let is_reached = !entrance.is_cut_off
+            && !is_cut_off(cluster, account)
+            && has_interest_arrived(account, &request.reply, &entrance.reply_filter);
         // The hub would close the account's connection.
         let is_large = response_bytes as u64 > account.hub_payload_max.load(Ordering::Relaxed)
             && response_bytes <= CARRIED_BYTES_MAX
@@ -147,7 +185,9 @@ impl Api {
         let link = cluster.node().link_kind(from);
         let lacks_login = state.as_ref().is_some_and(|it| !cluster.has_hub_login(&context, it.name.as_str(), link));
         let is_ready = !lacks_login
-            && state.as_ref().is_some_and(|state| !needs_interest || state.has_receiver(carried.reply.as_bytes()));
+            && state.as_ref().is_some_and(|state| {
+                !needs_interest || has_interest_arrived(state, &carried.reply, &carried.reply_filter)
+            });
         if !is_ready && waited < HOLD_TIMEOUT {
             if state.is_none() && waited.is_zero() {
                 cluster.load_account(&carried.account);

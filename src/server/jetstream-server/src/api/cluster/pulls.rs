@@ -74,7 +74,7 @@ pub(super) fn ask_for_notice(
     let cluster = context.cluster().filter(|_| is_from_peer(message))?;
     let mut envelope = Envelope::of(context, message);
     if to.link_kind != LinkKind::Direct || to.cluster != envelope.cluster {
-        envelope.entrance = Some(Entrance::here(cluster, message.account));
+        envelope.entrance = Some(Entrance::here(cluster, message));
     }
     Some(envelope.around(message))
 }
@@ -96,7 +96,7 @@ pub(super) fn find_witnesses(
     let witnesses = [
         needs_copy.then(|| send_copy(context, cluster, batch, message)).flatten().map(Witness::Copy),
         envelope.and(message.from).filter(|_| is_from_peer(message)).map(|from| Witness::Sender(from.id.0)),
-        envelope.and_then(|it| it.entrance).map(|it| Witness::Entrance(ServerId(it.server))),
+        envelope.and_then(|it| it.entrance.as_ref()).map(|it| Witness::Entrance(ServerId(it.server))),
     ];
     if witnesses.iter().all(Option::is_none) {
         return;

@@ -111,7 +111,7 @@ pub(crate) fn route(
     }
     let mut envelope = envelope.unwrap_or_else(|| Envelope::of(context, message));
     if crosses_leafnode {
-        envelope.entrance.get_or_insert_with(|| Entrance::here(cluster, message.account));
+        envelope.entrance.get_or_insert_with(|| Entrance::here(cluster, message));
     }
     if request.is_some_and(|request| routing.fails_at_once(request)) {
         give_up(context, account, message, envelope);
