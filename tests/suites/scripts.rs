@@ -210,6 +210,11 @@ fn servers_know_who_talks_to_whom() {
 }
 
 #[test]
+fn responses_reach_new_inboxes_across_leafnodes() {
+    succeed(&mut script("suites/cluster/new_inboxes.py"));
+}
+
+#[test]
 fn our_own_features_respect_permissions() {
     succeed(&mut script("suites/permissions/features.py"));
 }
