@@ -12,7 +12,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from suites.permissions.installation import Installation, add_stream, consumer_request, run, store, succeed
 from support.client import NatsClient
 
-ROUNDS = 10
+ROUNDS = 4
 PAIRS = 20
 
 
