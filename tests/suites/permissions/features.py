@@ -75,9 +75,24 @@ def a_reader_changes_nothing_else(reader: NatsClient) -> None:
     reader.request("$JS.API.DIRECT.GET.ORDERS.orders.new")
 
 
-def a_reader_receives_on_subjects_that_a_stream_stores(reader: NatsClient, name: str) -> None:
+def await_subscriptions(site: Installation, name: str) -> None:
+    """Waits until the servers with JetStream know the subscriptions that a server has now. A later one follows them."""
+    for sender in "C1", "C2", "G1":
+        listener, owner = site.client(name, "owner"), site.client(sender, "owner")
+
+        def has_arrived(listener: NatsClient = listener, owner: NatsClient = owner) -> bool:
+            owner.publish(listener.inbox)
+            listener.flush()
+            return bool(listener.early)
+
+        wait_until(f"{sender} knows the subscriptions of {name}", has_arrived)
+
+
+def a_reader_receives_on_subjects_that_a_stream_stores(site: Installation, reader: NatsClient, name: str) -> None:
     inbox = f"audit.{name}"
     reader.subscribe(inbox)
+    # A server that receives a relayed request takes the stream's interest for that of the reader.
+    await_subscriptions(site, name)
 
     def request(operation: str, body: object = None) -> Message:
         reader.publish(f"$JS.API.{operation}", json.dumps(body).encode() if body else b"", reply=inbox)
@@ -121,7 +136,7 @@ def readers_only_read(site: Installation) -> None:
         # Behind the leafnode `role`, only the hub knows of the role.
         reader = site.client(name, "owner" if name == "role" else "reader")
         a_reader_uses_its_own_consumers(reader, name)
-        a_reader_receives_on_subjects_that_a_stream_stores(reader, name)
+        a_reader_receives_on_subjects_that_a_stream_stores(site, reader, name)
         a_reader_changes_nothing_else(reader)
         a_reader_names_only_subjects_that_it_may_subscribe_to(reader, is_checked_here=name != "role")
         assert store(owner, "audit.marker") == count, f"a reader on {name} has written to a stream"
