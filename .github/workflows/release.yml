@@ -1,4 +1,4 @@
-# A tag such as v0.7.0 runs the tests. Then it publishes the images, and drafts a release with the files of packaging/release.
+# A tag such as v0.8.0 runs the tests. Then it publishes the images, and drafts a release with the files of packaging/release.
 name: release
 
 on:

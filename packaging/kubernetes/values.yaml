@@ -26,7 +26,7 @@ container:
   image:
     # Set the registry to which you have pushed the image.
     repository: nats-rs
-    tag: 0.7.0
+    tag: 0.8.0
   env:
     SYSTEM_PASSWORD:
       valueFrom:
