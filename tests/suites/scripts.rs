@@ -210,7 +210,7 @@ fn servers_know_who_talks_to_whom() {
 }
 
 #[test]
-fn responses_reach_new_inboxes_across_leafnodes() {
+fn other_subscribers_keep_no_response_from_a_client() {
     succeed(&mut script("suites/cluster/new_inboxes.py"));
 }
 

@@ -75,24 +75,9 @@ def a_reader_changes_nothing_else(reader: NatsClient) -> None:
     reader.request("$JS.API.DIRECT.GET.ORDERS.orders.new")
 
 
-def await_subscriptions(site: Installation, name: str) -> None:
-    """Waits until the servers with JetStream know the subscriptions that a server has now. A later one follows them."""
-    for sender in "C1", "C2", "G1":
-        listener, owner = site.client(name, "owner"), site.client(sender, "owner")
-
-        def has_arrived(listener: NatsClient = listener, owner: NatsClient = owner) -> bool:
-            owner.publish(listener.inbox)
-            listener.flush()
-            return bool(listener.early)
-
-        wait_until(f"{sender} knows the subscriptions of {name}", has_arrived)
-
-
 def a_reader_receives_on_subjects_that_a_stream_stores(site: Installation, reader: NatsClient, name: str) -> None:
     inbox = f"audit.{name}"
     reader.subscribe(inbox)
-    # A server that receives a relayed request takes the stream's interest for that of the reader.
-    await_subscriptions(site, name)
 
     def request(operation: str, body: object = None) -> Message:
         reader.publish(f"$JS.API.{operation}", json.dumps(body).encode() if body else b"", reply=inbox)

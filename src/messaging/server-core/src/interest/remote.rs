@@ -8,7 +8,7 @@ use subject::{Item, Pages, Sublist};
 use super::announced::Source;
 use super::{Interest, InterestKey, RemoteMatch};
 use crate::batch::Batch;
-use crate::peer::Destination;
+use crate::peer::{Destination, Peer, PeerKind};
 
 /// An entry of the remote interest, for reports and for its removal.
 #[derive(Clone, Debug)]
@@ -88,7 +88,7 @@ impl RemoteList {
             _ => Some(weighted()),
         };
         let is_stored = item.is_some_and(|item| self.entries.insert(key.subject, key.queue, item).is_ok());
-        if destination.peer.kind == crate::PeerKind::Gateway {
+        if destination.peer.kind == PeerKind::Gateway {
             self.of_gateways = self.of_gateways + usize::from(is_stored) - usize::from(old > 0);
         }
         if self.units.get(&identity).is_some_and(|unit| Arc::strong_count(&unit.0) == 1) {
@@ -172,31 +172,52 @@ impl Interest {
     pub(crate) fn has_exact_remote<'a>(
         &self,
         subject: &[u8],
-        mut matches: impl Iterator<Item = &'a RemoteMatch>,
+        mut matches: impl Iterator<Item = &'a RemoteMatch> + Clone,
     ) -> bool {
-        let lists = self.lists.read();
-        let (Some(remote), Ok(subject)) = (&lists.remote, std::str::from_utf8(subject)) else { return false };
-        let is_exact = |found: &RemoteMatch| {
-            remote.entries.get(subject, found.queue.as_deref(), found.destination.identity()).is_some()
-        };
-        matches.any(|found| subject.as_bytes().starts_with(crate::imports::REPLY_PREFIX) || is_exact(found))
+        if subject.starts_with(crate::imports::REPLY_PREFIX) {
+            return matches.next().is_some();
+        }
+        let Ok(filter) = std::str::from_utf8(subject) else { return false };
+        // A match stands for all destinations of its line, such as the clients of a server and its leafnodes.
+        self.has_remote_entry(subject, filter, |destination, queue| {
+            let line = destination.line_key();
+            matches.clone().any(|found| found.queue.as_deref() == queue && found.destination.line_key() == line)
+        })
     }
 
     /// Whether another server wants `subject` through precisely `filter`, in a queue group or not.
     pub fn has_remote_filter(&self, subject: &[u8], filter: &str) -> bool {
+        self.has_remote_entry(subject, filter, |_, _| true)
+    }
+
+    /// Whether `subject` is wanted through precisely `filter` by a destination and queue group that `is_meant`.
+    pub(crate) fn has_remote_entry(
+        &self,
+        subject: &[u8],
+        filter: &str,
+        is_meant: impl Fn(&Destination, Option<&str>) -> bool,
+    ) -> bool {
         let lists = self.lists.read();
         let Some(remote) = &lists.remote else { return false };
         let mut is_found = false;
         remote.entries.visit_matches(subject, |queue, item| {
-            is_found = is_found || remote.entries.get(filter, queue.map(|name| &**name), item.identity()).is_some();
+            let queue = queue.map(|name| &**name);
+            is_found =
+                is_found || remote.entries.get(filter, queue, item.identity()).is_some() && is_meant(&item.0.0, queue);
         });
         is_found
     }
 
-    /// Whether one destination wants `subject` itself, outside of queue groups.
-    pub(crate) fn is_exact_interest_of(&self, destination: &Arc<Destination>, subject: &str) -> bool {
-        let identity = destination.identity();
-        self.lists.read().remote.as_ref().is_some_and(|remote| remote.entries.get(subject, None, identity).is_some())
+    /// Returns the name of a server of this cluster that wants `subject`, and whose route `is_meant`.
+    pub fn find_route(&self, subject: &[u8], is_meant: impl Fn(&Peer) -> bool) -> Option<String> {
+        let mut name = None;
+        self.lists.read().remote.as_ref()?.entries.visit_matches(subject, |_, item| {
+            let peer = &item.0.0.peer;
+            if name.is_none() && peer.kind == PeerKind::Route && is_meant(peer) {
+                name = Some(peer.traits.name.clone());
+            }
+        });
+        name
     }
 
     /// Whether any peer has interest in the account.

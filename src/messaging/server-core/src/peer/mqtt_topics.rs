@@ -177,9 +177,9 @@ impl Delivery<'_> {
             && self.from.trace.is_none()
             && self.from.ingress.is_none_or(|ingress| ingress.peer.kind != PeerKind::Spoke)
             && !self.matches.plain.iter().any(|own| own.subject() == subject)
-            && self.matches.remote_plain().iter().any(|found| {
-                std::ptr::eq(&*found.destination, to)
-                    && self.from.account.interest.is_exact_interest_of(&found.destination, subject)
+            && self.matches.remote_plain().iter().any(|found| std::ptr::eq(&*found.destination, to))
+            && self.from.account.interest.has_remote_entry(subject.as_bytes(), subject, |destination, queue| {
+                queue.is_none() && destination.line_key() == to.line_key()
             })
     }
 }

@@ -5,7 +5,7 @@ use jetstream_api::api_subjects::{ApiRequest, ConsumerVerb, StreamVerb, SystemVe
 use jetstream_node::RequestState;
 pub(in crate::api) use jetstream_node::Stage;
 use serde::{Deserialize, Serialize};
-use server_core::{Arrival, InternalDelivery, InternalMessage};
+use server_core::{Arrival, ConnectionKind, InternalDelivery, InternalMessage};
 
 use super::leafnodes::Entrance;
 use crate::api::audit::{describe_client, is_audited};
@@ -22,6 +22,9 @@ pub(in crate::api) struct Envelope {
     pub(in crate::api) client: Client,
     /// The cluster of the first server.
     pub(in crate::api) cluster: String,
+    /// The server of that cluster that has sent it to the first one, and awaits the response. Release 0.7.0 names none.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub(in crate::api) requester: String,
     #[serde(flatten)]
     pub(in crate::api) state: RequestState,
     /// In a leader's copy of a pull request that it has taken, the reply subject. The copy itself has none.
@@ -52,8 +55,27 @@ impl Envelope {
             let is_recorded = matches!(request, Some(ApiRequest::ConsumerCreate(_))) && is_durable();
             let client = (is_recorded || request.is_some_and(names_its_client) || is_audited(message.account))
                 .then(|| describe_client(context, message));
-            Self { client: client.flatten(), cluster: context.published.view().info.cluster.clone(), ..Self::default() }
+            Self {
+                client: client.flatten(),
+                cluster: context.published.view().info.cluster.clone(),
+                requester: requester(message).unwrap_or_default(),
+                ..Self::default()
+            }
         })
+    }
+
+    /// Whether the interest of the [requester](Self::requester) in the response is still on its way to this server.
+    pub(super) fn lacks_requester(&self, context: &JetStreamContext, request: &InternalDelivery<'_>) -> bool {
+        let info = &context.published.view().info;
+        let has_route =
+            !self.requester.is_empty() && self.cluster == info.cluster && self.requester != info.server_name;
+        has_route && request.account.interest.find_route(request.reply, |it| it.traits.name == self.requester).is_none()
+    }
+
+    /// A copy of a request that names no [requester](Self::requester), if it names one.
+    pub(super) fn without_requester(request: &InternalDelivery<'_>) -> Option<InternalMessage> {
+        let envelope = Self::read(request).filter(|it| !it.requester.is_empty())?;
+        Some(Self { requester: String::new(), ..envelope }.around(request))
     }
 
     /// A leader's copy of a pull request, see [`Self::waiting`].
@@ -68,6 +90,12 @@ impl Envelope {
         let headers = protocol::set_header(message.headers, HEADER, &text);
         InternalDelivery { headers: &headers, arrival: Arrival::Relayed, ..*message }.to_message()
     }
+}
+
+/// Returns the server on whose route a request has arrived, if that wants the response. Its interest precedes it on that route.
+fn requester(request: &InternalDelivery<'_>) -> Option<String> {
+    let route = request.from.filter(|from| from.kind == ConnectionKind::Route && !request.reply.is_empty())?;
+    request.account.interest.find_route(request.reply, |peer| peer.connection.id == route.id)
 }
 
 /// Whether the log or an advisory says who has sent such a request.

@@ -11,7 +11,7 @@ use clock::Moment;
 use jetstream_api::api_subjects::{ApiRequest, ConsumerVerb, SystemVerb};
 use jetstream_node::{Responder, Routing, pause_for_interest};
 use raft_group::LinkKind;
-use server_core::{Arrival, Batch, InternalDelivery, InternalMessage, relay};
+use server_core::{Arrival, Batch, ConnectionKind, InternalDelivery, InternalMessage, relay};
 
 use super::envelope::{Envelope, Stage};
 use super::leafnodes::{self, Entrance};
@@ -22,6 +22,9 @@ use crate::api::context::ApiContext;
 use crate::api::dropped::DropCause;
 use crate::api::for_account::request_of;
 use crate::api::queue::Held;
+
+/// After this wait for the interest of a client's server, that of any server counts. The client may have moved to another one.
+const REQUESTER_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Returns whether this server responds to a request. If not, the request has been relayed or is held. Never waits.
 ///
@@ -74,7 +77,7 @@ pub(crate) fn route(
     if responder == Responder::Anyone || responder == Responder::Server(own) {
         // The error for a missing stream can return on the link to a leafnode, and needs no interest there.
         let has_detour = responder == Responder::Anyone && envelope.as_ref().is_some_and(|it| it.entrance.is_some());
-        if is_traffic && !has_detour && lacks_interest(context, message) {
+        if is_traffic && !has_detour && lacks_interest_for(context, message, envelope.as_ref()) {
             let account = account.cloned();
             after_interest(context, Arc::new(message.to_message()), 0, batch.now.mono, move |api, batch, request| {
                 route_again(&api.context(), account.as_ref(), batch, request);
@@ -102,8 +105,9 @@ pub(crate) fn route(
         }
         is_sent
     };
-    // Most pull requests and direct gets take one hop, and need no envelope for it.
-    if is_traffic && message.arrival != Arrival::Relayed && !Envelope::is_in(message) {
+    // Most pull requests and direct gets take one hop, and need no envelope for it. After a route, that names the requester.
+    let needs_envelope = !is_pull && message.from.is_some_and(|from| from.kind == ConnectionKind::Route);
+    if is_traffic && message.arrival != Arrival::Relayed && !needs_envelope && !Envelope::is_in(message) {
         let wrapped = server.as_ref().filter(|_| is_pull).and_then(|to| pulls::ask_for_notice(context, message, to));
         if send(batch, &wrapped.as_ref().map_or(*message, InternalMessage::as_delivery)) {
             return false;
@@ -178,20 +182,27 @@ fn give_up(
     context.enqueue(account, &envelope.around(message).as_delivery());
 }
 
-/// Whether a request was relayed, and its response would reach nobody yet.
+/// Whether a request was relayed, and its response would not reach the client yet.
 ///
 /// A client's server sends the interest to each server directly. If it has no JetStream, it sends the request to any server that
 /// has, which relays it. That way can be the faster one, so the server that responds waits for the interest. A stream responds to
 /// pull requests and direct gets by itself, so these wait before the stream takes them. Other requests are executed at once, to
-/// keep their order, and only their responses wait.
+/// keep their order, and only their responses wait. The interest of other servers, such as a subscriber on `>`, does not count.
 ///
 /// Shortly after a start, a request may also come from a cluster to which this server has not connected its gateway yet.
 pub(in crate::api) fn lacks_interest(context: &ApiContext, request: &InternalDelivery<'_>) -> bool {
+    lacks_interest_for(context, request, Envelope::read(request).as_ref())
+}
+
+fn lacks_interest_for(context: &ApiContext, request: &InternalDelivery<'_>, envelope: Option<&Envelope>) -> bool {
     let account = request.account;
     let reply = request.reply;
     let lacks_gateway =
         || context.published.view().gateways.as_ref().is_some_and(|it| it.lacks_way_back(account, reply));
-    request.arrival == Arrival::Relayed && !reply.is_empty() && (!account.has_receiver(reply) || lacks_gateway())
+    let lacks_requester = || envelope.is_some_and(|it| it.lacks_requester(context, request));
+    request.arrival == Arrival::Relayed
+        && !reply.is_empty()
+        && (!account.has_receiver(reply) || lacks_requester() || lacks_gateway())
 }
 
 /// Has an API thread run `then`, which holds `bytes`, once the interest has arrived. It is dropped if none arrives, or if too many
@@ -222,6 +233,9 @@ fn look_for_interest<F>(
     let account = request.account.name.clone();
     let record = |cause| context.requests.dropped_relayed.record(cause, &account, now, &context.published.symptoms);
     let Some(pause) = pause_for_interest(waited) else { return record(DropCause::NoInterest) };
+    let is_overdue = waited + pause >= REQUESTER_TIMEOUT;
+    let released = is_overdue.then(|| Envelope::without_requester(&request.as_delivery())).flatten();
+    let request = released.map_or(request, Arc::new);
     let task = context.requests.hold(Held::Interest, &account, pause, bytes, move |api, batch| {
         if lacks_interest(&api.context(), &request.as_delivery()) {
             look_for_interest(&api.context(), request, bytes, waited + pause, batch.now.mono, then);
