@@ -428,13 +428,13 @@ impl Standalone {
     pub(crate) fn config_write(
         &mut self,
         config: &StreamConfig,
-        host: &impl Host,
+        host: &mut impl Host,
     ) -> Option<Result<ConfigWrite, ApiError>> {
         let write = ConfigWrite::of(config, self.stream.created(), host)?;
         if self.stream.config().is_written_as(config) {
             return None;
         }
-        Some(self.changing().prepare_update(config).map(|()| write))
+        Some(self.changing().prepare_update(config, host.context().now.wall).map(|()| write))
     }
 
     /// Writes another configuration and puts it in force. After an error, the old one stays.

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use clock::Timestamp;
 use jetstream_api::{ApiError, ErrorCode, PersistMode, RetentionPolicy, StorageType, StoreCompression, StreamConfig};
 use store::{Durability, Position, StoreConfig};
 
@@ -37,7 +38,9 @@ impl Stream {
     ///
     /// # Errors
     /// The store fails; nothing has changed.
-    pub fn prepare_update(&mut self, config: &StreamConfig) -> Result<(), ApiError> {
+    pub fn prepare_update(&mut self, config: &StreamConfig, now: Timestamp) -> Result<(), ApiError> {
+        // The store syncs, and then removes the blocks of messages that have just expired.
+        self.left_ids.keep(self.store.as_mut(), self.created, now, false);
         self.store.prepare_limits(&limits_of(config)).map_err(|error| ErrorCode::StreamUpdate.because(error))
     }
 

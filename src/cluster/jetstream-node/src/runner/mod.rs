@@ -491,14 +491,18 @@ impl StreamRunner {
     pub fn start_config_write(
         &mut self,
         config: &StreamConfig,
-        host: &impl Host,
+        host: &mut impl Host,
     ) -> Option<Result<ConfigWrite, ApiError>> {
         let Role::Standalone(standalone) = &mut self.role else { return None };
         standalone.config_write(config, host)
     }
 
     /// The same for [`Self::follow`].
-    pub fn start_following(&mut self, spec: &StreamSpec, host: &impl Host) -> Option<Result<ConfigWrite, ApiError>> {
+    pub fn start_following(
+        &mut self,
+        spec: &StreamSpec,
+        host: &mut impl Host,
+    ) -> Option<Result<ConfigWrite, ApiError>> {
         spec.is_standalone.then(|| self.start_config_write(&spec.config, host))?
     }
 

@@ -340,14 +340,24 @@ fn a_start_finds_the_blocks_that_were_due() {
     }
 }
 
+fn play_on_short_disks(seed: u64, is_verbose: bool) -> Run {
+    let mut run = Run::new(seed, is_verbose);
+    for at in 0..run.servers.all.len() {
+        run.set_fill(at, DiskFill::Short);
+    }
+    run.play();
+    run
+}
+
 #[test]
 fn a_stream_on_a_short_disk_equals_the_model() {
-    crate::play_seeds(test_size::seeds(20, 1000, 10_000), &crate::PATHS, |seed, is_verbose| {
-        let mut run = Run::new(seed, is_verbose);
-        for at in 0..run.servers.all.len() {
-            run.set_fill(at, DiskFill::Short);
-        }
-        run.play();
-        run
-    });
+    crate::play_seeds(test_size::seeds(20, 1000, 10_000), &crate::PATHS, play_on_short_disks);
+}
+
+/// A publisher repeats the ID of a removed message after a power cut. That follows its erasure, or an update just after its expiry.
+#[test]
+fn rare_seeds_on_a_short_disk_equal_the_model() {
+    for seed in [295, 942] {
+        play_on_short_disks(seed, false);
+    }
 }

@@ -467,6 +467,7 @@ impl Backing for FileBacking {
         if self.has_compressed_head(number)? {
             return Ok(false);
         }
+        self.sync_message_ids()?;
         if number != self.current.number {
             // The tombstone may be in a new block, whose name only a sync that is still under way would cover.
             self.disk().sync_dir(&self.msgs_dir())?;
