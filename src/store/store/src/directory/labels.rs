@@ -184,6 +184,24 @@ mod tests {
     use disk::{CrashOutcome, SimDisk};
 
     use super::*;
+    use crate::Durability;
+
+    #[test]
+    fn a_new_stream_does_not_inherit_that_an_earlier_one_has_left_its_group() {
+        let open = |disk: &SimDisk| StoreDirectory::new(Arc::new(disk.clone()), Path::new("/data"), None);
+        let disk = SimDisk::new(0);
+        let directory = open(&disk);
+        let location = directory.create_stream("A", "S", b"{}").unwrap();
+        directory.set_label("A", "S", Label::Standalone, Some("")).unwrap();
+        // A power failure can leave only the own files of a stream whose deletion was not synced.
+        directory.disk().remove_tree(&location.dir).unwrap();
+
+        // A replica is created without a sync.
+        directory.with_durability(Durability::Written).create_stream("A", "S", b"{}").unwrap();
+        assert_eq!(directory.label("A", "S", Label::Standalone).unwrap(), None);
+        let restarted = open(&disk.after_crash(CrashOutcome::Lost));
+        assert_eq!(restarted.label("A", "S", Label::Standalone).unwrap(), None);
+    }
 
     #[test]
     fn a_stream_is_set_aside_after_a_crash_at_any_step_of_the_first_attempt() {

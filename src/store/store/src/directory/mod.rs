@@ -461,7 +461,9 @@ impl StoreDirectory {
                 self.sync_dir(&own)?;
             }
         }
-        Ok(())
+        // Nor has it left a group. With this label, a new replica would not replay its log after a crash, although only the log
+        // has its state until the first snapshot.
+        self.set_label(account, stream, Label::Standalone, None)
     }
 
     /// Removes a directory of own files, by way of `.removed/NAME`.
