@@ -9,8 +9,11 @@
 //! These short times suit a group that has lost its leader. In a transfer they would let a second candidate depose a successor that
 //! is merely slow, and the messages that the old leader holds for it would be lost. So the successor and each replica that has voted
 //! for it neither campaign nor respond to the campaigns of others for [`SUCCESSOR_WAIT`]. They are a quorum, so no other replica can
-//! pass a pre-vote. Evidence ends the wait at once: the successor is offline or has resigned, a link was interrupted, or there is a
-//! later leader.
+//! pass a pre-vote. Evidence ends the wait at once: the successor is offline or has resigned, a link was interrupted, there is a
+//! later leader, or a member campaigns from a later term.
+//!
+//! A server that has just started has its links before its replicas, and drops the successor's request for a vote. No event shows
+//! that loss. But its replica then campaigns, and the successor responds with the request.
 
 use std::time::Duration;
 
@@ -19,9 +22,10 @@ use disk::QUICK_SYNC_MAX;
 use raft::StateRole;
 
 use super::driver::Driver;
+use super::translate;
 use crate::assignment::Assignment;
 use crate::bugs::Bug;
-use crate::ids::{PeerId, ServerId, StreamId, Term};
+use crate::ids::{LogPoint, PeerId, ServerId, StreamId, Term};
 use crate::liveness::{HEARTBEAT_INTERVAL, RaftContext};
 use crate::membership::{Member, Role};
 use crate::message::{Body, Message, RaftMessage};
@@ -156,11 +160,23 @@ impl Election {
         context: RaftContext<'_>,
     ) -> bool {
         let Body::VoteRequest { is_pre_vote: true, last, .. } = message.body else { return true };
-        let is_rival = self.awaited_successor(driver, context).is_some_and(|successor| successor != message.from);
+        // A pre-vote names the term after its sender's. A member in a later term than the successor drops the request for its vote
+        // without a response, so the successor may never win. If it does, that member's first response deposes it.
+        let sender_term = message.term.saturating_sub(1);
+        if sender_term > driver.node.raft.term && driver.membership.member(message.from).is_some() {
+            self.forget_successor();
+        }
+        let successor = self.awaited_successor(driver, context);
+        let is_rival = successor.is_some_and(|successor| successor != message.from);
         let raft = &driver.node.raft;
         // A candidate with an entry of a later term has seen the successor's election end.
         if is_rival && last.term <= raft.raft_log.last_term() {
-            self.refused = Some(Box::new((server, message.clone())));
+            if successor == Some(driver.peer()) && !raft.prs().votes().contains_key(&message.from.0) {
+                // The message is not kept: each review handles a refused one again, and would send another request.
+                repeat_vote_request(driver, message.from);
+            } else {
+                self.refused = Some(Box::new((server, message.clone())));
+            }
             return false;
         }
         if message.term <= raft.term {
@@ -325,6 +341,17 @@ fn awaits_votes(driver: &Driver, context: RaftContext<'_>) -> bool {
 /// depend on the meta group, so that never waits.
 pub(super) fn elections_end(driver: &Driver, context: RaftContext<'_>) -> Moment {
     if driver.identity().stream == StreamId::META { Moment::default() } else { context.servers.elections_end() }
+}
+
+/// Repeats a successor's request for a vote in its present term. Like the first one, it waits until the own vote is written.
+fn repeat_vote_request(driver: &mut Driver, to: PeerId) {
+    let raft = &driver.node.raft;
+    debug_assert!(raft.state == StateRole::Candidate, "a successor waits for itself only as a candidate");
+    let last = LogPoint { term: raft.raft_log.last_term(), index: driver.last() };
+    let (index, term) = raft.raft_log.commit_info();
+    let body = Body::VoteRequest { is_pre_vote: false, is_transfer: true, last, commit: LogPoint { term, index } };
+    let request = RaftMessage { group: driver.identity().group, from: driver.peer(), to, term: raft.term, body };
+    driver.node.raft.msgs.push(translate::to_raft(request));
 }
 
 fn send_join(driver: &mut Driver, to: ServerId) {
