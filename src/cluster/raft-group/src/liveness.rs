@@ -82,6 +82,8 @@ pub enum ServerChange {
     Restarted(ServerId),
     /// It is no longer offline, or has a new connection. Messages may have been lost.
     Connected(ServerId),
+    /// It is heard again after a silence in which it stayed live.
+    Heard(ServerId),
     /// Appends to it were dropped, because too many bytes wait for it.
     Congested(ServerId),
 }
@@ -97,6 +99,8 @@ pub struct Liveness {
     eligibility: LeaderEligibility,
     sync_latency: Duration,
     elections_end: Moment,
+    /// See [`Self::returns`].
+    returns: u64,
     /// Ordered by ID.
     others: Vec<Other>,
 }
@@ -118,6 +122,10 @@ struct Other {
     is_link_suspected: bool,
     /// When it was last heard before it last fell silent or went offline.
     lost: Option<Moment>,
+    /// See [`Liveness::last_return`].
+    last_return: u64,
+    /// When its last silence ended, if it stayed live.
+    resumed: Option<Moment>,
     eligibility: LeaderEligibility,
     sync_latency: Duration,
     /// See [`ServerStats::free_bytes`](crate::ServerStats::free_bytes).
@@ -171,6 +179,7 @@ impl Liveness {
             eligibility: LeaderEligibility::default(),
             sync_latency: Duration::ZERO,
             elections_end: Moment::default(),
+            returns: 0,
             others: Vec::new(),
         }
     }
@@ -214,9 +223,11 @@ impl Liveness {
         server == self.server || self.other(server).and_then(|other| other.heard).is_some_and(|at| now < at + HEARD_MAX)
     }
 
-    /// Whether any server is live, but not heard.
+    /// Whether any server is live but not heard, or was within the last second. TCP may resume later in the direction to it.
     pub fn has_silent_server(&self, now: Moment) -> bool {
-        self.others.iter().filter_map(|other| other.heard).any(|at| now >= at + HEARD_MAX)
+        self.others.iter().any(|other| {
+            other.heard.is_some_and(|at| now >= at + HEARD_MAX) || other.resumed.is_some_and(|at| now < at + HEARD_MAX)
+        })
     }
 
     /// Returns when the next server falls silent, unless something arrives from it.
@@ -228,6 +239,16 @@ impl Liveness {
     pub fn last_lost(&self, server: ServerId, now: Moment) -> Option<Moment> {
         let other = self.other(server)?;
         other.heard.filter(|at| now >= *at + HEARD_MAX).or(other.lost)
+    }
+
+    /// Returns how often a server that was not heard has been heard again. It orders such returns without a clock.
+    pub fn returns(&self) -> u64 {
+        self.returns
+    }
+
+    /// Returns [`Self::returns`] as of the last return of `server`; 0 for this one.
+    pub(crate) fn last_return(&self, server: ServerId) -> u64 {
+        self.other(server).map_or(0, |other| other.last_return)
     }
 
     /// Records the leader eligibility of this server, or of another one that has sent a server heartbeat.
@@ -367,13 +388,21 @@ impl Liveness {
     /// Records that bytes have arrived, before their items are handled.
     pub fn handle_traffic(&mut self, from: ServerId, now: Moment) -> Option<ServerChange> {
         let was_live = self.is_live(from);
+        let was_heard = self.is_heard(from, now);
         let lost = self.last_lost(from, now);
+        let next_return = self.returns + 1;
         let other = self.other_mut(from)?;
         other.lost = lost;
         other.heard = Some(now);
         other.silence = Duration::ZERO;
         other.is_link_suspected = false;
-        (!was_live).then_some(ServerChange::Connected(from))
+        if was_heard {
+            return None;
+        }
+        other.last_return = next_return;
+        other.resumed = was_live.then_some(now);
+        self.returns = next_return;
+        Some(if was_live { ServerChange::Heard(from) } else { ServerChange::Connected(from) })
     }
 
     /// Blames the link for the silence of a server since it was last heard, and so gives TCP the time to resume.

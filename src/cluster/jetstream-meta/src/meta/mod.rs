@@ -304,7 +304,7 @@ impl Meta {
 
     fn handle_server(&mut self, turn: MetaContext<'_>, change: ServerChange) {
         match change {
-            ServerChange::Congested(_) => return,
+            ServerChange::Congested(_) | ServerChange::Heard(_) => return,
             ServerChange::Offline(server) => self.transfers.abandon(|other| other == server),
             ServerChange::Restarted(server) => {
                 self.transfers.abandon(|other| other == server);

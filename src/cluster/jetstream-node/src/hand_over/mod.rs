@@ -266,6 +266,7 @@ impl HandOver {
             ServerChange::Offline(_)
             | ServerChange::Restarted(_)
             | ServerChange::Connected(_)
+            | ServerChange::Heard(_)
             | ServerChange::Congested(_) => {}
         }
     }

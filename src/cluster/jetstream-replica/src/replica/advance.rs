@@ -356,12 +356,15 @@ impl StreamReplica {
         let index = self.group().map_or(0, |group| group.applied_index());
         if self.contents.leader().is_some() {
             let is_handing_over = self.group().is_some_and(raft_group::RaftGroup::is_handing_over);
-            self.follower_reads.handle_leading(is_handing_over, now);
+            self.follower_reads.handle_leading(is_handing_over && !self.lacks_quorum, now);
         } else {
             self.follower_reads.check_quorum(self.local_peer.as_ref().and_then(|it| it.group()), servers, now);
             let leader = self.group().and_then(|group| Some((group.leader()?, group.term())));
             let leader = leader.filter(|(server, _)| *server != servers.server() && servers.is_live(*server));
             self.outputs.extend(self.follower_reads.review(leader, index, servers, now));
+        }
+        if let Some(group) = self.local_peer.as_ref().and_then(|it| it.group()).filter(|_| !self.lacks_quorum) {
+            self.outputs.extend(self.follower_reads.answer_askers(group));
         }
         self.review_deferred_gets(servers, context);
         // A new leader may have replaced the entries that a direct get waits for.

@@ -67,6 +67,8 @@ pub(super) struct FollowerReads {
     unanswered: Option<ServerId>,
     /// Whether its next response may be that to an earlier question.
     may_get_old_answer: bool,
+    /// On a leader, the followers whose questions wait for a response.
+    askers: Vec<ServerId>,
     /// Whether a direct get has arrived since the question.
     is_read: bool,
     /// An entry that is not applied yet, and until when the follower stays current without it.
@@ -176,9 +178,7 @@ impl FollowerReads {
         bytes: &[u8],
     ) -> Option<ReplicaOutput> {
         match bytes {
-            [ASK_END] if group.leadership().is_some() => {
-                return Some(control(from, [&[END][..], &group.last_index().to_le_bytes()].concat().into()));
-            }
+            [ASK_END] if !self.askers.contains(&from) => self.askers.push(from),
             [END, index @ ..] => {
                 self.unanswered.take_if(|server| *server == from)?;
                 let (goal, _) = self.goal.as_mut().filter(|_| self.asked.is_some_and(|(leader, _)| leader == from))?;
@@ -194,6 +194,12 @@ impl FollowerReads {
             _ => {}
         }
         None
+    }
+
+    /// Tells the followers that have asked where the log ends, if this replica leads. Not due while it may have a successor.
+    pub(super) fn answer_askers(&mut self, group: &RaftGroup) -> impl Iterator<Item = ReplicaOutput> {
+        let end = group.leadership().map(|_| group.last_index().to_le_bytes());
+        self.askers.drain(..).filter_map(move |to| Some(control(to, [&[END][..], &end?].concat().into())))
     }
 
     /// Decides whether a follower is current. `leader` is `None` unless it has a live one. Returns a question for that leader.

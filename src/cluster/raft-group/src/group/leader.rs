@@ -16,6 +16,7 @@ use super::driver::Driver;
 use super::election::SUCCESSOR_WAIT;
 use super::full_disks::Stall;
 use super::history::Histories;
+use super::lease::{self, Lease};
 use super::reconfigure::{last_voter, next_membership};
 use super::timeline::Timeline;
 use crate::assignment::{Assignment, CommittedMembership};
@@ -66,6 +67,7 @@ pub(super) struct RaftLeader {
     /// The members in `absent` whose own server has confirmed it. The others are inferred from a request to join, which
     /// may be outdated.
     ended: Vec<PeerId>,
+    lease: Lease,
     hand_over: Option<Transfer>,
     commit_due: Option<Moment>,
     /// The commit of the entries up to this one is sent without delay.
@@ -114,6 +116,7 @@ impl RaftLeader {
             joiners: Vec::new(),
             absent: Vec::new(),
             ended: Vec::new(),
+            lease: Lease::default(),
             hand_over: None,
             commit_due: None,
             commit_wanted: 0,
@@ -148,11 +151,14 @@ impl RaftLeader {
         driver.membership.has_quorum(|member| self.is_reachable(member, context))
     }
 
-    /// Whether the leader may respond. One that is cut off may have a successor already. If it continued to deliver, two
-    /// workers would get the same message, and the acknowledgement of one of them could never be stored.
     pub(super) fn hears_quorum(&self, driver: &Driver, context: RaftContext<'_>) -> bool {
-        let is_heard = |member: &Member| context.is_heard(member.server) && !self.absent.contains(&member.peer);
-        Bug::ServesWithoutQuorum.is_on() || driver.membership.has_quorum(is_heard)
+        Bug::ServesWithoutQuorum.is_on() || driver.membership.has_quorum(|it| is_heard(it, &self.absent, context))
+    }
+
+    /// Whether the leader may respond. One that is or was cut off may have a successor already. If it continued to deliver, two
+    /// workers would get the same message, and the acknowledgement of one of them could never be stored.
+    pub(super) fn may_respond(&self, driver: &Driver, context: RaftContext<'_>) -> bool {
+        Bug::ServesWithoutQuorum.is_on() || self.lease.holds(driver, |it| is_heard(it, &self.absent, context), context)
     }
 
     pub(super) fn is_handing_over(&self) -> bool {
@@ -288,7 +294,7 @@ impl RaftLeader {
         if self.hand_over.is_some() {
             return Err(Refusal::Transferring);
         }
-        if !self.hears_quorum(driver, context) {
+        if !self.may_respond(driver, context) {
             return Err(Refusal::NoQuorum);
         }
         let heard = self.followers(driver, context).filter(|(it, _)| context.is_heard(it.server));
@@ -332,9 +338,12 @@ impl RaftLeader {
             self.is_serving = true;
             driver.outputs.push_back(Output::Serving(true));
         }
+        self.lease.review(driver, |it| is_heard(it, &self.absent, context), self.is_serving, context);
         let applied = driver.applied();
         while let Some((read, _)) = driver.confirmed_reads.pop_front_if(|(_, index)| *index <= applied) {
-            driver.outputs.push_back(Output::ReadReady(ReadId(read)));
+            if read < lease::FIRST_READ {
+                driver.outputs.push_back(Output::ReadReady(ReadId(read)));
+            }
         }
         self.catch_up.review(driver, self.recent_commits[1], &self.absent, context);
         self.continue_hand_over(driver, context);
@@ -371,9 +380,15 @@ impl RaftLeader {
         };
         let mut outside: Vec<_> = assignment.learners.iter().filter(is_outside).copied().collect();
         // An outdated request to join can replace a learner with its predecessor. The replaced one misses its removal too.
-        let has_ended = |it: &&Member| it.role == Role::Learner && self.ended.contains(&it.peer);
-        let ended = driver.membership.members.iter().filter(has_ended);
-        outside.extend(ended.map(|it| it.server).filter(|server| context.is_live(*server)));
+        // Its server is left with members that have ended: that predecessor, or the voter that both were to replace.
+        let members = &driver.membership.members;
+        for member in members.iter().filter(|it| self.ended.contains(&it.peer)) {
+            let server = member.server;
+            let runs_member = members.iter().any(|it| it.server == server && !self.ended.contains(&it.peer));
+            if !runs_member && assignment.wants(server) && context.is_live(server) {
+                outside.push(server);
+            }
+        }
         if outside.is_empty() {
             self.invitation_due = None;
         } else if context.now >= *self.invitation_due.get_or_insert(context.now + REPORT_PAUSE) {
@@ -552,6 +567,10 @@ pub(super) fn begins_stream(driver: &Driver, assignment: &Assignment) -> bool {
 fn commit_due_after(now: Moment) -> Moment {
     let period = u64::try_from(COMMIT_DELAY.as_nanos()).unwrap_or(u64::MAX);
     Moment::from_nanos((now.nanos() + period / 2).next_multiple_of(period))
+}
+
+fn is_heard(member: &Member, absent: &[PeerId], context: RaftContext<'_>) -> bool {
+    context.is_heard(member.server) && !absent.contains(&member.peer)
 }
 
 /// Responds to a replica that misses the leader. The raft crate would not, and an idle leader sends no heartbeats.

@@ -6,6 +6,7 @@ mod election;
 mod full_disks;
 mod history;
 mod leader;
+mod lease;
 mod reconfigure;
 mod throttle;
 mod timeline;
@@ -161,7 +162,7 @@ impl RaftGroup {
     /// # Errors
     /// [`Refusal::NotLeader`], [`Refusal::NoQuorum`].
     pub fn check_serving(&self, context: RaftContext<'_>) -> Result<(), Refusal> {
-        if self.serving()?.hears_quorum(&self.driver, context) { Ok(()) } else { Err(Refusal::NoQuorum) }
+        if self.serving()?.may_respond(&self.driver, context) { Ok(()) } else { Err(Refusal::NoQuorum) }
     }
 
     /// Checks whether the caller may accept new messages, that is, assign sequences to them.
@@ -608,7 +609,7 @@ impl RaftGroup {
         }
         match change {
             // The next review finds it.
-            ServerChange::Offline(_) => {}
+            ServerChange::Offline(_) | ServerChange::Heard(_) => {}
             ServerChange::Restarted(server) => self.handle_not_leading(server),
             ServerChange::Connected(server) | ServerChange::Congested(server) if self.driver.is_leader() => {
                 let driver = &mut self.driver;

@@ -446,6 +446,8 @@ impl<L: Link> NodeCore<L> {
             }
         }
         self.effects.push(NodeEffect::Server(change));
-        self.effects.push(NodeEffect::ServersChanged);
+        if !matches!(change, ServerChange::Heard(_)) {
+            self.effects.push(NodeEffect::ServersChanged);
+        }
     }
 }

@@ -345,7 +345,7 @@ fn a_pause_of_this_server_makes_no_other_one_offline() {
     assert!(server.is_live(2) && !server.is_heard(2));
     server.rounds(1, &others, idle());
     assert!(server.is_heard(2));
-    assert_eq!(server.take_effects(), "", "no message was lost");
+    assert_eq!(server.take_effects(), "Heard((2)) Heard((3))", "no message was lost");
 }
 
 #[test]

@@ -12,10 +12,14 @@ use super::scenario::settle;
 use super::server::Input;
 use super::world::{MS, STREAM, World};
 use crate::{
-    Assignment, BootstrapServer, CommittedMembership, DataLossCause, GroupId, Incarnation, Leadership, LogChange,
+    Assignment, Body, BootstrapServer, CommittedMembership, DataLossCause, GroupId, Incarnation, Leadership, LogChange,
     LogPoint, LogSummary, LogTrust, Member, Membership, MemoryLog, Message, Output, PeerId, QuorumRecovery,
-    RecoveryOutput, Refusal, Report, Role, ServerId, Start, TrustRecord,
+    RaftMessage, RecoveryOutput, Refusal, Report, Role, ServerId, Start, TrustRecord,
 };
+
+fn serving(world: &mut World, slot: usize) -> Result<(), Refusal> {
+    world.with(slot, |local_peer, context| local_peer.group().unwrap().check_serving(context)).unwrap()
+}
 
 fn accepting(world: &mut World, slot: usize) -> Result<(), Refusal> {
     world.with(slot, |local_peer, context| local_peer.group().unwrap().check_accepting(context)).unwrap()
@@ -65,6 +69,33 @@ fn a_leader_that_was_paused_serves_nobody() {
     world.pause(leader, 5000 * MS);
     world.run_for(1100 * MS);
     assert_eq!(accepting(&mut world, leader), Err(Refusal::NoQuorum));
+}
+
+#[test]
+fn after_a_silence_a_leader_serves_only_if_a_quorum_confirms_it() {
+    let mut world = idle_world(2);
+    let old = world.leader().unwrap();
+    let elections = world.counts["election"];
+    (1..3).for_each(|offset| world.pause((old + offset) % 3, 2000 * MS));
+    world.run_for(1990 * MS);
+    assert_eq!(serving(&mut world, old), Err(Refusal::NoQuorum));
+    // A round trip takes up to 4 ms. A tick would come too late.
+    world.run_for(25 * MS);
+    assert_eq!((serving(&mut world, old), world.counts["election"]), (Ok(()), elections));
+
+    world.pause(old, 60_000 * MS);
+    let is_replaced = |world: &World| world.leader().is_some_and(|it| it != old && world.servers[it].is_serving());
+    world.expect("a successor serves", 10_000 * MS, is_replaced);
+    // It resumes input by input, because old server heartbeats precede the news of the election.
+    for input in world.process(old).paused.take().unwrap() {
+        world.input(old, input);
+        assert!(serving(&mut world, old).is_err(), "a replaced leader serves");
+    }
+    for _ in 0..2000 {
+        world.run_for(MS / 10);
+        assert!(serving(&mut world, old).is_err(), "a replaced leader serves");
+    }
+    assert_eq!(serving(&mut world, old), Err(Refusal::NotLeader));
 }
 
 #[test]
@@ -166,6 +197,51 @@ fn no_replica_waits_for_a_successor_that_is_killed() {
 }
 
 #[test]
+fn no_replica_waits_for_a_successor_whose_term_is_outdated() {
+    let mut world = idle_world(4);
+    let leader = world.leader().unwrap();
+    let (next, other) = ((leader + 2) % 3, (leader + 1) % 3);
+    let (next_id, other_id) = (world.servers[next].id, world.servers[other].id);
+    let [from, to] = [other, leader].map(|slot| world.servers[slot].group().unwrap().identity().peer);
+    let term = world.servers[leader].group().unwrap().term() + 5;
+    world.kill(other);
+    world.with(leader, |it, context| it.group_mut().unwrap().transfer_leadership(context, |it| it == next_id).unwrap());
+    world.drain(leader);
+    // The last message of the killed replica reveals a later term. The successor is called, but cannot get the leader's vote.
+    let body = Body::Appended { index: 0, commit: 0 };
+    let response = RaftMessage { group: world.assignment().group, from, to, term, body };
+    world.with(leader, |it, context| it.handle_message(context, other_id, Message::Raft(response)));
+    world.drain(leader);
+    world.expect("a leader of a later term", 2000 * MS, |world| {
+        world.servers.iter().any(|it| it.is_serving() && it.group().unwrap().term() > term)
+    });
+}
+
+#[test]
+fn a_successor_asks_again_for_the_vote_of_a_replica_that_has_missed_its_request() {
+    let mut world = idle_world(4);
+    let leader = world.leader().unwrap();
+    let (next, third) = ((leader + 2) % 3, (leader + 1) % 3);
+    let id = world.servers[next].id;
+    let term_of_next = |world: &World| world.servers[next].group().unwrap().term();
+    let term = term_of_next(&world);
+    world.with(leader, |it, context| it.group_mut().unwrap().transfer_leadership(context, |it| it == id).unwrap());
+    world.drain(leader);
+    let is_called = (0..10_000).any(|_| {
+        world.run_for(MS / 100);
+        term_of_next(&world) > term
+    });
+    assert!(is_called);
+    world.kill(leader);
+    // The request is lost without an event, as on a server that has not opened its replica yet.
+    world.links[next][third].is_connected = false;
+    world.run_for(10 * MS);
+    world.links[next][third].is_connected = true;
+    world.expect("the successor serves", 800 * MS, |world| world.servers[next].is_serving());
+    assert_eq!(term_of_next(&world), term + 1);
+}
+
+#[test]
 fn a_late_request_to_join_leaves_no_second_member_on_its_server() {
     let mut world = idle_world(5);
     let leader = world.leader().unwrap();
@@ -195,6 +271,33 @@ fn a_leader_removes_the_learner_that_a_late_request_to_join_has_left_on_its_own_
     world.expect("the successor serves", 100 * MS, |world| world.servers[next].is_serving());
     let members = |world: &World| world.servers[next].group().unwrap().membership().members.len();
     world.expect("the learner is removed", 2000 * MS, |world| members(world) == 3);
+}
+
+#[test]
+fn the_successor_of_a_voter_joins_again_after_a_late_request_to_join_has_replaced_it() {
+    let mut world = idle_world(5);
+    let leader = world.leader().unwrap();
+    let follower = (leader + 1) % 3;
+    let (from, group) = (world.servers[follower].id, world.assignment().group);
+    // As in the meta group, no assignment shows the follower that it was removed.
+    world.process(follower).assignment_number = u64::MAX;
+    world.with(follower, |it, _| it.handle_data_loss(DataLossCause::StateDiffers));
+    world.drain(follower);
+    let peer = world.servers[follower].group().unwrap().identity().peer;
+    let role = |world: &World, slot: usize| {
+        let membership = world.servers[slot].group().unwrap().membership();
+        membership.member(peer).map(|member| member.role)
+    };
+    let has_joined = (0..200_000).any(|_| {
+        world.run_for(MS / 100);
+        role(&world, follower) == Some(Role::Learner)
+    });
+    assert!(has_joined);
+    world.pause(follower, 200 * MS);
+    world.with(leader, |it, context| it.handle_message(context, from, Message::Join { group, peer: PeerId(77) }));
+    world.drain(leader);
+    world.expect("the learner is replaced", 150 * MS, |world| role(world, leader).is_none());
+    world.expect("it votes", 3000 * MS, |world| role(world, leader) == Some(Role::Voter));
 }
 
 #[test]
