@@ -6,7 +6,7 @@
 # tests/suites/package/image.py assembles the last stage from this file. Whatever needs the network belongs in an earlier one.
 # configs/Dockerfile is a copy of packaging/Dockerfile, for scripts that name that path.
 
-FROM rust:1.95-slim-bookworm AS build
+FROM rust:1.100-slim-bookworm AS build
 RUN apt-get update \
  && apt-get install --yes --no-install-recommends binutils gcc libc6-dev make \
  && rm -rf /var/lib/apt/lists/*

@@ -26,10 +26,13 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       # Warnings are errors, and each release of Rust brings new ones. The workflow `ports` builds with the newest.
       - id: rust
         run: |
-          rustup toolchain install 1.95 --component clippy,rustfmt && rustup default 1.95
+          rustup toolchain install 1.100 --component clippy,rustfmt && rustup default 1.100
           echo "version=$(rustc --version | cut -d ' ' -f 2)" >> "$GITHUB_OUTPUT"
       # The stages that start processes share one build. The lints and the unit tests have their own.
       - uses: actions/cache@v6

@@ -27,7 +27,10 @@ jobs:
           # The tests of upgrades build the last release.
           fetch-depth: 0
           persist-credentials: false
-      - run: rustup toolchain install 1.95 && rustup default 1.95
+      - run: rustup toolchain install 1.100 && rustup default 1.100
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       # Power cuts, full disks and the package need root.
       - run: sudo env "PATH=$PATH" "RUSTUP_HOME=$HOME/.rustup" .ci/run long ${{ matrix.stages }}
       - uses: actions/upload-artifact@v7
@@ -45,5 +48,5 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - run: rustup toolchain install 1.95 && rustup default 1.95
+      - run: rustup toolchain install 1.100 && rustup default 1.100
       - run: .ci/run advisories

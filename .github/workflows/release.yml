@@ -23,7 +23,7 @@ jobs:
           # tests/proof.tsv names earlier commits.
           fetch-depth: 0
           persist-credentials: false
-      - run: rustup toolchain install 1.95 && rustup default 1.95 && cargo install --locked cargo-deny@0.19.0
+      - run: rustup toolchain install 1.100 && rustup default 1.100 && cargo install --locked cargo-deny@0.19.0
       - run: packaging/release "$GITHUB_REF_NAME" "$RUNNER_TEMP/release"
       - uses: actions/upload-artifact@v7
         with:

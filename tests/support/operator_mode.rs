@@ -238,7 +238,7 @@ fn parse(text: &mut &str) -> Value {
     if end == ']' {
         return items.into();
     }
-    items.chunks_exact(2).map(|pair| (pair[0].as_str().unwrap_or_default(), pair[1].clone())).collect()
+    items.as_chunks().0.iter().map(|[key, value]| (key.as_str().unwrap_or_default(), value.clone())).collect()
 }
 
 /// Returns the fields of a map, which may only have these keys.

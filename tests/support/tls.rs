@@ -97,7 +97,7 @@ pub fn trusting_client(authority_pem: &str, identity: Option<&Certificate>) -> R
     for certificate in CertificateDer::pem_slice_iter(authority_pem.as_bytes()) {
         roots.add(certificate.map_err(|error| rustls::Error::General(error.to_string()))?)?;
     }
-    let builder = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+    let builder = ClientConfig::builder_with_provider(ring_provider())
         .with_safe_default_protocol_versions()?
         .with_root_certificates(roots);
     let config = match identity {
@@ -105,6 +105,11 @@ pub fn trusting_client(authority_pem: &str, identity: Option<&Certificate>) -> R
         Some(identity) => builder.with_client_auth_cert(chain(identity)?, private_key(identity)?)?,
     };
     Ok(Arc::new(config))
+}
+
+#[expect(deprecated, reason = "these clients stand for those without a post-quantum key exchange")]
+fn ring_provider() -> Arc<CryptoProvider> {
+    Arc::new(ring::default_provider())
 }
 
 /// Returns client settings that accept every server certificate and never resume a session.
@@ -117,7 +122,7 @@ pub fn unverifying_client(
     identity: Option<&Certificate>,
     versions: &[&'static SupportedProtocolVersion],
 ) -> Result<Arc<ClientConfig>> {
-    let provider = Arc::new(ring::default_provider());
+    let provider = ring_provider();
     let builder = ClientConfig::builder_with_provider(Arc::clone(&provider))
         .with_protocol_versions(versions)?
         .dangerous()

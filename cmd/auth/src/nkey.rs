@@ -180,7 +180,7 @@ pub(super) fn run(command: &Command, invocation: &mut Invocation) -> Result<(), 
         Command::Gen(args) => generate(args, invocation),
         Command::Show(args) => Ok(invocation.output.show(&Text(public_key(&read_key(&args.key)?)?))?),
         Command::Sign(args) => {
-            let key = KeyPair::from_seed(&read_key(&args.key)?).map_err(|error| unusable(&args.key, &error))?;
+            let key = KeyPair::from_seed(&read_signing_key(&args.key)?).map_err(|error| unusable(&args.key, &error))?;
             let signature = key.sign(&read(&args.file)?).map_err(|error| unusable(&args.key, &error))?;
             Ok(invocation.output.show(&Text(BASE64URL_NOPAD.encode(&signature)))?)
         }
@@ -264,8 +264,8 @@ fn keep_old_seed(path: &Path, new: &[u8]) -> io::Result<Option<PathBuf>> {
 }
 
 fn verify(args: &VerifyArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let key = read_key(&args.key)?;
-    let key = KeyPair::from_public_key(&key).or_else(|_| KeyPair::from_seed(&key));
+    let key = read_signing_key(&args.key)?;
+    let key = if key.starts_with('S') { KeyPair::from_seed(&key) } else { KeyPair::from_public_key(&key) };
     let key = key.map_err(|error| unusable(&args.key, &error))?;
     let signature = BASE64URL_NOPAD.decode(read(&args.signature)?.trim_ascii());
     let signature = signature.map_err(|error| unusable(&args.signature, &error))?;
@@ -282,6 +282,15 @@ fn read_key(path: &Path) -> Result<String, CommandError> {
     let is_key = |line: &&str| nkeys::decode_seed(line).is_ok() || nkeys::from_public_key(line).is_ok();
     let key = text.lines().map(str::trim).find(is_key).map(str::to_owned);
     key.ok_or_else(|| CommandError::usage(format!("there is no nkey in {}", path.display())))
+}
+
+/// As [`read_key`], but rejects a curve key. The library's error for one advises programmers.
+fn read_signing_key(path: &Path) -> Result<String, CommandError> {
+    let key = read_key(path)?;
+    if key.starts_with(CURVE_SEED) || key.starts_with('X') {
+        return Err(unusable(path, &"a curve key does not sign"));
+    }
+    Ok(key)
 }
 
 fn public_key(key: &str) -> Result<String, CommandError> {

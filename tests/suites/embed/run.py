@@ -51,7 +51,7 @@ opt-level = 1
 overflow-checks = false
 
 {of_page}
-async-nats = {{ version = "0.51", default-features = false, features = ["jetstream", "ring"] }}
+async-nats = {{ version = "0.53", default-features = false, features = ["jetstream", "ring"] }}
 tokio = {{ version = "1", features = ["macros", "rt-multi-thread"] }}
 rustls = "0.23"
 serde_json = {{ version = "1", features = ["arbitrary_precision", "preserve_order"] }}

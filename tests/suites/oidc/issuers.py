@@ -47,7 +47,7 @@ class Provider:
         workspace.callback(self.kill)
 
     def kill(self):
-        """Kills the whole process group, because the Node that pip installs is a script that starts the real one."""
+        """Kills the whole process group, because `NODE` may name a script that starts the real program."""
         if self.process.poll() is None:
             os.killpg(self.process.pid, signal.SIGKILL)
             self.process.wait()

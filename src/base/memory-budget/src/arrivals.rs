@@ -198,7 +198,7 @@ impl Arrival {
                 self.state = State::Passed;
                 return None;
             }
-            line.stuck_since = Some(now).filter(|_| !line.waiters.is_empty());
+            line.stuck_since = (!line.waiters.is_empty()).then_some(now);
             arrivals.is_contended.store(line.stuck_since.is_some(), SeqCst);
         }
         self.account.publishes.take(self.bytes as u64);

@@ -18,7 +18,7 @@ use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering};
 use std::time::Duration;
 
 use disk::{Disk, Operation, RealDisk, SpareDisk};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::{FairMutex, FairMutexGuard};
 use raft_group::DiskSpace;
 use store::{DiskFill, DiskRoom, Layout, SHORT_DISK_PARTS, StorePaths};
 
@@ -76,7 +76,7 @@ pub struct DiskReserve {
     due_bytes_max: AtomicU64,
     /// The space that the maintenance of all streams is due to free.
     due_bytes: AtomicU64,
-    rewriting: Mutex<()>,
+    rewriting: FairMutex<()>,
 }
 
 /// Returns the disk through which a server reaches its store. The caller holds that store.
@@ -127,7 +127,7 @@ impl DiskReserve {
             reserve_bytes: 0.into(),
             due_bytes_max: u64::MAX.into(),
             due_bytes: 0.into(),
-            rewriting: Mutex::default(),
+            rewriting: FairMutex::default(),
         }
     }
 
@@ -168,7 +168,7 @@ impl DiskReserve {
     #[inline]
     pub fn fill_for(&self, bytes: u64) -> DiskFill {
         let take = |credit: u64| credit.checked_sub(bytes.max(1));
-        let has_credit = self.credit_bytes.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take).is_ok();
+        let has_credit = self.credit_bytes.try_update(Ordering::Relaxed, Ordering::Relaxed, take).is_ok();
         // Under a quota, only a refill shows more, and that is too slow for each message. The periodic measurement attempts it.
         if !has_credit && !self.is_over_quota.load(Ordering::Relaxed) && disk::may_wait() {
             self.measure();
@@ -190,7 +190,7 @@ impl DiskReserve {
         &self,
         mut claim: impl FnMut(Option<Duration>) -> Option<Claim>,
         mut release: impl FnMut(Claim),
-    ) -> (Claim, Option<MutexGuard<'_, ()>>) {
+    ) -> (Claim, Option<FairMutexGuard<'_, ()>>) {
         loop {
             let claimed = claim(None).expect("it waits without a limit");
             if self.fill() < DiskFill::Short {

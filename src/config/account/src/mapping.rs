@@ -85,7 +85,7 @@ struct Entry {
 pub struct Mappings {
     entries: Vec<Entry>,
     /// Places in `entries` by source.
-    by_source: Trie<SmallVec<[usize; 1]>>,
+    by_source: Trie<SmallVec<usize, 1>>,
 }
 
 impl Mappings {

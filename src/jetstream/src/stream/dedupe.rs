@@ -89,7 +89,7 @@ impl Dedupe {
     /// Notes that the ids in the store are still to be read.
     pub(super) fn set_unread(&mut self, unread: Unread) {
         assert!(self.entries.is_empty(), "ids are remembered in the order of their sequences");
-        self.unread = Some(Box::new(unread)).filter(|_| !self.window.is_zero());
+        self.unread = (!self.window.is_zero()).then(|| Box::new(unread));
     }
 
     pub(super) fn unread(&self) -> Option<Unread> {

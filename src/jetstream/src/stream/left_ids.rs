@@ -88,7 +88,7 @@ impl LeftIds {
             let has_none = dedupe.left_len() == 0;
             let is_due = aged.is_some_and(|aged| has_none || aged + dedupe.window() <= now);
             if is_due && store.age_message_ids().is_ok() {
-                *aged = Some(now).filter(|_| !has_none);
+                *aged = (!has_none).then_some(now);
                 if has_none {
                     let _ = store.age_message_ids();
                 }

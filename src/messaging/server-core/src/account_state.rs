@@ -175,7 +175,7 @@ impl AccountState {
     /// Takes one of at most `max` places for a connection; `false` if all are taken.
     pub fn take_connection(&self, max: Option<u64>) -> bool {
         let max = max.map(|max| max.saturating_sub(self.counters.remote_connections.load(Ordering::Relaxed)));
-        let taken = self.counters.connections.fetch_update(Ordering::AcqRel, Ordering::Relaxed, |now| {
+        let taken = self.counters.connections.try_update(Ordering::AcqRel, Ordering::Relaxed, |now| {
             (max.is_none_or(|max| now < max)).then_some(now + 1)
         });
         if taken.is_ok() {

@@ -4,7 +4,7 @@
 //! follows interest that has changed long ago. A stream that changes its leader must know when no such message is left. That
 //! concerns the reads of connections, and also what the server publishes on any thread, such as the deliveries of a consumer.
 
-use parking_lot::RwLock;
+use parking_lot::RecursiveRwLock;
 
 use crate::batch::Batch;
 
@@ -12,14 +12,15 @@ use crate::batch::Batch;
 #[derive(Debug)]
 pub struct DeliveryBarrier([Slot; 128]);
 
-/// One cache line, so that threads do not slow each other down.
+/// One cache line, so that threads do not slow each other down. With an ordinary lock, a thread that holds it already would queue
+/// behind one that waits for it.
 #[derive(Debug)]
 #[repr(align(64))]
-struct Slot(RwLock<()>);
+struct Slot(RecursiveRwLock<()>);
 
 impl Default for DeliveryBarrier {
     fn default() -> Self {
-        Self([const { Slot(RwLock::new(())) }; _])
+        Self([const { Slot(RecursiveRwLock::new(())) }; _])
     }
 }
 
@@ -45,18 +46,19 @@ impl DeliveryBarrier {
     /// Matches and delivers messages of the server, also within a read. `deliver` must not wait.
     #[inline]
     pub(crate) fn hold<R>(&self, batch: &mut Batch, deliver: impl FnOnce(&mut Batch) -> R) -> R {
-        // An ordinary lock would queue behind a thread that waits for the lock which this one holds already.
-        let _delivering = self.slot(batch).read_recursive();
+        let _delivering = self.slot(batch).read();
         deliver(batch)
     }
 
-    fn slot(&self, batch: &Batch) -> &RwLock<()> {
+    fn slot(&self, batch: &Batch) -> &RecursiveRwLock<()> {
         &self.0[usize::from(batch.thread()) % self.0.len()].0
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::sync::atomic::{AtomicBool, Ordering};
+
     use clock::Rng;
 
     use super::*;
@@ -66,16 +68,23 @@ mod tests {
     #[test]
     fn a_change_of_a_hand_over_queue_waits_for_what_the_server_is_publishing() {
         let (counters, batch) = (ServerCounters::default(), |thread| Batch::new(thread, Rng::seeded(1)));
+        let has_read = AtomicBool::new(false);
         std::thread::scope(|scope| {
             count_at_once(&mut batch(u16::MAX), &counters, |worker| {
-                let reader =
-                    scope.spawn(|| counters.barrier.handle_read(&mut batch(0), |it| it.awaits_other_threads = true));
-                // A thread that waits for the lock keeps new readers out.
-                while counters.barrier.slot(worker).try_read().is_some() {
-                    assert!(!reader.is_finished(), "the read has not waited");
+                let reader = scope.spawn(|| {
+                    counters.barrier.handle_read(&mut batch(0), |it| {
+                        it.awaits_other_threads = true;
+                        has_read.store(true, Ordering::Relaxed);
+                    });
+                });
+                while !has_read.load(Ordering::Relaxed) {
                     std::thread::yield_now();
                 }
-                count_at_once(worker, &counters, |_| assert!(!reader.is_finished()));
+                // The lock does not show that a thread waits for it, so the reader gets many chances to pass.
+                for _ in 0..1000 {
+                    std::thread::yield_now();
+                    count_at_once(worker, &counters, |_| assert!(!reader.is_finished(), "the read has not waited"));
+                }
             });
         });
     }

@@ -34,7 +34,7 @@ pub struct Subscription {
     pub receiver: Receiver,
     /// Subject, queue and id in one piece; see the offsets. In place if they are short, so that a delivery finds all it
     /// needs in one or two lines of the cache.
-    words: SmallVec<[u8; INLINE_WORDS]>,
+    words: SmallVec<u8, INLINE_WORDS>,
     subject_length: u32,
     queue_length: u32,
     has_queue: bool,
@@ -56,7 +56,7 @@ impl Subscription {
         let mut words = SmallVec::new();
         words.reserve_exact(subject.len() + queue_bytes.len() + sid.len());
         for part in [subject.as_bytes(), queue_bytes, sid] {
-            words.extend_from_slice(part);
+            words.extend_from_slice_copy(part);
         }
         Self {
             receiver,

@@ -10,7 +10,7 @@ use arc_swap::ArcSwap;
 use clock::Timestamp;
 use jetstream_api::{AccountLimits, ApiError, ErrorCode, StorageType, StreamConfig};
 pub(crate) use jetstream_node::OfflineStream;
-use parking_lot::{Mutex, MutexGuard, RwLock};
+use parking_lot::{FairMutex, FairMutexGuard, Mutex, MutexGuard, RwLock};
 use server_core::{AccountState, InternalReceiver, Receiver, Subscription, SubscriptionRef};
 use subject::overlap::filters_overlap;
 
@@ -54,8 +54,8 @@ pub(crate) struct JsAccount {
     unreadable: Mutex<Option<String>>,
     /// Consumers whose directories are lost, each with its stream.
     missing_consumers: Mutex<Vec<(String, String)>>,
-    /// Its lock is that of [`JsAccount::lock_changes`].
-    is_closed: Mutex<bool>,
+    /// Its lock is that of [`JsAccount::lock_changes`]. It is fair, because API threads hold it for one request after the other.
+    is_closed: FairMutex<bool>,
     restoring: Mutex<()>,
     subscriptions: Mutex<Vec<SubscriptionRef>>,
     mirrors: Mirrors,
@@ -90,7 +90,7 @@ impl JsAccount {
             missing: Mutex::default(),
             unreadable: Mutex::default(),
             missing_consumers: Mutex::default(),
-            is_closed: Mutex::default(),
+            is_closed: FairMutex::default(),
             restoring: Mutex::default(),
             subscriptions: Mutex::default(),
             mirrors: Mirrors::default(),
@@ -219,7 +219,7 @@ impl JsAccount {
     /// # Errors
     /// 10039 if a reload has taken JetStream from the account since the request arrived. Nothing would stop a stream that began
     /// now, and the next reload would open its files a second time.
-    pub(crate) fn lock_changes(&self) -> Result<MutexGuard<'_, bool>, ApiError> {
+    pub(crate) fn lock_changes(&self) -> Result<FairMutexGuard<'_, bool>, ApiError> {
         Some(self.is_closed.lock())
             .filter(|is_closed| !**is_closed)
             .ok_or_else(|| ErrorCode::NotEnabledForAccount.error())

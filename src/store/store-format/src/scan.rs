@@ -80,8 +80,8 @@ fn is_valid_but_for_length(bytes: &[u8], hasher: &Hasher) -> bool {
 /// Whether one of the pages of a file that lie within these bytes is all zeros.
 fn has_unwritten_page(bytes: &[u8], offset: usize) -> bool {
     let first = offset.next_multiple_of(PAGE_LEN) - offset;
-    let pages = bytes.get(first..).unwrap_or_default().chunks_exact(PAGE_LEN);
-    pages.into_iter().any(|page| page.iter().all(|byte| *byte == 0))
+    let (pages, _) = bytes.get(first..).unwrap_or_default().as_chunks::<PAGE_LEN>();
+    pages.contains(&[0; PAGE_LEN])
 }
 
 /// The highest of the sequences that damaged bytes speak of, of those that may have been there: from `first` on, and no more than

@@ -13,22 +13,27 @@ use crate::key_exchange::X25519_MLKEM768;
 
 /// Returns the defaults of rustls with ring, [`X25519_MLKEM768`] as the first choice, and ECDSA on P-521 and with SHA-512.
 pub fn provider() -> CryptoProvider {
-    let mut provider = rustls::crypto::ring::default_provider();
+    let mut provider = ring_provider();
     provider.kx_groups.insert(0, X25519_MLKEM768);
     provider.signature_verification_algorithms = WebPkiSupportedAlgorithms { all: &ALL, mapping: &SCHEMES };
     provider
 }
 
+#[expect(deprecated, reason = "it lacks a post-quantum key exchange, which `provider` adds")]
+fn ring_provider() -> CryptoProvider {
+    rustls::crypto::ring::default_provider()
+}
+
 type Algorithm = &'static dyn SignatureVerificationAlgorithm;
 
 static ALL: LazyLock<Vec<Algorithm>> = LazyLock::new(|| {
-    let of_ring = rustls::crypto::ring::default_provider().signature_verification_algorithms.all;
+    let of_ring = ring_provider().signature_verification_algorithms.all;
     [of_ring, &WITH_SHA512, &[&P521_SHA256, &P521_SHA384]].concat()
 });
 
 /// The added scheme comes last, so that a peer that has the choice uses the faster code of ring.
 static SCHEMES: LazyLock<Vec<(SignatureScheme, &[Algorithm])>> = LazyLock::new(|| {
-    let mut schemes = rustls::crypto::ring::default_provider().signature_verification_algorithms.mapping.to_vec();
+    let mut schemes = ring_provider().signature_verification_algorithms.mapping.to_vec();
     // In TLS 1.2, a scheme does not fix the curve, so a key on P-521 may sign with any hash. TLS 1.3 uses only the first entry.
     for (scheme, algorithms) in &mut schemes {
         if *scheme == SignatureScheme::ECDSA_NISTP256_SHA256 {

@@ -50,18 +50,6 @@ impl KeyKind {
             .find(|kind| kind.prefix() == prefix)
     }
 
-    fn of_library(kind: &nkeys::KeyPairType) -> Option<Self> {
-        match kind {
-            nkeys::KeyPairType::Server => Some(Self::Server),
-            nkeys::KeyPairType::Cluster => Some(Self::Cluster),
-            nkeys::KeyPairType::Operator => Some(Self::Operator),
-            nkeys::KeyPairType::Account => Some(Self::Account),
-            nkeys::KeyPairType::User => Some(Self::User),
-            nkeys::KeyPairType::Curve => Some(Self::Curve),
-            nkeys::KeyPairType::Module | nkeys::KeyPairType::Service => None,
-        }
-    }
-
     fn to_library(self) -> nkeys::KeyPairType {
         match self {
             Self::Server => nkeys::KeyPairType::Server,
@@ -89,7 +77,7 @@ impl fmt::Display for KeyKind {
 
 /// Tells whether a text is a public key of a kind: length, alphabet, checksum and kind are right.
 ///
-/// It does not ask whether the bytes are a point of the curve; [`PublicKey::parse`] does.
+/// It does not ask whether the bytes are a point of the curve, and not one of small order; [`PublicKey::parse`] does.
 pub fn is_valid_public_key(text: &str, kind: KeyKind) -> bool {
     decode_public_key(text).is_ok_and(|got| got == kind)
 }
@@ -182,16 +170,14 @@ impl KeyPair {
     /// [`NkeyError::Malformed`] for every text that is not a seed, whatever its length; [`NkeyError::UnknownKind`] and
     /// [`NkeyError::DoesNotSign`] for seeds of other uses.
     pub fn from_seed(seed: &str) -> Result<Self, NkeyError> {
-        let key = nkeys::KeyPair::from_seed(seed).map_err(|_| NkeyError::Malformed)?;
-        let kind = KeyKind::of_library(&key.key_pair_type()).ok_or(NkeyError::UnknownKind)?;
-        if kind == KeyKind::Curve {
-            return Err(NkeyError::DoesNotSign);
-        }
-        // The library takes an unknown kind for an operator's; such a seed does not survive the way back.
-        if key.seed().ok().as_deref() != Some(seed) {
+        let (prefix, secret) = nkeys::decode_seed(seed).map_err(|_| NkeyError::Malformed)?;
+        let kind = KeyKind::of_prefix(prefix).ok_or(NkeyError::UnknownKind)?;
+        let pair = Self::from_random(kind, secret)?;
+        // The library ignores the last three bits of the kind, so eight texts would stand for one seed.
+        if pair.seed() != seed {
             return Err(NkeyError::UnknownKind);
         }
-        Ok(Self { kind, key })
+        Ok(pair)
     }
 
     /// What the key stands for.
@@ -347,9 +333,9 @@ mod tests {
         let module = nkeys::KeyPair::new_from_raw(nkeys::KeyPairType::Module, [3; 32]).unwrap();
         assert!(matches!(PublicKey::parse(&module.public_key()), Err(NkeyError::UnknownKind)));
         assert!(matches!(KeyPair::from_seed(&module.seed().unwrap()), Err(NkeyError::UnknownKind)));
-        let curve = nkeys::KeyPair::new_from_raw(nkeys::KeyPairType::Curve, [3; 32]).unwrap();
+        let curve = CurveKeyPair::from_random([3; 32]);
         assert!(matches!(PublicKey::parse(&curve.public_key()), Err(NkeyError::DoesNotSign)));
-        assert!(matches!(KeyPair::from_seed(&curve.seed().unwrap()), Err(NkeyError::DoesNotSign)));
+        assert!(matches!(KeyPair::from_seed(&curve.seed()), Err(NkeyError::DoesNotSign)));
         assert!(is_valid_public_key(&curve.public_key(), KeyKind::Curve));
     }
 

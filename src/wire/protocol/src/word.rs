@@ -211,7 +211,7 @@ impl Deref for Queues {
 
 /// [`Queues`] that own their bytes.
 #[derive(Debug, Default)]
-pub struct QueuesBuf(SmallVec<[u8; 32]>);
+pub struct QueuesBuf(SmallVec<u8, 32>);
 
 impl QueuesBuf {
     /// Adds a group.
@@ -220,7 +220,7 @@ impl QueuesBuf {
         if !self.0.is_empty() {
             self.0.push(b' ');
         }
-        self.0.extend_from_slice(name);
+        self.0.extend_from_slice_copy(name);
     }
 }
 

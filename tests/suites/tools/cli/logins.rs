@@ -32,6 +32,8 @@ fn keys_are_created_and_used() {
         .expect("written");
     run(&tool, "auth nkey verify plain signature user").succeeds();
     run(&tool, "auth nkey verify sealed signature user").fails(4, "was not signed by this key");
+    run(&tool, "auth nkey sign plain own").fails(1, "a curve key does not sign");
+    run(&tool, "auth nkey verify plain signature own").fails(1, "a curve key does not sign");
     run(&tool, "auth nkey show plain").fails(2, "there is no nkey");
 
     // The server accepts a client that has the seed.

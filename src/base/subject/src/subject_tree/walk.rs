@@ -69,7 +69,7 @@ pub(super) fn visit_prefix<'t, V>(
 }
 
 /// The filters that may still match, by their place in the list, and how far each is.
-type Alive = SmallVec<[(u32, Progress); 2]>;
+type Alive = SmallVec<(u32, Progress), 2>;
 
 /// A node on the way down.
 struct Frame<'t, V> {

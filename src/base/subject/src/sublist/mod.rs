@@ -150,7 +150,7 @@ impl<T: Item> Sublist<T> {
         Search::with(subject.as_ref(), &self.hasher, |subject| {
             // Cloning a reference-counted item is an atomic operation on a line that is often not in the cache, and holds
             // up every load after it. So the walk comes first, and the clones once it is done.
-            let mut places: SmallVec<[&Subscribers<T>; 16]> = SmallVec::new();
+            let mut places: SmallVec<&Subscribers<T>, 16> = SmallVec::new();
             let _done = walk::for_each_match(&self.root, subject, |subscribers| {
                 places.push(subscribers);
                 ControlFlow::Continue(())

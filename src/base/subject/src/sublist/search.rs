@@ -32,7 +32,7 @@ impl<'k> Search<'k> {
         hasher: &DefaultHashBuilder,
         search: impl FnOnce(Search<'_>) -> R,
     ) -> Option<R> {
-        let mut keys: SmallVec<[SearchKey<'_>; INLINE_TOKENS]> = SmallVec::new();
+        let mut keys: SmallVec<SearchKey<'_>, INLINE_TOKENS> = SmallVec::new();
         let mut at = 0;
         while at <= subject.len() {
             let (length, packed) = next_token(subject, at);

@@ -26,8 +26,8 @@ pub(super) fn for_each_match<'s, T: Item>(
     subject: Search<'_>,
     mut visit: impl FnMut(&'s Subscribers<T>) -> ControlFlow<()>,
 ) -> ControlFlow<()> {
-    let mut nodes: SmallVec<[&Node<T>; INLINE_PLACES]> = SmallVec::new();
-    let mut children: SmallVec<[&Child<T>; 2 * INLINE_PLACES]> = SmallVec::new();
+    let mut nodes: SmallVec<&Node<T>, INLINE_PLACES> = SmallVec::new();
+    let mut children: SmallVec<&Child<T>, { 2 * INLINE_PLACES }> = SmallVec::new();
     nodes.push(root);
     let mut at = 0;
     while let Some(token) = subject.token(at)

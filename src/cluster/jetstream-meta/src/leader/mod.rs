@@ -333,7 +333,7 @@ impl MetaLeader {
     }
 
     pub(crate) fn next_deadline(&self) -> Moment {
-        let recoveries = Some(self.recoveries_due).filter(|_| !self.recoveries.is_empty());
+        let recoveries = (!self.recoveries.is_empty()).then_some(self.recoveries_due);
         [recoveries, self.replies.next_deadline()].into_iter().flatten().fold(self.watch.due, Moment::min)
     }
 

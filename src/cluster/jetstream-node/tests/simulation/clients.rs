@@ -157,7 +157,7 @@ impl World {
         let seq = history.floor().checked_sub(back).filter(|seq| *seq > 0 && !record.config.deny_delete)?;
         if kind == 0 {
             history.doomed.extend(1..seq / 2);
-            return Some(Command::PurgeBelow(seq / 2)).filter(|_| seq / 2 > 1);
+            return (seq / 2 > 1).then_some(Command::PurgeBelow(seq / 2));
         }
         history.doomed.insert(seq);
         // The random bytes of an erasure would make the length of a compressed block differ between two runs.

@@ -363,7 +363,7 @@ impl World {
     /// Returns the process of a server that the worker's server takes to be live.
     fn process_of(&self, server: ServerId) -> Option<Holder> {
         let entry = self.worker.entry;
-        Some((server, self.servers[entry].process.as_ref()?.incarnation_of(server)?))
-            .filter(|_| self.view(entry).0.is_live(server))
+        let incarnation = self.servers[entry].process.as_ref()?.incarnation_of(server)?;
+        self.view(entry).0.is_live(server).then_some((server, incarnation))
     }
 }

@@ -120,7 +120,7 @@ impl World {
         }
         // A stream that has left by `stream cluster move` keeps its placement, and only a new one moves it.
         let is_placed = record.config.placement.as_ref().is_some_and(|placement| placement.cluster == cluster);
-        self.place_stream(record, Some(cluster).filter(|_| !is_placed));
+        self.place_stream(record, (!is_placed).then_some(cluster));
     }
 
     /// Sends what a leafnode with a bug might, under the name of a server of the hub. Members ignore it, because of its group.

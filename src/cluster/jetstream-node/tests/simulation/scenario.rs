@@ -69,8 +69,7 @@ fn choose_profile(seed: u64, rng: &mut Rng) -> Profile {
         }
         Some(trial @ (Trial::Keys | Trial::DeadLetters)) => {
             let has_both = choose(&[0, 1]) == 1;
-            profile.order_by =
-                Some(["subject", "2"][choose(&[0, 1]) as usize]).filter(|_| has_both || trial == Trial::Keys);
+            profile.order_by = (has_both || trial == Trial::Keys).then_some(["subject", "2"][choose(&[0, 1]) as usize]);
             profile.has_dead_letters = has_both || trial == Trial::DeadLetters;
             profile.deliver_max = Some(choose(&[0, 1, 2])).filter(|it| *it > 0);
         }

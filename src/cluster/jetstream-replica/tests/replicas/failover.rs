@@ -256,7 +256,7 @@ impl Run {
         }
         for (id, seq) in &self.clients.acknowledged {
             let is_skipped = self.config.retention == RetentionPolicy::Interest && !history.contains_key(seq);
-            assert_eq!(stored.get(id), Some(seq).filter(|_| !is_skipped), "{id}");
+            assert_eq!(stored.get(id), (!is_skipped).then_some(seq), "{id}");
         }
     }
 

@@ -88,7 +88,7 @@ pub struct AccountView {
     exports: Exports,
     services: Vec<Arc<ImportedService>>,
     /// Places in `services` by local subject.
-    services_by_subject: Trie<SmallVec<[usize; 2]>>,
+    services_by_subject: Trie<SmallVec<usize, 2>>,
     streams: Vec<Arc<ImportedStream>>,
     mappings: Mappings,
 }
@@ -101,7 +101,7 @@ impl AccountView {
         services: Vec<Arc<ImportedService>>,
         mappings: Mappings,
     ) -> Self {
-        let mut services_by_subject: Trie<SmallVec<[usize; 2]>> = Trie::default();
+        let mut services_by_subject: Trie<SmallVec<usize, 2>> = Trie::default();
         for (place, service) in services.iter().enumerate() {
             services_by_subject.entry(service.local.as_bytes()).push(place);
         }
@@ -137,12 +137,12 @@ impl AccountView {
     }
 
     /// The imported services that a request to a subject goes to, in file order.
-    pub fn services_for(&self, subject: &[u8]) -> SmallVec<[&Arc<ImportedService>; 2]> {
+    pub fn services_for(&self, subject: &[u8]) -> SmallVec<&Arc<ImportedService>, 2> {
         if self.services.is_empty() {
             return SmallVec::new();
         }
-        let mut places: SmallVec<[usize; 8]> = SmallVec::new();
-        self.services_by_subject.visit(subject, |found| places.extend_from_slice(found));
+        let mut places: SmallVec<usize, 8> = SmallVec::new();
+        self.services_by_subject.visit(subject, |found| places.extend_from_slice_copy(found));
         places.sort_unstable();
         places.iter().filter_map(|place| self.services.get(*place)).collect()
     }

@@ -160,7 +160,7 @@ impl Model {
 
     /// Takes what was sent.
     fn take(&mut self) {
-        let sent: Vec<_> = self.bench.sent.drain(..).collect();
+        let sent = std::mem::take(&mut self.bench.sent);
         for message in sent {
             if message.to.starts_with("done.") {
                 // One answer follows one sync, which settled everything before it.

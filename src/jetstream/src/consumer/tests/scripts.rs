@@ -169,7 +169,7 @@ impl Runner {
     }
 
     fn said(&mut self) -> Vec<String> {
-        let sent: Vec<Sent> = self.bench.as_mut().map(|bench| bench.sent.drain(..).collect()).unwrap_or_default();
+        let sent: Vec<Sent> = self.bench.as_mut().map(|bench| std::mem::take(&mut bench.sent)).unwrap_or_default();
         let lines = sent.iter().map(show).collect();
         self.deliveries.extend(sent);
         lines

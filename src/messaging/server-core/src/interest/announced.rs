@@ -63,7 +63,7 @@ struct Entry {
     text: Box<str>,
     subject_length: usize,
     /// Empty in a free slot.
-    sources: SmallVec<[(Source, u32); 1]>,
+    sources: SmallVec<(Source, u32), 1>,
 }
 
 impl Entry {
@@ -209,7 +209,7 @@ impl Audience {
         let announced = |(source, weight): &'_ (Source, u32)| {
             self.should_announce(source, key.subject).map(|origin| (origin.to_owned(), *weight))
         };
-        let mut parts: SmallVec<[(String, u32); 2]> = entry.sources.iter().filter_map(announced).collect();
+        let mut parts: SmallVec<(String, u32), 2> = entry.sources.iter().filter_map(announced).collect();
         parts.sort_unstable();
         for of_origin in parts.chunk_by(|one, other| one.0 == other.0) {
             let weight: u64 = of_origin.iter().map(|(_, weight)| u64::from(*weight)).sum();

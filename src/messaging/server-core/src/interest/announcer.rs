@@ -13,6 +13,7 @@ use std::sync::Arc;
 
 use account::{AccountName, PeerRules};
 use clock::Timestamp;
+use parking_lot::MutexGuard;
 
 use super::announced::{AnnouncedInterest, Audience, Source};
 use super::{Interest, InterestKey, Matches};
@@ -139,7 +140,11 @@ impl Interest {
 
     /// Sends a new peer up to a thousand keys. Returns how many were examined, or `None` if it has received all.
     pub fn announce_page(&self, batch: &mut Batch, peer: &Arc<Peer>) -> Option<usize> {
-        self.announcer.lock().announced.as_mut()?.send_page(batch, peer)
+        let mut announcer = self.announcer.lock();
+        let examined = announcer.announced.as_mut()?.send_page(batch, peer);
+        // The next page follows at once. A network thread whose client subscribes must not wait for all of them.
+        MutexGuard::unlock_fair(announcer);
+        examined
     }
 
     /// Changes which interest a peer may receive, and sends it the difference.

@@ -23,7 +23,7 @@ use crate::subscription::SubscriptionRef;
 use crate::wire_trace;
 
 /// The peers that were chosen for queue groups, each with the names of these groups.
-type Chosen<'a> = SmallVec<[(&'a Destination, QueuesBuf); 2]>;
+type Chosen<'a> = SmallVec<(&'a Destination, QueuesBuf), 2>;
 
 /// Who serves a queue group.
 enum Member<'a> {

@@ -50,7 +50,7 @@ impl Buckets {
     pub(super) fn charge(&self, rates: Rates, size: usize, now: Moment) -> Option<Debt> {
         let debts = self.costs(rates, size).filter_map(|(full_at, setting, rate, cost)| {
             let add = |at: u64| at.max(now.nanos()).saturating_add(cost);
-            let (Ok(old) | Err(old)) = full_at.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |at| Some(add(at)));
+            let (Ok(old) | Err(old)) = full_at.try_update(Ordering::Relaxed, Ordering::Relaxed, |at| Some(add(at)));
             let until = Moment::from_nanos(add(old).saturating_sub(BURST_NANOS));
             (until > now).then_some(Debt { until, cost: Duration::from_nanos(cost), setting, rate })
         });
@@ -82,7 +82,7 @@ impl Buckets {
     /// Returns a message that was charged and not published.
     pub(super) fn refund(&self, rates: Rates, size: usize) {
         for (full_at, _, _, cost) in self.costs(rates, size) {
-            let _ = full_at.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |at| Some(at.saturating_sub(cost)));
+            let _ = full_at.try_update(Ordering::Relaxed, Ordering::Relaxed, |at| Some(at.saturating_sub(cost)));
         }
     }
 

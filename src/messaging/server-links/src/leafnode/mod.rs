@@ -431,7 +431,7 @@ impl Leafnode {
         let counters = &entry.state.counters;
         let elsewhere = counters.remote_leafnodes.load(Ordering::Relaxed);
         let take = |count: u64| entry.limits.takes_leafnode(count.saturating_add(elsewhere)).then_some(count + 1);
-        if counters.leafnodes.fetch_update(Ordering::AcqRel, Ordering::Relaxed, take).is_err() {
+        if counters.leafnodes.try_update(Ordering::AcqRel, Ordering::Relaxed, take).is_err() {
             return Err(Failure::sent(
                 ClosedReason::MaxAccountConnectionsExceeded,
                 ServerError::MaximumAccountConnectionsExceeded,

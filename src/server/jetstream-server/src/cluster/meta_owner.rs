@@ -12,7 +12,7 @@ use jetstream_meta::{
     Request, RequestId, Routes, ServerInfo, ServerUsage, StreamReport,
 };
 use options::Options;
-use parking_lot::{Condvar, Mutex};
+use parking_lot::{Condvar, Mutex, MutexGuard};
 use raft_group::{HostInput, LinkKind, Report, ServerId, StreamId};
 use raft_node::{GroupOwner, LogKind, Registration};
 use server_core::{Batch, HubState};
@@ -319,7 +319,9 @@ impl Driver {
             let deadline = meta.next_deadline();
             let standing = meta.hub_standing();
             let adoption = meta.adoption(turn);
-            drop((core, liveness));
+            // While inputs wait, the next turn follows at once. Reports and health checks must not wait for all of them.
+            MutexGuard::unlock_fair(core);
+            drop(liveness);
             if adoption != **cluster.adoption.load() {
                 cluster.adoption.store(Arc::new(adoption));
             }

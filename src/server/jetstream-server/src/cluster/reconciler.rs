@@ -333,7 +333,7 @@ impl Driver {
     }
 
     fn reconcile(&mut self, names: &[StreamName]) {
-        let _reconciling = self.cluster.reconciler.reconciliation.lock();
+        let reconciling = self.cluster.reconciler.reconciliation.lock();
         let metadata = self.cluster.metadata();
         let pass = Pass {
             cluster: &self.cluster,
@@ -361,6 +361,8 @@ impl Driver {
         } else if self.context.journal.has_uncommitted() {
             self.commit_at.get_or_insert(self.context.clock.mono() + COMMIT_DELAY);
         }
+        // The next names follow at once. A restore or a reload must not wait for all of them.
+        MutexGuard::unlock_fair(reconciling);
     }
 
     /// Makes new streams durable; returns whether they are.

@@ -32,7 +32,7 @@ use jetstream_node::{
 use jetstream_replica::{Applied, LocalFault, ReplicaStatus, StreamSpec};
 use memory_budget::{Cause, Fanout, Held, StreamMemory, Taken};
 use monitor_api::message_trace::TraceEvent;
-use parking_lot::{Condvar, Mutex, MutexGuard};
+use parking_lot::{Condvar, FairMutex, FairMutexGuard, Mutex, MutexGuard};
 use raft_group::{HostInput, StreamId};
 use raft_node::GroupOwner;
 use server_core::{Batch, InternalDelivery, Owner};
@@ -80,7 +80,7 @@ struct Running {
 #[derive(Debug)]
 pub(crate) struct Changing<'a> {
     generation: Generation,
-    _guard: MutexGuard<'a, ()>,
+    _guard: FairMutexGuard<'a, ()>,
 }
 
 impl Changing<'_> {
@@ -133,7 +133,7 @@ pub(crate) struct StreamOwner {
     files: FileGate,
     subjects: Subjects,
     listening: Listening,
-    changing: Mutex<()>,
+    changing: FairMutex<()>,
     /// Held during a run of maintenance, whose jobs write files outside the claim.
     maintaining: Mutex<()>,
     deadline: Alarm,
@@ -193,7 +193,7 @@ impl StreamOwner {
             files: FileGate::default(),
             subjects: Subjects::default(),
             listening: Listening::default(),
-            changing: Mutex::default(),
+            changing: FairMutex::default(),
             maintaining: Mutex::default(),
             deadline: Alarm::new(),
             maintenance: Alarm::new(),
@@ -390,7 +390,8 @@ impl StreamOwner {
                 cluster.handle_stream_event(&me, event);
             }
         }
-        drop(running);
+        // A worker takes the claim of a busy stream again before a command that waits for it has woken up.
+        MutexGuard::unlock_fair(running);
         if let Some(me) = self.me.upgrade() {
             if let Some(cluster) = self.context.membership() {
                 for event in events {

@@ -70,6 +70,7 @@ impl Workshop {
     ) -> ClientConnection {
         let mut roots = RootCertStore::empty();
         roots.add(self.root.clone()).expect("a good authority");
+        #[expect(deprecated, reason = "this client stands for those without a post-quantum key exchange")]
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let builder = ClientConfig::builder_with_provider(Arc::clone(&provider))
             .with_protocol_versions(&[version])

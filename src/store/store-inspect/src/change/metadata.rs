@@ -107,7 +107,7 @@ fn plan_without_old_key(plan: &mut Plan, root: &StoreRoot, asset: &AssetRef, key
     };
     let consumer = ConsumerReader::open(root, &stream_of(root, asset)?, name, keys)?;
     let log = consumer.log_rel()?;
-    let state = Some(consumer.rel("o.dat")).filter(|_| root.disk.exists(&consumer.path("o.dat")).unwrap_or(false));
+    let state = root.disk.exists(&consumer.path("o.dat")).unwrap_or(false).then(|| consumer.rel("o.dat"));
     for file in state.into_iter().chain(log) {
         let does = format!("sets {file} aside, which only the old key opens");
         plan.push(Action::RemoveFile { file }, does, "its positions: messages are delivered again");

@@ -178,8 +178,7 @@ impl LogCodec {
             let needed = if is_after_hole { UNSYNCED_FRAMES_MAX } else { 1 };
             self.skip_frames(after, checksum, needed).0 == needed
         };
-        searched.chunks_exact(2 * CHECKSUM_LEN).any(|bytes| bytes.iter().all(|byte| *byte == disk::FILLER))
-            || (0..searched.len()).any(is_followed)
+        searched.as_chunks().0.contains(&[disk::FILLER; 2 * CHECKSUM_LEN]) || (0..searched.len()).any(is_followed)
     }
 
     /// Returns how many frames with right checksums follow one with the checksum `before`, and the bytes after them.

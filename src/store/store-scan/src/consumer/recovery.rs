@@ -126,7 +126,7 @@ pub fn recover(
             let Replayed { head, state, tail, .. } = log;
             let config = Some(head.config);
             let recovery = ConsumerRecovery::Log;
-            let tail = Some(tail).filter(|_| head.has_wall_times);
+            let tail = head.has_wall_times.then_some(tail);
             Ok(Found {
                 state,
                 recovery,

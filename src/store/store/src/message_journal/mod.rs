@@ -70,7 +70,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Weak};
 
 use disk::{Disk, Operation, Result, side_by_side};
-use parking_lot::Mutex;
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::StorePaths;
 use crate::block_write::BLOCK_WRITE_LEN_MAX;
@@ -176,6 +176,8 @@ impl MessageJournal {
         if segment.end() > FILLING_UP_LEN {
             self.is_filling_up.store(true, Ordering::Relaxed);
         }
+        // Under load the next commit follows at once, and a stream that purges or erases waits for this lock with its claim.
+        MutexGuard::unlock_fair(segment);
     }
 
     /// Writes an entry for each request that the segment can take, syncs them, and marks those requests.

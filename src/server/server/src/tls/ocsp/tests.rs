@@ -399,7 +399,7 @@ fn a_responder_is_asked_over_https_if_its_certificate_is_trusted() {
         let (certificate, key) = issuer.issue("", |params| {
             params.subject_alt_names = vec![rcgen::SanType::IpAddress([127, 0, 0, 1].into())];
         });
-        let config = rustls::ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
+        let config = rustls::ServerConfig::builder_with_provider(Arc::new(::certificates::provider()))
             .with_safe_default_protocol_versions()
             .expect("known versions")
             .with_no_client_auth()
@@ -496,7 +496,7 @@ fn serve(authority: &Authority, folder: &Path, url: &str, must: bool) -> Certifi
     };
     std::fs::write(&pair.cert_file, pem("CERTIFICATE", &certificate)).expect("written");
     std::fs::write(&pair.key_file, key.serialize_pem()).expect("written");
-    Certificates::load(&[pair], &rustls::crypto::ring::default_provider()).expect("a good pair")
+    Certificates::load(&[pair], &::certificates::provider()).expect("a good pair")
 }
 
 #[test]
