@@ -78,7 +78,7 @@ def other_subscribers_do_not_hide_the_client(site: Installation) -> None:
 
 
 def responses_follow_a_client_to_another_server(site: Installation) -> None:
-    """The inbox leaves `front` directly after each request, as when a client reconnects. The stream's server knows that first."""
+    """The inbox leaves `front` directly after each request, as when a client reconnects."""
     moved = site.client("C1", "owner").subscribe("moved.*")
     moved.flush()
     client = site.client("front", "owner")
