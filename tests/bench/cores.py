@@ -8,6 +8,7 @@ to sample the kernel. Use an idle machine: at a low rate, timers and syncs have 
 
 import argparse
 import dataclasses
+import functools
 import os
 import re
 import subprocess
@@ -106,8 +107,24 @@ def output_of(*command: str | Path) -> str:
     return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout
 
 
+@functools.cache
+def plain_name(symbol: str) -> str:
+    """Turns `<a::Pool<u8>>::push::<u8>` into `a::Pool::push`. The method of a trait keeps `<a::Pool as a::Trait>::`."""
+    name, depth = "", 0
+    for character in symbol.replace("->", "").replace("::<", "<"):
+        # Only a bracket at the start encloses the type. The others enclose generic arguments.
+        if character == "<" and name:
+            depth += 1
+        elif character == ">" and depth:
+            depth -= 1
+        elif not depth:
+            name += character
+    return re.sub(r"^<([^ >]*)>", r"\1", name)
+
+
 def check_symbols() -> None:
-    symbols = output_of("nm", "--demangle", "--just-symbols", program("NATS_RS_BIN"))
+    listed = output_of("nm", "--demangle", "--just-symbols", program("NATS_RS_BIN"))
+    symbols = "\n".join(map(plain_name, listed.splitlines()))
     holders = {holder for section in SECTIONS for holder in section.holders if not holder.startswith("^thread ")}
     missing = [holder for holder in holders if not re.search(holder, symbols, re.MULTILINE)]
     assert not missing, f"the server has no symbols for {missing}; if they are inlined, name their callers in SECTIONS"
@@ -116,7 +133,7 @@ def check_symbols() -> None:
 def stacks_in(report: str) -> Iterator[Stack]:
     for sample in report.strip().split("\n\n"):
         thread, *frames = sample.strip().splitlines()
-        functions = [frame.split(maxsplit=1)[1] for frame in frames]
+        functions = [plain_name(frame.split(maxsplit=1)[1]) for frame in frames]
         if "do_exit" not in functions:
             yield [*functions, f"thread {thread.strip()}"]
 

@@ -27,8 +27,8 @@ impl Implementation {
 
     /// Finds the program of this server.
     ///
-    /// Ours: the environment variable `NATS_RS_BIN`, else `nats-rs` beside the running executable (or one folder up,
-    /// where Cargo puts the programs when the executable is a test). Go's: the environment variable `NATS_SERVER`,
+    /// Ours: the environment variable `NATS_RS_BIN`, else `nats-rs` beside the running executable (or in the folder
+    /// of its profile, when the executable is a test). Go's: the environment variable `NATS_SERVER`,
     /// else `tests/.venv/bin/nats-server`, else `nats-server` on the PATH. A variable that is set is final.
     ///
     /// # Errors
@@ -114,7 +114,10 @@ pub fn released_server(version: &str) -> Result<PathBuf> {
 
 fn own_candidates() -> Vec<PathBuf> {
     let Ok(executable) = env::current_exe() else { return Vec::new() };
-    executable.ancestors().skip(1).take(2).map(|folder| folder.join("nats-rs")).collect()
+    // Cargo puts a program into `target/PROFILE`, and a test into `target/PROFILE/build/PACKAGE/HASH/out`.
+    let is_test = executable.parent().is_some_and(|folder| folder.ends_with("out"));
+    let levels_up = if is_test { 5 } else { 1 };
+    executable.ancestors().nth(levels_up).map(|folder| folder.join("nats-rs")).into_iter().collect()
 }
 
 fn reference_candidates() -> Vec<PathBuf> {

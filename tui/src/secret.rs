@@ -1,29 +1,13 @@
 //! Reading a secret from the terminal without showing it.
 
 use std::io::{self, Write};
+use std::mem::DropGuard;
 
 use crossterm::event::{Event, KeyCode, KeyEventKind, KeyModifiers, read};
 use crossterm::terminal::{disable_raw_mode, enable_raw_mode};
 
 /// Longer input is not taken.
 const SECRET_CHARS_MAX: usize = 1024;
-
-/// Raw mode for as long as it lives.
-struct RawMode;
-
-impl RawMode {
-    fn enter() -> io::Result<Self> {
-        enable_raw_mode()?;
-        Ok(Self)
-    }
-}
-
-impl Drop for RawMode {
-    fn drop(&mut self) {
-        // There is nobody left to tell.
-        disable_raw_mode().ok();
-    }
-}
 
 /// Asks on standard error and reads a line from the terminal without echo; `None` when it was cancelled with Ctrl-C,
 /// Ctrl-D or Esc.
@@ -34,7 +18,11 @@ pub fn read_secret(question: &str) -> io::Result<Option<String>> {
     let mut stderr = io::stderr();
     let answer = {
         // Echo is off before the question appears, so that a pasted secret is never shown.
-        let _raw = RawMode::enter()?;
+        enable_raw_mode()?;
+        let _raw = DropGuard::new((), |()| {
+            // There is nobody left to tell.
+            disable_raw_mode().ok();
+        });
         write!(stderr, "{question}")?;
         stderr.flush()?;
         read_line()?

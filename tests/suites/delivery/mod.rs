@@ -15,6 +15,7 @@ mod fleets;
 mod reloads;
 mod reply_routes;
 
+use std::mem::DropGuard;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -41,13 +42,7 @@ struct Over(AtomicBool);
 impl Over {
     /// Runs `act` while the other threads continue.
     fn after(&self, act: impl FnOnce()) {
-        struct End<'a>(&'a Over);
-        impl Drop for End<'_> {
-            fn drop(&mut self) {
-                self.0.0.store(true, Ordering::Relaxed);
-            }
-        }
-        let _end = End(self);
+        let _end = DropGuard::new(&self.0, |is_over| is_over.store(true, Ordering::Relaxed));
         act();
     }
 

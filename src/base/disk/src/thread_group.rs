@@ -3,6 +3,7 @@
 //! It is in this crate because no lower one starts threads.
 
 use std::cell::RefCell;
+use std::mem::DropGuard;
 use std::num::NonZeroUsize;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Condvar, LazyLock, Mutex, MutexGuard, PoisonError, Weak};
@@ -72,7 +73,11 @@ impl ThreadGroup {
     /// Runs `work` on the calling thread, which belongs to this group meanwhile.
     pub fn run<R>(self: &Arc<Self>, work: impl FnOnce() -> R) -> R {
         let is_member = Arc::ptr_eq(self, &Self::current());
-        let _previous = (!is_member).then(|| Previous(MEMBER.replace(Some(Member::new(self)))));
+        // The thread returns to its previous group, also after a panic.
+        let _previous = (!is_member).then(|| {
+            let previous = MEMBER.replace(Some(Member::new(self)));
+            DropGuard::new(previous, |previous| drop(MEMBER.replace(previous)))
+        });
         let log = self.log.as_ref().filter(|_| !is_member);
         let _subscriber = log.map(|(subscriber, _)| dispatcher::set_default(subscriber));
         let _span = log.map(|(_, span)| span.enter());
@@ -130,15 +135,6 @@ impl Member {
         waits.retain(|thread| thread.strong_count() > 0);
         waits.push(Arc::downgrade(&waits_since));
         Self { group: Arc::clone(group), waits_since }
-    }
-}
-
-/// Returns the thread to its previous group, also after a panic.
-struct Previous(Option<Member>);
-
-impl Drop for Previous {
-    fn drop(&mut self) {
-        drop(MEMBER.replace(self.0.take()));
     }
 }
 

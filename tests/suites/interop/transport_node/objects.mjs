@@ -22,7 +22,7 @@ async function content(objects, name) {
 const put = (objects, name, data) => objects.putBlob({ name }, typeof data === "string" ? bytes.encode(data) : data);
 
 function digest(data) {
-  return `SHA-256=${createHash("sha256").update(data).digest("base64").replaceAll("+", "-").replaceAll("/", "_")}`;
+  return `SHA-256=${createHash("sha256").update(data).digest().toBase64({ alphabet: "base64url" })}`;
 }
 
 export async function putting_and_getting_objects(server) {

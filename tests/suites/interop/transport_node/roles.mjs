@@ -2,15 +2,10 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { Kvm, Objm, nats, streams } from "./client.mjs";
+import { collect } from "./stored.mjs";
 
 const [url, credentials] = process.argv.slice(2);
 const OBJECT = new Uint8Array(3 << 20);
-
-async function all(items) {
-  const found = [];
-  for await (const item of await items) found.push(item);
-  return found;
-}
 
 const work = {
   async consume(js) {
@@ -29,7 +24,7 @@ const work = {
   },
   async manage(js) {
     const manager = await js.jetstreamManager();
-    assert((await all(manager.consumers.list("ORDERS"))).some((consumer) => consumer.name === "billing"));
+    assert((await collect(manager.consumers.list("ORDERS"))).some((consumer) => consumer.name === "billing"));
     await manager.consumers.pause("ORDERS", "billing", new Date("2100-01-01"));
     await manager.streams.deleteMessage("ORDERS", 1);
     await manager.streams.purge("ORDERS");
@@ -46,8 +41,8 @@ const work = {
     const bucket = await new Kvm(js).open("CONFIG");
     assert.equal((await bucket.get("a")).string(), "2");
     assert.equal((await bucket.get("a", { revision: 1 })).string(), "1");
-    assert.deepEqual(await all(bucket.keys()), ["a"]);
-    assert.equal((await all(bucket.history({ key: "a" }))).length, 2);
+    assert.deepEqual(await collect(bucket.keys()), ["a"]);
+    assert.equal((await collect(bucket.history({ key: "a" }))).length, 2);
     await bucket.status();
   },
   async "object-write"(js) {
@@ -64,8 +59,8 @@ const work = {
   },
   async list(js) {
     const manager = await js.jetstreamManager();
-    assert.equal((await all(manager.streams.list())).length, 2);
-    assert.equal((await all(manager.streams.names())).length, 2);
+    assert.equal((await collect(manager.streams.list())).length, 2);
+    assert.equal((await collect(manager.streams.names())).length, 2);
   },
 };
 

@@ -37,7 +37,5 @@ export async function standing(jsm, stream, consumer) {
 
 // All that an iterator gives.
 export async function collect(iterator) {
-  const got = [];
-  for await (const item of await iterator) got.push(item);
-  return got;
+  return Array.fromAsync(await iterator);
 }

@@ -154,7 +154,7 @@ impl SubjectTransform {
     pub fn apply(&self, subject: &str, random: RandomSource<'_>) -> String {
         let mut result = Vec::new();
         self.apply_into(subject, &mut result, random);
-        String::from_utf8(result).unwrap_or_else(|error| String::from_utf8_lossy(error.as_bytes()).into_owned())
+        String::from_utf8(result).unwrap_or_else(|error| error.into_utf8_lossy())
     }
 
     /// The transform that leads back. None where there is none, as when a wildcard of the source is not used; transforms
