@@ -10,11 +10,28 @@ pub struct Cluster {
     pub servers: Vec<Server>,
 }
 
-/// Starts three servers in one cluster, with one configuration and free ports for clients and for routes.
-pub fn run_cluster(config: &str) -> Cluster {
+/// The configuration files of three servers.
+#[derive(Debug)]
+pub struct Configs<'a>([&'a str; 3]);
+
+impl<'a> From<&'a str> for Configs<'a> {
+    fn from(config: &'a str) -> Self {
+        Self([config; 3])
+    }
+}
+
+impl<'a> From<[&'a str; 3]> for Configs<'a> {
+    fn from(configs: [&'a str; 3]) -> Self {
+        Self(configs)
+    }
+}
+
+/// Starts three servers in one cluster, with free ports for clients and for routes.
+pub fn run_cluster<'a>(configs: impl Into<Configs<'a>>) -> Cluster {
+    let Configs(configs) = configs.into();
     let routes = [(); 3].map(|()| format!("nats://127.0.0.1:{}", free_port()));
     let start = |(number, listen): (usize, &String)| {
-        let mut arguments = arguments_of(config, None);
+        let mut arguments = arguments_of(configs[number], None);
         // On all interfaces, nats-server advertises no address if the machine only has the loopback interface.
         arguments.extend(["--addr", "127.0.0.1"].map(str::to_owned));
         let name = format!("node{}", number + 1);

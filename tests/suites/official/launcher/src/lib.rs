@@ -7,5 +7,5 @@ mod cluster;
 mod port;
 mod server;
 
-pub use cluster::{Cluster, run_cluster};
+pub use cluster::{Cluster, Configs, run_cluster};
 pub use server::{Server, run_basic_server, run_server, run_server_with_port, set_lame_duck_mode};
