@@ -35,7 +35,7 @@ impl TestAuthority {
         let mut params = CertificateParams::new(Vec::new())?;
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         params.distinguished_name.push(DnType::CommonName, common_name);
-        let key = KeyPair::generate()?;
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?;
         let certificate_pem = params.self_signed(&key)?.pem();
         Ok(Self { issuer: Issuer::new(params, key), certificate_pem })
     }
@@ -50,7 +50,7 @@ impl TestAuthority {
     /// # Errors
     /// [`Error::Certificate`] when a name isn't valid.
     pub fn issue(&self, common_name: &str, alternative_names: &[&str]) -> Result<Certificate> {
-        let key = KeyPair::generate()?;
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?;
         let certificate = leaf_params(common_name, alternative_names)?.signed_by(&key, &self.issuer)?;
         Ok(Certificate { certificate_pem: certificate.pem(), key_pem: key.serialize_pem() })
     }
@@ -70,7 +70,7 @@ impl Certificate {
     /// # Errors
     /// [`Error::Certificate`] when a name isn't valid.
     pub fn self_signed(common_name: &str, alternative_names: &[&str]) -> Result<Self> {
-        let key = KeyPair::generate()?;
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?;
         let certificate = leaf_params(common_name, alternative_names)?.self_signed(&key)?;
         Ok(Self { certificate_pem: certificate.pem(), key_pem: key.serialize_pem() })
     }

@@ -13,8 +13,8 @@ SUDO = '[ "$1" = -n ] && shift && exec "$@"'
 
 def run(programs: dict[str, str], *stages: str, **variables: str) -> tuple[int, str]:
     """Runs a copy of the script outside git, for a user other than root. `programs` has the bodies of stand-ins."""
-    present = dict.fromkeys(["cargo", "cargo-deny", "cargo-nextest", "cc", "make", "python3"], "")
-    present |= {f"../tests/.venv/bin/{name}": "" for name in ("python", "pip", "node", "ruff", "shellcheck")}
+    present = dict.fromkeys(["cargo", "cargo-deny", "cargo-nextest", "cc", "make", "node", "python3"], "")
+    present |= {f"../tests/.venv/bin/{name}": "" for name in ("python", "pip", "ruff", "shellcheck")}
     present |= {"id": "echo 1000", "nproc": "echo 8", "apt-get": APT_GET, "sudo": "exit 1"}
     with tempfile.TemporaryDirectory() as directory:
         root = Path(directory)
@@ -62,8 +62,16 @@ def ci_fails_only_for_what_its_stages_need() -> None:
 def new_scripts_are_linted() -> None:
     status, output = run({"../packaging/build": "", "../packaging/new": ""}, "lint")
     assert status == 0 and "./packaging/new" in output and "./packaging/build" not in output
-    for linter in "ruff", "shellcheck", "node":
-        assert run({f"../tests/.venv/bin/{linter}": "exit 1", "../tests/new.mjs": ""}, "lint")[0] == 1
+    for linter in "ruff", "shellcheck":
+        assert run({f"../tests/.venv/bin/{linter}": "exit 1"}, "lint")[0] == 1
+    status, output = run({"node": '[ "$1" != --check ]', "../tests/new.mjs": ""}, "lint")
+    assert status == 1 and "+ node --check" in output
+
+
+def an_old_node_is_named_before_any_build() -> None:
+    status, output = run({"node": "exit 1"}, "clients")
+    assert status == 1 and "need Node.js 26" in output and "+ cargo " not in output
+    assert run({"node": "exit 1"}, "unit")[0] == 0
 
 
 def slots_follow_the_cores() -> None:
@@ -76,4 +84,5 @@ if __name__ == "__main__":
     without_python_only_the_unit_tests_run()
     ci_fails_only_for_what_its_stages_need()
     new_scripts_are_linted()
+    an_old_node_is_named_before_any_build()
     slots_follow_the_cores()

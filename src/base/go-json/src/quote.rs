@@ -2,6 +2,9 @@
 //!
 //! Source: Go standard library, `strconv.Quote`.
 
+use icu_properties::CodePointMapData;
+use icu_properties::props::{GeneralCategory, GeneralCategoryGroup};
+
 /// Returns a text in double quotes, with escapes for what cannot be printed.
 pub fn go_quote(text: &str) -> String {
     go_quote_bytes(text.as_bytes())
@@ -42,9 +45,10 @@ fn push_quoted(out: &mut String, letter: char) {
     }
 }
 
-/// Rust escapes the same classes of Unicode as Go, and also a combining mark if it is the first character of a text.
+/// Go prints letters, marks, numbers, punctuation and symbols.
 fn is_printable(letter: char) -> bool {
-    format!(" {letter}").escape_debug().count() == 2
+    let category = CodePointMapData::<GeneralCategory>::new().get(letter);
+    !GeneralCategoryGroup::Other.union(GeneralCategoryGroup::Separator).contains(category)
 }
 
 #[cfg(test)]

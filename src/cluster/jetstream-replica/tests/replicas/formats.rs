@@ -10,7 +10,7 @@ use jetstream_replica::{
     RepairResponse, ReplicaOutput, Step, StreamEntry,
 };
 use level::Level;
-use raft_group::{GroupId, HostEffect, HostInput, Lane, Liveness, PeerId};
+use raft_group::{GroupId, HostEffect, HostInput, Lane, PeerId};
 use store::{
     AckPolicy, ConsumerStoreConfig, Delivery, Filter, MemoryStore, NewMessage, Purge, Removal, StoreConfig,
     StoredMessage, SwitchChange,
@@ -185,15 +185,17 @@ fn the_bytes_of_every_note_between_replicas_stay() {
 #[test]
 fn the_bytes_with_which_a_follower_asks_for_the_end_of_the_log_stay() {
     let mut trio = Trio::new(config());
-    let (leader, now) = (trio.leader(), clock::Moment::default());
+    let leader = trio.leader();
     let follower = trio.servers[(leader + 1) % 3].log_trust.server();
-    let server = &mut trio.servers[leader];
-    let servers = Liveness::new(server.log_trust.server(), server.log_trust.incarnation(), now);
-    let replica = server.replica.as_mut().expect("it runs");
-    let last = replica.local_peer().and_then(|it| it.group()).expect("it leads").last_index();
-    replica.handle_host(HostInput::Control(follower, vec![0x80].into()), &servers, now);
-    let end = HostEffect::Control(follower, Lane::Log, [&[0x81][..], &last.to_le_bytes()].concat().into());
-    assert!(matches!(replica.poll_output(), Some(ReplicaOutput::Host(effect)) if effect == end));
+    let has_responded = trio.with(leader, |replica, servers, context| {
+        let last = replica.local_peer().and_then(|it| it.group()).expect("it leads").last_index();
+        replica.handle_host(HostInput::Control(follower, vec![0x80].into()), servers, context.now.mono);
+        let _ = replica.advance(servers, context);
+        let end = HostEffect::Control(follower, Lane::Log, [&[0x81][..], &last.to_le_bytes()].concat().into());
+        std::iter::from_fn(|| replica.poll_output())
+            .any(|it| matches!(it, ReplicaOutput::Host(effect) if effect == end))
+    });
+    assert_eq!(has_responded, Some(true));
 }
 
 #[test]

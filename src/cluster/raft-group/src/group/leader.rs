@@ -294,7 +294,7 @@ impl RaftLeader {
         if self.hand_over.is_some() {
             return Err(Refusal::Transferring);
         }
-        if !self.may_respond(driver, context) {
+        if !self.hears_quorum(driver, context) {
             return Err(Refusal::NoQuorum);
         }
         let heard = self.followers(driver, context).filter(|(it, _)| context.is_heard(it.server));

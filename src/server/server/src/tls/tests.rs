@@ -23,7 +23,7 @@ impl Workshop {
         let mut params = CertificateParams::default();
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         params.distinguished_name.push(DnType::CommonName, "Test Authority");
-        let key = KeyPair::generate().expect("a key");
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
         let certificate = params.self_signed(&key).expect("a certificate");
         std::fs::write(folder.path().join("ca.pem"), certificate.pem()).expect("written");
         Self { folder, root: certificate.der().clone(), issuer: Issuer::new(params, key) }
@@ -39,7 +39,7 @@ impl Workshop {
         params.distinguished_name = rcgen::DistinguishedName::new();
         params.distinguished_name.push(DnType::CommonName, stem);
         params.distinguished_name.push(DnType::OrganizationName, "Acme");
-        let key = KeyPair::generate().expect("a key");
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
         let certificate = params.signed_by(&key, &self.issuer).expect("a certificate");
         let pair = CertificatePair {
             cert_file: self.path(&format!("{stem}.pem")),
@@ -442,7 +442,7 @@ fn certificates_of_old_forms_are_taken_from_authorities_themselves() {
         let mut params = CertificateParams::default();
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         params.distinguished_name.push(DnType::CommonName, stem);
-        let key = KeyPair::generate().expect("a key");
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
         let made = issuer.map_or_else(|| params.self_signed(&key), |issuer| params.signed_by(&key, issuer));
         let pair = CertificatePair { cert_file: workshop.path(stem), key_file: workshop.path(&format!("{stem}-key")) };
         std::fs::write(&pair.cert_file, made.expect("a certificate").pem()).expect("written");

@@ -35,7 +35,7 @@ impl Authority {
         let mut params = CertificateParams::default();
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         params.distinguished_name.push(DnType::CommonName, "Test Authority");
-        let key = KeyPair::generate().expect("a key");
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
         let certificate = params.self_signed(&key).expect("a certificate").der().clone();
         Self { issuer: Issuer::new(params, key), certificate }
     }
@@ -48,7 +48,7 @@ impl Authority {
         let access = der::element(SEQUENCE, &[&access]);
         params.custom_extensions.push(CustomExtension::from_oid_content(&[1, 3, 6, 1, 5, 5, 7, 1, 1], access));
         change(&mut params);
-        let key = KeyPair::generate().expect("a key");
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
         (params.signed_by(&key, &self.issuer).expect("a certificate").der().clone(), key)
     }
 
@@ -470,7 +470,7 @@ fn a_peer_cannot_lead_the_check_around_a_revoked_authority() {
     let sign = |name: &str, key: &KeyPair, issuer: &Issuer<'_, &KeyPair>| {
         named(name).signed_by(key, issuer).expect("a certificate").der().clone()
     };
-    let key = KeyPair::generate().expect("a key");
+    let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
     let good = named("Good").signed_by(&key, &root.issuer).expect("a certificate").der().clone();
     let own = sign("Own", &key, &Issuer::new(named("Revoked"), &revoked_key));
     let imitation = sign("Revoked", &revoked_key, &Issuer::new(named("Good"), &key));
