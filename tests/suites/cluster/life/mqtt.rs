@@ -161,6 +161,28 @@ fn releases_that_are_repeated_on_another_server_reach_nats_subscribers_once() ->
 }
 
 #[test]
+fn a_first_release_is_not_published_if_another_server_has_stored_its_message() -> Outcome<()> {
+    let (cluster, ports) = start("");
+    let mut device = retry("the streams", || Device::connect(&ports[0], "meter"))?;
+    let mut subscriber = cluster.client(0)?;
+    let readings = subscriber.subscribe("reading")?;
+    subscriber.flush()?;
+    (0..3).for_each(|index| super::wait_readyz(&cluster, index));
+    device.send(PUBLISH_ONCE, &[&text("reading"), &[0, 1], b"21"])?;
+    device.expect(PUBREC)?;
+    // The server of the client's next connection stores this, if it handles the repeated PUBREL first.
+    retry("the other release", || {
+        let ack = cluster.client(0)?.request("$MQTT.msgs.reading", &[("Nats-Msg-Id", "q2-1")], b"21")?.json();
+        if ack["error"].is_null() { Ok(()) } else { Err(ack.to_string().into()) }
+    })?;
+    device.send(PUBREL, &[&[0, 1]])?;
+    device.expect(PUBCOMP)?;
+    device.publish(0, "reading", "end")?;
+    assert_eq!(String::from_utf8(subscriber.next(&readings)?.payload)?, "end");
+    Ok(())
+}
+
+#[test]
 fn a_client_id_is_taken_over_from_another_server_and_stream_replicas_counts() {
     let (cluster, ports) = start("stream_replicas: 2");
     let mut first = retry("a connection", || Device::connect(&ports[0], "same")).unwrap();
