@@ -37,8 +37,13 @@ fn an_import_that_is_refused_tells_what_was_stored() {
     std::fs::write(&file, [good.clone(), mortal, good].join("\n")).expect("written");
     let refused = js.run(&["stream", "import", "S", &file, "--yes"]);
     assert!(refused.stderr.contains("line 2: per-message TTL is disabled"), "{refused:?}");
-    assert!(refused.stderr.contains("2 messages were stored: all up to line 3"), "{refused:?}");
-    assert_eq!(stored(&js), 702);
+    // The last line is sent unless the refusal arrives first.
+    let hint = match stored(&js).as_u64() {
+        Some(701) => "1 message was stored: all up to line 1",
+        Some(702) => "2 messages were stored: all up to line 3",
+        other => panic!("the stream has {other:?} messages"),
+    };
+    assert!(refused.stderr.contains(hint), "{refused:?}");
 }
 
 #[test]
