@@ -67,6 +67,8 @@ pub(super) struct RaftLeader {
     /// The members in `absent` whose own server has confirmed it. The others are inferred from a request to join, which
     /// may be outdated.
     ended: Vec<PeerId>,
+    /// The members that have sent nothing since their server has restarted. It drops their messages until it has opened them.
+    unopened: Vec<PeerId>,
     lease: Lease,
     hand_over: Option<Transfer>,
     commit_due: Option<Moment>,
@@ -116,6 +118,7 @@ impl RaftLeader {
             joiners: Vec::new(),
             absent: Vec::new(),
             ended: Vec::new(),
+            unopened: Vec::new(),
             lease: Lease::default(),
             hand_over: None,
             commit_due: None,
@@ -255,6 +258,13 @@ impl RaftLeader {
     pub(super) fn handle_heard(&mut self, peer: PeerId) {
         self.absent.retain(|absent| *absent != peer);
         self.ended.retain(|ended| *ended != peer);
+        self.unopened.retain(|unopened| *unopened != peer);
+    }
+
+    pub(super) fn handle_restarted(&mut self, driver: &Driver, server: ServerId) {
+        self.unopened.retain(|peer| driver.server_of(*peer).is_some_and(|its| its != server));
+        let members = driver.membership.members.iter();
+        self.unopened.extend(members.filter(|member| member.server == server).map(|member| member.peer));
     }
 
     /// Takes the response of a server that it does not run `peer`.
@@ -411,7 +421,8 @@ impl RaftLeader {
         let member = driver.membership.member(transfer.successor);
         let mut allowance = allowance.unwrap_or_default();
         // The call can wait behind the entries of other groups. A resignation would start a second candidate.
-        if transfer.called_at.is_some() && !Bug::SuccessorNotAwaited.is_on() {
+        let may_get_call = transfer.called_at.is_some() && !self.unopened.contains(&transfer.successor);
+        if may_get_call && !Bug::SuccessorNotAwaited.is_on() {
             allowance += SUCCESSOR_WAIT.saturating_sub(HAND_OVER_MAX);
         }
         if !member.is_some_and(can_lead) || self.absent.contains(&transfer.successor) {

@@ -610,7 +610,12 @@ impl RaftGroup {
         match change {
             // The next review finds it.
             ServerChange::Offline(_) | ServerChange::Heard(_) => {}
-            ServerChange::Restarted(server) => self.handle_not_leading(server),
+            ServerChange::Restarted(server) => {
+                self.handle_not_leading(server);
+                if let Some(leader) = &mut self.leader {
+                    leader.handle_restarted(&self.driver, server);
+                }
+            }
             ServerChange::Connected(server) | ServerChange::Congested(server) if self.driver.is_leader() => {
                 let driver = &mut self.driver;
                 let mut is_member = false;

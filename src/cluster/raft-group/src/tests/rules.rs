@@ -156,6 +156,25 @@ fn a_leader_that_has_called_its_successor_does_not_continue_in_its_term() {
     });
 }
 
+#[test]
+fn a_leader_does_not_wait_long_for_a_successor_that_has_not_opened_its_replica() {
+    let mut world = idle_world(4);
+    let leader = world.leader().unwrap();
+    let next = (leader + 2) % 3;
+    let id = world.servers[next].id;
+    let term = world.servers[leader].group().unwrap().term();
+    world.links[leader][next].is_cut = true;
+    world.with(leader, |it, context| {
+        let group = it.group_mut().unwrap();
+        group.handle_server(crate::ServerChange::Restarted(id));
+        group.transfer_leadership(context, |it| it == id).unwrap();
+    });
+    world.drain(leader);
+    world.expect("a leader of a later term", 2000 * MS, |world| {
+        world.servers.iter().any(|it| it.is_serving() && it.group().unwrap().term() > term)
+    });
+}
+
 /// Lets each link lag by up to 1.4 s, and begins a transfer. Returns the successor.
 fn transfer_over_slow_links(world: &mut World) -> usize {
     let leader = world.leader().unwrap();
