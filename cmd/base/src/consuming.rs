@@ -4,6 +4,7 @@ use std::pin::pin;
 
 use client::JetStream;
 use jetstream_api::api_subjects::AckSubject;
+use rustix::fs::FileType;
 
 use crate::error::{CommandError, CommandErrorKind};
 use crate::lookup::Lookup;
@@ -13,10 +14,6 @@ use crate::shell;
 
 /// The printed messages that wait for their acknowledgement at most.
 const PRINTED_MAX: usize = 1024;
-/// The first messages, which are acknowledged one at a time. After them, a batch is a tenth of the messages before it.
-///
-/// A reader such as `head` discards the rest of what it has read from a pipe, and a work queue would lose those messages.
-const ALONE_COUNT: usize = 10;
 
 /// Returns the result of a pull. "No responders" means an unknown consumer only if JetStream responds and the stream has a leader.
 pub async fn pulled<T>(
@@ -49,13 +46,16 @@ pub struct Printed {
     jetstream: JetStream,
     body: &'static [u8],
     replies: Vec<String>,
-    acknowledged_count: usize,
+    replies_max: usize,
 }
 
 impl Printed {
     /// `body` is that of the acknowledgements, such as `+ACK`.
     pub fn new(jetstream: &JetStream, body: &'static [u8]) -> Self {
-        Self { jetstream: jetstream.clone(), body, replies: Vec::new(), acknowledged_count: 0 }
+        // A reader such as `head` discards the rest of what it has read from a pipe, and a work queue would lose those
+        // messages. So a program gets one message at a time, and can end while that one's confirmation is awaited.
+        let replies_max = if is_read_by_program() { 1 } else { PRINTED_MAX };
+        Self { jetstream: jetstream.clone(), body, replies: Vec::new(), replies_max }
     }
 
     /// Notes the reply subject of a message that was written to the output. One that is not from a consumer needs nothing.
@@ -66,7 +66,7 @@ impl Printed {
     /// Waits for the next message. If it has not arrived, the printed ones are flushed and acknowledged first: the consumer may
     /// be waiting for that.
     pub async fn before<T>(&mut self, next: impl Future<Output = T>, output: &mut Output) -> Result<T, CommandError> {
-        if self.replies.len() >= PRINTED_MAX.min(1 + self.acknowledged_count / ALONE_COUNT) {
+        if self.replies.len() >= self.replies_max {
             self.acknowledge(output).await?;
         }
         let mut next = pin!(next);
@@ -93,10 +93,15 @@ impl Printed {
             return Ok(());
         }
         output.flush()?;
-        self.acknowledged_count = self.acknowledged_count.saturating_add(replies.len());
         self.jetstream.acknowledge(&replies, self.body).await.map_err(|error| {
             let count = counted(replies.len() as u64, "printed message");
             CommandError::from(error).hint(format!("the last {count} may be delivered again"))
         })
     }
+}
+
+/// Whether standard output is a pipe or a socket. Some shells build their pipes from sockets.
+fn is_read_by_program() -> bool {
+    let Ok(status) = rustix::fs::fstat(std::io::stdout()) else { return true };
+    matches!(FileType::from_raw_mode(status.st_mode), FileType::Fifo | FileType::Socket)
 }

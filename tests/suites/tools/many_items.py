@@ -27,10 +27,10 @@ TEXTS = [f"text{number}" for number in range(1, 301)]
 LINES = "".join(f"{text}\n" for text in TEXTS)
 
 
-def withholding(scene: Scene, response: bytes, until: Callable[[], bool], nth: int = 2) -> Relay:
-    """Holds back the `nth` response with a text. A command that waits for each response never gets further."""
+def withholding(scene: Scene, response: bytes, until: Callable[[], bool]) -> Relay:
+    """Holds back the second response with a text. A command that waits for each response never gets further."""
     relay = scene.relay()
-    relay.after(lambda: wait_until("the command has sent more", until), received=response, nth=nth)
+    relay.after(lambda: wait_until("the command has sent more", until), received=response, nth=2)
     return relay
 
 
@@ -158,14 +158,16 @@ def only_printed_messages_are_acknowledged(scene: Scene) -> None:
     scene.publish("JOBS", *TEXTS)
     for name, line in [("N", "consumer next JOBS {}"), ("S", "consumer sub JOBS {}"), ("D", "sub JOBS --durable {}")]:
         scene.consumer("JOBS", name)
-        # Message 21 begins a batch of three.
         relay = withholding(
-            scene,
-            b" 0\r\n\r\n",
-            lambda name=name: consumer_info(scene, "JOBS", name)["ack_floor"]["stream_seq"] > 21,
-            21,
+            scene, b" 0\r\n\r\n", lambda name=name: consumer_info(scene, "JOBS", name)["ack_floor"]["stream_seq"] > 2
         )
-        assert scene.ok(f"{line.format(name)} --count 299 --raw", through=relay).stdout.split() == TEXTS[:299]
+        # A pipe would get one message at a time.
+        printed = scene.work / "printed"
+        all_but_one = f"{line.format(name)} --count 299 --raw"
+        with printed.open("w") as file, started(scene, all_but_one, file.fileno(), relay) as process:
+            assert process.wait(PATIENCE_SECONDS) == 0, line
+        relay.check()
+        assert printed.read_text().split() == TEXTS[:299]
         info = consumer_info(scene, "JOBS", name)
         assert (info["ack_floor"]["stream_seq"], info["num_pending"]) == (299, 1), line
 
@@ -182,18 +184,18 @@ def only_printed_messages_are_acknowledged(scene: Scene) -> None:
         assert info["num_ack_pending"] == info["delivered"]["stream_seq"] > 0, line
 
 
-def a_reader_of_one_line_costs_one_message(scene: Scene) -> None:
+def a_reader_that_ends_costs_no_further_message(scene: Scene) -> None:
     scene.stream("HEAD")
     scene.publish("HEAD", *TEXTS)
     for name, line in [("N", "consumer next HEAD {}"), ("S", "consumer sub HEAD {}"), ("D", "sub HEAD --durable {}")]:
         scene.consumer("HEAD", name)
         reading, writing = os.pipe()
         relay = scene.relay()
-        relay.after(lambda reading=reading: os.close(reading), received=b" 0\r\n\r\n")
+        relay.after(lambda reading=reading: os.close(reading), received=b" 0\r\n\r\n", nth=21)
         with started(scene, f"{line.format(name)} --count 299 --raw", writing, relay) as process:
             assert process.wait(PATIENCE_SECONDS) == 141, line
         os.close(writing)
-        assert consumer_info(scene, "HEAD", name)["ack_floor"]["stream_seq"] == 1, line
+        assert consumer_info(scene, "HEAD", name)["ack_floor"]["stream_seq"] == 21, line
 
 
 def no_request_is_open_while_the_output_blocks(scene: Scene) -> None:
@@ -265,7 +267,7 @@ def main() -> None:
         a_failure_names_each_message,
         a_pause_of_the_input_reports_a_failure,
         only_printed_messages_are_acknowledged,
-        a_reader_of_one_line_costs_one_message,
+        a_reader_that_ends_costs_no_further_message,
         no_request_is_open_while_the_output_blocks,
         printing_a_stream_leaves_room_for_its_worker,
         limited_users_are_served,
