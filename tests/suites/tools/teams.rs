@@ -143,6 +143,8 @@ fn exact_plans_and_confirms_a_reset_and_keeps_the_switches() {
     let paused = "streams: [{name: S, consumers: [{name: C, pause_until: 2099-01-01}]}]";
     apply(&js, "", paused).succeeds();
     js.run_with_input(&["diff", "-"], paused.as_bytes()).succeeds();
+    // The end of an earlier pause does not lift this one.
+    js.run_with_input(&["diff", "-"], paused.replace("2099", "2001").as_bytes()).succeeds();
 }
 
 #[test]

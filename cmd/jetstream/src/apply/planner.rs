@@ -182,6 +182,10 @@ impl<'a> Planner<'a> {
         let mut removals = None;
         if let Some(old) = &old {
             keep_own_notes(&old.metadata, &mut config.metadata);
+            // Exported files keep the end of an earlier pause. Applying that would lift the pause that an operator has set since.
+            if config.paused_until().is_some_and(|until| until <= clock::Clock::real().wall()) {
+                config.pause_until = old.pause_until;
+            }
             changed = Some(changes(&defaults.completed(old), &defaults.completed(&config))?);
             let filters = Some(config.filters());
             removals = describe_interest_removals(self.jetstream, stream, &consumer, old.filters(), filters).await;
