@@ -152,7 +152,7 @@ pub enum Error {
         needed: u64,
         level: u64,
     },
-    /// The server would store the metadata for order by key or dead letters, and not act on it.
+    /// The server would store the metadata for order by key, dead letters or NAK backoff, and not act on it.
     #[error("the server would ignore the consumer's {keys}, because it is nats-server or an older nats-rs")]
     SwitchIgnored {
         /// The metadata keys.

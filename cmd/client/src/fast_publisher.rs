@@ -44,7 +44,7 @@ impl JetStream {
     /// outstanding at the most.
     ///
     /// # Errors
-    /// [`Error::Unsupported`]; [`Error::Send`] when the connection is closed.
+    /// [`Error::Unsupported`]; [`Error::Subscribe`] when the prefix of inboxes is not valid.
     pub async fn fast_publisher(&self, flow: u16, unanswered_max: u16) -> Result<FastPublisher, Error> {
         self.require([FAST_BATCH]).await?;
         let inbox = self.connection().new_inbox();

@@ -37,7 +37,7 @@ impl SecondStream {
     /// Whether a trace shows a second stream for a subject that was not traced before.
     ///
     /// # Errors
-    /// [`Error::Send`] when the connection is closed.
+    /// As of [`crate::Connection::subscribe`] and [`crate::Connection::publish`].
     pub async fn stores(&mut self, jetstream: &JetStream, subject: &str) -> Result<bool, Error> {
         if self.is_blind || self.traced.len() >= SUBJECTS_MAX || !self.traced.insert(subject.to_owned()) {
             return Ok(false);
