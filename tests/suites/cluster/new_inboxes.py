@@ -41,7 +41,8 @@ def other_subscribers_do_not_pass_for_the_client(site: Installation) -> None:
     owner = site.client("C1", "owner")
     # The leafnode is connected to C2, so C1 learns of its interest through a route, and G1 through a gateway.
     # A request of `front`, which has no JetStream, can overtake its interest on the way through C2.
-    for server, holder in ("front", "C1"), ("extension", "C1"), ("extension", "G1"), ("C1", "extension"):
+    on_hub = [("front", "C1"), ("extension", "C1"), ("extension", "G1")]
+    for server, holder in on_hub + [(it, "extension") for it in ("C1", "front", "plain")]:
         name = f"{server}_{holder}"
         add_stream(owner, name, f"jobs.{name}", holder, allow_direct=True)
         succeed(owner, *consumer_request(name, "worker", durable_name="worker", ack_policy="none"))

@@ -191,7 +191,7 @@ impl Interest {
     }
 
     /// Whether `subject` is wanted through precisely `filter` by a destination and queue group that `is_meant`.
-    pub(crate) fn has_remote_entry(
+    pub fn has_remote_entry(
         &self,
         subject: &[u8],
         filter: &str,

@@ -77,9 +77,19 @@ impl Entrance {
 
 /// Returns the subject of the subscription on which the sender of a request awaits the response.
 ///
-/// It is empty if the sender has none on this server, such as a client of another one. Release 0.7.0 never names one.
+/// It is empty if this server knows none. Release 0.7.0 never names one.
 fn reply_filter(request: &InternalDelivery<'_>) -> String {
     let Some(sender) = request.from.filter(|_| !request.reply.is_empty()) else { return String::new() };
+    if sender.kind.peer_index().is_some() {
+        // The interest of another server precedes its request. Clients subscribe to an inbox in one of these two ways.
+        let reply = String::from_utf8_lossy(request.reply).into_owned();
+        let wildcard = reply.rsplit_once('.').map(|(inbox, _)| format!("{inbox}.*"));
+        let interest = &request.account.interest;
+        let mut filters = std::iter::once(reply).chain(wildcard);
+        return filters
+            .find(|filter| interest.has_remote_entry(request.reply, filter, |it, _| it.peer.connection.id == sender.id))
+            .unwrap_or_default();
+    }
     let mut matches = Matches::default();
     request.account.interest.matches(request.reply, &mut matches);
     let members = matches.queues.iter().flat_map(|group| &group.members);
