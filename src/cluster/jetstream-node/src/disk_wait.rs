@@ -4,8 +4,8 @@
 //! [decides](store::DiskRoom::awaits_rewrites) when the sum is too large. Messages then stay in the inboxes of all its streams in
 //! files, and of the leaders that replicate to it. A disk on which little is due causes no wait, so it rejects messages at once.
 //!
-//! A request such as a purge makes the stream take all messages before it. Acknowledgements and pull requests queue behind them, so a
-//! part of the inbox is taken after each [`WAIT_MAX`].
+//! A request such as a purge makes the stream take all messages before it. Acknowledgements and pull requests queue behind them, so
+//! each stream still has a [`Ration`]. A stream that stays within it does not wait for the flood of another one.
 
 use std::time::Duration;
 
@@ -18,11 +18,10 @@ use crate::standalone::{MAINTENANCE_DELAY, MAINTENANCE_PAUSE};
 /// The interval in which a stream that waits checks the disks again, and the shortest one in which it counts its blocks.
 const POLL: Duration = Duration::from_millis(20);
 
-const WAIT_MAX: Duration = Duration::from_millis(500);
+const RATION_PERIOD: Duration = Duration::from_millis(500);
 
-/// What is taken after [`WAIT_MAX`], and at least one message. A hundred flooded streams then take 6.5 MB/s, for which rewrites copy
-/// up to 46 MB/s.
-const OVERDUE_PART_BYTES: usize = 32 << 10;
+/// A larger message takes a whole ration. A hundred flooded streams take 6.5 MB/s, for which rewrites copy up to 46 MB/s.
+const RATION_BYTES: usize = 32 << 10;
 
 /// An inbox that has grown during a wait or a rewrite may have more than the reserve. So it is taken in parts of this size, until
 /// [`PARTS_PERIOD`] after the last wait.
@@ -44,31 +43,51 @@ struct State {
     next_count_at: Moment,
     /// When nothing was due last, or less than before.
     progress_at: Moment,
-    waits_since: Option<Moment>,
+    ration: Ration,
     takes_parts_until: Moment,
+}
+
+/// What a stream may still take while the disk awaits rewrites.
+#[derive(Debug, Default)]
+struct Ration {
+    bytes: usize,
+    renewal_at: Moment,
+}
+
+impl Ration {
+    /// Returns how many of `wanted_bytes` it grants; `None` if it is used up.
+    fn take(&mut self, wanted_bytes: usize, now: Moment) -> Option<usize> {
+        if now >= self.renewal_at {
+            *self = Self { bytes: RATION_BYTES, renewal_at: now + RATION_PERIOD };
+        }
+        if self.bytes == 0 {
+            return None;
+        }
+        let bytes = wanted_bytes.min(self.bytes);
+        self.bytes -= bytes;
+        Some(bytes)
+    }
 }
 
 impl DiskWait {
     /// Returns about how many bytes of publishes the stream takes in this round; `None` if they wait.
     #[inline]
-    pub(crate) fn admit(&mut self, awaits_rewrites: bool, host: &mut impl Host) -> Option<usize> {
+    pub(crate) fn admit(&mut self, inbox_bytes: usize, awaits_rewrites: bool, host: &mut impl Host) -> Option<usize> {
         if !awaits_rewrites && self.0.is_none() {
             return Some(usize::MAX);
         }
         let now = host.context().now;
         let state = self.0.get_or_insert_default();
         if !awaits_rewrites {
-            state.waits_since = None;
             let takes_part = now.mono < state.takes_parts_until || state.counted_bytes >= PART_BYTES as u64;
             return Some(if takes_part { PART_BYTES } else { usize::MAX });
         }
         state.takes_parts_until = now.mono + PARTS_PERIOD;
-        if now.mono.since(*state.waits_since.get_or_insert(now.mono)) >= WAIT_MAX {
-            state.waits_since = None;
-            return Some(OVERDUE_PART_BYTES);
+        let granted_bytes = state.ration.take(inbox_bytes, now.mono);
+        if granted_bytes.is_none() {
+            host.perform(Effect::WakeAt(now.wall + POLL));
         }
-        host.perform(Effect::WakeAt(now.wall + POLL));
-        None
+        granted_bytes
     }
 
     /// Lets the next [`Self::count`] look at the blocks, however recent the last one is.

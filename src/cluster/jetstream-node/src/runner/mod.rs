@@ -268,7 +268,7 @@ impl StreamRunner {
     /// Returns about how many bytes of messages the caller passes in this round, if some of them are to be stored. With `None`, they
     /// wait for the disk to free space, and the runner asks to be woken.
     #[inline]
-    pub fn admit_publishes(&mut self, host: &mut impl Host) -> Option<usize> {
+    pub fn admit_publishes(&mut self, inbox_bytes: usize, host: &mut impl Host) -> Option<usize> {
         if self.storage != StorageType::File {
             return Some(usize::MAX);
         }
@@ -279,7 +279,7 @@ impl StreamRunner {
             Role::Replicated(replicated) => replicated.awaits_rewrites(host),
             Role::Ended(_) => false,
         };
-        self.disk_wait.admit(awaits_rewrites, host)
+        self.disk_wait.admit(inbox_bytes, awaits_rewrites, host)
     }
 
     /// Takes a message of a client.

@@ -55,8 +55,9 @@ impl Run {
         self.servers.pass(Duration::from_secs(1));
     }
 
+    /// Returns what the stream takes of a flood.
     fn admit_publishes(&mut self, at: usize) -> Option<usize> {
-        self.servers.call(at, |runner, shell| runner.admit_publishes(shell))
+        self.servers.call(at, |runner, shell| runner.admit_publishes(8 << 20, shell))
     }
 
     fn block_bytes(&self, at: usize) -> usize {
@@ -244,6 +245,7 @@ fn publishers_wait_for_rewrites_but_not_for_long_and_are_then_taken_in_parts() {
 
         run.set_fill(leader, DiskFill::Short);
         run.servers.all[leader].room.awaits_rewrites = true;
+        assert!(run.admit_publishes(leader).is_some_and(|bytes| bytes <= 32 << 10));
         assert_eq!(run.admit_publishes(leader), None);
         run.servers.pass(TICK);
         assert_eq!(run.admit_publishes(leader), None);
@@ -259,6 +261,21 @@ fn publishers_wait_for_rewrites_but_not_for_long_and_are_then_taken_in_parts() {
 }
 
 #[test]
+fn a_quiet_publisher_never_waits_for_rewrites() {
+    for replicas in [1, 3] {
+        let mut run = bucket(replicas);
+        let leader = run.servers.leader().expect("the stream runs");
+        run.set_fill(leader, DiskFill::Short);
+        run.servers.all[leader].room.awaits_rewrites = true;
+        // That is 46 KB a second.
+        for _ in 0..20 {
+            assert_eq!(run.servers.call(leader, |runner, shell| runner.admit_publishes(8000, shell)), Some(8000));
+            run.servers.pass(TICK);
+        }
+    }
+}
+
+#[test]
 fn publishers_wait_for_the_rewrites_of_a_follower_unless_it_is_full_and_not_needed() {
     let mut run = bucket(3);
     let leader = run.servers.leader().expect("the stream runs");
@@ -267,6 +284,8 @@ fn publishers_wait_for_the_rewrites_of_a_follower_unless_it_is_full_and_not_need
     for (step, eligibility, waits) in [(1, short, true), (1, full, false), (2, full, true)] {
         let follower = (leader + step) % 3;
         run.servers.report(follower, eligibility);
+        // The first round may take a small part.
+        run.admit_publishes(leader);
         assert_eq!(run.admit_publishes(leader).is_none(), waits, "follower {step} is {eligibility:?}");
         assert!(run.admit_publishes(follower).is_some(), "a follower turns publishers away at once");
     }

@@ -227,6 +227,7 @@ impl<'a> Shell<'a> {
         taken.clear(self.owner.context.published.memory.kept_bytes());
         let has_messages = inbox.take_inputs(&mut taken);
         let has_payloads = inbox.has_payloads();
+        let inbox_bytes = inbox.len_bytes();
         drop(inbox);
         let mut is_fed = !taken.inputs.is_empty();
         for input in taken.inputs.drain(..) {
@@ -236,7 +237,7 @@ impl<'a> Shell<'a> {
         let admitted_bytes = if !is_accepting {
             None
         } else if may_await_disk && has_payloads && !self.owner.subjects.is_retired() {
-            runner.admit_publishes(self)
+            runner.admit_publishes(inbox_bytes, self)
         } else {
             // Requests need no space, and a stream that ends has no later round for its messages.
             Some(usize::MAX)
