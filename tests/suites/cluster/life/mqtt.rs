@@ -131,7 +131,7 @@ fn releases_that_are_repeated_on_another_server_reach_nats_subscribers_once() ->
     }
     (0..3).for_each(|index| super::wait_readyz(&cluster, index));
     let releases: Vec<u8> = (1..=WINDOW).flat_map(|id| [PUBREL, 2, 0, id]).collect();
-    let mut expected = Vec::new();
+    let (mut expected, mut received) = (Vec::new(), Vec::new());
     for round in 1..=ROUNDS {
         for id in 1..=WINDOW {
             let payload = format!("{round:02}-{id:02}");
@@ -140,6 +140,10 @@ fn releases_that_are_repeated_on_another_server_reach_nats_subscribers_once() ->
         }
         (0..WINDOW).try_for_each(|_| device.expect(PUBREC).map(drop))?;
         device.peer.send(&releases)?;
+        // The first server has published them, and is still storing and deleting them.
+        for _ in 0..WINDOW {
+            received.push(String::from_utf8(subscriber.next(&readings)?.payload)?);
+        }
         device = Device::connect(&ports[round % 3], "meter")?;
         device.peer.send(&releases)?;
         (0..WINDOW).try_for_each(|_| device.expect(PUBCOMP).map(drop))?;
@@ -151,8 +155,7 @@ fn releases_that_are_repeated_on_another_server_reach_nats_subscribers_once() ->
         client.flush()?;
         expected.push("end".to_owned());
     }
-    let mut received = Vec::new();
-    for _ in &expected {
+    while received.len() < expected.len() {
         received.push(String::from_utf8(subscriber.next(&readings)?.payload)?);
     }
     received.sort();
@@ -161,24 +164,35 @@ fn releases_that_are_repeated_on_another_server_reach_nats_subscribers_once() ->
 }
 
 #[test]
-fn a_first_release_is_not_published_if_another_server_has_stored_its_message() -> Outcome<()> {
-    let (cluster, ports) = start("");
-    let mut device = retry("the streams", || Device::connect(&ports[0], "meter"))?;
-    let mut subscriber = cluster.client(0)?;
+fn a_release_reaches_nats_subscribers_although_its_server_dies_before_it_is_stored() -> Outcome<()> {
+    let (mut cluster, ports) = start("");
+    retry("the streams", || Device::connect(&ports[0], "first"))?;
+    (0..3).for_each(|index| super::wait_readyz(&cluster, index));
+    let survivor = cluster.stream_leader("$MQTT_msgs")?;
+    let victim = cluster.other_than(survivor);
+    let mut subscriber = cluster.client(survivor)?;
     let readings = subscriber.subscribe("reading")?;
     subscriber.flush()?;
-    (0..3).for_each(|index| super::wait_readyz(&cluster, index));
+    retry("the subscription", || {
+        let routez = cluster.monitor(victim, "/routez?subs=true")?.to_string();
+        if routez.contains("reading") { Ok(()) } else { Err(routez.into()) }
+    })?;
+    let mut witness = cluster.client(victim)?;
+    let stored = witness.subscribe("$MQTT.msgs.reading")?;
+    witness.flush()?;
+    let mut device = Device::connect(&ports[victim], "meter")?;
     device.send(PUBLISH_ONCE, &[&text("reading"), &[0, 1], b"21"])?;
     device.expect(PUBREC)?;
-    // The server of the client's next connection stores this, if it handles the repeated PUBREL first.
-    retry("the other release", || {
-        let ack = cluster.client(0)?.request("$MQTT.msgs.reading", &[("Nats-Msg-Id", "q2-1")], b"21")?.json();
-        if ack["error"].is_null() { Ok(()) } else { Err(ack.to_string().into()) }
-    })?;
+    cluster.pause(survivor)?;
+    device.send(PUBREL, &[&[0, 1]])?;
+    witness.next(&stored)?;
+    cluster.kill(victim)?;
+    cluster.resume(survivor)?;
+    let mut device = retry("the session", || Device::connect(&ports[survivor], "meter"))?;
     device.send(PUBREL, &[&[0, 1]])?;
     device.expect(PUBCOMP)?;
     device.publish(0, "reading", "end")?;
-    assert_eq!(String::from_utf8(subscriber.next(&readings)?.payload)?, "end");
+    assert_eq!(String::from_utf8(subscriber.next(&readings)?.payload)?, "21");
     Ok(())
 }
 

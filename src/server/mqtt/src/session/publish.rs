@@ -326,10 +326,8 @@ impl Attached {
         };
         let line = self.publications.store(batch, &self.stored, &message, receipt, Some(released));
         let reply = self.reply_subject(batch, client, message.lines);
-        // A connection to another server may have resumed the session and released the message, before this one learns of it.
-        let may_be_taken_over = self.stored.requests.account.may_lose_requests;
-        if is_resumed || may_be_taken_over || !self.publications.resumed.is_empty() {
-            return self.publications.hold_live(LiveMessage::new(&message, &line, reply));
+        if is_resumed || !self.publications.resumed.is_empty() {
+            return self.publications.hold_live(LiveMessage::new(&message, &line, reply), is_resumed);
         }
         publish_live(batch, client, &message, &line, &reply, message.subject);
         client.publish_counters(batch);

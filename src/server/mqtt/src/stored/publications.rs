@@ -291,8 +291,8 @@ impl Publications {
     }
 
     /// Keeps the message of the last [`Self::store`] from live subscribers, as [`ResumedReleases`] describes.
-    pub(crate) fn hold_live(&mut self, message: LiveMessage) {
-        self.resumed.push(self.first + self.pending.len() as u64 - 1, message);
+    pub(crate) fn hold_live(&mut self, message: LiveMessage, is_resumed: bool) {
+        self.resumed.push(self.first + self.pending.len() as u64 - 1, message, is_resumed);
     }
 
     /// Takes the responses of importing accounts, and repeats or drops the copies without one.

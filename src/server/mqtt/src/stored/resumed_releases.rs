@@ -2,11 +2,10 @@
 //!
 //! A client that has missed its PUBCOMP repeats the PUBREL on its next connection. If that goes to another server, the first one may
 //! have published the message, and not deleted it yet. Both store it with the same message ID, so the acknowledgement shows which
-//! was first. A connection therefore publishes the message only when that acknowledgement reports no duplicate.
+//! was first. A connection therefore publishes a message of an earlier one only when that acknowledgement reports no duplicate.
 //!
-//! Both connections must follow this rule. A slow server can handle the first PUBREL after the other has handled the repeated one,
-//! and before it learns of the takeover. So every release waits if the streams may be on another server. On a single server, the
-//! next connection starts after the last has ended, and only the messages of earlier connections and those after them wait.
+//! The first connection publishes at once. If it also waited for the acknowledgement, its server could die after the message is
+//! stored, and no connection would publish it. The price is a second copy if that server stalls until the other has stored it.
 //!
 //! If the outcome is unknown, the message is published: live subscribers may then get it twice, but do not miss it.
 
@@ -75,8 +74,9 @@ impl ResumedReleases {
         self.waiting.is_empty()
     }
 
-    pub(super) fn push(&mut self, number: u64, message: LiveMessage) {
-        self.waiting.push_back((number, State::Storing, message));
+    /// Adds a message. One that is not `is_resumed` only keeps its place after the others.
+    pub(super) fn push(&mut self, number: u64, message: LiveMessage, is_resumed: bool) {
+        self.waiting.push_back((number, if is_resumed { State::Storing } else { State::Due }, message));
     }
 
     /// Notes that the requests without a response were sent again.
@@ -93,9 +93,9 @@ impl ResumedReleases {
         let state = &mut self.waiting[place].1;
         let is_published = match outcome {
             Outcome::Stored | Outcome::Unknown => true,
-            Outcome::Duplicate => *state == State::Repeated,
+            Outcome::Duplicate => *state != State::Storing,
             // The client repeats its PUBREL, which is not a duplicate then.
-            Outcome::Rejected => false,
+            Outcome::Rejected => *state == State::Due,
         };
         if is_published {
             *state = State::Due;
