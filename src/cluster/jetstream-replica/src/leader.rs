@@ -56,7 +56,6 @@ impl StreamLeader {
         let config = applied.config().clone();
         // Damage that the stream finds while it is opened is repaired before it delivers.
         applied.store_mut().set_allows_gaps(true);
-        let log_time = applied.time();
         let proposals = Proposals::new(start, applied.config_version(), context.now.wall);
         let fast_batches = OpenFastBatches::take(&mut applied.fast_batches);
         let store = Box::new(LeaderStore::starting_at(applied, start));
@@ -74,13 +73,7 @@ impl StreamLeader {
                 parts => parts?,
             };
             let name = parts.config.name.clone();
-            // A leader whose clock was ahead may have delivered in this server's future. The consumer starts at that time, and then
-            // moves its stored times as if the clock was set back. Only the delay of a `-NAK` leads beyond the time of the log.
-            let delivered_at = parts.store.state().pending.values().map(|pending| pending.delivered_at).max();
-            let wall = context.now.wall;
-            context.now.wall = delivered_at.map_or(wall, |time| time.min(log_time).max(wall));
             let added = stream.add_consumer(parts, context);
-            context.now.wall = wall;
             added.map_err(|error| LocalFault::Config { name, problem: error.description })?;
         }
         stream.continue_fast_batches(fast_batches, context);

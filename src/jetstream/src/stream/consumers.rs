@@ -232,7 +232,15 @@ impl Stream {
             self.handle_removed(context);
         }
         let lasts = self.consumers.take_lasts().and_then(|lasts| lasts.of(&parts.config, self.durable_seq));
+        // An earlier leader, or the server of a backup, may have delivered in this server's future. The consumer starts at that time,
+        // and then moves its stored times as if the clock was set back. Only the delay of a `-NAK` leads beyond the stream's time.
+        let wall = context.now.wall;
+        if let Some(delivered_at) = parts.store.state().pending.values().map(|pending| pending.delivered_at).max() {
+            let stream_time = self.store.log_time().max(self.store.state().last_time);
+            context.now.wall = delivered_at.min(stream_time).max(wall);
+        }
         let made = self.lend(context, |_, upstream, context| Consumer::new(parts, lasts, upstream, context));
+        context.now.wall = wall;
         let mut made = made?;
         if let Some(work) = &mut self.consumers.long_work {
             work.deleted.handle_created(&mut made, context.now.wall);

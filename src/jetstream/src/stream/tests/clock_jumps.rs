@@ -3,9 +3,11 @@
 use std::time::Duration;
 
 use clock::Now;
-use store::{MemoryStore, NewMessage};
+use jetstream_api::{AckPolicy, ConsumerConfig};
+use store::{ConsumerStore, Delivery, Durability, MemoryConsumerStore, MemoryStore, NewMessage};
 
 use super::Bench;
+use crate::consumer::{ConsumerParts, consumer_store_config};
 
 const SECOND: Duration = Duration::from_secs(1);
 const HOUR: Duration = Duration::from_secs(3600);
@@ -63,4 +65,29 @@ fn an_empty_stream_returns_from_the_future() {
     assert_eq!(bench.stream.store.seq_from_time(bench.now.wall + SECOND).unwrap(), 3);
     assert_eq!([pass(&mut bench, 4), pass(&mut bench, 2)], [1, 0]);
     assert_eq!(bench.stream.message_ids(), 0);
+}
+
+#[test]
+fn a_restored_consumer_delivers_again_after_the_usual_wait_if_the_clock_was_ahead() {
+    let mut bench = Bench::new(|_| {});
+    let ahead = bench.now.wall + HOUR;
+    bench.now.wall = ahead;
+    bench.publish("s.a", "", "job");
+    bench.now.wall = ahead - HOUR;
+    let config = ConsumerConfig {
+        name: "c".to_owned(),
+        ack_policy: AckPolicy::Explicit,
+        ack_wait: (SECOND * 5).into(),
+        max_deliver: -1,
+        max_ack_pending: -1,
+        max_waiting: 512,
+        ..ConsumerConfig::default()
+    };
+    let mut store = Box::new(MemoryConsumerStore::new(consumer_store_config(&config, Durability::Synced)));
+    store.update_delivered(Delivery { consumer_seq: 1, stream_seq: 1, count: 1, at: ahead }).unwrap();
+    let parts = ConsumerParts { created: bench.now.wall, config, store };
+    bench.context(|stream, context| stream.add_consumer(parts, context).unwrap());
+    assert_eq!(bench.take("c"), None);
+    pass(&mut bench, 6);
+    assert_eq!(bench.take("c").as_deref(), Some("job"));
 }
