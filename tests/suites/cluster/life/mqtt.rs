@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use support::{Cluster, Implementation, Peer, ReservedPort, retry};
+use support::{Cluster, ClusterLaunch, Implementation, Passage, Peer, ReservedPort, retry};
 
 const CONNACK: u8 = 0x20;
 const PUBACK: u8 = 0x40;
@@ -72,10 +72,13 @@ impl Device {
 }
 
 fn start(settings: &str) -> (Cluster, [ReservedPort; 3]) {
+    start_on(Cluster::launch(Implementation::NatsRs, 3), settings)
+}
+
+fn start_on(launch: ClusterLaunch, settings: &str) -> (Cluster, [ReservedPort; 3]) {
     let ports = [(); 3].map(|()| ReservedPort::new().unwrap());
     let block = |index: usize| format!("mqtt {{\nlisten: \"{}\"\n{settings}\n}}", ports[index].address());
-    let launch =
-        (0..3).fold(Cluster::launch(Implementation::NatsRs, 3), |launch, index| launch.config_of(index, block(index)));
+    let launch = (0..3).fold(launch, |launch, index| launch.config_of(index, block(index)));
     (launch.start().unwrap(), ports)
 }
 
@@ -164,8 +167,8 @@ fn releases_that_are_repeated_on_another_server_reach_nats_subscribers_once() ->
 }
 
 #[test]
-fn a_release_reaches_nats_subscribers_although_its_server_dies_before_it_is_stored() -> Outcome<()> {
-    let (mut cluster, ports) = start("");
+fn a_release_reaches_nats_subscribers_although_its_server_dies_before_the_acknowledgement() -> Outcome<()> {
+    let (mut cluster, ports) = start_on(Cluster::launch(Implementation::NatsRs, 3).behind_proxies(), "");
     retry("the streams", || Device::connect(&ports[0], "first"))?;
     (0..3).for_each(|index| super::wait_readyz(&cluster, index));
     let survivor = cluster.stream_leader("$MQTT_msgs")?;
@@ -177,17 +180,14 @@ fn a_release_reaches_nats_subscribers_although_its_server_dies_before_it_is_stor
         let routez = cluster.monitor(victim, "/routez?subs=true")?.to_string();
         if routez.contains("reading") { Ok(()) } else { Err(routez.into()) }
     })?;
-    let mut witness = cluster.client(victim)?;
-    let stored = witness.subscribe("$MQTT.msgs.reading")?;
-    witness.flush()?;
     let mut device = Device::connect(&ports[victim], "meter")?;
     device.send(PUBLISH_ONCE, &[&text("reading"), &[0, 1], b"21"])?;
     device.expect(PUBREC)?;
-    cluster.pause(survivor)?;
+    cluster.set_passage(survivor, victim, Passage::Held);
     device.send(PUBREL, &[&[0, 1]])?;
-    witness.next(&stored)?;
+    super::wait_held(&cluster, survivor, "$MQTT_msgs", 1);
     cluster.kill(victim)?;
-    cluster.resume(survivor)?;
+    cluster.heal();
     let mut device = retry("the session", || Device::connect(&ports[survivor], "meter"))?;
     device.send(PUBREL, &[&[0, 1]])?;
     device.expect(PUBCOMP)?;
