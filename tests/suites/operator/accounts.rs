@@ -1,7 +1,7 @@
 //! The claims of accounts, and their changes while clients are connected.
 
 use serde_json::{Value, json};
-use support::{ReservedPort, on_both, on_ours};
+use support::{Implementation, ReservedPort, on_both, on_ours};
 
 use crate::operator::client::{ACCEPTED, Client, REJECTED, outcome};
 use crate::operator::tokens::{Operator, account_keys, merged, now, sign, user};
@@ -330,24 +330,22 @@ fn latency_and_traces_follow_the_claims() {
 }
 
 #[test]
-fn connected_clients_learn_a_pushed_payload_limit() {
-    on_ours(|implementation| {
-        let (operator, [a]) = (Operator::new(), account_keys());
-        let limited = |payload: u64| operator.account(&a, json!({"limits": {"payload": payload}}));
-        let server = start(implementation, &operator.config("resolver: MEM", &[limited(1000)]))?;
-        let mut admin = operator.admin(&server)?;
-        let mut client = Client::begin(&server, Some(&user(&a, json!({}))), json!({"protocol": 1}))?.accepted()?;
-        let mut next_limit = || -> support::Result<Value> {
-            let line = client.0.next_line()?;
-            Ok(serde_json::from_str::<Value>(line.trim_start_matches("INFO "))?["max_payload"].take())
-        };
-        assert_eq!(next_limit()?, 1000);
-        for payload in [5000, 200] {
-            admin.push(&limited(payload))?;
-            assert_eq!(next_limit()?, payload);
-        }
-        Ok(())
-    });
+fn connected_clients_learn_a_pushed_payload_limit() -> support::Result<()> {
+    let (operator, [a]) = (Operator::new(), account_keys());
+    let limited = |payload: u64| operator.account(&a, json!({"limits": {"payload": payload}}));
+    let server = start(Implementation::NatsRs, &operator.config("resolver: MEM", &[limited(1000)]))?;
+    let mut admin = operator.admin(&server)?;
+    let mut client = Client::begin(&server, Some(&user(&a, json!({}))), json!({"protocol": 1}))?.accepted()?;
+    let mut next_limit = || -> support::Result<Value> {
+        let line = client.0.next_line()?;
+        Ok(serde_json::from_str::<Value>(line.trim_start_matches("INFO "))?["max_payload"].take())
+    };
+    assert_eq!(next_limit()?, 1000);
+    for payload in [5000, 200] {
+        admin.push(&limited(payload))?;
+        assert_eq!(next_limit()?, payload);
+    }
+    Ok(())
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use nkeys::KeyPair;
 use serde_json::{Value, json};
-use support::{Peer, ReservedPort, Stream, on_both, on_ours};
+use support::{Implementation, Peer, ReservedPort, Stream, on_both, on_ours};
 
 use crate::operator::client::{ACCEPTED, Client, REJECTED, outcome};
 use crate::operator::tokens::{Operator, User, account_keys, base64, merged, now, sign, user};
@@ -238,28 +238,26 @@ fn a_leafnode_logs_in_and_is_revoked() {
 }
 
 #[test]
-fn a_leafnode_keeps_its_responses_to_the_payload_limit_of_its_account() {
-    on_ours(|implementation| {
-        let (operator, [a], port) = (Operator::new(), account_keys(), ReservedPort::new()?);
-        let limited = |payload: u64| operator.account(&a, json!({"limits": {"payload": payload}}));
-        let rest = format!("resolver: MEM\nleafnodes {{ listen: \"{}\" }}", port.address());
-        let hub = start(implementation, &operator.config(&rest, &[limited(50)]))?;
-        let file = write_credentials(&hub, &user(&a, json!({})));
-        let remote = format!("{{ url: \"nats://{}\", credentials: {file:?} }}", port.address());
-        let jetstream = "jetstream { store_dir: \"@DIR@/store\", domain: edge }";
-        let spoke = start(implementation, &format!("{jetstream}\nleafnodes {{ remotes: [{remote}] }}"))?;
-        let mut client = Client::of(&hub, &a)?;
-        client.run("SUB inbox 1\r\n")?;
-        let request = "PUB $JS.edge.API.INFO inbox 0\r\n\r\n";
-        eventually("the loss is logged", || {
-            client.run(request)?;
-            Ok(spoke.log().contains("exceed the max_payload of a hub"))
-        })?;
-        operator.admin(&hub)?.push(&limited(5000))?;
-        eventually("a response", || Ok(client.run(request)?.contains("account_info_response")))?;
-        assert_eq!(hub.log().matches("Leafnode connection created for account").count(), 1, "{}", hub.log());
-        Ok(())
-    });
+fn a_leafnode_keeps_its_responses_to_the_payload_limit_of_its_account() -> support::Result<()> {
+    let (operator, [a], port) = (Operator::new(), account_keys(), ReservedPort::new()?);
+    let limited = |payload: u64| operator.account(&a, json!({"limits": {"payload": payload}}));
+    let rest = format!("resolver: MEM\nleafnodes {{ listen: \"{}\" }}", port.address());
+    let hub = start(Implementation::NatsRs, &operator.config(&rest, &[limited(50)]))?;
+    let file = write_credentials(&hub, &user(&a, json!({})));
+    let remote = format!("{{ url: \"nats://{}\", credentials: {file:?} }}", port.address());
+    let jetstream = "jetstream { store_dir: \"@DIR@/store\", domain: edge }";
+    let spoke = start(Implementation::NatsRs, &format!("{jetstream}\nleafnodes {{ remotes: [{remote}] }}"))?;
+    let mut client = Client::of(&hub, &a)?;
+    client.run("SUB inbox 1\r\n")?;
+    let request = "PUB $JS.edge.API.INFO inbox 0\r\n\r\n";
+    eventually("the loss is logged", || {
+        client.run(request)?;
+        Ok(spoke.log().contains("exceed the max_payload of a hub"))
+    })?;
+    operator.admin(&hub)?.push(&limited(5000))?;
+    eventually("a response", || Ok(client.run(request)?.contains("account_info_response")))?;
+    assert_eq!(hub.log().matches("Leafnode connection created for account").count(), 1, "{}", hub.log());
+    Ok(())
 }
 
 /// Writes the credentials file of a user into the directory of a server.

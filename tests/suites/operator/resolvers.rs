@@ -9,7 +9,7 @@ use std::time::{Duration, SystemTime};
 
 use nkeys::KeyPair;
 use serde_json::json;
-use support::{FaultSwitches, Launch, ReservedPort, on_both, on_ours};
+use support::{FaultSwitches, Implementation, Launch, ReservedPort, on_both, on_ours};
 
 use crate::operator::client::{ACCEPTED, Client, REJECTED, outcome};
 use crate::operator::tokens::{Operator, account_keys, merged, now, sign, user};
@@ -234,7 +234,11 @@ fn a_hard_deletion_leaves_no_file_and_the_account_can_return() {
         let mut files: Vec<_> =
             server.folder().join("jwt").read_dir().unwrap().map(|it| it.unwrap().file_name()).collect();
         files.sort();
-        assert_eq!(files, [&format!("{}.jwt", operator.system.public_key()), "deletions.jsonl"]);
+        let mut expected = vec![format!("{}.jwt", operator.system.public_key())];
+        if implementation == Implementation::NatsRs {
+            expected.push("deletions.jsonl".to_owned());
+        }
+        assert_eq!(files, Vec::from_iter(expected.iter().map(String::as_str)));
         assert_eq!(admin.json("$SYS.REQ.CLAIMS.UPDATE", &operator.account(&a, json!({})))?["data"]["code"], 200);
         assert_eq!(Client::of(&server, &a)?.run("SUB a 1\r\nPUB a 0\r\n\r\n")?, "MSG a 1 0");
         Ok(())

@@ -4,7 +4,7 @@ use std::fs;
 
 use rcgen::{KeyPair, PublicKeyData};
 use sha2::{Digest, Sha256};
-use support::{Certificate, Result, TestAuthority, on_ours};
+use support::{Certificate, Implementation, Result, TestAuthority, on_ours};
 use tempfile::TempDir;
 
 use crate::websocket::Running;
@@ -113,8 +113,11 @@ fn a_client_with_the_token_of_the_port_stays_after_a_reload() {
         let mut peer = stream(&server, None, "")?;
         assert_eq!(log_in(&mut peer, r#""auth_token":"web""#)?, ACCEPTED);
         assert!(server.reload(block, "authorization { token: new, timeout: 60 }")?);
-        let listed = "authorization { token: [other, web] }";
-        assert!(server.reload(listed, "authorization { token: new, timeout: 60 }")?);
+        // nats-server has no lists of tokens.
+        if implementation == Implementation::NatsRs {
+            let listed = "authorization { token: [other, web] }";
+            assert!(server.reload(listed, "authorization { token: new, timeout: 60 }")?);
+        }
         assert_eq!(accepted(&server, r#""auth_token":"web""#)?, [true, false]);
         flush(&mut peer)
     });

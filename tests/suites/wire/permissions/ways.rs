@@ -156,7 +156,7 @@ impl Deliverer {
             Way::Own | Way::Shared => {}
         }
         self.wait_for(sent.len())?;
-        self.ask("STREAM.DELETE.S", &Value::Null)?;
+        self.delete_stream("S")?;
         for sid in 0..watched.len() {
             self.watcher.send(format!("UNSUB {sid}\r\n"))?;
         }
@@ -185,7 +185,8 @@ impl Deliverer {
 
     pub fn delete_stream(&mut self, name: &str) -> support::Result<()> {
         self.ask(&format!("STREAM.DELETE.{name}"), &Value::Null)?;
-        Ok(())
+        // The response can arrive before the request has reached its other subscribers.
+        self.asker.expect_nothing()
     }
 
     /// Stores a message and gets it; returns what follows the stream in the subject of its acknowledgement.
