@@ -15,10 +15,10 @@
 //!
 //! Observed: nats-server 2.15.1.
 
-use account::{PeerRules, PermissionError};
+use account::{PeerRules, PermissionError, PermissionsConfig};
 use options::RemoteLeafOptions;
-use protocol::PeerInfo;
-use server_core::{InterestKey, LogLine};
+use protocol::{PeerConnect, PeerInfo};
+use server_core::{Batch, InterestKey, LogLine};
 use subject::subject::is_literal;
 
 use crate::exchange::Exchange;
@@ -27,6 +27,19 @@ use crate::wire::Wire;
 
 /// A hub with JetStream subscribes to this in every account. A nats-server announces that, even where it does not cross.
 const JETSTREAM_API: &str = "$JS.API.>";
+
+/// Makes an accepted nats-server apply its denied imports as it does with a hub of its own kind. It must precede all other interest.
+///
+/// The subscription is withdrawn at once, because the leafnode must not send requests that this hub would reject.
+pub(super) fn announce_jetstream(wire: &Wire, batch: &mut Batch, connect: &PeerConnect, user: &PermissionsConfig) {
+    // With the mark, it is a nats-rs, which goes by the INFO of its hub.
+    if !wire.settings.options.jetstream.is_enabled || connect.is_hub || connect.tried_mark {
+        return;
+    }
+    if !connect.deny_pub.is_empty() || user.subscribe.as_ref().is_some_and(|permission| !permission.deny.is_empty()) {
+        wire.send(batch, format!("LS+ {JETSTREAM_API}\r\nLS- {JETSTREAM_API}\r\n").as_bytes());
+    }
+}
 
 #[derive(Debug, Default)]
 pub(super) struct DeniedImports {

@@ -392,6 +392,7 @@ impl Leafnode {
         wire.send(batch, &response.line());
         // After the response, from which the leafnode learns that an earlier login of its remote no longer counts.
         self.check_name_of_leafnode(wire, connect, &account)?;
+        denied_imports::announce_jetstream(wire, batch, connect, permissions);
         let replaced_at = (replaced != Replaced::Nothing).then_some(batch.now.mono);
         wire.peering.change(|topology| topology.add_leafnode(connection.id, key, replaced_at));
         self.establish(
