@@ -242,7 +242,8 @@ def limits_that_were_set_by_hand_are_reset(account: Account) -> None:
     before = account.state()
     text = account.tool("export-config", "--brief")
     edited = set()
-    for name in account.rng.sample(sorted(before), 16):
+    # Nothing of a sealed stream is reset.
+    for name in account.rng.sample(sorted(name for name in before if not before[name].get("sealed")), 16):
         setting = account.rng.choice(["max_deliver", "max_ack_pending"] if "." in name else ["max_msgs", "max_bytes"])
         config = account.api(f"{'CONSUMER' if '.' in name else 'STREAM'}.INFO.{name}")["config"]
         if "error" not in account.put(name, config | {setting: 4}, "UPDATE"):
