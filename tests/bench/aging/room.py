@@ -537,7 +537,9 @@ def catch_up_on_slow_disks(rig: Rig, missed_mib: int) -> str:
     def are_current() -> bool:
         return all(it["current"] for it in api(publisher, "STREAM.INFO.S")["cluster"]["replicas"])
 
-    wait_until("the follower has the blocks", lambda: publish_and_count() > missed_mib // 8)
+    # With this budget, it fetches one block at a time, and each takes several syncs.
+    for count in range(1, missed_mib // 8 + 1):
+        wait_until(f"the follower has more than {count} blocks", lambda count=count: publish_and_count() > count)
     wait_until("it has caught up", lambda: publish_and_count() and are_current())
     switch.unlink()
     assert_stored(rig, publisher, "S", 1 + missed_mib * 16 + len(sent))
