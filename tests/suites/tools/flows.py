@@ -204,6 +204,27 @@ def an_account_learns_nothing_of_another() -> None:
         assert "other_accounts" not in scene.json(f"trace jobs {login(server, 'hidden')}")
 
 
+def the_next_account_of_a_name_learns_nothing_of_the_former() -> None:
+    def accounts(*names: str) -> str:
+        blocks = ", ".join(f"{name} {{ users: [{{ user: {name}, password: {name} }}] }}" for name in names)
+        return f"accounts {{ {blocks} }}"
+
+    def read(user: str) -> list[bool]:
+        outputs = [scene.ok(f"{line} -o json {login(server, user)}").stdout for line in ("flows", "events --since 1h")]
+        return ["former-app" in output for output in outputs]
+
+    with Scene() as scene:
+        server = start(scene, "own", accounts("stays", "leaves"))
+        for user in "stays", "leaves":
+            client = connect(server, user, "former-app")
+            client.publish("plans")
+            client.transport.sendall(b"NONSENSE\r\n")
+            wait_until("the flow and the event are there", lambda user=user: all(read(user)))
+        server.reload(config=accounts("stays"))
+        server.reload(config=accounts("stays", "leaves"))
+        assert (read("stays"), read("leaves")) == ([True, True], [False, False])
+
+
 def a_cluster_counts_each_message_once_and_names_the_worker_that_terminates() -> None:
     with Scene(server_count=3) as scene:
         scene.stream("JOBS", subjects=["jobs.*"], retention="workqueue")
@@ -350,6 +371,7 @@ if __name__ == "__main__":
     run(
         each_message_has_its_publisher_and_outcome,
         an_account_learns_nothing_of_another,
+        the_next_account_of_a_name_learns_nothing_of_the_former,
         a_cluster_counts_each_message_once_and_names_the_worker_that_terminates,
         a_leafnode_is_one_publisher_unless_it_responds,
         no_subjects_make_the_request_for_receivers_too_large,

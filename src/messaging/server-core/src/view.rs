@@ -254,6 +254,17 @@ impl Published {
         self.generation.fetch_add(1, Ordering::Release);
     }
 
+    /// Forgets the events and flows under the names that `next` adds. An earlier account of such a name may have been another tenant's.
+    ///
+    /// The removal of an account would be too early, because its connections report their counts when they have closed.
+    pub fn forget_former_accounts(&self, next: &ServerView) {
+        let view = self.view();
+        for name in next.accounts.keys().filter(|name| !view.accounts.contains_key(name.as_str())) {
+            self.symptoms.forget_rows_of(name.as_str());
+            self.flows.forget_account(name.as_str());
+        }
+    }
+
     /// The current state.
     pub fn view(&self) -> Arc<ServerView> {
         self.view.load_full()

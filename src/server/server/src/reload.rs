@@ -116,6 +116,7 @@ impl Hub {
         install_services(&view);
         self.shared.events.configure(&view, &self.options);
         self.shared.logins.issuers.configure(&self.options, &self.shared.clock);
+        self.shared.published.forget_former_accounts(&view);
         self.shared.published.publish(view);
         self.operator.reloads.send_replace(Arc::clone(&self.options));
         self.jetstream.reload(&self.jetstream_options(), &self.shared.published, &self.shared.clock);

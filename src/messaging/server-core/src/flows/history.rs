@@ -76,6 +76,12 @@ impl Flows {
         accounts.entry(account.into()).or_insert_with(|| Mutex::new(new())).get_mut().add(publisher, rows, &time);
     }
 
+    pub(crate) fn forget_account(&self, account: &str) {
+        let Some(flows) = self.accounts.write().remove(account) else { return };
+        let meter = flows.into_inner().meter;
+        meter.release(meter.own());
+    }
+
     /// Forgets what is older than a day, and makes room for new publishers and for other accounts.
     pub fn sweep(&self, now: Moment) {
         for flows in self.accounts.read().values() {

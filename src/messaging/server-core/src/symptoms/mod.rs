@@ -142,6 +142,10 @@ impl Symptoms {
         report
     }
 
+    pub(crate) fn forget_rows_of(&self, account: &str) {
+        self.rows.forget_account(account);
+    }
+
     /// Forgets the rows that are too old, or above the share of their account.
     pub fn sweep_rows(&self, now: Moment) {
         self.rows.sweep(now);

@@ -141,6 +141,14 @@ impl Rows {
         act(self.accounts.write().entry(account.into()).or_insert_with(new).get_mut());
     }
 
+    pub(super) fn forget_account(&self, account: &str) {
+        let Some(rows) = self.accounts.write().remove(account) else { return };
+        let AccountRows { change_meter, counted_meter, .. } = rows.into_inner();
+        for meter in [change_meter, counted_meter] {
+            meter.release(meter.own());
+        }
+    }
+
     /// Forgets what is older than a day, and what an account has above its share since others have taken theirs.
     pub(super) fn sweep(&self, now: Moment) {
         for rows in self.accounts.read().values() {
