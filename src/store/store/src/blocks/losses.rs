@@ -21,6 +21,8 @@ struct Known {
     lost: Lost,
     /// The lost messages that may have been deleted before.
     doubtful: Runs,
+    /// Those that earlier runs have lost.
+    earlier: Runs,
     /// Those that the [`LostRecord`] has been given.
     recorded: Runs,
     /// Whether that record has messages that a repair could revive.
@@ -47,6 +49,17 @@ impl Losses {
         known.lost.earlier_msgs = earlier.count();
         known.lost.is_upper_bound |= !record.doubtful.is_empty();
         known.recorded = known.recorded.union(&earlier);
+        known.earlier = earlier;
+    }
+
+    /// Ends the report of the messages that earlier runs have lost.
+    pub(super) fn forget_earlier(&mut self) {
+        let Some(known) = &mut self.0 else { return };
+        let earlier = std::mem::take(&mut known.earlier);
+        let all: Runs = std::mem::take(&mut known.lost.seqs).ranges().collect();
+        all.except(&earlier).add_to(&mut known.lost.seqs);
+        known.lost.earlier_msgs = 0;
+        known.recorded = known.recorded.except(&earlier);
     }
 
     pub(super) fn uncopied(&self, number: u64) -> Option<&Note> {

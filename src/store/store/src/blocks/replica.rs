@@ -31,6 +31,8 @@ impl<B: Backing> ReplicaStore for BlockStore<B> {
         }
         self.config.durability = Durability::Written;
         self.removed_ids = None;
+        // Replicas take their losses for damage in their blocks, and no purge or limit ends that report.
+        self.lost.forget_earlier();
         let has_damaged_blocks = self.catalog.blocks().iter().any(|block| block.is_damaged);
         self.snapshots.insert(Box::default()).repair.set_has_damaged_blocks(has_damaged_blocks);
         Ok(())

@@ -114,6 +114,25 @@ fn a_recorded_loss_of_any_length_is_reported_again_without_the_messages_that_exi
 }
 
 #[test]
+fn a_replica_takes_over_only_the_losses_since_the_start() {
+    let disk = SimDisk::new(1);
+    let mut store = open(&disk);
+    append(&mut store, 1..=24);
+    store.remove(2, Removal::Tombstone).expect("the disk works");
+    store.stop().expect("the disk works");
+    let mut record = LostRecord::default();
+    record.sequences = Runs::of(2, 2);
+    disk.insert(&Path::new(MARK).with_file_name(store_scan::paths::LOST), record.encode("MARKED").as_bytes());
+    disk.insert(&block(2), b"");
+    let mut again = open(&disk);
+    let found = live(&mut again);
+    let missing = Vec::from_iter((1..=24).filter(|seq| !found.contains(seq)));
+    assert!(missing.len() > 1 && again.lost().seqs.iter().eq(missing.iter().copied()), "{:?}", again.lost());
+    crate::ReplicaStore::begin_applying(&mut again).expect("the disk works");
+    assert_eq!((Vec::from_iter(again.lost().seqs.iter()), again.lost().earlier_msgs), (missing[1..].to_vec(), 0));
+}
+
+#[test]
 fn an_empty_block_of_a_killed_process_keeps_later_messages_in_a_power_failure() {
     let disk = SimDisk::new(1);
     drop(open(&disk));
