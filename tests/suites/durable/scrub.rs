@@ -123,6 +123,28 @@ fn a_bit_that_flips_under_a_running_server_is_found() {
 }
 
 #[test]
+fn a_large_loss_is_counted_whole_but_not_listed() {
+    let mut server = start(&["--scrub_interval", "1ms", "--scrub_cpu", "100"]);
+    let mut client = Client::connect(&server);
+    client.api("STREAM.CREATE.S", &json!({ "name": "S", "subjects": ["s.>"] }));
+    client.publish_until("s.a", 0, 25_000);
+    server.stop().expect("it stops");
+    let block = server.folder().join("js/jetstream/$G/streams/S/msgs/1.blk");
+    let mut bytes = std::fs::read(&block).expect("it is there");
+    let quarter = bytes.len() / 4;
+    bytes[quarter..3 * quarter].fill(0xff);
+    std::fs::write(&block, bytes).expect("the disk works");
+    server.restart().expect("it starts");
+    wait_for(&server, "natsrs_lost_messages");
+    let state = Client::connect(&server).api("STREAM.INFO.S", &json!({}))["state"].clone();
+    let [last_seq, messages] = ["last_seq", "messages"].map(|name| state[name].as_u64().expect("a number"));
+    let missing = last_seq - messages;
+    assert_eq!(state["lost"]["msgs"].as_array().map(Vec::len), Some(10_000));
+    assert_eq!(state["lost"]["omitted"], missing - 10_000);
+    assert_eq!(metric(&server, "natsrs_lost_messages"), missing as f64);
+}
+
+#[test]
 fn a_block_that_is_whole_in_memory_is_put_back() {
     let server = start(&["--scrub_interval", "1ms", "--scrub_cpu", "100"]);
     fill(&server);

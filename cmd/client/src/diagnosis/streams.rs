@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use jetstream_api::{DiscardPolicy, StreamSourceInfo};
+use jetstream_api::{DiscardPolicy, LostStreamData, StreamSourceInfo};
 
 use super::backlog::without_consumer;
 use super::{Finding, Observation, Problem, Severity};
@@ -24,7 +24,7 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
         let mut add = |finding: Finding| {
             found.push(finding.of_stream(stream).run(now.stream_info(stream)).in_domain(now, now.domain_of(stream)));
         };
-        let lost = state.lost.as_ref().map_or(0, |lost| lost.msgs.len() as u64);
+        let lost = state.lost.as_ref().map_or(0, LostStreamData::count);
         if lost > 0 {
             let summary = format!("stream {} lost {} to disk damage", stream.title(), counted(lost, "message"));
             add(Finding::new(Severity::Warning, Problem::LOST_MESSAGES, summary));

@@ -177,6 +177,7 @@ fn each_fault_gives_one_finding() {
         (("b", "$/state", json!({"messages": 9})), Rule::Diverged, "on b"),
         (("abc", "$/cluster", json!({"leader": ""})), Rule::NoLeader, "A > S has no leader"),
         (("a", "$/state", json!({"lost": {"msgs": [4]}})), Rule::LostMessages, "1 message"),
+        (("a", "$/state", json!({"lost": {"msgs": [4], "omitted": 6}})), Rule::LostMessages, "7 messages"),
         (("a", "$/state", json!({"lost": {"faults": ["cannot read"]}})), Rule::LostMessages, "S cannot read"),
         (("a", "$/state", json!({"last_ts": "2027-01-01T00:00:00Z"})), Rule::Clock, "in the future"),
         (("a", "$/config", json!({"discard": "new", "max_msgs": 10})), Rule::Limit, "100% full"),

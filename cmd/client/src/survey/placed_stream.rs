@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use jetstream_api::ClusterInfo;
+use jetstream_api::{ClusterInfo, LostStreamData};
 use monitor_api::{OrderedJson, StreamAssignment, StreamDetail};
 use serde::Serialize;
 
@@ -156,7 +156,7 @@ impl ReplicaContent {
 
 fn count_lost(state: &OrderedJson) -> u64 {
     let lost = serde_json::to_value(state.get("lost")).unwrap_or_default();
-    lost["msgs"].as_array().map_or(0, Vec::len) as u64
+    serde_json::from_value::<LostStreamData>(lost).map_or(0, |lost| lost.count())
 }
 
 pub(crate) fn number(object: &OrderedJson, name: &str) -> u64 {

@@ -104,6 +104,7 @@ fn problems(info: &StreamInfo) -> Vec<String> {
         problems.push(match lost.msgs[..] {
             [] => format!("{} bytes are damaged", lost.bytes),
             [seq] => format!("the message {seq} is lost"),
+            [first, ..] if lost.omitted > 0 => format!("{} messages from sequence {first} on are lost", lost.count()),
             [first, .., last] => format!("{} messages from sequence {first} to {last} are lost", lost.msgs.len()),
         });
     }

@@ -225,10 +225,8 @@ pub(super) fn state_block(state: &StreamState) -> Block {
         .row("Deleted", quantity::count(state.num_deleted))
         .row("Consumers", quantity::count(state.consumer_count));
     if let Some(lost) = &state.lost {
-        fields = fields.row(
-            "Lost",
-            format!("{}, {}", quantity::counted(lost.msgs.len() as u64, "message"), quantity::bytes(lost.bytes)),
-        );
+        fields = fields
+            .row("Lost", format!("{}, {}", quantity::counted(lost.count(), "message"), quantity::bytes(lost.bytes)));
         for fault in &lost.faults {
             fields = fields.row("Disk Fault", format!("The stream {fault}"));
         }

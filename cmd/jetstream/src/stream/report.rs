@@ -12,7 +12,7 @@ use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::local_file;
 use cmd_base::output::{Block, Columns};
-use jetstream_api::{ClusterInfo, StreamInfo};
+use jetstream_api::{ClusterInfo, LostStreamData, StreamInfo};
 
 use super::info::{upstream_columns, upstreams};
 use super::is_internal;
@@ -137,7 +137,7 @@ fn columns(streams: &[Row<StreamInfo>]) -> Columns<'_, Row<StreamInfo>, Order> {
         .sorts_as(Order::Messages)
         .bytes("Bytes", |info| info.state.bytes)
         .sorts_as(Order::Bytes)
-        .count("Lost", |info| info.state.lost.as_ref().map_or(0, |lost| lost.msgs.len() as u64))
+        .count("Lost", |info| info.state.lost.as_ref().map_or(0, LostStreamData::count))
         .count("Deleted", |info| info.state.num_deleted)
         .minor()
         .text("API Level", |info| level(&info.config.metadata))

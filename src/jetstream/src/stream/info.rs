@@ -57,7 +57,10 @@ pub fn store_state(store: &dyn StreamStore, wants_deleted: bool) -> StreamState 
         subjects: BTreeMap::new(),
         num_deleted: state.deleted,
         deleted,
-        lost: has_lost.then(|| LostStreamData { msgs: lost.seqs.iter().collect(), bytes: lost.bytes, faults }),
+        lost: has_lost.then(|| {
+            let msgs = Vec::from_iter(lost.seqs.iter().take(LostStreamData::LISTED_MAX));
+            LostStreamData { omitted: lost.seqs.len() - msgs.len() as u64, msgs, bytes: lost.bytes, faults }
+        }),
         consumer_count: 0,
     }
 }

@@ -49,13 +49,26 @@ pub struct StreamState {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct LostStreamData {
-    /// Their sequences; `null` if there are none.
+    /// Their first [`Self::LISTED_MAX`] sequences; `null` if there are none.
     #[serde(serialize_with = "null_if_empty")]
     pub msgs: Vec<u64>,
+    /// The number of the others. Not in nats-server.
+    #[serde(skip_serializing_if = "is_empty")]
+    pub omitted: u64,
     pub bytes: u64,
     /// What else the disk has caused, each as the end of a sentence that begins with the stream. Not in nats-server.
     #[serde(skip_serializing_if = "is_empty")]
     pub faults: Vec<String>,
+}
+
+impl LostStreamData {
+    /// Each info of the stream has the list, and must stay far below the default `max_payload`.
+    pub const LISTED_MAX: usize = 10_000;
+
+    /// Returns the number of lost messages.
+    pub fn count(&self) -> u64 {
+        self.omitted.saturating_add(self.msgs.len() as u64)
+    }
 }
 
 /// Writes an empty list as Go writes one that was never filled.

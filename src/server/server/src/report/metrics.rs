@@ -158,8 +158,8 @@ fn add_losses(metrics: &mut Exposition, labels: &[(&str, &str)], counts: &ScrubC
             Some(OrderedJson::Array(items)) => items.len() as f64,
             _ => 0.0,
         };
-        let found =
-            [count("msgs"), lost.get("bytes").and_then(OrderedJson::as_f64).unwrap_or_default(), count("faults")];
+        let number = |name| lost.get(name).and_then(OrderedJson::as_f64).unwrap_or_default();
+        let found = [count("msgs") + number("omitted"), number("bytes"), count("faults")];
         let mut labels = labels.to_vec();
         labels.extend([("account", account.name.as_str()), ("stream_name", stream.name.as_str())]);
         for ((kind, help), (value, sum)) in kinds.iter().zip(found.iter().zip(&mut sums)) {
