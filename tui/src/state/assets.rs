@@ -7,7 +7,7 @@ use client::diagnosis::Cause;
 use client::health::{full_percent, is_at_ack_limit};
 use client::switches;
 use clock::Moment;
-use jetstream_api::{ConsumerInfo, StorageType, StreamConfig, StreamState};
+use jetstream_api::{ConsumerInfo, LostStreamData, StorageType, StreamConfig, StreamState};
 
 use super::list::Keyed;
 use super::trends::Trends;
@@ -118,7 +118,7 @@ impl Stream {
 
     /// Messages that the store could not read any more.
     pub fn lost(&self) -> u64 {
-        self.state.lost.as_ref().map_or(0, |lost| u64::try_from(lost.msgs.len()).unwrap_or(u64::MAX))
+        self.state.lost.as_ref().map_or(0, LostStreamData::count)
     }
 
     /// How much of its limit of messages or bytes is used, in percent, whichever is more; none without a limit.
@@ -402,6 +402,13 @@ mod tests {
         assert!(board.streams.iter().all(|row| row.rates.is_none()));
         board.apply(assets(second), moment(2));
         board
+    }
+
+    #[test]
+    fn lost_messages_count_also_if_they_are_not_listed() {
+        let mut stream = Stream::default();
+        stream.state.lost = Some(LostStreamData { msgs: vec![4, 5], omitted: 7, ..LostStreamData::default() });
+        assert_eq!(stream.lost(), 9);
     }
 
     #[test]
