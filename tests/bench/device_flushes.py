@@ -28,6 +28,8 @@ FLUSHES_PER_CHANGE_MAX = 1.2
 # For the work of timers, such as freeing the message journal. A slow machine has more of it for each change.
 FLUSHES_PER_SECOND_MAX = 10
 PAGE = 4096
+# The journal is freed each second, and whenever it has this much.
+JOURNAL_FREED_AT = 6 << 20
 
 
 class Volume:
@@ -111,7 +113,9 @@ def is_written_twice_at_most(workspace: Workspace, volume: Volume, streams: int,
     written, seconds = volume.written_bytes() - written_before, time.monotonic() - began
     syncs = min(volume.flushes() - flushes_before, streams * rounds)
     server.stop()
-    allowed = 1.1 * stored if min(sizes) >= 1 << 20 else 2.25 * stored + PAGE * (2 * syncs + 4 * streams * seconds)
+    # Freeing the journal syncs the block of each stream, as does the end of the count.
+    block_syncs = streams * (seconds + stored / JOURNAL_FREED_AT + 1)
+    allowed = 1.1 * stored if min(sizes) >= 1 << 20 else 2.25 * stored + PAGE * (2 * syncs + 4 * block_syncs)
     print(f"{streams} streams, {sizes} bytes: {written / stored:.2f} times the stored bytes, of {allowed / stored:.2f}")
     return written <= allowed
 
