@@ -14,6 +14,7 @@ import os
 import socket
 import statistics
 import sys
+import tempfile
 import threading
 import time
 from collections.abc import Callable, Sequence
@@ -54,6 +55,8 @@ class Site(Workspace):
     def start(self, jetstream: str) -> None:
         environment = slow_sync_environment(self.directory, SYNC_SECONDS, self.switch)
         self.enter_context(mock.patch.dict(os.environ, environment))
+        # The time of a real disk would count as syncs: on some, deleting 300 files takes as long as 15 of them.
+        self.directory = Path(self.enter_context(tempfile.TemporaryDirectory(prefix="nats-test-", dir="/dev/shm")))
         blocks = self.cluster_blocks() if self.replicas > 1 else [""]
         for number, (block, port) in enumerate(zip(blocks, self.mqtt_ports, strict=True)):
             server = Server(self, OURS, f"S{number}")
