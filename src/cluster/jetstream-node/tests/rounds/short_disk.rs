@@ -166,6 +166,34 @@ fn a_purge_does_not_wait_for_a_message_that_the_quorum_has_no_space_for() {
     }
 }
 
+/// A round fills several entries, and its messages are stored only with the last one. Each entry fits on the disk, but not all.
+#[test]
+fn a_follower_does_not_complete_a_round_that_it_has_no_space_for() {
+    for replicas in [2, 3] {
+        for (fill, count, stored) in [(DiskFill::Short, 4, 4), (DiskFill::Short, 16, 0), (DiskFill::LastQuarter, 16, 0)]
+        {
+            let mut run = bucket(replicas);
+            let leader = run.servers.leader().expect("the stream runs");
+            for key in 0..count {
+                run.send(InputKind::Publish, [&format!("s.a.{key}"), "put.", ""], &vec![b'x'; 450_000]);
+            }
+            run.servers.advance(leader);
+            for at in (0..replicas).filter(|at| *at != leader) {
+                run.servers.all[at].room = DiskRoom { fill, left_bytes: 6 << 20, awaits_rewrites: false };
+                run.servers.report_lack_of_space(at);
+            }
+            run.servers.pass(Duration::from_secs(8));
+            for at in 0..replicas {
+                assert_eq!(run.messages_on(at), stored, "{count} messages, {fill:?}, {replicas} replicas");
+            }
+            run.purge_all();
+            for at in 0..replicas {
+                assert_eq!(run.messages_on(at), 0, "{count} messages, {fill:?}, {replicas} replicas");
+            }
+        }
+    }
+}
+
 /// The restarted leader cannot know whether the offline replica has completed a quorum for its last message, so it must keep that.
 #[test]
 fn after_a_restart_the_only_follower_stores_what_fits_and_the_rest_waits_for_space() {

@@ -254,6 +254,11 @@ impl Applied {
         !self.incomplete.is_empty()
     }
 
+    /// Returns the length of the entries that wait for the last one of their round. The store has none of their messages yet.
+    pub(crate) fn incomplete_bytes(&self) -> u64 {
+        self.incomplete.iter().map(|entry| entry.len() as u64).sum()
+    }
+
     /// Passes the entries that the log has for itself, up to `id`. It does nothing if that entry is not ahead.
     pub fn skip_to(&mut self, id: EntryId) {
         if id.index <= self.last.index {

@@ -10,7 +10,7 @@ use raft_group::{Body, Entry, HostInput, Liveness, Member, Message, Payload, Raf
 use store::{DiskFill, DiskRoom};
 
 use super::StreamReplica;
-use crate::{Change, LocalFault, StreamEntry};
+use crate::{Applied, Change, LocalFault, StreamEntry};
 
 /// A follower that receives more committed entries at once has fallen behind. With fewer, it was only slower than the quorum.
 const BACKLOG_BYTES_MIN: u64 = 256 << 10;
@@ -33,7 +33,9 @@ impl StreamReplica {
         let bytes = bytes_of(entries.iter());
         let fill = context.environment.disk_fill_for(bytes);
         let left_bytes = context.environment.disk_room().left_bytes;
-        if left_bytes >= PLENTY_BYTES {
+        let unstored_bytes = self.unstored_bytes();
+        let unclaimed_bytes = left_bytes.saturating_sub(unstored_bytes);
+        if unclaimed_bytes >= PLENTY_BYTES {
             return true;
         }
         // Purges, deletions and acknowledgements may be what frees this disk.
@@ -41,8 +43,8 @@ impl StreamReplica {
         let Some(group) = self.group_mut() else { return fill < DiskFill::LastQuarter || may_free_space() };
         if fill < DiskFill::LastQuarter {
             // The leader still accepts long messages, so the follower takes whatever fits, one write at a time.
-            return group.promise_space(bytes, left_bytes)
-                || group.fits_after_writes(bytes, left_bytes)
+            return group.promise_space(unstored_bytes + bytes, left_bytes)
+                || group.fits_after_writes(bytes, unclaimed_bytes)
                 || may_free_space();
         }
         if may_free_space() {
@@ -57,7 +59,12 @@ impl StreamReplica {
         if is_behind && group.membership().has_quorum(is_other) {
             return false;
         }
-        group.promise_space(bytes, left_bytes)
+        group.promise_space(unstored_bytes + bytes, left_bytes)
+    }
+
+    /// Returns the bytes that Raft counts as applied, although they will take their space in the store only later.
+    fn unstored_bytes(&self) -> u64 {
+        self.applied().map_or(0, Applied::incomplete_bytes)
     }
 
     /// Does what full disks call for, after the committed entries are applied.
@@ -71,8 +78,9 @@ impl StreamReplica {
             // No measurement shows the messages that wait in the store's buffer.
             applied.store_mut().flush()?;
         }
+        let unstored_bytes = self.unstored_bytes();
         if let Some(group) = self.group_mut() {
-            group.review_disks(context);
+            group.review_disks(unstored_bytes, context);
         }
         Ok(())
     }

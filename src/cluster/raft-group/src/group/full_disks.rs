@@ -44,7 +44,7 @@ impl Stall {
     }
 }
 
-/// The bytes that a follower has accepted on a nearly full disk, and not applied yet. No measurement shows all of them.
+/// The bytes that a follower has accepted on a nearly full disk, and not stored yet. No measurement shows all of them.
 pub(super) struct Promise {
     all: Meter,
     bytes: u64,
@@ -134,17 +134,19 @@ impl RaftGroup {
         fits
     }
 
-    /// Ends the promise of space for entries that are applied, and lets a leader give up those for which its quorum has none.
+    /// Ends the promise of space for entries that are stored, and lets a leader give up those for which its quorum has none.
     /// A group with a log on disk needs this after each input.
-    pub fn review_disks(&mut self, context: RaftContext<'_>) {
+    ///
+    /// `unstored_bytes` are applied, but wait in memory for further entries.
+    pub fn review_disks(&mut self, unstored_bytes: u64, context: RaftContext<'_>) {
         if let Some(mut promise) = self.promise.take() {
-            promise.resize(promise.bytes.min(self.bytes_in_flight()));
+            promise.resize(promise.bytes.min(self.bytes_in_flight() + unstored_bytes));
             self.promise = (promise.bytes > 0).then_some(promise);
         }
-        self.review_stall(context);
+        self.review_stall(unstored_bytes, context);
     }
 
-    fn review_stall(&mut self, context: RaftContext<'_>) {
+    fn review_stall(&mut self, unstored_bytes: u64, context: RaftContext<'_>) {
         let Some(leader) = &mut self.leader else { return };
         if leader.stall.ticks < STALL_TICKS_MAX {
             return;
@@ -152,7 +154,7 @@ impl RaftGroup {
         let driver = &mut self.driver;
         let servers = context.servers;
         // On a small disk, the entries can be too large for a follower that still has its reserve.
-        let needed_bytes = 3 * driver.bytes_after(driver.committed());
+        let needed_bytes = 3 * driver.bytes_after(driver.committed()) + unstored_bytes;
         let lacks_space = |member: &Member| {
             member.peer != driver.peer()
                 && (servers.lacks_space(member.server) || servers.has_less_free(member.server, needed_bytes))

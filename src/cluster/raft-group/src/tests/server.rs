@@ -388,7 +388,7 @@ impl World {
     /// Performs all outputs, and sets the timer.
     pub(super) fn drain(&mut self, slot: usize) {
         self.start_local_peer(slot);
-        self.with_group(slot, RaftGroup::review_disks);
+        self.with_group(slot, |group, context| group.review_disks(0, context));
         while let Some(output) = self.with(slot, LocalPeer::poll_output).flatten() {
             self.log_line(format_args!("s{slot} {output:?}"));
             self.check_output(slot, &output);
