@@ -520,14 +520,25 @@ def a_flood_of_replacements_waits_for_space(count: int) -> None:
         state = application.api("STREAM.INFO.KV")["state"]
         assert (state["messages"], state["last_seq"]) == (keys, len(load)), state
 
-        # A request overtakes no message that waits.
-        for _ in range(20):
+        def leadership() -> tuple[str | None, str | None]:
+            cluster = application.api("STREAM.INFO.KV").get("cluster", {})
+            return cluster.get("leader"), cluster.get("leader_since")
+
+        def overtakes_nothing_under_one_leader() -> bool:
+            """These messages do not wait, so a leader can lack its reserve, and leave them to its successor."""
+            before = leadership()
             for _ in range(40):
                 client.publish(f"KV.{dice.randrange(keys):04}", value, client.inbox)
             client.publish("$JS.API.STREAM.INFO.KV", b"", client.inbox)
             responses = [json.loads(client.wait_for("inbox").payload) for _ in range(41)]
+            if leadership() != before or (count > 1 and None in before):
+                return False
             state = next(response["state"] for response in responses if "state" in response)
             assert state["last_seq"] >= max(response.get("seq", 0) for response in responses), state
+            return True
+
+        for _ in range(20):
+            wait_until("a request and the messages before it meet the same leader", overtakes_nothing_under_one_leader)
 
 
 def main(part: str = "") -> None:
