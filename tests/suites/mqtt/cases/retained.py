@@ -117,16 +117,21 @@ def an_old_one_never_follows_a_newer_message(scene):
 @ours
 def one_that_is_replaced_while_they_are_read_arrives_once(scene):
     broker = scene.start(mqtt="max_ack_pending: 1")
-    publisher, admin = broker.connect(), broker.nats()
+    # In a cluster of three, the first and the last are on the same server.
+    device, publisher, admin, neighbour = broker.connect(), broker.connect(), broker.nats(), broker.nats()
     # Each fills a page, and the client's window lets only the first one pass.
     topics = ["read", "waiting", "sourced", "published", "remote"]
     publisher.publish_many([(topic, b"o" * 300_000) for topic in topics], retain=True)
-    device = broker.connect().subscribe("+", 1)
+    device.subscribe("+", 1)
     first = device.expect(packets.PUBLISH)
     admin.publish("remote", b"new", headers=[("Nmqtt-Pub", "0"), ("Nmqtt-Retain", "1")])
     for topic in ["read", "sourced", "remote"]:
         admin.request(f"$MQTT.rmsgs.{topic}", b"new", [("Nmqtt-RFlags", "1"), ("Nmqtt-ROrigin", "XXXXXXXX")])
     publisher.publish("published", b"new", 1, retain=True)
+    # While the live message is on its way from another server, the scan cannot know that it will come.
+    [consumer] = neighbour.api("CONSUMER.NAMES.$MQTT_msgs")["consumers"]
+    info = f"CONSUMER.INFO.$MQTT_msgs.{consumer}"
+    wait_until("the live message has arrived", lambda: neighbour.api(info)["num_ack_pending"])
     device.acknowledge(first)
     got = [first] + [device.receive() for _ in topics[1:]]
     publisher.publish("end", END, 1)
