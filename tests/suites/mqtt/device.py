@@ -27,6 +27,7 @@ class Device:
         self.early = collections.deque()
         self.last_id = 0
         self.connack = None
+        self.awaits_retained = False
 
     def send(self, data):
         try:
@@ -118,6 +119,10 @@ class Device:
         response = self.expect(SUBACK)
         same(response.id, id)
         self.await_interest()
+        if self.awaits_retained:
+            # The server reads no packet while it fetches retained messages. In a cluster, one that is published meanwhile
+            # can arrive twice.
+            self.ping()
         return response.codes
 
     def await_interest(self):

@@ -50,13 +50,8 @@ class ThreeServers(Broker):
 
     def open(self, level=4, tls=None):
         device = next(self.turns).open(level, tls)
-
-        def await_subscription():
-            self.await_interest()
-            # Its server reads no packet while it fetches retained messages. One that is published meanwhile can arrive twice.
-            device.ping()
-
-        device.await_interest = await_subscription
+        device.await_interest = self.await_interest
+        device.awaits_retained = True
         return device
 
     def nats(self, **login):

@@ -103,7 +103,9 @@ def an_old_one_never_follows_a_newer_message(scene):
     broker = scene.start()
     publisher, topics = broker.connect(), [f"r/{number}" for number in range(2000)]
     publisher.publish_many([(topic, b"old" * 2000) for topic in topics], retain=True)
-    device = broker.connect().subscribe("r/+")
+    device = broker.connect()
+    device.awaits_retained = False
+    device.subscribe("r/+")
     publisher.publish_many([(topic, b"new") for topic in topics[-20:]])
     last = {}
     while len(last) < len(topics) or any(last[topic] != b"new" for topic in topics[-20:]):
