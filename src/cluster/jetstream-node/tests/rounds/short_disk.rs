@@ -194,6 +194,30 @@ fn a_follower_does_not_complete_a_round_that_it_has_no_space_for() {
     }
 }
 
+#[test]
+fn a_round_that_a_new_leader_has_abandoned_takes_no_space() {
+    for replicas in [2, 3] {
+        let mut run = bucket(replicas);
+        let leader = run.servers.leader().expect("the stream runs");
+        for key in 0..16 {
+            run.send(InputKind::Publish, [&format!("s.a.{key}"), "", ""], &vec![b'x'; 450_000]);
+        }
+        run.servers.advance(leader);
+        for at in (0..replicas).filter(|at| *at != leader) {
+            run.servers.all[at].room = DiskRoom { fill: DiskFill::Short, left_bytes: 6 << 20, awaits_rewrites: false };
+            run.servers.report_lack_of_space(at);
+        }
+        run.servers.pass(Duration::from_secs(8));
+        assert_eq!(run.messages_on(leader), 0);
+
+        for at in 0..replicas {
+            run.servers.all[at].room = DiskRoom { fill: DiskFill::Short, left_bytes: 3 << 20, awaits_rewrites: false };
+            run.servers.report(at, LeaderEligibility::default());
+        }
+        assert_eq!(run.put(0, "", 450_000), 0, "{replicas} replicas");
+    }
+}
+
 /// The restarted leader cannot know whether the offline replica has completed a quorum for its last message, so it must keep that.
 #[test]
 fn after_a_restart_the_only_follower_stores_what_fits_and_the_rest_waits_for_space() {
