@@ -166,23 +166,29 @@ fn a_purge_does_not_wait_for_a_message_that_the_quorum_has_no_space_for() {
     }
 }
 
+/// Returns a bucket some seconds after its leader has proposed `count` long messages in one round, to followers with 6 MiB left.
+fn after_long_round(replicas: usize, fill: DiskFill, count: u64) -> Run {
+    let mut run = bucket(replicas);
+    let leader = run.servers.leader().expect("the stream runs");
+    for key in 0..count {
+        run.send(InputKind::Publish, [&format!("s.a.{key}"), "", ""], &vec![b'x'; 450_000]);
+    }
+    run.servers.advance(leader);
+    for at in (0..replicas).filter(|at| *at != leader) {
+        run.servers.all[at].room = DiskRoom { fill, left_bytes: 6 << 20, awaits_rewrites: false };
+        run.servers.report_lack_of_space(at);
+    }
+    run.servers.pass(Duration::from_secs(8));
+    run
+}
+
 /// A round fills several entries, and its messages are stored only with the last one. Each entry fits on the disk, but not all.
 #[test]
 fn a_follower_does_not_complete_a_round_that_it_has_no_space_for() {
+    let cases = [(DiskFill::Short, 4, 4), (DiskFill::Short, 16, 0), (DiskFill::LastQuarter, 16, 0)];
     for replicas in [2, 3] {
-        for (fill, count, stored) in [(DiskFill::Short, 4, 4), (DiskFill::Short, 16, 0), (DiskFill::LastQuarter, 16, 0)]
-        {
-            let mut run = bucket(replicas);
-            let leader = run.servers.leader().expect("the stream runs");
-            for key in 0..count {
-                run.send(InputKind::Publish, [&format!("s.a.{key}"), "put.", ""], &vec![b'x'; 450_000]);
-            }
-            run.servers.advance(leader);
-            for at in (0..replicas).filter(|at| *at != leader) {
-                run.servers.all[at].room = DiskRoom { fill, left_bytes: 6 << 20, awaits_rewrites: false };
-                run.servers.report_lack_of_space(at);
-            }
-            run.servers.pass(Duration::from_secs(8));
+        for (fill, count, stored) in cases {
+            let mut run = after_long_round(replicas, fill, count);
             for at in 0..replicas {
                 assert_eq!(run.messages_on(at), stored, "{count} messages, {fill:?}, {replicas} replicas");
             }
@@ -197,20 +203,9 @@ fn a_follower_does_not_complete_a_round_that_it_has_no_space_for() {
 #[test]
 fn a_round_that_a_new_leader_has_abandoned_takes_no_space() {
     for replicas in [2, 3] {
-        let mut run = bucket(replicas);
-        let leader = run.servers.leader().expect("the stream runs");
-        for key in 0..16 {
-            run.send(InputKind::Publish, [&format!("s.a.{key}"), "", ""], &vec![b'x'; 450_000]);
-        }
-        run.servers.advance(leader);
-        for at in (0..replicas).filter(|at| *at != leader) {
-            run.servers.all[at].room = DiskRoom { fill: DiskFill::Short, left_bytes: 6 << 20, awaits_rewrites: false };
-            run.servers.report_lack_of_space(at);
-        }
-        run.servers.pass(Duration::from_secs(8));
-        assert_eq!(run.messages_on(leader), 0);
-
+        let mut run = after_long_round(replicas, DiskFill::Short, 16);
         for at in 0..replicas {
+            assert_eq!(run.messages_on(at), 0, "the round is abandoned");
             run.servers.all[at].room = DiskRoom { fill: DiskFill::Short, left_bytes: 3 << 20, awaits_rewrites: false };
             run.servers.report(at, LeaderEligibility::default());
         }
