@@ -12,6 +12,7 @@ sys.dont_write_bytecode = True
 sys.path.append(str(Path(__file__).resolve().parents[1]))
 
 from support.client import NatsClient
+from support.files import read_each
 from support.programs import OURS
 from support.server import Server, Workspace
 from support.wait import wait_until
@@ -46,14 +47,9 @@ def fill(client: NatsClient, stream: str, replicas: int) -> None:
 
 
 def readable_files(server: Server) -> list[str]:
-    found = []
-    for path in (server.directory / "store").rglob("*"):
-        try:
-            if SECRET.encode() in path.read_bytes():
-                found.append(str(path.relative_to(server.directory / "store")))
-        except (IsADirectoryError, FileNotFoundError):
-            continue
-    return found
+    store = server.directory / "store"
+    contents = read_each(store, Path.read_bytes)
+    return [str(path.relative_to(store)) for path, data in contents.items() if SECRET.encode() in data]
 
 
 def add_key(servers: list[Server], blocks: list[str]) -> None:

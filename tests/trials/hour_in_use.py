@@ -8,7 +8,6 @@ The first server is not killed after its upgrade, so a leak would show there. Fr
 each sample, and may warn only of what this test does on purpose.
 """
 
-import contextlib
 import dataclasses
 import json
 import os
@@ -25,6 +24,7 @@ sys.path.append(str(Path(__file__).resolve().parents[1]))
 from support.busy.burst import STREAM, burst
 from support.busy.record import Period
 from support.busy.site import BusySite
+from support.files import bytes_below
 from support.programs import LAST_RELEASE, OURS
 from support.server import Server, memory_bytes
 from support.slow_disk import slow_sync_environment
@@ -64,11 +64,7 @@ ALLOWED_GROWTH = Usage(memory_mib=4, disk_mib=16, descriptors=8)
 
 
 def measure(server: Server) -> Usage:
-    disk_bytes = 0
-    for directory, _, names in os.walk(server.directory / "store"):
-        for name in names:
-            with contextlib.suppress(FileNotFoundError):
-                disk_bytes += Path(directory, name).stat().st_size
+    disk_bytes = bytes_below(server.directory / "store")
     return Usage(
         memory_mib=round(memory_bytes(server.process, "RssAnon") / MIB, 1),
         disk_mib=round((disk_bytes - server.monitor("/jsz")["bytes"]) / MIB, 1),

@@ -16,6 +16,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 from support.client import NatsClient
+from support.files import read_each
 from support.programs import GO, OURS, program, server_command
 from support.server import HOST, Server, Workspace
 from support.skip import can_run
@@ -86,7 +87,7 @@ class Container(Server):
 
 
 def contents(directory: Path) -> dict[Path, bytes]:
-    return {path: path.read_bytes() for path in directory.rglob("*") if path.is_file()}
+    return read_each(directory, Path.read_bytes)
 
 
 def a_cluster_outlasts_its_containers_and_goes_to_nats_server_and_back() -> None:

@@ -60,7 +60,7 @@ def bucket(rig: Rig) -> Iterator[Figure]:
         keys[::10_000] = [b"KV_B.cold.%d.%d" % (turn, number) for number in range(40)]
         store(client, keys, 50)
     goal = 2 * api(client, "STREAM.INFO.KV_B")["state"]["bytes"] / MIB
-    yield Figure("blocks", settled(lambda: rig.disk_mib("js/jetstream/A/**/*.blk"), goal, 130), "MiB", goal)
+    yield Figure("blocks", settled(rig.blocks_mib, goal, 130), "MiB", goal)
 
 
 def filtered(rig: Rig) -> Iterator[Figure]:

@@ -13,6 +13,7 @@ from pathlib import Path
 from unittest import mock
 
 from support.client import NatsClient
+from support.files import bytes_below
 from support.programs import OURS
 from support.server import Server, Workspace, memory_bytes
 from support.wait import wait_until
@@ -159,13 +160,9 @@ class Rig(Workspace):
         texts = [Path(f"/proc/{server.process.pid}/io").read_text() for server in self.servers]
         return sum(int(text.split(f"{kind}:")[1].split()[0]) for text in texts) / MIB
 
-    def disk_mib(self, pattern: str) -> float:
-        """Returns the size of some files of the first server."""
-        total = 0
-        for path in self.servers[0].directory.glob(pattern):
-            with contextlib.suppress(FileNotFoundError):
-                total += path.stat().st_size
-        return total / MIB
+    def blocks_mib(self) -> float:
+        """Returns the size of the blocks that the first server has of the account A."""
+        return bytes_below(self.servers[0].directory / "js/jetstream/A", "*.blk") / MIB
 
     def budgets(self) -> list[dict]:
         return [server.monitor("/varz")["jetstream"]["memory_budget"] for server in self.servers]

@@ -24,6 +24,7 @@ from memory_loads import flood
 from rig import ACCOUNTS, MIB, Rig, api, in_threads, store
 
 from support.client import NatsClient, open_socket
+from support.files import files_below
 from support.programs import OURS, program
 from support.server import HOST, Server
 from support.size import is_long
@@ -532,7 +533,7 @@ def catch_up_on_slow_disks(rig: Rig, missed_mib: int) -> str:
     def publish_and_count() -> int:
         store(publisher, [b"S.x"], 10)
         sent.append(True)
-        return len(list(follower.directory.glob("js/jetstream/A/streams/S/**/*.blk")))
+        return len(files_below(follower.directory / "js/jetstream/A/streams/S", "*.blk"))
 
     def are_current() -> bool:
         return all(it["current"] for it in api(publisher, "STREAM.INFO.S")["cluster"]["replicas"])

@@ -7,6 +7,7 @@ import time
 from scene import NARROW_WINDOW, Scene
 
 from support.busy.connection import Request
+from support.files import files_below
 from support.programs import GO, OURS, program
 from support.relay import Relay
 from support.size import size
@@ -55,7 +56,7 @@ def a_backup_without_a_damaged_message_fails() -> None:
         stopped = time.monotonic()
         wait_until("the window has passed", lambda: time.monotonic() - stopped > 0.2)
         scene.start_servers()
-        [block] = server.directory.glob("store/**/streams/S/msgs/2.blk")
+        [block] = files_below(server.directory / "store", "streams/S/msgs/2.blk")
         with block.open("r+b") as file:
             file.seek(500)
             file.write(b"damage")

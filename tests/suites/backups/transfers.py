@@ -3,9 +3,11 @@
 import signal
 import threading
 import time
+from pathlib import Path
 
 from scene import Scene
 
+from support.files import files_below, read_each
 from support.programs import GO, OURS
 from support.size import is_long, size
 from support.wait import wait_until
@@ -67,13 +69,11 @@ def the_upload_is_not_kept_beside_the_stream() -> None:
         def measure() -> None:
             """Notes the largest size of each file, also of those that are removed before the end."""
             while not done.wait(0.02):
-                try:
-                    for found in (path.stat() for path in store.rglob("*") if path.is_file() and path.name != ".spare"):
+                for path, found in read_each(store, Path.stat).items():
+                    if path.name != ".spare":
                         sizes[found.st_ino] = max(found.st_size, sizes.get(found.st_ino, 0))
-                except FileNotFoundError:
-                    continue
 
-        wait_until("the stream's files are gone", lambda: not any(store.rglob("*.blk")))
+        wait_until("the stream's files are gone", lambda: not files_below(store, "*.blk"))
         scene.callback(done.set)
         threading.Thread(target=measure).start()
         scene.ok("backup restore b")

@@ -20,6 +20,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from suites.backups.scene import Scene
 from support.busy.connection import NO_MESSAGE_FOUND
 from support.busy.site import Run
+from support.files import files_below
 from support.programs import program
 from support.size import is_long, size
 from support.wait import wait_until
@@ -307,7 +308,7 @@ def a_block_is_kept_and_explained_if_its_messages_may_have_been_purged() -> None
         scene.fails(f"store repair apply {store} plan.json --yes", FINDINGS, "repair manually")
         scene.start_servers()
         assert missing_messages(scene) == lost
-        assert any(file.read_bytes() == put_back for file in store.glob("nats-rs/**/quarantine/*.blk"))
+        assert any(file.read_bytes() == put_back for file in files_below(store / "nats-rs", "quarantine/*.blk"))
 
 
 def a_block_is_kept_and_explained_if_no_record_lists_its_messages() -> None:
