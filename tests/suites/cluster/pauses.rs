@@ -39,6 +39,14 @@ fn a_pause_of_the_leader_of_its_followers_or_of_all_loses_no_message_and_fails_n
     let leader = cluster.create_stream(&config).unwrap();
     let mut clients = [0, 1, 2].map(|index| cluster.client(index).unwrap());
     let mut stored = clients.each_mut().map(|client| store(client, "s", "first"))[2];
+    // For up to a second, a follower responds to direct gets although it has not learned of the last commit.
+    for index in cluster.running() {
+        retry("the first messages on each server", || {
+            let report = cluster.monitor(index, "/jsz")?;
+            if report["messages"] == stored { Ok(()) } else { Err(report.to_string().into()) }
+        })
+        .unwrap();
+    }
     cluster.wait_ready().unwrap();
     let since = cluster.wait_current("S").unwrap()["cluster"]["leader_since"].take();
     let routes = route_ids(&cluster);
