@@ -165,6 +165,6 @@ fn a_list_of_streams_stops_waiting_for_a_server_that_crashes() {
     client.api("STREAM.NAMES", &Value::Null).unwrap();
     cluster.kill(home).unwrap();
     let list = client.response(&reply).unwrap().json();
-    assert!(list["missing"].as_array().unwrap().contains(&json!(stream)), "{list}");
+    assert!(list["missing"].as_array().is_some_and(|names| names.contains(&json!(stream))), "{list}");
     assert!(start.elapsed() < Duration::from_secs(4), "it has waited for its timeout");
 }
