@@ -248,8 +248,14 @@ impl Cluster {
         Ok(index)
     }
 
-    /// Pauses a server (SIGSTOP). Its connections stay open.
+    /// Pauses a server as [`Server::pause`] does. Its connections stay open.
     pub fn pause(&mut self, index: usize) -> Result<()> {
+        self.away.insert(index);
+        self.servers[index].pause()
+    }
+
+    /// Only sends SIGSTOP, because a thread that waits for a hanging disk does not stop before that responds.
+    pub fn begin_pause(&mut self, index: usize) -> Result<()> {
         self.away.insert(index);
         self.servers[index].signal(Signal::STOP)
     }

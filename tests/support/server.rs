@@ -8,7 +8,7 @@ use std::process::{Child, Command, ExitStatus, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process, waitid};
 use tempfile::TempDir;
 
 use crate::launch::{Prepared, Readiness};
@@ -144,6 +144,20 @@ impl Server {
     pub fn signal(&self, signal: Signal) -> Result<()> {
         let id = Pid::from_child(&self.child);
         kill_process(id, signal).map_err(|errno| Error::io(format!("signalling the server: {signal:?}"))(errno.into()))
+    }
+
+    /// Pauses the process (SIGSTOP), and waits until it stands still. Its threads work on until one of them handles the signal.
+    ///
+    /// # Errors
+    /// [`Error::Io`] when the process is gone, [`Error::Deadline`] after 30 s.
+    pub fn pause(&self) -> Result<()> {
+        self.signal(Signal::STOP)?;
+        let id = Pid::from_child(&self.child);
+        let options = WaitIdOptions::STOPPED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
+        wait_until("the server's pause", Duration::from_secs(30), || {
+            let status = waitid(WaitId::Pid(id), options);
+            Ok(status.map_err(|errno| Error::io("waiting for the server")(errno.into()))?.map(drop))
+        })
     }
 
     /// Waits for the end of the process.

@@ -260,7 +260,7 @@ fn a_server_that_stops_logs_that_another_has_not_read_its_last_messages() {
         if publisher.take_unread()?.is_empty() { Ok(()) } else { Err("no responders".into()) }
     })
     .unwrap();
-    cluster.server(1).signal(Signal::STOP).unwrap();
+    cluster.server(1).pause().unwrap();
     publisher.publish("last", "", &[], b"fits into the socket").unwrap();
     publisher.flush().unwrap();
     cluster.server(0).signal(Signal::TERM).unwrap();

@@ -69,7 +69,7 @@ fn the_last_messages_of_a_client_arrive_although_a_write_to_it_fails() -> suppor
         clients.push(client);
     }
     observer.flush()?;
-    site.server.signal(Signal::STOP)?;
+    site.server.pause()?;
     // A large message is written at once.
     observer.publish("news", "", &[], &[b'.'; 8_000])?;
     for mut client in clients {

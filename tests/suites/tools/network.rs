@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use rustix::process::Signal;
 use serde_json::{Value, json};
 use support::{Implementation, Launch, Server, free_port, wait_until};
 
@@ -112,7 +111,7 @@ fn reports_warn_of_servers_that_do_not_respond() {
         let first = start(Launch::new(implementation), "east-1", &cluster(&seed, &seed));
         let mut second = start(Launch::new(implementation), "east-2", &cluster(&free_address(), &seed));
         eventually("sys", &first, "server report routes", |list| length(list) == 8);
-        second.signal(Signal::STOP).expect("it runs");
+        second.pause().expect("it runs");
         eventually("sys", &first, "server ls --timeout 1s", |list| length(list) == 1);
         for (line, warning) in [
             ("ls", "only 1 of 2 known servers responded"),

@@ -185,7 +185,7 @@ impl<'a> Faults<'a> {
             self.paused.remove(server);
             if let Some(_hang) = self.hangs.remove(server) {
                 // It ends only when its disk responds, and must not run in between.
-                self.cluster.pause(*server)?;
+                self.cluster.begin_pause(*server)?;
             }
             self.cluster.kill(*server)?;
         }
@@ -209,7 +209,7 @@ impl<'a> Faults<'a> {
     fn pause(&mut self, servers: &[usize]) -> Result<()> {
         for server in servers.iter().filter(|server| !self.killed.contains(server)) {
             self.paused.insert(*server);
-            self.cluster.pause(*server)?;
+            self.cluster.begin_pause(*server)?;
         }
         self.prolong_silence();
         Ok(())
