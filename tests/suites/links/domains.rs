@@ -177,6 +177,8 @@ fn a_leafnode_without_jetstream_uses_that_of_the_hub() {
     run(MIXES, &cases, |network, (domain, on_hub, on_leaf, prefix)| {
         let h = network.start("H", &[&jetstream(domain), on_hub, &hub("")]);
         let l = network.start("L", &[ACCOUNTS, on_leaf, &spoke(&[remote("one", "H", "account: ONE")])]);
+        // In operator mode, nats-server loses the mappings of `default_js_domain` if a client and a remote load the account at once.
+        l.await_leafnodes(1);
         let client = l.client("one");
         sync(&client, &h.client("one"));
         let response = json_of(&client.request(&format!("{prefix}.STREAM.CREATE.S"), r#"{"name":"S"}"#));
