@@ -104,14 +104,17 @@ impl Symptoms {
         if second > tally.second.load(Ordering::Acquire) {
             tally.begin_second(second);
         }
-        let before = tally.total.fetch_add(count, Ordering::Relaxed);
+        let before = tally.total.load(Ordering::Relaxed);
         if before.saturating_sub(tally.total_before.load(Ordering::Relaxed)) >= EXAMPLES_PER_SECOND {
+            tally.total.fetch_add(count, Ordering::Relaxed);
             return self.rows.count(account, entry);
         }
         let example = example();
         let example = example[..example.floor_char_boundary(EXAMPLE_BYTES_MAX)].to_owned();
         self.rows.count(account, Entry { detail: &example, ..entry });
+        // Under the lock, so that no report has the count without its time and example.
         let mut details = tally.details.lock();
+        tally.total.fetch_add(count, Ordering::Relaxed);
         details.last = details.last.max(now);
         details.example = example;
     }
@@ -182,10 +185,13 @@ impl Symptoms {
         for reason in self.reasons.iter().filter(|reason| reason.read().len() >= ACCOUNTS_MAX) {
             let mut tallies = reason.write();
             let quiet = tallies.extract_if(|_, tally| tally.second.load(Ordering::Relaxed) < oldest);
-            let total: u64 = quiet.map(|(_, tally)| tally.total.load(Ordering::Relaxed)).sum();
+            let (total, last) = quiet.fold((0, Moment::default()), |(total, last), (_, tally)| {
+                (total + tally.total.load(Ordering::Relaxed), last.max(tally.details.lock().last))
+            });
             // The sum of a reason must not go back, and these are not recent.
             let others = tallies.entry(SymptomCount::OTHER_ACCOUNTS.into()).or_default();
-            let _details = others.details.lock();
+            let mut details = others.details.lock();
+            details.last = details.last.max(last);
             others.total.fetch_add(total, Ordering::Relaxed);
             others.total_before.fetch_add(total, Ordering::Relaxed);
         }
@@ -195,6 +201,8 @@ impl Symptoms {
     pub fn report(&self, now: Now) -> Vec<SymptomReport> {
         let report = |(symptom, reason): (&Symptom, &RwLock<Tallies>)| {
             let mut counts: Vec<_> = reason.read().iter().map(|(account, tally)| tally.count(account, now)).collect();
+            // A tally exists before its first occurrence is counted.
+            counts.retain(|count| count.total > 0);
             counts.sort_by(|a, b| a.account.cmp(&b.account));
             symptom.report(counts)
         };
@@ -299,7 +307,9 @@ mod tests {
             }
         };
         std::thread::scope(|scope| (0..4).for_each(|_| drop(scope.spawn(flood))));
-        assert_eq!(examples.into_inner(), EXAMPLES_PER_SECOND);
+        // When one thread counts the last example, each of the others may have begun one.
+        let examples = examples.into_inner();
+        assert!((EXAMPLES_PER_SECOND..EXAMPLES_PER_SECOND + 4).contains(&examples), "{examples}");
         assert_eq!(counts(&symptoms, 3)[0].example.len(), EXAMPLE_BYTES_MAX);
         symptoms.record(Symptom::LoginFailed, "A", at(70).mono, || "latest".to_owned());
         let recent = RecentCount { count: 4001, seconds: 2, peak: 4000 };
@@ -308,6 +318,20 @@ mod tests {
         assert_eq!(counts(&symptoms, 600)[0].recent.count, 1);
         symptoms.resolve(Symptom::LoginFailed);
         assert_eq!((counts(&symptoms, 80)[0].total, counts(&symptoms, 80)[0].recent.count), (4001, 0));
+    }
+
+    #[test]
+    fn a_report_shows_an_occurrence_only_with_its_time_and_example() {
+        let symptoms = Symptoms::new(1 << 30);
+        for second in [3, 70] {
+            let before = counts(&symptoms, 80);
+            symptoms.record(Symptom::LoginFailed, "A", at(second).mono, || {
+                assert_eq!(counts(&symptoms, 80), before);
+                format!("at {second}")
+            });
+            let count = counts(&symptoms, 80).remove(0);
+            assert_eq!((count.last, count.example), (at(second).wall, format!("at {second}")));
+        }
     }
 
     #[test]
@@ -324,5 +348,6 @@ mod tests {
         let all: Vec<_> =
             counts(&symptoms, 700).into_iter().map(|it| (it.account, it.total, it.recent.count)).collect();
         assert_eq!(all, [("*".to_owned(), ACCOUNTS_MAX as u64 + 5, 0), ("B".to_owned(), 1, 1)]);
+        assert_eq!(counts(&symptoms, 700)[0].last, at(1).wall);
     }
 }
