@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import os
 import signal
 import socket
 import subprocess
@@ -114,6 +115,11 @@ class Server:
     def stop(self) -> None:
         self.process.terminate()
         self.process.wait(PATIENCE_SECONDS)
+
+    def pause(self) -> None:
+        """Sends SIGSTOP, and waits until the process stands still. Its threads work on until one of them handles the signal."""
+        self.process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
 
     def restart(self, killed: bool = False) -> None:
         if killed:

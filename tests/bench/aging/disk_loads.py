@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from rig import MIB, Figure, Rig, api, fetch, settled, store
 
+from support.files import files_below
 from support.wait import wait_until
 
 WINDOW_BYTES = 128 << 10
@@ -143,7 +144,7 @@ def deletion(rig: Rig) -> Iterator[Figure]:
     client = rig.restart("S", killed=True)
     yield Figure("unneeded", settled(lambda: client.stored("S") - tenth, 0, 100), "messages", 0)
     assert client.stored("S") >= tenth
-    wait_until("no server would repeat the removal", lambda: not any(rig.directory.glob("*/js/*/A/*/S/releasing")))
+    wait_until("no server would repeat the removal", lambda: not files_below(rig.directory, "S/releasing"))
 
 
 LOADS = [lagging, lagging_many, rare, bucket, filtered, subjects, trickle, deletion]

@@ -269,7 +269,7 @@ def a_hub_that_reads_nothing_delays_only_those_who_send_much_to_nobody_else(rig:
 
     # Large messages are delivered one by one, and small ones in runs.
     frames = [(400, 50_000), (1500, 4000)]
-    hub.process.send_signal(signal.SIGSTOP)
+    hub.pause()
     try:
         for count, size in frames:
             send(camera, "plant.camera", count, size)
@@ -326,7 +326,7 @@ def pause_a_leafnode(rig: Rig) -> tuple[Server, Server, NatsClient]:
     edge.start()
     reader = edge.nats().subscribe("images.*")
     wait_until("the hub knows the reader", lambda: "images.*" in str(hub.monitor("/leafz?subs=1")))
-    edge.process.send_signal(signal.SIGSTOP)
+    edge.pause()
     return hub, edge, reader
 
 
@@ -522,7 +522,7 @@ def catch_up_on_slow_disks(rig: Rig, missed_mib: int) -> str:
     leader, follower = leader_and_follower(rig, client, "S")
     publisher = leader.nats(**LOGIN)
     store(publisher, [b"S.x"], 10)
-    follower.process.send_signal(signal.SIGSTOP)
+    follower.pause()
     try:
         store(publisher, [b"S.x"] * missed_mib * 16, MIB // 16)
         switch.touch()

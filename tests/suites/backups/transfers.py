@@ -1,6 +1,5 @@
 """Restores over slow and broken lines, and the space that they need."""
 
-import signal
 import threading
 import time
 from pathlib import Path
@@ -55,7 +54,7 @@ def a_slow_server_has_the_idle_timeout() -> None:
         relay.after(lambda: time.sleep(size(4, 40, 40)), received=b"stream_create_response")
         scene.ok("backup restore b", through=relay)
         scene.delete("S")
-        relay.after(lambda: scene.members[0].process.send_signal(signal.SIGSTOP), sent=50_000)
+        relay.after(scene.members[0].pause, sent=50_000)
         scene.fails("backup restore b --idle-timeout 1s", 6, "1s", through=relay)
 
 

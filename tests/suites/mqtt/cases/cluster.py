@@ -1,6 +1,5 @@
 """Three servers, with the clients on different ones, while leaders fail."""
 
-import signal
 import time
 
 import packets
@@ -63,7 +62,7 @@ def messages_that_are_lost_with_a_leader_are_repeated_in_order(scene):
         publisher.send(b"".join(packets.publish("t", str(id), 1, id) for id in ids))
 
     send(ids[:5])
-    leader.process.send_signal(signal.SIGSTOP)
+    leader.pause()
     send(ids[5:10])
     leader.kill()
     wait_until("a new leader", lambda: leader_of(near, "$MQTT_msgs") in (near.name, far.name))
@@ -101,7 +100,7 @@ def releases_that_are_lost_with_a_leader_are_repeated_in_order(scene):
     for payload in [b"1", b"2"]:
         publisher.publish("t", payload, 2)
     ids = [subscriber.expect(PUBLISH).id for _ in range(2)]
-    leader.process.send_signal(signal.SIGSTOP)
+    leader.pause()
     subscriber.send(packets.ack(PUBREC, ids[0]))
     subscriber.ping()
     leader.kill()
@@ -121,7 +120,7 @@ def releases_whose_gets_are_lost_with_a_leader_are_published_once_and_in_order(s
     publisher.send(b"".join(packets.publish("t", payloads[id - 1], 2, id, retain=True) for id in ids))
     same([publisher.expect(PUBREC).id for _ in ids], list(ids))
     observer = near.nats().subscribe("$JS.API.STREAM.MSG.GET.$MQTT_qos2in")
-    leader.process.send_signal(signal.SIGSTOP)
+    leader.pause()
     publisher.send(b"".join(packets.ack(PUBREL, id) for id in ids))
     observer.receive()
     leader.kill()

@@ -1,7 +1,5 @@
 """Messages with QoS 1 and 2 in the accounts that import them. With `--operator`, the accounts are JWTs."""
 
-import signal
-
 import packets
 from cases.cluster import leader_of, start_cluster
 from device import END, same
@@ -165,7 +163,7 @@ def copies_that_are_lost_with_a_leader_are_stored_once_and_in_order(scene):
         publisher.send(b"".join(packets.publish("t/x", str(id), 1, id) for id in ids))
 
     send(ids[:5])
-    leader.process.send_signal(signal.SIGSTOP)
+    leader.pause()
     send(ids[5:10])
     leader.kill()
     send(ids[10:])
