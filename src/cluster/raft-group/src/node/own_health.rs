@@ -106,6 +106,9 @@ pub(super) struct OwnHealth {
     last_round: Option<Moment>,
     /// The first round after the last pause of this process.
     resumed: Option<Moment>,
+    /// What the last round has told the others about the disk, and the same for the last round before that pause.
+    latency: Duration,
+    latency_before_pause: Duration,
 }
 
 pub(super) struct Review {
@@ -138,13 +141,11 @@ impl OwnHealth {
             self.step_down_due = now.mono + if is_draining { HEARTBEAT_INTERVAL } else { STEP_DOWN_INTERVAL };
         }
 
-        // The others learn of a slow operation before it counts as hanging. When shared storage stalls, the thread of a follower may
-        // be caught in its store, and never get to a write of the log. Its leader would then take its own disk for the only slow one.
-        let slow_operation = if operation > disk::QUICK_SYNC_MAX { operation } else { Duration::ZERO };
+        self.latency = self.latency_for_others(measurements, now.mono);
         let stats = ServerStats {
             time: now.wall,
             free_bytes: self.free_bytes,
-            sync_latency: writes.sync.max(slow_operation),
+            sync_latency: self.latency,
             eligibility,
             is_draining,
             has_failed: self.has_log_failed,
@@ -162,6 +163,7 @@ impl OwnHealth {
     fn without_pause<'a>(&mut self, mut measurements: Measurements<'a>, now: Moment) -> Measurements<'a> {
         if self.last_round.replace(now).is_some_and(|last| now.since(last) > ROUND_MAX) {
             self.resumed = Some(now);
+            self.latency_before_pause = self.latency;
         }
         if let Some(resumed) = self.resumed {
             let Measurements { writes, operation, .. } = &mut measurements;
@@ -170,6 +172,16 @@ impl OwnHealth {
             }
         }
         measurements
+    }
+
+    /// Returns how slow the disk is. On shared storage, a report that is too low makes a leader take its own disk for the only slow one.
+    fn latency_for_others(&self, Measurements { writes, operation, .. }: Measurements<'_>, now: Moment) -> Duration {
+        // The others learn of a slow operation before it counts as hanging. In a stall, the thread of a follower may be caught in its
+        // store, and never get to a write of the log.
+        let slow_operation = if operation > disk::QUICK_SYNC_MAX { operation } else { Duration::ZERO };
+        // A pause does not count, but what a sync has taken before it does.
+        let limit = self.resumed.map_or(Duration::MAX, |resumed| self.latency_before_pause + now.since(resumed));
+        writes.sync.max(slow_operation).min(limit)
     }
 
     /// Decides whether to speak for leaders that cannot speak for themselves.

@@ -357,6 +357,8 @@ fn a_pause_within_a_sync_is_no_slow_disk() {
     let writes = WriteLatencies { sync: pause, longest_write: pause };
     assert_eq!(server.rounds(2, &others, Measurements { writes, operation: pause, ..idle() }), "..");
     assert_eq!(server.core.health_problem(), None);
+    let reported = ServerStats::decode(&server.sent.last().unwrap().stats).unwrap().sync_latency;
+    assert_eq!(reported, HEARTBEAT_INTERVAL, "the pause must not excuse the hang of another server");
     assert!(server.rounds(14, &others, hanging()).contains('w'), "a disk that continues to hang is noticed");
 }
 
@@ -405,6 +407,33 @@ fn a_follower_that_is_caught_in_its_store_shows_its_leader_that_the_stall_is_com
         follower.round(&others, Measurements { operation: stall, ..idle() });
         let stats = ServerStats::decode(&follower.sent.last().unwrap().stats).unwrap();
         followers.iter_mut().for_each(|other| other.stats.sync_latency = stats.sync_latency);
+    }
+}
+
+#[test]
+fn a_pause_of_its_followers_makes_no_leader_the_only_slow_server() {
+    for pause_begin in 15..45 {
+        let (mut leader, mut followers) = Server::with_others();
+        let (mut follower, others) = Server::with_others();
+        let mut timer = WriteTimer::default();
+        for round in 0..75 {
+            // Each sync takes 3 s, and the next one follows at once.
+            let now = follower.now.mono;
+            if round % 15 == 0 {
+                timer.end(now, true);
+                timer.begin(now, 1);
+            }
+            if (pause_begin..pause_begin + 3).contains(&round) {
+                follower.pause(HEARTBEAT_INTERVAL);
+            } else {
+                let writes = timer.take_latencies(now + HEARTBEAT_INTERVAL);
+                follower.round(&others, Measurements { writes, ..idle() });
+                let stats = ServerStats::decode(&follower.sent.last().unwrap().stats).unwrap();
+                followers.iter_mut().for_each(|other| other.stats.sync_latency = stats.sync_latency);
+            }
+            let own = Measurements { operation: round.min(15) * HEARTBEAT_INTERVAL, ..idle() };
+            assert_eq!(leader.rounds(1, &followers, own), ".", "in round {round}, with a pause from {pause_begin}");
+        }
     }
 }
 
