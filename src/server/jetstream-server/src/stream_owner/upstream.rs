@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 
 use jetstream::{InputKind, Listener, SubscriptionChange, unstored};
+use jetstream_node::Availability;
 use parking_lot::Mutex;
 use server_core::{AccountState, Batch, InternalDelivery, InternalReceiver, Receiver, Subscription, SubscriptionRef};
 
@@ -123,10 +124,13 @@ impl Mirrors {
 
 impl JsAccount {
     /// Who answers direct gets for a stream: itself if it does, else a mirror that has caught up, if there is one.
+    ///
+    /// A replica can fall behind just after the request was routed to it. It still gets the request, and defers it.
     pub(crate) fn direct_getter(&self, name: &str) -> Option<Arc<StreamOwner>> {
-        let itself =
-            self.stream(name).filter(|owner| !self.context().is_clustered() || owner.availability().is_current());
-        let answers = |owner: &Arc<StreamOwner>| owner.config().allow_direct;
+        let is_single = !self.context().is_clustered();
+        let itself = self.stream(name).filter(|owner| is_single || owner.availability() != Availability::Ended);
+        let answers =
+            |owner: &Arc<StreamOwner>| owner.config().allow_direct && (is_single || owner.availability().is_current());
         itself.as_ref().filter(|owner| answers(owner)).cloned().or_else(|| self.mirrors().any(name)).or(itself)
     }
 }
