@@ -11,7 +11,6 @@ use clap_complete::engine::{
 };
 use clap_complete::env::{CompleteEnv, Shells};
 
-use crate::commands::serve;
 use crate::names::{Line, Named};
 use crate::{cli, runtime};
 
@@ -63,7 +62,7 @@ fn of_server(words: &[OsString]) -> Option<Command> {
 }
 
 fn server_candidates(previous: &str, current: &OsStr) -> Vec<CompletionCandidate> {
-    let flags = serve::flags();
+    let flags = cmd_serve::flags();
     let is_previous =
         |flag: &str| previous.starts_with('-') && flag.trim_start_matches('-') == previous.trim_start_matches('-');
     match flags.iter().find(|(flag, _)| is_previous(flag)).and_then(|(_, value)| *value) {
@@ -132,7 +131,7 @@ mod tests {
 
     #[test]
     fn the_server_takes_each_flag_as_it_is_offered() {
-        for (flag, value) in serve::flags() {
+        for (flag, value) in cmd_serve::flags() {
             let error =
                 options::parse_arguments(&[flag.to_owned()]).err().map(|error| error.to_string()).unwrap_or_default();
             assert!(!error.contains("not defined"), "{error}");

@@ -3,8 +3,6 @@
 //! Owns the start of the process: which tool was called, the runtime, signals and the exit status. Everything else is in
 //! [`cli`] (what can be said on the command line) and [`commands`] (what each command does).
 
-#[cfg(all(feature = "jemalloc", unix))]
-mod allocator;
 mod blank_values;
 mod cli;
 mod commands;
@@ -16,7 +14,6 @@ mod examples;
 mod explanation;
 mod generate;
 mod help;
-mod hidden_arguments;
 mod mistakes;
 mod names;
 mod nats_top;
@@ -24,8 +21,6 @@ mod numbers;
 mod on_demand;
 mod repeated_flags;
 mod runtime;
-mod server_log;
-mod server_signals;
 mod spelling;
 
 use std::ffi::OsString;
@@ -38,6 +33,7 @@ use clap::error::ErrorKind;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::output::{self, OutputFormat};
 use cmd_base::personality::Personality;
+use cmd_serve::hidden_arguments;
 
 use crate::cli::Cli;
 
@@ -50,7 +46,7 @@ fn main() -> ExitCode {
     // Before the server is looked for, since `help serve` is about its own flags.
     let arguments = if serve_arguments(&arguments).is_none() { spelling::named_flag(arguments) } else { arguments };
     match serve_arguments(&arguments) {
-        Some(serve) => commands::serve::run(&serve),
+        Some(serve) => cmd_serve::run(&serve, &format!("\nExamples:\n{}", examples::indented(&["serve"]))),
         None => {
             let definition = cli::definition_for(&arguments);
             // The translation moves flags, so this looks at them as they were typed.
@@ -215,6 +211,27 @@ mod tests {
         assert!(help("x -s url s").contains("Create a stream"));
         assert!(help("x server").contains("Report connections, accounts, JetStream"));
         assert!(help("x").contains("Publish messages"));
+    }
+
+    /// Every flag of a command and of those below it that may take a secret.
+    fn suspicious_flags(command: &Command) -> Vec<String> {
+        const SIGNS: [&str; 7] = ["pass", "token", "secret", "seed", "jwt", "cred", "key"];
+        let is_harmless = |flag: &clap::Arg| {
+            flag.get_value_names()
+                .unwrap_or_default()
+                .iter()
+                .any(|name| ["FILE", "CREDENTIAL", "POSITION"].contains(&name.as_str()))
+        };
+        let own = command.get_arguments().filter(|flag| flag.get_action().takes_values() && !is_harmless(flag));
+        let own = own.filter_map(|flag| flag.get_long()).filter(|name| SIGNS.iter().any(|sign| name.contains(sign)));
+        own.map(str::to_owned).chain(command.get_subcommands().flat_map(suspicious_flags)).collect()
+    }
+
+    #[test]
+    fn each_flag_with_a_secret_is_hidden() {
+        for flag in suspicious_flags(&cli::definition()) {
+            assert!(hidden_arguments::SECRET_FLAGS.contains(&flag.as_str()), "--{flag} takes a secret: hide it");
+        }
     }
 
     fn serve(words: &[&str]) -> Option<Vec<OsString>> {

@@ -9,8 +9,7 @@ mod context;
 mod generate;
 mod health;
 mod man;
-pub(crate) mod serve;
-pub(crate) mod signal;
+mod signal;
 pub(crate) mod top;
 
 use clap::Subcommand;
@@ -176,7 +175,9 @@ impl Command {
 /// Runs a command.
 pub(crate) async fn run(command: Command, invocation: &mut Invocation) -> Result<(), CommandError> {
     match command {
-        Command::Serve(args) => serve::run_after_flags(&args.arguments),
+        // `main` starts the server if nothing precedes `serve`.
+        Command::Serve(_) => Err(CommandError::usage("'serve' takes no global flags")
+            .hint("put the server's own flags after it: nats-rs serve -p 4222")),
         Command::Signal(args) => signal::run(&args),
         Command::Health(args) => health::run(&args, invocation).await,
         Command::Publish(args) => publish::run(&args, invocation).await,

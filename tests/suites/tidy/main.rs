@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 /// Lines of a source file without its tests.
 const FILE_LINES_MAX: usize = 800;
@@ -65,9 +66,10 @@ const LAYERS: &[(&str, u8)] = &[
     ("cmd-jetstream", 6),
     ("cmd-migrate", 6),
     ("cmd-server", 6),
-    ("nats-rs", 7),
+    ("cmd-serve", 7),
     ("nats-rs-embed", 7),
-    ("tests", 8),
+    ("nats-rs", 8),
+    ("tests", 9),
 ];
 
 /// Edges inside a layer, each with its reason.
@@ -220,7 +222,7 @@ fn each_setting_is_used_or_listed_as_having_no_effect() {
                 !file.contains('/') && !["error.rs", "flags.rs", "keys.rs", "unbuilt.rs"].contains(&file);
             let names = text.lines().filter_map(|line| line.strip_prefix("    pub ")?.split_once(':'));
             fields.extend(names.filter(|(it, _)| has_settings && !it.contains(' ')).map(|(it, _)| it.to_owned()));
-        } else if (name.starts_with("src/") || name.starts_with("cmd/src/server_log/"))
+        } else if (name.starts_with("src/") || name.starts_with("cmd/serve/src/log/"))
             && !["/report/", "src/wire/monitor-api", "cmd/client"].iter().any(|it| name.contains(it))
         {
             let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default().lines();
@@ -417,6 +419,24 @@ fn a_directory_uses_only_those_before_it() {
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+/// The dependencies of a package, each with its features, as cargo builds them for that package alone.
+fn features_in_build_of(package: &str) -> BTreeSet<String> {
+    let options = ["--locked", "--edges", "no-dev", "--prefix", "none", "--format", "{p} {f}", "--package", package];
+    let tree = Command::new(env!("CARGO")).arg("tree").args(options).current_dir(root()).output().expect("cargo runs");
+    assert!(tree.status.success(), "{}", String::from_utf8_lossy(&tree.stderr));
+    String::from_utf8_lossy(&tree.stdout).lines().map(|line| line.trim_end_matches(" (*)").to_owned()).collect()
+}
+
+/// A dependency with other features is built again, and so is everything that uses it.
+#[test]
+fn an_installation_reuses_the_build_of_the_server_which_has_no_tools() {
+    let (server, program) = (features_in_build_of("nats-rs-cmd-serve"), features_in_build_of("nats-rs"));
+    let built_again: Vec<_> = server.difference(&program).collect();
+    assert!(built_again.is_empty(), "give these the features of nats-rs in cmd/serve/Cargo.toml: {built_again:#?}");
+    let tool = server.iter().find(|line| line.starts_with("nats-rs-client ") || line.starts_with("clap "));
+    assert_eq!(tool, None);
 }
 
 /// Users' scripts name these paths. The Dockerfile is a copy, because BuildKit does not follow a link to another directory.

@@ -1,23 +1,16 @@
 //! `nats-rs store adopt`.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use disk::RealDisk;
-use store_inspect::InspectError;
-use store_inspect::change::{
-    Changer, ClusterState, Summary, apply, interrupted_take_over, plan_adopt_stream, plan_join_cluster,
-    plan_leave_cluster, undo,
-};
-use store_inspect::key_ring::KeyRing;
+use store_inspect::change::{ClusterState, plan_adopt_stream, plan_join_cluster, plan_leave_cluster};
 use store_inspect::layout::{Scope, StoreRoot};
-use store_inspect::raft::META_GROUP;
 
 use super::changing::{ChangeArgs, propose};
+use super::cluster_state;
 use super::place::{StoreArgs, inspect_error, now};
-use super::{cluster_state, in_use};
 
 /// Arguments of the command.
 ///
@@ -71,34 +64,4 @@ pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         state.and_then(|state| plan_leave_cluster(root, &state, keys, now()))
     };
     propose(&plan.map_err(inspect_error)?, &place, &args.change, None, invocation).await
-}
-
-/// Does what `store adopt --cluster` does, if the directory has the store of a clustered nats-server. Returns the plan as lines for the
-/// log of a server that is about to start.
-///
-/// # Errors
-/// A process uses the store, the keys do not open it, or the disk fails.
-pub fn take_over(store_dir: &Path, keys: &[String]) -> Result<Vec<String>, CommandError> {
-    // The server reports what is wrong with any other directory.
-    let Ok((root, _)) = StoreRoot::find(Arc::new(RealDisk), &std::path::absolute(store_dir)?.join("jetstream")) else {
-        return Ok(Vec::new());
-    };
-    if !root.groups().is_ok_and(|groups| groups.iter().any(|(_, group)| group == META_GROUP)) {
-        return Ok(Vec::new());
-    }
-    let mut logged = Vec::new();
-    let _held = in_use::hold(&root, true, |line| logged.push(line.to_owned()))?;
-    let changer = Changer { root, keys: KeyRing::new(keys), new_key: None, now: now() };
-    let convert = || -> Result<_, InspectError> {
-        if let Some(id) = interrupted_take_over(&changer.root)? {
-            undo(&changer.root, &id)?;
-        }
-        let plan = plan_join_cluster(&changer.root, &[], &ClusterState::default(), &changer.keys, changer.now)?;
-        apply(&changer, &plan)?;
-        Ok(plan.summary.unwrap_or_default())
-    };
-    let Summary { losses, steps } = convert().map_err(inspect_error)?;
-    let lines = losses.into_iter().map(|loss| format!("loses {loss}")).chain(steps);
-    logged.extend(lines.map(|line| format!("The take-over from nats-server {line}")));
-    Ok(logged)
 }

@@ -7,10 +7,9 @@ use std::sync::Arc;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use disk::{DirLock, RealDisk};
-use level::Level;
 use store::CreationJournal;
 use store_inspect::layout::StoreRoot;
-use store_lock::Survey;
+use store_lock::{HoldError, Survey};
 
 /// Looks for users of a store.
 pub(super) fn survey(root: &StoreRoot) -> Survey {
@@ -22,33 +21,35 @@ pub(super) fn survey(root: &StoreRoot) -> Survey {
 pub(super) fn hold(
     root: &StoreRoot,
     is_server_stopped: bool,
-    remark: impl FnMut(&str),
+    mut remark: impl FnMut(&str),
 ) -> Result<DirLock, CommandError> {
-    let held = lock(root, is_server_stopped)?;
-    store::check_level(&root.disk, &root.paths(), Level::SUPPORTED)
-        .map_err(|error| CommandError::new(CommandErrorKind::Refused, error))?;
-    store::sync_names(&*root.disk, &root.paths())
-        .map_err(|error| CommandError::new(CommandErrorKind::Failed, error))?;
-    super::journal::replay(&root.paths(), remark)?;
-    // Otherwise the next server would create again what this command removes.
-    journal(root).recover().map_err(|error| CommandError::new(CommandErrorKind::Failed, error))?;
-    Ok(held)
+    store_lock::hold_for_change(&root.paths(), is_server_stopped, &mut remark).map_err(command_error)
 }
 
 /// As [`hold`], but it reads no file of the store.
 pub(super) fn lock(root: &StoreRoot, is_server_stopped: bool) -> Result<DirLock, CommandError> {
-    refuse_if_used(root, is_server_stopped)?;
-    store_lock::hold(&root.own_dir(), "nats-rs store")
-        .map_err(|error| CommandError::new(CommandErrorKind::Refused, error))
+    store_lock::hold_if_unused(&root.paths(), is_server_stopped).map_err(command_error)
 }
 
-fn journal(root: &StoreRoot) -> Arc<CreationJournal> {
-    CreationJournal::new(Arc::clone(&root.disk), &root.paths())
+fn command_error(error: HoldError) -> CommandError {
+    let kind = match error {
+        HoldError::InUse(_)
+        | HoldError::MayBeInUse(_)
+        | HoldError::Lock(_)
+        | HoldError::Level(_)
+        | HoldError::Journal(_) => CommandErrorKind::Refused,
+        HoldError::SetAside(_) => CommandErrorKind::Findings,
+        HoldError::NotReplayed(_) | HoldError::Store(_) => CommandErrorKind::Failed,
+    };
+    match error.hint() {
+        Some(hint) => CommandError::new(kind, error).hint(hint),
+        None => CommandError::new(kind, error),
+    }
 }
 
 /// Returns the directories of the streams and consumers that a crash has left only in the server's journal.
 pub(super) fn unfinished(root: &StoreRoot) -> Vec<PathBuf> {
-    journal(root).unfinished().unwrap_or_default()
+    CreationJournal::new(Arc::clone(&root.disk), &root.paths()).unfinished().unwrap_or_default()
 }
 
 /// Warns of those.
@@ -63,17 +64,7 @@ pub(super) fn warn_of_unfinished(root: &StoreRoot, invocation: &Invocation) {
 
 /// Refuses a store that a server uses, or may use.
 pub(super) fn refuse_if_used(root: &StoreRoot, is_server_stopped: bool) -> Result<(), CommandError> {
-    let survey = survey(root);
-    if let Some(holder) = survey.holders.first() {
-        let message = format!("the store is in use: {holder}");
-        return Err(CommandError::message(CommandErrorKind::Refused, message).hint("stop the server first"));
-    }
-    if let Some(doubt) = survey.doubt.filter(|_| !is_server_stopped) {
-        let message = format!("cannot determine whether a server is using the store: {doubt}");
-        let error = CommandError::message(CommandErrorKind::Refused, message);
-        return Err(error.hint("if no server uses it, confirm that with --server-stopped"));
-    }
-    Ok(())
+    store_lock::refuse_if_used(&root.paths(), is_server_stopped).map_err(command_error)
 }
 
 /// Takes the lock of a directory that may hold a store already.

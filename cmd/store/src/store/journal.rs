@@ -6,7 +6,6 @@ use std::sync::Arc;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::{incomplete, quantity, shell};
-use disk::RealDisk;
 use store::{JOURNAL_DIRECTORY, JournalError, MessageJournal, SetAside, StorePaths};
 use store_inspect::finding::{Finding, FindingKind, FindingPlace, Severity};
 use store_inspect::layout::StoreRoot;
@@ -84,33 +83,6 @@ pub(super) fn refuse_if_incomplete(paths: &StorePaths) -> Result<(), CommandErro
     let store_dir = &paths.store_dir;
     let message = format!("the latest messages of {} are only in its journal", store_dir.display());
     Err(CommandError::message(CommandErrorKind::Refused, message).hint_command("replay it", prepare_command(store_dir)))
-}
-
-/// Replays and empties the journal, as a start does. The caller holds the lock of the store.
-pub(super) fn replay(paths: &StorePaths, mut remark: impl FnMut(&str)) -> Result<(), CommandError> {
-    let (journal, replay) = MessageJournal::open(Arc::new(RealDisk), paths).map_err(refused)?;
-    if replay.writes > 0 {
-        remark(&format!("Replayed {} from the journal.", quantity::counted(replay.writes, "write")));
-    }
-    if replay.dropped > 0 {
-        let writes = quantity::counted(replay.dropped, "write");
-        remark(&format!("Dropped {writes} from the journal, for streams that no longer exist."));
-    }
-    let mut problems = Vec::from_iter(replay.set_aside.iter().map(ToString::to_string));
-    let failed = journal.failed_blocks();
-    problems.extend(failed.iter().map(ToString::to_string));
-    if problems.is_empty() {
-        return Ok(());
-    }
-    let (kind, hint) = if failed.is_empty() {
-        let hint = "the rest of the journal was replayed; repeat the command to continue. Export these records with \
-                    'nats-rs store export DIR STREAM --set-aside --to-file FILE', publish them with 'nats-rs stream import', \
-                    then remove the files with 'nats-rs store orphans rm'";
-        (CommandErrorKind::Findings, hint)
-    } else {
-        (CommandErrorKind::Failed, "remove the cause, and repeat the command")
-    };
-    Err(CommandError::message(kind, problems.join("; ")).hint(hint))
 }
 
 fn refused(error: JournalError) -> CommandError {

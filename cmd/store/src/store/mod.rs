@@ -35,7 +35,6 @@ use clap::Subcommand;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 
-pub use self::adopt::take_over;
 pub(super) use self::cat::{Message, ReadError, SelectionArgs};
 pub(super) use self::hash::runs;
 pub(super) use self::in_use::hold_dir;

@@ -3,11 +3,12 @@
 //! nats-server takes no lock and closes idle files, so three things are looked at: the lock of servers of this program,
 //! the open files of every process, and what running servers were started with.
 //!
-//! **Invariant:** nothing is changed, but for the lock that [`hold`] takes.
+//! **Invariant:** only [`hold_for_change`] changes more than the lock.
 //!
 //! Two servers on one directory would destroy it, so a server holds the lock on `nats-rs/lock` while it runs.
 //! nats-server ignores that lock.
 
+mod change;
 mod process;
 
 use std::fmt;
@@ -17,6 +18,7 @@ use std::path::Path;
 use disk::{DirLock, Disk, OpenMode, RealDisk};
 use platform::Process;
 
+pub use change::{HoldError, hold_for_change, hold_if_unused, refuse_if_used};
 use process::is_server_of;
 
 /// The lock beside the store.

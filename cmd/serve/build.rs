@@ -1,6 +1,6 @@
 //! Gives the program its commit, which the server reports in its log, in INFO and in `/varz`.
 //!
-//! This script belongs to the topmost crate, so that a new commit rebuilds no library.
+//! This script belongs to a small crate that only the programs use, so that a new commit rebuilds little.
 
 use std::path::Path;
 use std::process::Command;
@@ -17,7 +17,7 @@ fn main() {
 
 fn checked_out_commit() -> Option<String> {
     // An unpacked source archive may be inside another project's repository, whose commit would be wrong.
-    if !Path::new("../.git").exists() {
+    if !Path::new("../../.git").exists() {
         return None;
     }
     // A checkout changes HEAD, and a commit the file of its branch. The reflog also moves if that branch is packed.

@@ -169,7 +169,7 @@ fn trapped(name: &str, command: HubCommand) -> HubCommand {
 
 fn reopen_log() {
     tracing::info!("Trapped \"user defined signal 1\" signal");
-    crate::server_log::reopen();
+    crate::log::reopen();
 }
 
 /// The outcome of a reload goes to the log.

@@ -2,8 +2,8 @@
 //!
 //! jemalloc returns freed memory in a thread of its own, so an idle server does not keep the memory of its last peak.
 //! mimalloc builds faster and needs the same CPU time, but a server then starts with more memory, and keeps the buffers
-//! of large messages and of clients that have left. The price of jemalloc is the time to compile its C code, so
-//! `cargo serve` uses the allocator of the system.
+//! of large messages and of clients that have left. The allocator of the system needs about twice the CPU time when one
+//! thread frees what another has allocated.
 #![allow(unsafe_code, reason = "the interfaces of allocators are unsafe")]
 
 use std::alloc::{GlobalAlloc, Layout};

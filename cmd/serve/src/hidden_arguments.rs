@@ -11,14 +11,14 @@ const MARK: &[u8] = b"****";
 
 /// Flags with a secret as their value, of the server and of the tools, without dashes. A user may be a token, and
 /// credentials may be given as they are.
-const SECRET_FLAGS: [&str; 12] =
+pub const SECRET_FLAGS: [&str; 12] =
     ["auth", "creds", "jwt", "key", "key-of-environment", "nkey", "pass", "password", "seed", "token", "user", "xkey"];
 
 /// The command of which every argument is taken for a secret: it has short flags, which mean something else in others.
 const SECRET_COMMAND: &[u8] = b"passwd";
 
 /// The arguments of this process, as they were given.
-pub(crate) fn arguments() -> Vec<OsString> {
+pub fn arguments() -> Vec<OsString> {
     let given: Vec<OsString> = std::env::args_os().collect();
     let is_marked = given.iter().any(|word| word.as_bytes().windows(MARK.len()).any(|part| part == MARK));
     if is_marked && let Ok(Some(handed_over)) = platform::take_hidden_arguments() {
@@ -113,27 +113,6 @@ mod tests {
             ("nats-rs server passwd -p topsecret", "nats-rs server passwd **** ****"),
         ] {
             assert_eq!(shown(given), expected);
-        }
-    }
-
-    /// Every flag of a command and of those below it that may take a secret.
-    fn suspicious_flags(command: &clap::Command) -> Vec<String> {
-        const SIGNS: [&str; 7] = ["pass", "token", "secret", "seed", "jwt", "cred", "key"];
-        let is_harmless = |flag: &clap::Arg| {
-            flag.get_value_names()
-                .unwrap_or_default()
-                .iter()
-                .any(|name| ["FILE", "CREDENTIAL", "POSITION"].contains(&name.as_str()))
-        };
-        let own = command.get_arguments().filter(|flag| flag.get_action().takes_values() && !is_harmless(flag));
-        let own = own.filter_map(|flag| flag.get_long()).filter(|name| SIGNS.iter().any(|sign| name.contains(sign)));
-        own.map(str::to_owned).chain(command.get_subcommands().flat_map(suspicious_flags)).collect()
-    }
-
-    #[test]
-    fn no_flag_of_the_tools_is_forgotten() {
-        for flag in suspicious_flags(&crate::cli::definition()) {
-            assert!(SECRET_FLAGS.contains(&flag.as_str()), "--{flag} takes a secret: hide it");
         }
     }
 

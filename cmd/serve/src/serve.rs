@@ -7,12 +7,13 @@ use std::io::Write;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use cmd_base::error::CommandError;
 use options::{Invocation, Loaded, LoggingOptions, Options, ServeArguments, Warning};
 use server::{ConfigSource, Server, Start};
 
-use crate::server_log;
-use crate::server_signals::{self, EarlySignals, Termination};
+use crate::failure::describe;
+use crate::signals::{self, EarlySignals, Termination};
+use crate::take_over::take_over;
+use crate::{log, signal_request};
 
 /// The name under which messages on standard error are printed; scripts look for it.
 const PROGRAM: &str = "nats-server";
@@ -89,7 +90,7 @@ Flags override the configuration file. They take one or two dashes, and their va
 const DESCRIPTION_COLUMN: usize = 35;
 
 /// Returns the flags that the help lists, each with the name of its value if it takes one.
-pub(crate) fn flags() -> Vec<(&'static str, Option<&'static str>)> {
+pub fn flags() -> Vec<(&'static str, Option<&'static str>)> {
     let mut flags = Vec::new();
     for line in USAGE.lines().filter(|line| line.trim_start().starts_with('-')) {
         // Flags that reach beyond that column have their description in the next line.
@@ -119,36 +120,31 @@ Every listener has a block of its own. The keys of the block:
 
 "#;
 
-/// Runs the server until it is told to stop, and returns the process's status.
-pub(crate) fn run(arguments: &[OsString]) -> ExitCode {
+/// Runs the server until it is told to stop, and returns the process's status. The help ends with the `examples`.
+pub fn run(arguments: &[OsString], examples: &str) -> ExitCode {
     let arguments: Vec<String> = arguments.iter().map(|argument| argument.to_string_lossy().into_owned()).collect();
     match options::parse_arguments(&arguments) {
-        Ok(invocation) => dispatch(invocation),
+        Ok(invocation) => dispatch(invocation, examples),
         Err(error) => fail(&error.to_string()),
     }
 }
 
-/// Refuses flags of the tools in front of `serve`, where they would have no effect.
-pub(crate) fn run_after_flags(_arguments: &[OsString]) -> Result<(), CommandError> {
-    Err(CommandError::usage("'serve' takes no global flags")
-        .hint("put the server's own flags after it: nats-rs serve -p 4222"))
-}
-
-fn dispatch(invocation: Invocation) -> ExitCode {
+fn dispatch(invocation: Invocation, examples: &str) -> ExitCode {
     match invocation {
         Invocation::Serve(arguments) => serve(arguments),
         Invocation::Check(arguments) => check(&arguments).map_or_else(|error| fail(&error), |_| ExitCode::SUCCESS),
         Invocation::CheckReload { old, new } => check_reload(&old, &new).unwrap_or_else(|error| fail(&error)),
-        Invocation::Signal(request) => match crate::commands::signal::send(&request) {
+        Invocation::Signal(request) => match signal_request::send(&request) {
             Ok(()) => ExitCode::SUCCESS,
-            Err(error) => fail(&error.to_text()),
+            Err(error) => fail(&describe(&error, error.hint())),
         },
         Invocation::Version => {
             print(&format!("{PROGRAM}: v{}\n", server::EMULATED_VERSION));
             ExitCode::SUCCESS
         }
         Invocation::Help => {
-            print(&format!("{USAGE}\nExamples:\n{}", crate::examples::indented(&["serve"])));
+            print(USAGE);
+            print(examples);
             ExitCode::SUCCESS
         }
         Invocation::TlsHelp => {
@@ -178,7 +174,7 @@ fn serve(arguments: ServeArguments) -> ExitCode {
     if arguments.adopts
         && let Err(error) = adopt(&mut loaded)
     {
-        return fail(&error.to_text());
+        return fail(&error);
     }
     let file = arguments.config_file.as_ref().map(PathBuf::from);
     let reload: Option<server::Reload> =
@@ -212,19 +208,19 @@ fn run_as_process(start: Start) -> ExitCode {
     }
     let termination = Termination::of(&start.loaded.options);
     let before_ready = move |commands| {
-        server_signals::listen(commands, early, termination);
+        signals::listen(commands, early, termination);
         threads::fault::report_faults_in_log();
     };
     let mut server = match Server::start(start, before_ready) {
         Ok(server) => server,
         Err(error) => {
             tracing::error!(target: server::FATAL, "{error}");
-            server_log::flush();
+            log::flush();
             return if logs_here { ExitCode::FAILURE } else { fail(&error.to_string()) };
         }
     };
     let ended = server.wait();
-    server_log::flush();
+    log::flush();
     match ended {
         Ok(()) => ExitCode::SUCCESS,
         Err(fault) => fail(&fault.to_string()),
@@ -232,18 +228,18 @@ fn run_as_process(start: Start) -> ExitCode {
 }
 
 fn configure_log(options: &LoggingOptions) -> Result<(), String> {
-    server_log::configure(options).map_err(|error| error.to_string())
+    log::configure(options).map_err(|error| error.to_string())
 }
 
 /// Converts the store if it is that of a clustered nats-server. The server logs the plan with the other warnings.
-fn adopt(loaded: &mut Loaded) -> Result<(), CommandError> {
+fn adopt(loaded: &mut Loaded) -> Result<(), String> {
     if !loaded.options.has_clustered_jetstream() {
         return Ok(());
     }
     let jetstream = &loaded.options.jetstream;
     let keys: Vec<String> =
         jetstream.encryption.key.iter().chain(&jetstream.encryption.previous_key).cloned().collect();
-    let lines = cmd_store::store::take_over(&jetstream.store_dir_or_default(), &keys)?;
+    let lines = take_over(&jetstream.store_dir_or_default(), &keys)?;
     loaded.warnings.extend(lines.into_iter().map(|message| Warning { position: None, message, fails_check: false }));
     Ok(())
 }
