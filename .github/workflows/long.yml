@@ -1,9 +1,10 @@
-# Runs `./tests/run long` and checks the advisories of dependencies, every night and on request.
+# Runs `./tests/run long` and checks the advisories of dependencies, every night, for each release and on request.
 name: long
 
 on:
   schedule:
     - cron: "17 2 * * *"
+  workflow_call:
   workflow_dispatch:
 
 permissions:
@@ -11,16 +12,8 @@ permissions:
 
 jobs:
   long:
-    # One after another, the stages would exceed the time limit of a job.
-    strategy:
-      fail-fast: false
-      matrix:
-        stages:
-          - unit server links cluster faults tools docs
-          - clients manual embed drill storms aging bursts containers
-          - upgrade hour slow
     runs-on: ubuntu-24.04
-    timeout-minutes: 360
+    timeout-minutes: 150
     steps:
       - uses: actions/checkout@v7
         with:
@@ -32,11 +25,11 @@ jobs:
         with:
           node-version: 26
       # Power cuts, full disks and the package need root.
-      - run: sudo env "PATH=$PATH" "RUSTUP_HOME=$HOME/.rustup" .ci/run long ${{ matrix.stages }}
+      - run: sudo env "PATH=$PATH" "RUSTUP_HOME=$HOME/.rustup" .ci/run long
       - uses: actions/upload-artifact@v7
         if: always()
         with:
-          name: reports-${{ strategy.job-index }}
+          name: reports-long
           path: |
             target/nextest/long/*.xml
             target/failed-logs

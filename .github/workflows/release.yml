@@ -1,4 +1,5 @@
-# A tag such as v0.8.0 runs the tests. Then it publishes the images, and drafts a release with the files of packaging/release.
+# A tag such as v0.8.0 runs the tests and the long run. Then it publishes the images, and drafts a release
+# with the files of packaging/release.
 name: release
 
 on:
@@ -12,6 +13,9 @@ jobs:
   test:
     uses: ./.github/workflows/ci.yml
 
+  long:
+    uses: ./.github/workflows/long.yml
+
   build:
     strategy:
       matrix:
@@ -20,8 +24,6 @@ jobs:
     steps:
       - uses: actions/checkout@v7
         with:
-          # tests/proof.tsv names earlier commits.
-          fetch-depth: 0
           persist-credentials: false
       - run: rustup toolchain install 1.100 && rustup default 1.100 && cargo install --locked cargo-deny@0.19.0
       - run: packaging/release "$GITHUB_REF_NAME" "$RUNNER_TEMP/release"
@@ -31,7 +33,7 @@ jobs:
           path: ${{ runner.temp }}/release
 
   publish:
-    needs: [test, build]
+    needs: [test, long, build]
     runs-on: ubuntu-24.04
     permissions:
       contents: write

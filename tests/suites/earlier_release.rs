@@ -6,8 +6,8 @@
 use std::env;
 use std::path::{Path, PathBuf};
 
-/// Release 0.7.0.
-const COMMIT: &str = "17368331";
+/// Release 0.8.0.
+const COMMIT: &str = "c25d4fcd";
 
 /// Returns the program; `None` in a sample.
 pub(crate) fn earlier_release() -> Option<PathBuf> {

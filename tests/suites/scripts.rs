@@ -69,9 +69,9 @@ fn the_runner_installs_or_names_what_is_missing_before_it_builds() {
 }
 
 #[test]
-fn the_runner_lints_every_target_and_keeps_a_proof() {
+fn the_runner_lints_every_target_and_chooses_stages_by_size() {
     if has_programs(&["git", "clippy-driver"]) {
-        succeed(&mut script("suites/runner/lint_and_proof.py"));
+        succeed(&mut script("suites/runner/stages.py"));
     }
 }
 
@@ -327,69 +327,93 @@ mod repeated {
         succeed(script("suites/interop/run.py").arg("--replicated"));
     }
 
-    #[test]
-    fn storms_of_logins_end_and_grow_with_their_size() {
-        // At full size, the impatient storm of these has no goal, but a ratio.
-        succeed(script("bench/fleet/run.py").args(["--only", "devices", "--sides", "nats-rs", "nats-server"]));
-        let loads = ["devices_tls", "devices_bcrypt", "devices_callout", "tenants_resolver"];
-        succeed(script("bench/fleet/run.py").arg("--only").args(loads));
-    }
-
-    #[test]
-    fn leafnodes_accounts_and_requests_cost_no_more_when_there_are_many() {
-        succeed(script("bench/fleet/run.py").args(["--only", "leafnodes", "restart", "service"]));
-    }
-
-    fn keep_goals(loads: &str, replicas: &[&str]) {
-        keep_goals_at(&["0.1", "1"], loads, replicas);
-    }
-
     fn keep_goals_at(scales: &[&str], loads: &str, replicas: &[&str]) {
         let mut command = script("bench/aging/run.py");
         command.args(["--strict", "--scales"]).args(scales).arg("--only").args(loads.split(' '));
         succeed(command.arg("--replicas").args(replicas));
     }
 
-    #[test]
-    fn memory_does_not_grow_with_the_load() {
-        keep_goals("quiet quiet_unlimited burst burst_wide burst_small slow_syncs stalled_pulls", &["1", "3"]);
+    /// Loads of the benches that have goals. A soak runs them at ten times the sizes of a long run.
+    mod loads {
+        use super::{keep_goals_at, script, succeed};
+
+        fn keep_goals(loads: &str, replicas: &[&str]) {
+            keep_goals_at(scales(), loads, replicas);
+        }
+
+        fn scales() -> &'static [&'static str] {
+            test_size::size(&["0.01"], &["0.01", "0.1"], &["0.1", "1"])
+        }
+
+        fn keep_goals_of_fleets(arguments: &[&str]) {
+            succeed(script("bench/fleet/run.py").arg("--scales").args(scales()).arg("--only").args(arguments));
+        }
+
+        #[test]
+        fn storms_of_logins_end_and_grow_with_their_size() {
+            // At full size, the impatient storm of these has no goal, but a ratio.
+            keep_goals_of_fleets(&["devices", "--sides", "nats-rs", "nats-server"]);
+            keep_goals_of_fleets(&["devices_tls", "devices_bcrypt", "devices_callout", "tenants_resolver"]);
+        }
+
+        #[test]
+        fn leafnodes_accounts_and_requests_cost_no_more_when_there_are_many() {
+            keep_goals_of_fleets(&["leafnodes", "restart", "service"]);
+        }
+
+        #[test]
+        fn memory_does_not_grow_with_the_load() {
+            keep_goals("quiet quiet_unlimited burst burst_wide burst_small slow_syncs stalled_pulls", &["1", "3"]);
+        }
+
+        #[test]
+        fn bursts_on_other_paths_are_stored_whole() {
+            let loads = "burst_websocket burst_imported burst_batches burst_dead_letters";
+            keep_goals(&format!("{loads} burst_from_hub burst_from_nats_server burst_gateway"), &["1"]);
+        }
+
+        #[test]
+        fn reads_and_writes_do_not_grow_with_the_data() {
+            keep_goals("lagging lagging_many rare bucket filtered subjects trickle deletion", &["1", "3"]);
+        }
     }
 
-    #[test]
-    fn bursts_on_other_paths_are_stored_whole() {
-        let loads = "burst_websocket burst_imported burst_batches burst_dead_letters";
-        keep_goals(&format!("{loads} burst_from_hub burst_from_nats_server burst_gateway"), &["1"]);
+    mod largest {
+        use super::keep_goals_at;
+
+        /// It needs 35 GB of disk.
+        #[test]
+        fn bursts_of_ten_times_the_size_are_stored_whole() {
+            keep_goals_at(&["10"], "burst burst_wide burst_small", &["1", "3"]);
+        }
+
+        #[test]
+        fn a_hundred_million_messages_are_served_in_512_mib() {
+            keep_goals_at(&["0.1", "1"], "huge", &["1"]);
+        }
     }
 
-    /// It needs 35 GB of disk.
-    #[test]
-    fn bursts_of_ten_times_the_size_are_stored_whole() {
-        keep_goals_at(&["10"], "burst burst_wide burst_small", &["1", "3"]);
+    mod slow {
+        use super::keep_goals_at;
+
+        #[test]
+        fn bursts_of_ten_times_the_size_wait_for_the_slow_syncs_of_one_server() {
+            keep_goals_at(&["10"], "slow_syncs", &["1"]);
+        }
+
+        #[test]
+        fn bursts_of_ten_times_the_size_wait_for_the_slow_syncs_of_a_cluster() {
+            keep_goals_at(&["10"], "slow_syncs", &["3"]);
+        }
     }
 
-    #[test]
-    fn bursts_of_ten_times_the_size_wait_for_the_slow_syncs_of_one_server() {
-        keep_goals_at(&["10"], "slow_syncs", &["1"]);
-    }
+    mod hour {
+        use super::{script, succeed};
 
-    #[test]
-    fn bursts_of_ten_times_the_size_wait_for_the_slow_syncs_of_a_cluster() {
-        keep_goals_at(&["10"], "slow_syncs", &["3"]);
-    }
-
-    #[test]
-    fn reads_and_writes_do_not_grow_with_the_data() {
-        keep_goals("lagging lagging_many rare bucket filtered subjects trickle deletion", &["1", "3"]);
-    }
-
-    #[test]
-    fn a_hundred_million_messages_are_served_in_512_mib() {
-        keep_goals("huge", &["1"]);
-    }
-
-    #[test]
-    fn an_hour_in_use_loses_nothing_and_levels_off() {
-        succeed(&mut script("trials/hour_in_use.py"));
+        #[test]
+        fn an_hour_in_use_loses_nothing_and_levels_off() {
+            succeed(&mut script("trials/hour_in_use.py"));
+        }
     }
 
     #[test]

@@ -9,7 +9,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 OURS, GO = "nats-rs", "nats-server"
-LAST_RELEASE = "17368331"
+LAST_RELEASE = "c25d4fcd"
 DEFAULTS = {"NATS_SERVER": ROOT / "tests/.venv/bin/nats-server", "NODE": "node", "NPM": "npm"}
 
 

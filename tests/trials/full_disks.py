@@ -473,11 +473,10 @@ def a_cluster_that_the_last_release_has_left_full_recovers() -> None:
         application.check_messages()
 
 
-def a_bucket_within_its_limits_fills_no_disk(count: int, first_side: str) -> None:
-    """The last release lets the replaced values fill the disk, and this one takes that store over."""
+def a_bucket_within_its_limits_fills_no_disk(count: int) -> None:
     dice = random.Random(0)
     with Workspace() as workspace:
-        site = Site(workspace, count, first_side, mib=320)
+        site = Site(workspace, count, OURS, mib=320)
         application = Application(site)
         application.create("KV", max_msgs_per_subject=1)
         keys = site.store_bytes_max * 95 // 100 // 200_000
@@ -487,11 +486,6 @@ def a_bucket_within_its_limits_fills_no_disk(count: int, first_side: str) -> Non
 
         for key in range(keys):
             wait_until("a new key is accepted", functools.partial(put, key))
-        if first_side != OURS:
-            assert not all(put(dice.randrange(keys)) for _ in range(2 * keys)), "it has not filled the disk"
-            for server in site.servers:
-                server.side = OURS
-                server.restart()
         for _ in range(keys // 2):
             wait_until("a value is accepted", functools.partial(put, dice.randrange(keys)))
         await_space(application, "KV.new")
@@ -542,10 +536,9 @@ def a_flood_of_replacements_waits_for_space(count: int) -> None:
 
 
 def main(part: str = "") -> None:
-    # These need the program of the last release, which only the stages `upgrade` and `hour` build.
+    # This needs the program of the last release, which only the stages `upgrade` and `hour` build.
     if part == "--last-release":
         a_cluster_that_the_last_release_has_left_full_recovers()
-        a_bucket_within_its_limits_fills_no_disk(1, LAST_RELEASE)
         return
     seeds = [int(os.environ["TEST_SEED"])] if os.environ.get("TEST_SEED") else range(size(1, 4, 20))
     full_counts = [1, 2, 3] if is_long() else [3]
@@ -555,7 +548,7 @@ def main(part: str = "") -> None:
     if is_long():
         followers = a_purge_frees_the_followers_of_a_leader_that_has_space
         trials += [(followers, count, load) for count in (2, 3) for load in ("flood", "rollups")]
-        trials += [(a_bucket_within_its_limits_fills_no_disk, 3, OURS)]
+        trials += [(a_bucket_within_its_limits_fills_no_disk, count) for count in (1, 3)]
         trials += [(a_flood_of_replacements_waits_for_space, count) for count in (1, 3)]
         trials += [(servers_recover_from_a_program_that_takes_each_freed_byte, count) for count in (1, 3)]
     for trial, *arguments in trials:

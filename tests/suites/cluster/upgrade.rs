@@ -18,7 +18,7 @@ use crate::durable::truth::{Api, assert_no_damage};
 use crate::durable::unfinished::dead_letters;
 use crate::earlier_release::earlier_release;
 
-/// The streams under load. The consumer of the last has order by key and dead letters, which a cluster of level 1 lacks.
+/// The streams under load. The consumer of the last has order by key and dead letters.
 const LOADED: [&str; 3] = ["FILE", "MEMORY", "JOBS"];
 
 /// The messages of a stream take turns among this many subjects.
@@ -88,8 +88,6 @@ impl Worker {
 #[derive(Default)]
 struct Load {
     addresses: Vec<std::net::SocketAddr>,
-    /// Those of [`LOADED`] that the cluster has.
-    streams: &'static [&'static str],
     is_finished: AtomicBool,
     /// The last number that each of [`LOADED`] has acknowledged.
     acknowledged: [AtomicU64; 3],
@@ -142,13 +140,11 @@ impl Load {
     }
 
     fn lead_all(&self, cluster: &Cluster, index: usize) {
-        let target = self.streams.contains(&"JOBS").then_some(&"JOBS_DEAD");
-        self.streams.iter().chain(target).for_each(|stream| move_leader(cluster, stream, index));
+        LOADED.iter().chain(&["JOBS_DEAD"]).for_each(|stream| move_leader(cluster, stream, index));
     }
 
     fn wait_for_progress(&self) {
-        let deliveries = self.streams.contains(&"JOBS").then_some(&self.worker.deliveries);
-        for last in self.acknowledged[..self.streams.len()].iter().chain(deliveries) {
+        for last in self.acknowledged.iter().chain([&self.worker.deliveries]) {
             let wanted = last.load(Ordering::Relaxed) + 10;
             retry("progress of the load", || {
                 (last.load(Ordering::Relaxed) >= wanted).then_some(()).ok_or("few".into())
@@ -224,31 +220,20 @@ fn start(old: &Path, level: u8, streams: &[&str]) -> Cluster {
     cluster
 }
 
-/// Replaces the first `replaced` servers of a cluster of this level with this build, and then with `old` again. Returns the longest
+/// Replaces the first `replaced` servers of a cluster with this build, and then with `old` again. Returns the longest
 /// time without an acknowledgement.
-fn replace_under_load(old: &Path, level: u8, replaced: usize) -> Duration {
+fn replace_under_load(old: &Path, replaced: usize) -> Duration {
     let new = Implementation::NatsRs.program().unwrap();
-    let streams = if level >= 2 { &LOADED[..] } else { &LOADED[..2] };
-    let mut cluster = start(old, level, streams);
-    if level < 4 {
-        // The operator has upgraded every server to `old`, and never raised the level.
-        for index in 0..3 {
-            replace(&mut cluster, index, old);
-            (0..3).for_each(|index| wait_readyz(&cluster, index));
-        }
-    }
-    assert_eq!(format_level(&cluster, 0), level);
+    let mut cluster = start(old, 4, &LOADED);
     let addresses = cluster.servers().iter().map(support::Server::address).collect();
-    let load = Load { addresses, streams, ..Load::default() };
+    let load = Load { addresses, ..Load::default() };
     let steps = [new.as_path(), old].into_iter().flat_map(|program| (0..replaced).map(move |index| (program, index)));
     let mut longest = Duration::ZERO;
     thread::scope(|scope| {
         let (load, _finish) = (&load, Finish(&load.is_finished));
-        (0..streams.len()).for_each(|at| _ = scope.spawn(move || load.publish(at)));
+        (0..LOADED.len()).for_each(|at| _ = scope.spawn(move || load.publish(at)));
         scope.spawn(|| load.consume());
-        if level >= 2 {
-            scope.spawn(|| load.run(|client| load.worker.step(client).map(drop)));
-        }
+        scope.spawn(|| load.run(|client| load.worker.step(client).map(drop)));
         for (step, (program, index)) in steps.enumerate() {
             // The server that stops has leaderships to hand over.
             load.lead_all(&cluster, index);
@@ -258,7 +243,7 @@ fn replace_under_load(old: &Path, level: u8, replaced: usize) -> Duration {
             replace(&mut cluster, index, program);
             (0..3).for_each(|index| wait_readyz(&cluster, index));
             assert_eq!(format_level(&cluster, index), 4);
-            // The new build places the guard against nats-server, and the old one has to start with it.
+            // Both builds start with the guard against nats-server, and keep it.
             assert!(cluster.server(index).folder().join("store/jetstream").join(support::with_keys("SYS")).is_file());
             load.wait_for_progress();
             let (name, pause) = (Cluster::name(index), *load.pause.lock().unwrap());
@@ -274,7 +259,7 @@ fn replace_under_load(old: &Path, level: u8, replaced: usize) -> Duration {
             .unwrap();
     });
     let mut api = Api::connect(cluster.server(0).address());
-    for (&stream, last) in streams.iter().zip(&load.acknowledged) {
+    for (&stream, last) in LOADED.iter().zip(&load.acknowledged) {
         // The message after the last acknowledged one may be in flight.
         let last = last.load(Ordering::Relaxed) + 1;
         assert_eq!(Application::connect(&cluster, 0).store(&subject(stream, last), &last.to_string()), last);
@@ -298,48 +283,27 @@ fn replace_under_load(old: &Path, level: u8, replaced: usize) -> Duration {
 #[test]
 fn servers_of_the_earlier_release_are_replaced_one_by_one_under_load_forwards_and_back() {
     let Some(old) = earlier_release() else {
-        replace_under_load(&support::nats_rs(), 4, 1);
+        replace_under_load(&support::nats_rs(), 1);
         return;
     };
-    // A long pause must not keep the next level from being tried.
-    for (level, pause) in [1, 4].map(|level| (level, replace_under_load(&old, level, 3))) {
-        test_size::assert_in_time(&format!("the longest pause from level {level}"), pause, Duration::from_secs(1));
-    }
+    test_size::assert_in_time("the longest pause", replace_under_load(&old, 3), Duration::from_secs(1));
 }
 
 #[test]
-fn a_server_waits_and_can_go_back_while_a_meta_leader_of_the_earlier_release_cannot_raise_the_level() {
-    let Some(old) = earlier_release() else { return support::skip("only a long run has the earlier release") };
-    let new = support::nats_rs();
-    let mut cluster = start(&old, 1, &["FILE"]);
-    cluster.create_stream(&json!({"name": "SOLO", "placement": {"tags": ["N1"]}})).unwrap();
-    replace(&mut cluster, 1, &old);
-    (0..3).for_each(|index| wait_readyz(&cluster, index));
-    lead_meta_group(&cluster, 1);
-    let wait_for_blocked = |cluster: &Cluster| {
-        let is_blocked = || {
-            let health = cluster.server(0).monitor("/healthz")?;
-            let text = String::from_utf8_lossy(&health.body).into_owned();
-            if health.status == 503 && text.contains("needs a newer build on N3") { Ok(()) } else { Err(text.into()) }
-        };
-        retry("the name of the old server", is_blocked).unwrap();
+fn a_server_waits_while_another_keeps_the_cluster_below_the_required_level() {
+    let program = support::nats_rs();
+    let mut cluster = start(&program, 1, &["FILE"]);
+    assert_eq!(Application::connect(&cluster, 2).store("FILE.1", "1"), 1);
+    (0..2).for_each(|index| replace(&mut cluster, index, &program));
+    let is_blocked = || {
+        let health = cluster.server(0).monitor("/healthz")?;
+        let text = String::from_utf8_lossy(&health.body).into_owned();
+        if health.status == 503 && text.contains("needs a newer build on N3") { Ok(()) } else { Err(text.into()) }
     };
-
-    // N3 supports only level 1.
-    replace(&mut cluster, 0, &new);
-    wait_for_blocked(&cluster);
-    assert_eq!(Application::connect(&cluster, 1).store("SOLO", "1"), 1);
-    assert_eq!(Application::connect(&cluster, 1).store("FILE.1", "1"), 1);
-    assert!(cluster.server(0).log().contains("it does not support format level 4"));
-    replace(&mut cluster, 0, &old);
-    (0..3).for_each(|index| wait_readyz(&cluster, index));
+    retry("the name of the old server", is_blocked).unwrap();
     assert_eq!(format_level(&cluster, 0), 1);
-    wait_held(&cluster, 0, "FILE", 1);
 
-    lead_meta_group(&cluster, 1);
-    replace(&mut cluster, 0, &new);
-    wait_for_blocked(&cluster);
-    replace(&mut cluster, 2, &old);
+    replace(&mut cluster, 2, &program);
     (0..3).for_each(|index| wait_readyz(&cluster, index));
     assert_eq!(format_level(&cluster, 0), 4);
     assert_eq!(Application::connect(&cluster, 0).store("FILE.2", "2"), 2);

@@ -170,7 +170,6 @@ fn a_restored_backup_keeps_the_delay_of_a_nak() {
     assert_eq!(app.fetch("ORDERED.C", 4).iter().map(delivery).collect::<Vec<_>>(), [(4, 1)]);
 }
 
-/// The earlier release makes backups without heads, and ignores those of ours.
 #[test]
 fn backups_pass_between_this_build_and_the_earlier_release() {
     let Some(program) = earlier_release() else { return };

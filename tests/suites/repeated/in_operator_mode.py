@@ -32,8 +32,6 @@ def main():
     listed = subprocess.run([program, "--list", "--format", "terse"], check=True, stdout=subprocess.PIPE, text=True).stdout
     tests = [line.removesuffix(": test") for line in listed.splitlines()]
     tests = [test for test in tests for name in names if test.startswith(name) or test.endswith(f"::{name}")]
-    # A repetition has the size of a sample, and a sample has no program of the last release.
-    tests = [test for test in tests if "a_meta_leader_of_the_earlier_release" not in test]
     if len(tests) < len(names):
         sys.exit(f"tests/suites/repeated/in_operator_mode.py: {names} name only {tests}")
     environment = os.environ | {"OPERATOR_MODE": "1"}
