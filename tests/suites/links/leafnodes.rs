@@ -191,7 +191,7 @@ fn no_wildcard_or_queue_group_evades_a_deny_rule() {
             let mut expected = SUBJECTS.to_vec();
             expected.retain(|it| matches(filter, it) && !denied.iter().any(|rule| matches(rule, it)));
             let got = delivered(from, to, &SUBJECTS);
-            // A leafnode also applies the rules for imports to its own messages; `rules.rs` has when.
+            // nats-server can withhold more; `rules.rs` has when.
             expected
                 .retain(|it| !optional.iter().any(|rule| matches(rule, it)) || got.iter().any(|subject| subject == it));
             assert_eq!(got, expected, "{filter} {queue} with {denied:?} denied");
@@ -207,10 +207,9 @@ fn no_wildcard_or_queue_group_evades_a_deny_rule() {
             let lists = format!("deny_exports: {exports:?}, deny_imports: {imports:?}");
             let l = network.start("L", &[&spoke(&[remote("leaf", "H", &lists)])]);
             let (on_h, on_l) = (h.client("one"), l.client(""));
-            let is_ours = h.is_ours() && l.is_ours();
-            let denied_imports = [subscribe, imports];
-            check(&on_l, &on_h, [publish, exports], if is_ours { &denied_imports } else { &[">"] });
-            check(&on_h, &on_l, denied_imports, if is_ours { &[] } else { &[">"] });
+            let optional: &[&str] = if h.is_ours() && l.is_ours() { &[] } else { &[">"] };
+            check(&on_l, &on_h, [publish, exports], optional);
+            check(&on_h, &on_l, [subscribe, imports], optional);
         });
     }
 }

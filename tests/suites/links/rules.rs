@@ -3,7 +3,7 @@
 use crate::links::client::{Client, delivered};
 use crate::links::comparison::{Observations, compare};
 use crate::links::config::{cluster, hub, remote, spoke};
-use crate::links::network::{MIXES, OURS, ROUTES_PER_PEER, count, run};
+use crate::links::network::{MIXES, ROUTES_PER_PEER, count};
 
 const SUBJECTS: [&str; 3] = ["t.a", "t.b", "t.a.a"];
 
@@ -32,7 +32,7 @@ fn observe(observations: &mut Observations, path: &str, from: &Client, to: &Clie
     to.unsubscribe(&sid);
 }
 
-/// A subscription can change what its connection carries from then on, so each has its own account and connection.
+/// With nats-server 2.15.1, a subscription can change what its connection carries from then on, so each has its own account and connection.
 #[test]
 fn the_rules_of_a_leafnode_let_through_what_nats_server_does() {
     let cases: Vec<_> = LEAFNODE_RULES.iter().flat_map(|rules| SUBSCRIPTIONS.map(|key| (*rules, key))).collect();
@@ -56,7 +56,6 @@ fn the_rules_of_a_leafnode_let_through_what_nats_server_does() {
             let (from, to) = if first == "hub" { (&on_l, &on_h) } else { (&on_h, &on_l) };
             let path = format!("rules/{permissions}{settings}/on the {first}");
             observe(&mut observations, &path, from, to, subscription);
-            observe(&mut observations, &format!("{path}/after {subscription}/on the hub"), &on_l, &on_h, "t.a");
         }
         observations
     });
@@ -80,30 +79,6 @@ fn the_permissions_of_a_route_let_through_what_nats_server_does() {
             observe(&mut observations, &format!("rules/{name}/import"), &on_b, &on_a, subscription);
             observe(&mut observations, &format!("rules/{name}/export"), &on_a, &on_b, subscription);
         }
-        observations
-    });
-}
-
-#[test]
-fn a_leafnode_logs_which_denied_imports_it_stops_sending() {
-    run(OURS, &[()], |network, ()| {
-        let h = network.start("H", &[&hub("")]);
-        let l = network.start("L", &[&spoke(&[remote("", "H", "deny_imports: [t.a, t.b], deny_exports: t.b")])]);
-        let subscriber = h.client("");
-        subscriber.subscribe("t.*");
-        l.await_log("Messages on \"t.a\" are no longer sent to the hub");
-        assert_eq!(l.logged("a subscription to \"t.*\""), 1);
-    });
-}
-
-#[test]
-fn denied_imports_do_not_reach_a_literal_subscription_of_a_hub_with_jetstream() {
-    compare(&MIXES[..count(1, 3)], &["t.a"], |network, subscription| {
-        let h = network.start("H", &["jetstream { store_dir: \"@DIR@/store\" }", &hub("")]);
-        let l = network.start("L", &[&spoke(&[remote("", "H", "deny_imports: t.a")])]);
-        h.await_leafnodes(1);
-        let mut observations = Observations::default();
-        observe(&mut observations, "rules/JetStream", &l.client(""), &h.client(""), subscription);
         observations
     });
 }

@@ -132,6 +132,9 @@ fn check(path: &Path) -> CheckedFile {
             {
                 findings.push(Finding::at(Severity::Note, None, message, None));
             }
+            for rules in options::one_way_rules(&loaded.options, &loaded.origins) {
+                findings.push(Finding::at(Severity::Note, rules.position.as_ref(), rules.message, None));
+            }
             let valid = findings.iter().all(|finding| finding.severity != Severity::Error);
             CheckedFile {
                 file,

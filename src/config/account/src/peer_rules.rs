@@ -55,12 +55,6 @@ impl PeerRules {
         self.parts.iter().all(|part| part.may_publish(subject) && (queue.is_none() || part.may_deliver(subject, queue)))
     }
 
-    /// Whether a deny rule, for any queue group or none, has a subject in common with a filter.
-    pub fn deny_part_of(&self, filter: &str) -> bool {
-        let mut denied = self.parts.iter().flat_map(|part| &part.config().subscribe).flat_map(|rules| &rules.deny);
-        denied.any(|rule| filters_overlap(&rule.subject, filter))
-    }
-
     /// Whether the topic in the subject of a stored MQTT message may not cross.
     pub fn withhold(&self, stored: &[u8]) -> bool {
         self.parts.iter().any(|part| part.is_withheld(stored, None))

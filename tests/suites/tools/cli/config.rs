@@ -73,6 +73,13 @@ fn a_leafnode_that_will_extend_jetstream_needs_a_remote_for_each_account_with_je
 }
 
 #[test]
+fn denied_imports_that_still_reach_the_hub_are_noted() {
+    let files = Files::new(&[("site.conf", "leafnodes { remotes: [{ url: \"nats://hub\", deny_imports: a }] }")]);
+    let noted = files.tool.run("config check --strict {}", &[&files.path("site.conf")]);
+    assert!(noted.succeeds().contains("note: deny_imports does not stop messages to the hub on [\"a\"]"), "{noted:?}");
+}
+
+#[test]
 fn settings_are_checked_against_each_other_as_before_a_start() {
     let files = Files::new(&[
         ("against.conf", "max_payload: 2MB\nmax_pending: 1MB\nno_auth_user: nobody\n"),

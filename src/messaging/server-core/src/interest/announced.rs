@@ -12,11 +12,9 @@ use account::{AccountName, PeerRules};
 use hashbrown::{DefaultHashBuilder, HashTable};
 use protocol::{PeerInterest, Word};
 use smallvec::SmallVec;
-use subject::subject::is_literal;
 
 use super::InterestKey;
 use crate::batch::Batch;
-use crate::connection::ConnectionCommand;
 use crate::outbound::BufferPool;
 use crate::peer::{
     Destination, HAND_OVER_PREFIX, LOOP_DETECTION_PREFIX, OriginSupport, Peer, PeerKind, is_link_subject,
@@ -142,20 +140,6 @@ impl Audience {
             is_link_subject(key.subject) || rules.allow_part_of(subject, queue)
         } else {
             rules.allow_interest(subject, queue)
-        }
-    }
-
-    /// Sets [`Peer::overlapping_interest`] at a wildcard that the peer may serve only in part, and has its session apply that.
-    fn note_overlap(&self, subject: &str) {
-        let peer = &self.peer;
-        if !peer.kind.is_leafnode() || !peer.traits.is_solicited || peer.overlapping_interest.get().is_some() {
-            return;
-        }
-        if is_literal(subject) || !self.rules.deny_part_of(subject) {
-            return;
-        }
-        if self.rules.allow_part_of(subject.as_bytes(), None) && peer.overlapping_interest.set(subject.into()).is_ok() {
-            peer.connection.send(ConnectionCommand::Reauthorize);
         }
     }
 
@@ -288,9 +272,6 @@ impl AnnouncedInterest {
         let new = u32::try_from(i64::from(old) + difference).unwrap_or_default();
         let total = OnceCell::new();
         for audience in self.audiences.iter().filter(|audience| slot < audience.cursor) {
-            if old == 0 {
-                audience.note_overlap(key.subject);
-            }
             let Some(origin) = audience.should_announce(source, key.subject) else { continue };
             let others = audience.weight(key, origin, sources, &total);
             let [before, after] = [old, new].map(|own| audience.shown(key, others + u64::from(own)));
@@ -317,7 +298,6 @@ impl AnnouncedInterest {
             .take(PAGE_KEYS)
             .filter(|entry| !entry.sources.is_empty() && audience.allows(&audience.rules, entry.key()))
         {
-            audience.note_overlap(entry.key().subject);
             audience.write_entry(entry, true, &mut text);
         }
         audience.send(Some(batch), &text);

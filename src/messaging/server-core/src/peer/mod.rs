@@ -13,8 +13,8 @@ mod server_queue;
 mod stored_subject;
 mod tried_mark;
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use account::{ImportedStream, PeerRules};
@@ -140,9 +140,6 @@ pub struct Peer {
     pub traits: PeerTraits,
     /// The messages that it may receive. After a change, call [`crate::Interest::invalidate_matches`].
     pub may_receive: ArcSwap<PeerRules>,
-    /// On a leafnode connection that this server has opened: the first subscription, on either side, that has made the rules for
-    /// incoming messages apply to outgoing ones as well. `DeniedImports` of `server-links` has the rule.
-    pub overlapping_interest: OnceLock<Box<str>>,
     /// [`PeerTraits::cluster`] for lines. The handshake rejects a name that is not a word.
     origin: WordBuf,
     pings: fence::Pings,
@@ -174,7 +171,6 @@ impl Peer {
             kind,
             traits,
             may_receive,
-            overlapping_interest: OnceLock::new(),
             origin,
             pings,
             payload_max: AtomicUsize::new(usize::MAX),

@@ -1,7 +1,6 @@
 //! The handshake of a leafnode connection, and the checks of the interest on it.
 
 mod carrier;
-mod denied_imports;
 mod extension;
 mod rules;
 
@@ -28,7 +27,6 @@ use crate::topology::{AccountLogins, LeafnodeKey, MissingLogin, RemoteLogin, Rep
 use crate::wire::{Failure, Handled, RIVAL_REMEDY, Wire, is_word};
 
 pub(crate) use carrier::Carrier;
-use denied_imports::DeniedImports;
 use extension::Sharing;
 use rules::{LeafRules, events_requests, sendable, unshared_reports};
 
@@ -65,7 +63,6 @@ pub(crate) struct Leafnode {
     reported_login: Option<MissingLogin>,
     pub(crate) carrier: Option<Carrier>,
     interest: Option<LeafInterest>,
-    denied_imports: DeniedImports,
     limits: AccountLimits,
     /// The limit that an accepted leafnode knows.
     announced_payload_max: Option<usize>,
@@ -392,7 +389,6 @@ impl Leafnode {
         wire.send(batch, &response.line());
         // After the response, from which the leafnode learns that an earlier login of its remote no longer counts.
         self.check_name_of_leafnode(wire, connect, &account)?;
-        denied_imports::announce_jetstream(wire, batch, connect, permissions);
         let replaced_at = (replaced != Replaced::Nothing).then_some(batch.now.mono);
         wire.peering.change(|topology| topology.add_leafnode(connection.id, key, replaced_at));
         self.establish(
@@ -476,11 +472,7 @@ impl Leafnode {
         self.limits = wire.view.accounts.get(&account.name).ok_or_else(|| missing_account(&account.name))?.limits;
         self.limits = self.limits.for_user(wire.connection.details().jwt_user.as_deref());
         self.announce_payload_max(wire, batch);
-        let (mut rules, announced) = self.rules(wire, &account, logins.as_ref()).map_err(Failure::violation)?;
-        if let Some(remote) = &self.remote {
-            let restricted = self.denied_imports.restrict(wire, remote, &self.info, &rules.from_peer, rules.to_peer);
-            rules.to_peer = restricted.map_err(Failure::violation)?;
-        }
+        let (rules, announced) = self.rules(wire, &account, logins.as_ref()).map_err(Failure::violation)?;
         let (Some(exchange), Some(interest)) = (&mut wire.exchange, &mut self.interest) else { return Ok(()) };
         exchange.peer.set_extends_jetstream(self.sharing == Sharing::Extended && !self.has_conflict);
         if **exchange.peer.may_receive.load() != rules.to_peer {
@@ -619,12 +611,6 @@ impl Leafnode {
         key: InterestKey<'_>,
         weight: u32,
     ) -> Handled {
-        // The rules change first, so that no publisher finds this interest under the old ones.
-        if weight > 0
-            && wire.exchange.as_ref().is_some_and(|exchange| self.denied_imports.handle_interest(exchange, key))
-        {
-            self.refresh(wire, batch)?;
-        }
         let (Some(Exchange { peer, account: Some(account), .. }), Some(interest)) =
             (&wire.exchange, &mut self.interest)
         else {

@@ -1,5 +1,6 @@
 //! Seeded simulations of clusters, gateways and leafnodes.
 
+mod leafnode_rules;
 mod network;
 mod partitions;
 mod queue_groups;
