@@ -216,12 +216,14 @@ pub(crate) const REMOTE: &[Field<RemoteLeafOptions>] = &[
     ),
     Field::boolean(
         &["isolate_leafnode_interest", "isolate"],
-        "Do not send interest of other leafnodes (false).",
+        "Do not send interest or messages of other leafnodes (false).",
         |o| &mut o.isolation.local,
     ),
-    Field::boolean(&["request_isolation"], "Ask the hub not to send interest of other leafnodes (false).", |o| {
-        &mut o.isolation.requested
-    }),
+    Field::boolean(
+        &["request_isolation"],
+        "Ask the hub not to send interest or messages of other leafnodes (false).",
+        |o| &mut o.isolation.requested,
+    ),
     Field::new(&["compression"], FieldKind::Switch, "Compression of the connection (s2_auto).", |o, e, r| {
         if let Some(compression) = compression::read(e, r, Compression::auto()) {
             o.compression = compression;

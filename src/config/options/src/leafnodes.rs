@@ -170,7 +170,7 @@ pub(crate) const LEAFNODES: &[Field<LeafnodesOptions>] = &[
     }),
     Field::boolean(
         &["isolate_leafnode_interest", "isolate"],
-        "Do not send interest of one leafnode to others (false).",
+        "Do not send interest or messages of one leafnode to others (false).",
         |o| &mut o.isolates_interest,
     ),
     Field::optional_duration(&["write_deadline"], "Write timeout (10s).", |o| &mut o.write_deadline),

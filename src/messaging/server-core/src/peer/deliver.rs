@@ -14,7 +14,9 @@ use smallvec::SmallVec;
 
 use super::hand_over_queue::{self, HAND_OVER_PREFIX};
 use super::mqtt_topics::for_leafnode;
-use super::{Destination, OriginSupport, Peer, PeerKind, SERVER_QUEUE, Withheld, gateway_reply, stored_subject};
+use super::{
+    Destination, NO_CLUSTER, OriginSupport, Peer, PeerKind, SERVER_QUEUE, Withheld, gateway_reply, stored_subject,
+};
 use crate::batch::Batch;
 use crate::deliver::{Delivery, Message, Publisher};
 use crate::interest::RemoteMatch;
@@ -250,6 +252,19 @@ impl Publisher<'_> {
         !to.peer.is_closed()
             && (to.import.is_none() || self.import_chain.is_none())
             && !to.peer.keeps_apart(self.view, self.account, subject)
+            && !self.is_isolated_from(to)
+    }
+
+    /// Whether the message has come from a leafnode, and the destination is isolated from those.
+    ///
+    /// Withholding interest is not enough: a leafnode also sends what a subscriber of the hub wants. Isolation holds within an
+    /// account, so whatever an import has brought from another one passes.
+    #[inline]
+    fn is_isolated_from(&self, to: &Destination) -> bool {
+        if !to.peer.traits.is_isolated || to.import.is_some() || self.import_chain.is_some() {
+            return false;
+        }
+        self.ingress.is_some_and(|ingress| !ingress.origin.is_empty())
     }
 }
 
@@ -307,8 +322,12 @@ pub(crate) fn to_peer(
 #[inline]
 pub(crate) fn wire_message<'a>(from: &Publisher<'a>, message: &Message<'a>, peer: &Peer) -> Option<PeerMessage<'a>> {
     let traits = &peer.traits;
-    let origin =
-        from.ingress.filter(|_| traits.origins > OriginSupport::None).map_or(Word::EMPTY, |ingress| ingress.origin);
+    let origin = from.ingress.map_or(Word::EMPTY, |ingress| ingress.origin);
+    let origin = match traits.origins {
+        OriginSupport::All => origin,
+        OriginSupport::Clusters if origin != NO_CLUSTER => origin,
+        OriginSupport::Clusters | OriginSupport::None => Word::EMPTY,
+    };
     let account = peer.account_word(from.account.word.as_deref())?;
     let (header_length, body) = match message.header_length {
         Some(length) if !traits.has_headers => (None, &message.body[length..]),

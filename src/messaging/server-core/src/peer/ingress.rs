@@ -12,7 +12,8 @@ use crate::imports::REPLY_PREFIX;
 pub struct Ingress<'a> {
     /// That server.
     pub peer: &'a Arc<Peer>,
-    /// The leafnode cluster that it was published in; empty for none.
+    /// The cluster of the leafnode connection that has brought it to this cluster, or `_` if that has none. Empty if it has not
+    /// come that way.
     pub origin: &'a Word,
     /// The queue groups to serve, separated by blanks; `None` for all.
     pub queues: Option<&'a [u8]>,

@@ -41,6 +41,9 @@ pub use server_queue::{Arrival, SERVER_QUEUE, relay, relay_back};
 /// What the subjects start with by which servers detect loops of leafnode connections.
 pub(crate) const LOOP_DETECTION_PREFIX: &str = "$LDS.";
 
+/// What lines between routes have in place of the cluster of a leafnode that has none. No cluster may have this name.
+const NO_CLUSTER: &Word = Word::constant(b"_");
+
 /// The role of another server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PeerKind {
@@ -117,7 +120,7 @@ pub struct PeerTraits {
     pub waits_for_room: bool,
     /// It knows the mark of messages that another server has passed on for a queue group.
     pub has_tried_mark: bool,
-    /// It must not learn the interest of other leafnodes.
+    /// It must neither learn the interest of other leafnodes, nor receive their messages.
     pub is_isolated: bool,
     /// What it understands of leafnodes.
     pub origins: OriginSupport,
@@ -140,7 +143,7 @@ pub struct Peer {
     pub traits: PeerTraits,
     /// The messages that it may receive. After a change, call [`crate::Interest::invalidate_matches`].
     pub may_receive: ArcSwap<PeerRules>,
-    /// [`PeerTraits::cluster`] for lines. The handshake rejects a name that is not a word.
+    /// The [`Ingress::origin`] of its messages, unless their lines name one. The handshake rejects a name that is not a word.
     origin: WordBuf,
     pings: fence::Pings,
     /// The largest message that it is known to accept. Only a hub that announces its limit has one.
@@ -164,7 +167,11 @@ impl Peer {
             PeerKind::Hub | PeerKind::Spoke | PeerKind::Gateway => {}
         }
         let may_receive = ArcSwap::from_pointee(may_receive);
-        let origin = Word::escaped(traits.cluster.as_bytes()).into_owned();
+        let origin = if kind.is_leafnode() && traits.cluster.is_empty() {
+            NO_CLUSTER.to_owned()
+        } else {
+            Word::escaped(traits.cluster.as_bytes()).into_owned()
+        };
         let (pings, is_other_domain, extends_jetstream, is_in_doubt, is_closed) = Default::default();
         Arc::new(Self {
             connection,

@@ -97,11 +97,12 @@ impl PeerPublisher {
     ) -> Result<(), PublishDenied> {
         let message = Message::new(sent.subject, sent.reply, sent.header_length, sent.body);
         self.received.add(1, message.size() as u64);
-        let is_plain =
-            sent.reply.is_empty() && sent.origin.is_empty() && sent.queues.is_empty() && sent.header_length.is_none();
+        let is_plain = sent.reply.is_empty() && sent.queues.is_empty() && sent.header_length.is_none();
         if is_plain
             && let Some(entry) = self.cache.find(sent.subject, &self.account.interest)
             && entry.may_join_run
+            // A run does not keep the origin, which only decides about other servers.
+            && (sent.origin.is_empty() || entry.known.receivers.matches.is_local())
             && Run::takes(&message, &entry.known.receivers.matches)
         {
             entry.count(true);

@@ -27,3 +27,63 @@ fn rules_for_messages_from_the_hub_do_not_stop_those_to_it() {
         assert_eq!(network.received(1), [""; 0], "{permissions}{settings}");
     }
 }
+
+const SHARING: &str = r#"no_auth_user: a
+accounts {
+  A {
+    users: [{ user: a, password: p }]
+    imports: [{ stream: { account: B, subject: news } }, { service: { account: B, subject: help } }]
+  }
+  B { users: [{ user: b, password: p }], exports: [{ stream: news }, { service: help }] }
+}"#;
+
+/// Two hubs in a cluster, whose clients subscribe to everything in account A. The isolated leafnodes 2 and 3 are in A, and 4 in B.
+/// Number 3 connects to the first hub, and the others to `port`.
+fn isolated_leafnodes(port: u16, of_leafnode_2: &str) -> Network {
+    let mut network = Network::new(1);
+    for hub in 0..2 {
+        network.start(&format!(
+            r#"{SHARING}
+            cluster {{ name: H, port: 1{hub}, routes: ["nats://127.0.0.1:10"] }}
+            leafnodes {{ port: 3{hub}, no_advertise: true, isolate_leafnode_interest: true }}"#
+        ));
+        network.send(hub, "SUB > 1\r\n");
+    }
+    network.start(&format!("{of_leafnode_2}\n{}", leafnode("a", port, "")));
+    network.start(&leafnode("a", 30, ""));
+    network.start(&leafnode("b", port, ""));
+    network
+}
+
+#[test]
+fn an_isolated_leafnode_gets_no_messages_of_another_although_the_hub_subscribes() {
+    for (port, cluster) in [(30, ""), (31, ""), (31, "cluster { name: L, port: 12 }")] {
+        let mut network = isolated_leafnodes(port, cluster);
+        network.send(3, "SUB > 1\r\nSUB data q 2\r\n");
+        network.run(HEALING);
+        // Repeated subjects are delivered in runs.
+        network.send(2, &"PUB data 0\r\n\r\n".repeat(5));
+        network.send(2, "PUB data reply 0\r\n\r\n");
+        network.settle();
+        assert_eq!([0, 1, 3].map(|server| network.received(server).len()), [6, 6, 0], "{port} {cluster}");
+        network.send(1, "PUB own 0\r\n\r\n");
+        network.settle();
+        assert_eq!(network.received(3), ["MSG own 1 0"]);
+    }
+}
+
+#[test]
+fn imports_and_their_responses_pass_between_isolated_leafnodes() {
+    for port in [30, 31] {
+        let mut network = isolated_leafnodes(port, "");
+        network.send(3, "SUB news 1\r\nSUB inbox 2\r\n");
+        network.send(4, "SUB help 1\r\n");
+        network.run(HEALING);
+        network.send(3, "PUB help inbox 0\r\n\r\n");
+        network.settle();
+        let reply = network.received(4)[0].split(' ').nth(3).expect("a reply subject").to_owned();
+        network.send(4, &format!("PUB news 0\r\n\r\nPUB {reply} 0\r\n\r\n"));
+        network.settle();
+        assert_eq!(network.received(3), ["MSG news 1 0", "MSG inbox 2 0"], "{port}");
+    }
+}
