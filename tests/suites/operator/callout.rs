@@ -78,6 +78,66 @@ fn a_response_may_have_roles() -> Result<()> {
 }
 
 #[test]
+fn only_the_service_gets_the_logins_of_others() -> Result<()> {
+    let ([issuer], port) = (account_keys(), ReservedPort::new()?);
+    let config = format!(
+        r#"jetstream {{ store_dir: "@DIR@/store" }}
+        accounts {{
+          AUTH {{ jetstream: enabled, users: [{{ user: auth, password: p }}], exports: [{{ stream: ">" }}] }}
+          WIDE {{ imports: [{{ stream: {{ account: AUTH, subject: ">" }}, prefix: seen }}] }}
+        }}
+        authorization {{ timeout: 60, auth_callout {{ issuer: {}, account: AUTH, auth_users: [auth] }} }}
+        leafnodes {{ listen: "{}", authorization {{ user: leaf, password: p, account: AUTH, timeout: 60 }} }}"#,
+        issuer.public_key(),
+        port.address()
+    );
+    let hub = start(OURS, &config)?;
+    let spoke = start(OURS, &format!("leafnodes {{ remotes: [{{ url: \"nats://leaf:p@{}\" }}] }}", port.address()))?;
+    let begin = |user| Client::begin(&hub, None, json!({"user": user, "pass": "p"}));
+    let mut service = Service::new(begin("auth")?.accepted()?, None)?;
+    // The name of an auth user in a response does not make its client one.
+    let mut login = |account: &str| {
+        let (client, claims) = (begin("ann")?, json!({"aud": account, "name": "auth"}));
+        service.respond(|request| response(request, (&issuer, json!({})), (&issuer, claims)))?;
+        client.accepted()
+    };
+    let mut owner = login("AUTH")?;
+    let stream = json!({"name": "S", "subjects": ["$SYS.REQ.USER.AUTH", "$SYS._INBOX.>", "end"], "no_ack": true});
+    assert_eq!(owner.json("$JS.API.STREAM.CREATE.S", &stream.to_string())?["error"], Value::Null);
+    let mut watchers = [login("AUTH")?, login("WIDE")?, Client::begin(&spoke, None, json!({}))?.accepted()?];
+    for watcher in &mut watchers {
+        watcher.run("SUB > 1\r\n")?;
+    }
+    eventually("the leafnode's interest", || {
+        Ok(hub.monitor("/leafz?subs=1")?.text().replace("\\u003e", ">").contains("\">\""))
+    })?;
+
+    login("WIDE")?;
+    owner.publish("end", b"")?;
+    for watcher in &mut watchers {
+        loop {
+            let subject = watcher.0.read_message()?.subject;
+            assert!(!subject.contains("USER.AUTH") && !subject.contains("$SYS._INBOX"), "{subject}");
+            if subject.ends_with("end") {
+                break;
+            }
+        }
+    }
+    let mut first = Value::Null;
+    eventually("a stored message", || {
+        first = owner.json("$JS.API.STREAM.MSG.GET.S", r#"{"seq": 1}"#)?["message"].take();
+        Ok(first.is_object())
+    })?;
+    assert_eq!(first["subject"], "end");
+
+    // The server would publish this response on the subject of requests.
+    owner.run("PUB $JS.API.INFO $SYS.REQ.USER.AUTH 0\r\n\r\n")?;
+    owner.json("$JS.API.INFO", "")?;
+    assert_eq!(service.client.run("")?, "");
+    Ok(())
+}
+
+#[test]
 fn a_response_may_limit_the_connection_types() -> Result<()> {
     let [issuer] = account_keys();
     let server = start(OURS, &config(&issuer, 60, ""))?;

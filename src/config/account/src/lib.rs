@@ -31,10 +31,10 @@ pub use authenticate::oidc::{
     RuleProblem, discovered_keys_url, discovery_url, is_protected_url, looks_like_token,
 };
 pub use authenticate::{
-    AuthContext, Authenticator, CALLOUT_SUBJECT, Callout, CalloutConnect, CalloutError, CalloutReply,
-    CertificateAttribute, ConnectEvidence, Decision, DenyReason, Evidence, Grant, HashResults, JwtUser, Login,
-    OperatorMode, PasswordCheck, PeerIdentity, PendingLogin, ProxyEvidence, Renewal, TrustedProxies, check_user,
-    is_bcrypt, issuer_account, user_permissions,
+    AuthContext, Authenticator, Callout, CalloutConnect, CalloutError, CalloutReply, CertificateAttribute,
+    ConnectEvidence, Decision, DenyReason, Evidence, Grant, HashResults, JwtUser, Login, OperatorMode, PasswordCheck,
+    PeerIdentity, PendingLogin, ProxyEvidence, Renewal, TrustedProxies, check_user, is_bcrypt, issuer_account,
+    user_permissions,
 };
 pub use error::{
     AccountItem, AuthError, GraphError, GraphErrorKind, MappingError, PermissionError, RoleError, RoleProblem,
@@ -58,8 +58,8 @@ pub use operator::{
 pub use passwords::Passwords;
 pub use peer_rules::PeerRules;
 pub use permissions::{
-    DecidingRule, Permissions, PermissionsConfig, ResponsePermission, Role, SubjectPermission, SubjectRule,
-    SubscribeVerdict,
+    CALLOUT_INBOX_PREFIX, CALLOUT_SUBJECT, DecidingRule, Permissions, PermissionsConfig, ResponsePermission, Role,
+    SubjectPermission, SubjectRule, SubscribeVerdict, is_callout_subject,
 };
 pub use reply_permits::ReplyPermits;
 pub use user::{AuthCalloutConfig, AuthConfig, ConnectionType, Credential, User};

@@ -336,8 +336,7 @@ impl Connection {
             if self.kind.peer_index().is_none() && permissions.client_may_publish(reply) {
                 return;
             }
-            // A user can send a request to itself, with any reply subject. That must not lift these restrictions.
-            if permissions.is_only_for_reading(reply) || permissions.withholds_events(reply) {
+            if !permissions.may_respond_to(reply) {
                 return;
             }
         }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use account::{CALLOUT_SUBJECT, is_callout_subject};
 use bytes::Bytes;
 use memory_budget::Fanout;
 use monitor_api::Symptom;
@@ -200,7 +201,11 @@ impl<'a> Message<'a> {
 /// Returns whether anyone received it. The lines are prepared once; the body is copied for each receiver up to
 /// [`SHARED_BODY_MIN`] and shared above.
 pub fn deliver(batch: &mut Batch, from: &Publisher<'_>, message: &Message<'_>, matches: &Matches) -> bool {
-    let narrowed = dead_letter_receivers(message, matches);
+    let narrowed = if is_callout_subject(message.subject) {
+        Some(callout_receivers(from, message, matches))
+    } else {
+        dead_letter_receivers(message, matches)
+    };
     let matches = narrowed.as_deref().unwrap_or(matches);
     let receivers = matches.plain.len() + matches.queues.len();
     if matches.is_empty() {
@@ -228,6 +233,36 @@ pub fn deliver(batch: &mut Batch, from: &Publisher<'_>, message: &Message<'_>, m
     }
     batch.heads = heads;
     delivered
+}
+
+/// Returns the part of `matches` that may receive a request to an auth callout service, or a response.
+///
+/// Permissions keep these from all users but those of the service. Streams and other accounts have no permissions, so any user could
+/// read the passwords through a stream, and any importer of `>` would. A client could also forge a request, by naming its
+/// subject as that of a response or a delivery.
+#[cold]
+fn callout_receivers(from: &Publisher<'_>, message: &Message<'_>, matches: &Matches) -> Box<Matches> {
+    let mut kept = Box::<Matches>::default();
+    if !from.may_command && **message.subject == *CALLOUT_SUBJECT.as_bytes() {
+        return kept;
+    }
+    let is_meant = |subscription: &&SubscriptionRef| match &subscription.receiver {
+        Receiver::Connection(_) => subscription.importing.is_none(),
+        // The operator has put the service into another account.
+        Receiver::Service(_) => subscription.subject().starts_with("$SYS."),
+        Receiver::Internal(receiver) => !receiver.is_stream() && !receiver.is_importer(),
+    };
+    kept.plain.extend(matches.plain.iter().filter(is_meant).cloned());
+    for group in &matches.queues {
+        let mut group = group.clone();
+        group.members.retain(|member| is_meant(&member));
+        if !group.members.is_empty() {
+            kept.queues.push(group);
+        }
+    }
+    kept.remote.extend(matches.remote.iter().filter(|found| found.destination.import.is_none()).cloned());
+    kept.redirect = matches.redirect;
+    kept
 }
 
 pub(crate) struct Delivery<'a> {

@@ -250,7 +250,10 @@ fn port_settings(
             .map(|_| vec![ConnectionType::Leafnode, ConnectionType::LeafnodeWs])
             .unwrap_or_default();
         let context = AuthContext { system_account: None, is_authorization_defined: true, certificate_mapped };
-        Arc::new(Authenticator::compile(&AuthConfig { users, ..AuthConfig::default() }, &[], &context)?)
+        let own = Authenticator::compile(&AuthConfig { users, ..AuthConfig::default() }, &[], &context)?;
+        // Routes and gateways carry the requests to a service on another server.
+        let service = if kind == PortKind::Leafnode { options.auth.config.callout.clone() } else { None };
+        Arc::new(own.beside_service(service))
     };
     Ok(PortSettings {
         info: PeerInfo { auth_required, ..port_info(kind, options, view, addresses) },

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use account::CALLOUT_INBOX_PREFIX;
 use clock::Rng;
 use data_encoding::BASE32_NOPAD;
 use server_core::{
@@ -79,7 +80,7 @@ impl OwnMessage<'_> {
 
 /// A reply subject that cannot be guessed. It has the form of nats-server's, which permissions may rely on.
 pub(crate) fn new_inbox() -> String {
-    format!("$SYS._INBOX.{}.{}", BASE32_NOPAD.encode(&secret::<5>()), BASE32_NOPAD.encode(&secret::<10>()))
+    format!("{CALLOUT_INBOX_PREFIX}{}.{}", BASE32_NOPAD.encode(&secret::<5>()), BASE32_NOPAD.encode(&secret::<10>()))
 }
 
 /// Bytes from the system's secure random source.

@@ -14,11 +14,8 @@ use super::user_jwt::{Candidate, Origin, PendingLogin, Possession, issuer_accoun
 use super::{Authenticator, ConnectEvidence, Decision, DenyReason, Evidence, Grant, Login};
 use crate::account::AccountName;
 use crate::operator::{TrustedAccount, unix_seconds};
-use crate::permissions::{Permissions, PermissionsConfig, SubjectRule};
+use crate::permissions::CalloutParty;
 use crate::user::{AuthCalloutConfig, ConnectionType};
-
-/// The subject of callout requests.
-pub const CALLOUT_SUBJECT: &str = "$SYS.REQ.USER.AUTH";
 
 /// What a service learns of CONNECT.
 #[derive(Clone)]
@@ -145,15 +142,6 @@ pub enum CalloutError {
     User(DenyReason),
 }
 
-/// Clients must not send requests of their own to the service.
-pub(super) fn deny_callout_subject(permissions: &mut PermissionsConfig) {
-    permissions
-        .publish
-        .get_or_insert_default()
-        .deny
-        .push(SubjectRule { subject: CALLOUT_SUBJECT.to_owned(), queue: None });
-}
-
 impl Authenticator {
     /// Decides about a client with the response of the service; never returns [`Decision::NeedsCallout`].
     ///
@@ -212,13 +200,6 @@ impl Authenticator {
         Ok(self.begin(PendingLogin { candidate, connect: None }, now))
     }
 
-    pub(super) fn has_callout_service(&self, account: &AccountName) -> bool {
-        self.callout.as_ref().is_some_and(|callout| callout.account == *account)
-            || self
-                .trusted_account(account.as_str())
-                .is_some_and(|account| !account.claims.nats.authorization.auth_users.is_empty())
-    }
-
     /// Passes a client to the service, unless it proves to be a configured user that needs no callout.
     pub(super) fn delegate(
         &self,
@@ -254,9 +235,8 @@ impl Authenticator {
         match configured {
             Decision::Allowed(grant) if is_exempt(&grant) => Decision::Allowed(self.protect_service(grant)),
             Decision::NeedsPasswordCheck(mut check) if check.grant.as_ref().is_some_and(is_exempt) => {
-                check.grant = check.grant.map(|grant| self.protect_service(grant));
                 check.callout = callout;
-                Decision::NeedsPasswordCheck(check)
+                self.protect_service_in(Decision::NeedsPasswordCheck(check))
             }
             Decision::Denied(DenyReason::ProxyRequired) => configured,
             Decision::Denied(reason) => callout.map_or(Decision::Denied(reason), Decision::NeedsCallout),
@@ -270,15 +250,51 @@ impl Authenticator {
         }
     }
 
-    /// Applies [`deny_callout_subject`] to a configured user in the account of the service.
+    /// What a user is for the service of its account; `None` if the account has none.
+    ///
+    /// `is_listed` says whether an entry of `auth_users` names the user.
+    pub(super) fn callout_party(
+        &self,
+        account: &AccountName,
+        is_listed: impl Fn(&str) -> bool,
+    ) -> Option<CalloutParty> {
+        let auth_users = match self.trusted_account(account.as_str()) {
+            Some(trusted) => Some(&trusted.claims.nats.authorization.auth_users).filter(|users| !users.is_empty())?,
+            None => &self.service.as_ref().filter(|service| service.account == *account)?.auth_users,
+        };
+        Some(if auth_users.iter().any(|user| is_listed(user)) { CalloutParty::Service } else { CalloutParty::Other })
+    }
+
+    /// Adds the denials of a service's account to a grant that no user JWT describes.
     pub(super) fn protect_service(&self, mut grant: Grant) -> Grant {
-        if self.has_callout_service(&grant.account) {
-            let mut config = grant.permissions.source().clone();
-            deny_callout_subject(&mut config);
-            grant.permissions = Arc::new(
-                Permissions::compile(&config).expect("the rules were compiled before, and the new one is valid"),
-            );
+        let is_listed = |listed: &str| match &grant.login {
+            Login::SingleUser(name)
+            | Login::User(name)
+            | Login::Nkey(name)
+            | Login::Certificate(name)
+            | Login::NoAuthUser(name) => **name == *listed,
+            // `delegate` lets the token in only if it is listed.
+            Login::Token => true,
+            // Others choose these names, which may equal that of an auth user.
+            Login::Jwt(_) | Login::Oidc(_) | Login::Open | Login::SystemAccountOnly => false,
+        };
+        if let Some(party) = self.callout_party(&grant.account, is_listed) {
+            grant.permissions = Arc::new(grant.permissions.in_callout_account(party));
         }
         grant
+    }
+
+    /// [`Self::protect_service`] for the grant that a decision of [`Self::by_configuration`] can lead to.
+    pub(super) fn protect_service_in(&self, decision: Decision) -> Decision {
+        match decision {
+            Decision::Allowed(grant) => Decision::Allowed(self.protect_service(grant)),
+            Decision::NeedsPasswordCheck(mut check) => {
+                check.grant = check.grant.map(|grant| self.protect_service(grant));
+                Decision::NeedsPasswordCheck(check)
+            }
+            Decision::Denied(_) | Decision::NeedsAccount(_) | Decision::NeedsCallout(_) | Decision::NeedsKeys(_) => {
+                decision
+            }
+        }
     }
 }

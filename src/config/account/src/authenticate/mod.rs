@@ -18,7 +18,7 @@ use std::sync::Arc;
 
 use jwt::decode_signature;
 
-pub use callout::{CALLOUT_SUBJECT, Callout, CalloutConnect, CalloutError, CalloutReply};
+pub use callout::{Callout, CalloutConnect, CalloutError, CalloutReply};
 pub use decision::{Decision, DenyReason, Grant, HashResults, Login, PasswordCheck, Renewal};
 pub use distinguished_name::CertificateAttribute;
 pub use evidence::{ConnectEvidence, Evidence, PeerIdentity, ProxyEvidence};
@@ -67,7 +67,10 @@ pub struct Authenticator {
     decoy: Option<Decoy>,
     unrestricted: Arc<Permissions>,
     operator: Option<OperatorMode>,
+    /// The service that decides about the logins here.
     callout: Option<AuthCalloutConfig>,
+    /// The service of the server, also if it does not decide about the logins here.
+    service: Option<AuthCalloutConfig>,
     /// The configured accounts that a callout may assign, with their default permissions.
     callout_accounts: BTreeMap<AccountName, Option<PermissionsConfig>>,
     issuers: Vec<oidc::Issuer>,
@@ -111,6 +114,7 @@ impl Authenticator {
             ports: Vec::new(),
             issuers: oidc::Issuer::compile_all(config, accounts)?,
             callout: config.callout.clone(),
+            service: config.callout.clone(),
             callout_accounts: built_in.into_iter().chain(configured).take_while(|_| config.callout.is_some()).collect(),
             is_system_account_only: is_system_account_only(config, accounts, context),
             decoy: decoy_of(config),
@@ -127,6 +131,12 @@ impl Authenticator {
     #[must_use]
     pub fn with_operator(self, operator: Option<OperatorMode>) -> Self {
         Self { operator, ..self }
+    }
+
+    /// Keeps the users of a port that needs no callout from the requests to the server's `service`.
+    #[must_use]
+    pub fn beside_service(self, service: Option<AuthCalloutConfig>) -> Self {
+        Self { service, ..self }
     }
 
     /// Leaves connections of some types to the authenticator of a port that has its own user, token or `no_auth_user`.
@@ -228,7 +238,7 @@ impl Authenticator {
         self.by_token_or(evidence, || match (&self.operator, &self.callout) {
             (Some(operator), _) => self.by_jwt(operator, evidence),
             (None, Some(callout)) => self.delegate(callout, evidence, self.by_configuration(evidence)),
-            (None, None) => self.by_configuration(evidence),
+            (None, None) => self.protect_service_in(self.by_configuration(evidence)),
         })
     }
 

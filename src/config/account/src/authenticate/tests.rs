@@ -496,3 +496,33 @@ fn a_remembered_comparison_needs_no_work() {
     assert_eq!([matches("secret", false), matches("secret", true)], [None, Some(true)]);
     assert_eq!([matches("secret", false), matches("no", false), matches("no", true)], [Some(true), None, Some(false)]);
 }
+
+#[test]
+fn only_auth_users_receive_the_requests_of_a_callout_also_after_a_reload() {
+    let service = AuthCalloutConfig {
+        issuer: String::new(),
+        account: account("AUTH"),
+        auth_users: vec!["auth".to_owned()],
+        xkey: None,
+        allowed_accounts: vec![account("APP")],
+    };
+    let members =
+        [("auth", "secret", "AUTH"), ("plain", "secret", "AUTH"), ("hashed", HASH, "AUTH"), ("far", "secret", "B")];
+    let config = users(members.map(|(name, password, own)| in_account(user(name, password), own)).into());
+    let of_leafnodes = compile(&config).beside_service(Some(service.clone()));
+    let of_clients = compile(&AuthConfig { callout: Some(service), ..config });
+    for authenticator in [of_clients, of_leafnodes] {
+        // Sends requests, receives them, sends responses, receives them.
+        for (name, expected) in
+            [("auth", [false, true, true, true]), ("plain", [false; 4]), ("hashed", [false; 4]), ("far", [true; 4])]
+        {
+            let grant = decide(&authenticator, &by_password(name, "secret")).unwrap();
+            let Renewal::Stays(renewed) = authenticator.renew(&grant) else { panic!("{name} does not stay") };
+            for user in [grant.permissions, renewed.permissions] {
+                let subjects = [crate::CALLOUT_SUBJECT, "$SYS._INBOX.a.b"].map(str::as_bytes);
+                let rights = subjects.map(|subject| [user.may_publish(subject), user.may_deliver(subject, None)]);
+                assert_eq!(rights.as_flattened(), expected, "{name}");
+            }
+        }
+    }
+}

@@ -10,7 +10,7 @@ use clock::Timestamp;
 use jwt::claims::{User, UserRights};
 use jwt::{Claims, PublicKey, decode_signature};
 
-use super::callout::{Callout, CalloutConnect, deny_callout_subject};
+use super::callout::{Callout, CalloutConnect};
 use super::decision::REDACTED;
 use super::{Authenticator, Decision, DenyReason, Evidence, Grant, Login, ProxyEvidence, Renewal};
 use crate::account::AccountName;
@@ -277,19 +277,25 @@ impl Authenticator {
         check_user(account, user)?;
         deny_unless(!needs_callout(account, user), DenyReason::CalloutFailed)?;
         let scoped = scoped_rights(account, user)?;
-        self.compile_rights(scoped.as_ref().unwrap_or(&user.nats.rights), account.key())
+        self.compile_rights(scoped.as_ref().unwrap_or(&user.nats.rights), account.key(), &user.subject)
     }
 
-    fn compile_rights(&self, rights: &UserRights, account: &AccountName) -> Result<Permissions, DenyReason> {
+    fn compile_rights(
+        &self,
+        rights: &UserRights,
+        account: &AccountName,
+        user_key: &str,
+    ) -> Result<Permissions, DenyReason> {
         let defaults = match self.trusted_account(account.as_str()) {
             Some(trusted) => trusted.config.default_permissions.as_ref(),
             None => self.callout_accounts.get(account).and_then(Option::as_ref),
         };
-        let mut permissions = permissions_of(rights, defaults)?;
-        if self.has_callout_service(account) {
-            deny_callout_subject(&mut permissions);
-        }
-        Permissions::compile(&permissions).map_err(|_| DenyReason::JwtInvalid)
+        let permissions =
+            Permissions::compile(&permissions_of(rights, defaults)?).map_err(|_| DenyReason::JwtInvalid)?;
+        Ok(match self.callout_party(account, |listed| listed == user_key) {
+            Some(party) => permissions.in_callout_account(party),
+            None => permissions,
+        })
     }
 
     fn admit(&self, candidate: &Arc<Candidate>, now: Timestamp) -> Result<Grant, DenyReason> {
@@ -318,7 +324,7 @@ impl Authenticator {
         let end = rights::end_of_times(rights, now).map_err(invalid)?;
         deny_unless(rights.times.is_empty() || end.is_some(), DenyReason::TimeNotAllowed)?;
 
-        let permissions = self.compile_rights(rights, &candidate.account)?;
+        let permissions = self.compile_rights(rights, &candidate.account, &claims.subject)?;
         // nats-server ignores the limits in a callout response, so services may leave them at 0.
         let absent = if scoped.is_some() { -1 } else { 0 };
         let limit = |claimed: Option<i64>| limit_of(claimed.unwrap_or(absent)).filter(|max| *max > 0 || !is_callout);

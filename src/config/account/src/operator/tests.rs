@@ -66,6 +66,18 @@ fn bearer(expires: i64, mut body: Value) -> String {
 }
 
 #[test]
+fn a_connected_user_receives_the_requests_of_a_new_callout_only_if_it_is_listed() {
+    let before = with(&TrustedAccounts::default(), 1, 0, json!({}));
+    let grant = log_in(&authenticator(before.clone()), &bearer(0, json!({})), "127.0.0.1", 50).unwrap();
+    for (listed, expected) in [(9, true), (8, false)] {
+        let callout = json!({ "authorization": { "auth_users": [key(KeyKind::User, listed).public_key()] } });
+        let renewal = authenticator(with(&before, 1, 0, callout)).renew_jwt(&grant, at(50));
+        let Some(Renewal::Stays(renewed)) = renewal else { panic!("{renewal:?}") };
+        assert_eq!(renewed.permissions.may_deliver(crate::CALLOUT_SUBJECT.as_bytes(), None), expected);
+    }
+}
+
+#[test]
 fn a_connected_user_ends_at_each_limit() {
     let hours = json!({ "times": [{ "start": "00:00:00", "end": "00:01:40" }], "times_location": "UTC" });
     for (user, account_expires, reason) in [

@@ -62,9 +62,4 @@ impl Rules {
         self.deny.as_ref().is_some_and(matches)
             || self.allow.as_ref().is_some_and(|allow| !matches(allow) && !allow.names(RESERVED, subject))
     }
-
-    /// Whether nothing at all is denied, and the whole filter is allowed.
-    fn permits_all_of(&self, filter: &[u8]) -> bool {
-        self.deny.is_none() && self.allow.as_ref().is_none_or(|allow| allow.covers(filter, None))
-    }
 }

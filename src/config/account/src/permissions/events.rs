@@ -6,8 +6,7 @@
 
 use subject::overlap::matches_filter;
 
-use super::{Permissions, Rules};
-use crate::authenticate::CALLOUT_SUBJECT;
+use super::Permissions;
 use crate::graph::{EVENTS_EXPORT, SYSTEM_PREFIX};
 
 impl Permissions {
@@ -22,10 +21,6 @@ impl Permissions {
     }
 
     fn restricts_anything(&self) -> bool {
-        let limits = |rules: &Rules| rules.allow.as_ref().is_some_and(|allow| !allow.covers(b">", None));
-        // The server itself denies this subject to each user in the account of a callout service.
-        let mut denied = self.config.publish.iter().flat_map(|permission| &permission.deny);
-        let denies_publishing = denied.any(|rule| rule.subject != CALLOUT_SUBJECT);
-        denies_publishing || self.subscribe.deny.is_some() || limits(&self.publish) || limits(&self.subscribe)
+        !self.publish.permits_all_of(b">") || !self.subscribe.permits_all_of(b">")
     }
 }

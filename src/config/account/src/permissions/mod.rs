@@ -3,8 +3,9 @@
 //! Every path that publishes, subscribes or delivers asks the same three functions of [`Permissions`]. Deny always
 //! wins: over every allow rule, for queue subscriptions as for plain ones, and, where a subscription holds more than its
 //! user may see, at the delivery of each message. `clients.rs` and `leafnodes.rs` add the subjects that carry MQTT messages,
-//! and `events.rs` the request for events.
+//! `events.rs` the request for events, and `callout.rs` the subjects of an auth callout.
 
+mod callout;
 mod clients;
 mod deciding_rule;
 mod events;
@@ -17,6 +18,8 @@ use subject::subject::{is_literal, tokens};
 
 use crate::error::PermissionError;
 use crate::rule_set::RuleSet;
+pub(crate) use callout::CalloutParty;
+pub use callout::{CALLOUT_INBOX_PREFIX, CALLOUT_SUBJECT, is_callout_subject};
 pub use deciding_rule::DecidingRule;
 pub(crate) use leafnodes::passes_allow_lists;
 use role::ReadingRoles;
@@ -82,6 +85,7 @@ pub struct Permissions {
     subscribe: Rules,
     /// `None` unless a role lets the user read.
     reading: Option<Box<ReadingRoles>>,
+    is_in_callout_account: bool,
 }
 
 /// The compiled rules of one direction; `None` is a list that is not there.
@@ -89,6 +93,8 @@ pub struct Permissions {
 struct Rules {
     allow: Option<RuleSet>,
     deny: Option<RuleSet>,
+    /// Whether `deny` has a rule that the server has not added itself.
+    has_own_denials: bool,
 }
 
 impl Rules {
@@ -96,7 +102,16 @@ impl Rules {
     fn compile(config: Option<&SubjectPermission>) -> Result<Self, PermissionError> {
         let Some(config) = config else { return Ok(Self::default()) };
         let compile = |rules: &[SubjectRule]| (!rules.is_empty()).then(|| RuleSet::compile(rules)).transpose();
-        Ok(Self { allow: compile(config.allow.as_deref().unwrap_or_default())?, deny: compile(&config.deny)? })
+        Ok(Self {
+            allow: compile(config.allow.as_deref().unwrap_or_default())?,
+            deny: compile(&config.deny)?,
+            has_own_denials: !config.deny.is_empty(),
+        })
+    }
+
+    /// Whether the configuration denies nothing at all, and allows the whole filter.
+    fn permits_all_of(&self, filter: &[u8]) -> bool {
+        !self.has_own_denials && self.allow.as_ref().is_none_or(|allow| allow.covers(filter, None))
     }
 }
 
@@ -123,7 +138,7 @@ impl Permissions {
             publish.allow = Some(RuleSet::compile(&[])?);
         }
         let subscribe = Rules::compile(config.subscribe.as_ref())?;
-        Ok(Self { config, publish, subscribe, reading: None })
+        Ok(Self { config, publish, subscribe, reading: None, is_in_callout_account: false })
     }
 
     /// The permissions of a user without any rule: everything is allowed.
@@ -148,6 +163,13 @@ impl Permissions {
                 let is_denied = |subject: &[u8]| deny.matches_plain(subject);
                 !is_denied(subject) && !short_form(subject).is_some_and(|short| is_denied(&short))
             })
+    }
+
+    /// Whether `allow_responses` may open a reply subject that the rules do not allow.
+    ///
+    /// A user can send a request to itself, with any reply subject. That must not lift the restrictions that the server adds.
+    pub fn may_respond_to(&self, reply: &[u8]) -> bool {
+        !self.is_only_for_reading(reply) && !self.withholds_events(reply) && !self.withholds_callout(reply)
     }
 
     /// Whether the user may subscribe to a subject, which may hold wildcards, alone or in a queue.

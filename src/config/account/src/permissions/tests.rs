@@ -322,7 +322,9 @@ fn a_restricted_user_needs_a_rule_of_the_system_account_for_events() {
         (Permissions::unrestricted(), true),
         (publishing(&[">"], &[]), true),
         (subscribing(&[">"], &[]), true),
-        (publishing(&[], &[crate::CALLOUT_SUBJECT]), true),
+        (Permissions::unrestricted().in_callout_account(CalloutParty::Service), true),
+        (Permissions::unrestricted().in_callout_account(CalloutParty::Other), true),
+        (subscribing(&[], &["a"]).in_callout_account(CalloutParty::Other), false),
         (publishing(&[">", "$SYS.REQ.ACCOUNT.*.EVENTS"], &["a"]), true),
         (publishing(&["$SYS.>"], &[]), true),
         (publishing(&["$SYS.>"], &["$SYS.REQ.>"]), false),
@@ -336,6 +338,18 @@ fn a_restricted_user_needs_a_rule_of_the_system_account_for_events() {
         assert_eq!(EVENTS.map(|subject| user.client_may_publish(subject)), [may_read; 2], "{:?}", user.config());
     }
     assert!(publishing(&[], &["a"]).client_may_publish(b"$SYS.REQ.ACCOUNT.PING.CONNZ"));
+}
+
+#[test]
+fn the_denials_of_a_callout_hold_for_responses_and_restrict_nothing_else() {
+    let [service, other] =
+        [CalloutParty::Service, CalloutParty::Other].map(|party| Permissions::unrestricted().in_callout_account(party));
+    let replies = [CALLOUT_SUBJECT, "$SYS._INBOX.a.b", "a"].map(str::as_bytes);
+    assert_eq!(replies.map(|reply| service.may_respond_to(reply)), [false, true, true]);
+    assert_eq!(replies.map(|reply| other.may_respond_to(reply)), [false, false, true]);
+    for user in [service, other] {
+        assert!(user.client_may_publish(b"$MQTT.sess.a") && !user.is_withheld(b"$MQTT.sess.a", None));
+    }
 }
 
 #[test]

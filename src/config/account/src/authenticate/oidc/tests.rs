@@ -243,7 +243,8 @@ fn only_the_tokens_of_other_issuers_go_the_usual_way() {
     let authenticator = compile(&AuthConfig { callout: Some(callout), ..config(vec![rule(&[], "A")]) });
     assert!(matches!(decide(&authenticator, &foreign), Decision::NeedsCallout(_)));
     assert_eq!(log_in(&authenticator, &token(json!({"aud": "other"}))).err(), Some(OidcProblem::Audience));
-    assert!(!log_in(&authenticator, &token(json!({}))).unwrap().permissions.may_publish(CALLOUT_SUBJECT.as_bytes()));
+    let user = log_in(&authenticator, &token(json!({}))).unwrap().permissions;
+    assert!(!user.may_publish(CALLOUT_SUBJECT.as_bytes()) && !user.may_deliver(CALLOUT_SUBJECT.as_bytes(), None));
 
     let authenticator = compile(&AuthConfig { token: Some(foreign.as_str().into()), ..config(vec![rule(&[], "A")]) });
     assert_eq!(log_in(&authenticator, &foreign).unwrap().login, Login::Token);
