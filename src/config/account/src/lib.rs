@@ -58,8 +58,8 @@ pub use operator::{
 pub use passwords::Passwords;
 pub use peer_rules::PeerRules;
 pub use permissions::{
-    CALLOUT_INBOX_PREFIX, CALLOUT_SUBJECT, DecidingRule, Permissions, PermissionsConfig, ResponsePermission, Role,
-    SubjectPermission, SubjectRule, SubscribeVerdict, is_callout_subject,
+    CALLOUT_INBOX_PREFIX, CALLOUT_SUBJECT, DecidingRule, Guarded, Permissions, PermissionsConfig, ResponsePermission,
+    Role, SubjectPermission, SubjectRule, SubscribeVerdict, is_callout_subject,
 };
 pub use reply_permits::ReplyPermits;
 pub use user::{AuthCalloutConfig, AuthConfig, ConnectionType, Credential, User};

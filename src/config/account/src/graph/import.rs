@@ -13,6 +13,9 @@ use crate::account::AccountName;
 use crate::error::TranslationError;
 use crate::matching::intersection;
 
+/// What the subjects of dead letters start with.
+pub(crate) const DEAD_LETTER_PREFIX: &str = "$DLQ.";
+
 /// How the subjects of the two sides correspond.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Correspondence {
@@ -50,8 +53,12 @@ impl ImportedService {
     ///
     /// Below `$SYS.REQ.`, each account has the server's reports about its own clients and events. An export such as `>` is meant for
     /// the account's own services, so only an import that names the subjects of the system account reaches these reports.
+    /// The same holds for dead letters, which a redrive turns into messages on other subjects.
     #[inline]
     pub fn reaches(&self, remote: &[u8]) -> bool {
+        if remote.starts_with(DEAD_LETTER_PREFIX.as_bytes()) {
+            return self.remote.starts_with(DEAD_LETTER_PREFIX);
+        }
         !remote.starts_with(b"$SYS.REQ.") || self.remote.starts_with(SYSTEM_PREFIX)
     }
 

@@ -18,6 +18,7 @@ use smallvec::SmallVec;
 use build::Builder;
 pub use export::ExportedService;
 use export::Exports;
+pub(crate) use import::DEAD_LETTER_PREFIX;
 pub use import::{ImportedService, ImportedStream, ShadowSubscription};
 pub(crate) use system::is_system_service;
 pub use system::is_unlisted_service;

@@ -15,7 +15,7 @@ impl Permissions {
     pub fn client_may_publish(&self, subject: &[u8]) -> bool {
         self.may_publish(subject)
             && !self.publish.withholds(subject, None)
-            && !self.withholds_events(subject)
+            && self.missing_named_rule(subject).is_none()
             && !self.is_only_for_reading(subject)
     }
 

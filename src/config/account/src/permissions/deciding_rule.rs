@@ -5,7 +5,7 @@
 
 use std::fmt;
 
-use super::{Permissions, PermissionsConfig, SubjectPermission, SubjectRule, SubscribeVerdict};
+use super::{Guarded, Permissions, PermissionsConfig, SubjectPermission, SubjectRule, SubscribeVerdict};
 
 /// Why a client may use a subject, or may not.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,8 +22,8 @@ pub enum DecidingRule {
     ReadingRole,
     /// The subject carries messages or sessions of MQTT that the rules keep from the user.
     Mqtt,
-    /// The subject requests the events of the account, which a restricted user needs a rule for.
-    Events,
+    /// A restricted user needs a rule that names the subject.
+    NotNamed(Guarded),
 }
 
 impl DecidingRule {
@@ -46,7 +46,7 @@ impl fmt::Display for DecidingRule {
             Self::OnlyResponses => out.write_str("no allow rule matches, and allow_responses only covers responses"),
             Self::ReadingRole => out.write_str("a role allows it, but only for requests that read"),
             Self::Mqtt => out.write_str("the subject carries MQTT topics or sessions that its rules do not allow"),
-            Self::Events => out.write_str("a restricted user needs an allow rule that starts with $SYS for events"),
+            Self::NotNamed(guarded) => guarded.fmt(out),
         }
     }
 }
@@ -67,7 +67,7 @@ impl Permissions {
             return DecidingRule::ReadingRole;
         }
         if self.may_publish(subject) {
-            return if self.withholds_events(subject) { DecidingRule::Events } else { DecidingRule::Mqtt };
+            return self.missing_named_rule(subject).map_or(DecidingRule::Mqtt, DecidingRule::NotNamed);
         }
         match rules.deny.into_iter().find(|rule| !passes(denying(rule))) {
             Some(rule) => DecidingRule::Deny(rule),

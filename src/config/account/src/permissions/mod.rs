@@ -3,13 +3,13 @@
 //! Every path that publishes, subscribes or delivers asks the same three functions of [`Permissions`]. Deny always
 //! wins: over every allow rule, for queue subscriptions as for plain ones, and, where a subscription holds more than its
 //! user may see, at the delivery of each message. `clients.rs` and `leafnodes.rs` add the subjects that carry MQTT messages,
-//! `events.rs` the request for events, and `callout.rs` the subjects of an auth callout.
+//! `named_rules.rs` events and dead letters, and `callout.rs` the subjects of an auth callout.
 
 mod callout;
 mod clients;
 mod deciding_rule;
-mod events;
 mod leafnodes;
+mod named_rules;
 mod role;
 
 use std::time::Duration;
@@ -22,6 +22,7 @@ pub(crate) use callout::CalloutParty;
 pub use callout::{CALLOUT_INBOX_PREFIX, CALLOUT_SUBJECT, is_callout_subject};
 pub use deciding_rule::DecidingRule;
 pub(crate) use leafnodes::passes_allow_lists;
+pub use named_rules::Guarded;
 use role::ReadingRoles;
 pub use role::Role;
 
@@ -169,7 +170,7 @@ impl Permissions {
     ///
     /// A user can send a request to itself, with any reply subject. That must not lift the restrictions that the server adds.
     pub fn may_respond_to(&self, reply: &[u8]) -> bool {
-        !self.is_only_for_reading(reply) && !self.withholds_events(reply) && !self.withholds_callout(reply)
+        !self.is_only_for_reading(reply) && self.missing_named_rule(reply).is_none() && !self.withholds_callout(reply)
     }
 
     /// Whether the user may subscribe to a subject, which may hold wildcards, alone or in a queue.

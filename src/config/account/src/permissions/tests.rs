@@ -341,6 +341,23 @@ fn a_restricted_user_needs_a_rule_of_the_system_account_for_events() {
 }
 
 #[test]
+fn a_restricted_user_needs_a_rule_that_names_dead_letters() {
+    const COPY: &[u8] = b"$DLQ.S.C.2-1";
+    for (user, may_add) in [
+        (Permissions::unrestricted(), true),
+        (Permissions::unrestricted().in_callout_account(CalloutParty::Other), true),
+        (publishing(&[">", "$DLQ.S.>"], &["a"]), true),
+        (publishing(&[">", "$DLQ.other.>", "$SYS.>"], &["a"]), false),
+        (publishing(&[], &["a"]), false),
+        (publishing(&["*.S.>"], &[]), false),
+        (subscribing(&[], &["a"]), false),
+    ] {
+        assert_eq!([user.client_may_publish(COPY), user.may_respond_to(COPY)], [may_add; 2], "{:?}", user.config());
+    }
+    assert_eq!(publishing(&[], &["a"]).rule_for_publishing(COPY), DecidingRule::NotNamed(Guarded::DeadLetters));
+}
+
+#[test]
 fn the_denials_of_a_callout_hold_for_responses_and_restrict_nothing_else() {
     let [service, other] =
         [CalloutParty::Service, CalloutParty::Other].map(|party| Permissions::unrestricted().in_callout_account(party));

@@ -289,7 +289,9 @@ fn restriction(batch: &Batch, context: &PeerContext<'_>, message: &Message<'_>) 
     let connection = &context.peer.connection;
     let permissions = connection.permissions.load();
     let Some(user) = permissions.as_ref() else { return Restriction::None };
-    if user.withholds_events(subject) {
+    if let Some(guarded) = user.missing_named_rule(subject) {
+        let detail = || format!("{}: {guarded}", shown_subject(subject));
+        connection.record_on(Symptom::PublishDenied, subject, batch.now.mono, detail);
         return Restriction::Dropped;
     }
     if !user.is_only_for_reading(subject) {
@@ -358,7 +360,9 @@ fn deliver_cached(
 fn may_publish(context: &PeerContext<'_>, subject: &[u8]) -> bool {
     let user = context.peer.connection.permissions.load();
     let is_unrestricted = |user: &Arc<Permissions>| {
-        user.leafnode_may_publish(subject) && !user.is_only_for_reading(subject) && !user.withholds_events(subject)
+        user.leafnode_may_publish(subject)
+            && !user.is_only_for_reading(subject)
+            && user.missing_named_rule(subject).is_none()
     };
     user.as_ref().is_none_or(is_unrestricted)
         && context.may_send.allow_message(subject, None)

@@ -87,3 +87,28 @@ fn imports_and_their_responses_pass_between_isolated_leafnodes() {
         assert_eq!(network.received(3), ["MSG news 1 0", "MSG inbox 2 0"], "{port}");
     }
 }
+
+#[test]
+fn a_leafnode_or_an_importer_adds_dead_letters_only_by_a_rule_that_names_them() {
+    for (subject, expected) in [("*.S.>", 0), ("$DLQ.S.>", 2)] {
+        let mut network = Network::new(1);
+        network.start(&format!(
+            r#"leafnodes {{ port: 30 }}, no_auth_user: own
+            accounts {{
+              A {{
+                users: [{{ user: own }}, {{ user: leaf, password: p, permissions {{ publish: {subject:?} }} }}]
+                exports: [{{ service: ">" }}]
+              }}
+              B {{ users: [{{ user: b, password: p }}], imports: [{{ service: {{ account: A, subject: {subject:?} }} }}] }}
+            }}"#
+        ));
+        network.start(&leafnode("leaf", 30, ""));
+        network.send(0, "SUB $DLQ.> 1\r\n");
+        network.run(HEALING);
+        let mut importer = network.log_in(0, "b");
+        network.send_as(&mut importer, "PUB $DLQ.S.C.1 0\r\n\r\n");
+        network.send(1, "PUB $DLQ.S.C.2 0\r\n\r\n");
+        network.settle();
+        assert_eq!(network.received(0).len(), expected, "{subject}");
+    }
+}
