@@ -128,9 +128,8 @@ fn a_nats_server_without_jetstream_passes_requests_on_without_the_rights_of_the_
     let config = std::fs::read_to_string(cluster.server(0).config_path()).unwrap();
     let accounts = &config[config.find("accounts {").unwrap()..config.find("\njetstream {").unwrap()];
     let block = format!("cluster {{ name: C, listen: \"127.0.0.1:-1\", routes: [\"nats://127.0.0.1:{routes}\"] }}");
-    let other =
-        Launch::new(Implementation::NatsServer).config(format!("http: \"127.0.0.1:@HTTP_PORT@\"\n{block}\n{accounts}"));
-    let other = other.start().unwrap();
+    let config = format!("http: \"127.0.0.1:@HTTP_PORT@\"\n{block}\n{accounts}");
+    let other = Launch::new(Implementation::NatsServer).config(config.clone()).start().unwrap();
     let has_routes = || Ok((other.monitor("/routez")?.json()?["num_routes"] == 12).then_some(()).ok_or("not yet")?);
     retry("all routes", has_routes).unwrap();
 
@@ -148,6 +147,19 @@ fn a_nats_server_without_jetstream_passes_requests_on_without_the_rights_of_the_
     }
     // Neither a response to the requests above, nor a second one to any other.
     assert_eq!(use_stream(&mut client, "$JS.API", "S"), []);
+
+    // Without headers, it does not name the sender at all.
+    cluster.create_stream(&json!({"name": "KEPT"})).unwrap();
+    let bare = Launch::new(Implementation::NatsServer).config(config + "\nno_header_support: true").start().unwrap();
+    let has_interest =
+        || Ok(bare.monitor("/routez?subs=1")?.text().contains("META.RESCUE").then_some(()).ok_or("none")?);
+    retry("the interest of the system account", has_interest).unwrap();
+    let mut tenant = bare.open().unwrap();
+    tenant.info().unwrap();
+    let purges = "PUB $JS.API.ACCOUNT.PURGE.APP 0\r\n\r\nPUB $JS.API.ACCOUNT.PURGE.APP response 0\r\n\r\n";
+    tenant.send(format!("CONNECT {{\"verbose\":false}}\r\n{purges}")).unwrap();
+    assert_eq!(use_stream(&mut client, "$JS.API", "T"), []);
+    assert_eq!(error_code(&client.api("STREAM.INFO.KEPT", &Value::Null).unwrap()), None);
 }
 
 #[test]

@@ -10,7 +10,7 @@ use crate::links::config::{ACCOUNTS, KINDS, Kind, cluster, gateway, hub, remote,
 use crate::links::delivery::NOTHING;
 use crate::links::imports::SHARING;
 use crate::links::leafnodes::restricted;
-use crate::links::network::{OURS, column, count, eventually, run};
+use crate::links::network::{OURS, ROUTES_PER_PEER, column, count, eventually, run};
 use crate::links::scripted::{Script, accept, converse, line_with, listen, merge, open};
 use crate::links::wire::login;
 
@@ -197,6 +197,25 @@ fn a_leafnode_cannot_choose_its_account_or_forge_its_identity() {
             assert!(request.headers.contains(r#""acc":"TWO""#) && !request.headers.contains("SYS"), "{request:?}");
             let message = neighbour.next(&direct);
             assert!(!a.is_ours() || !message.headers.contains("SYS"), "{message:?}");
+        }
+    });
+}
+
+#[test]
+fn the_request_of_a_tenant_is_not_that_of_the_system_account_on_a_server_without_headers() {
+    run(OURS, &[()], |network, ()| {
+        let a = network.start("A", &[ACCOUNTS, &cluster("C", &[], "")]);
+        let _b = network.start("B", &[ACCOUNTS, &cluster("C", &["A"], ""), "no_header_support: true"]);
+        let tenant = a.client("one");
+        let inbox = tenant.subscribe("events");
+        a.await_routes(ROUTES_PER_PEER);
+        eventually("the other server's services", true, || {
+            a.remote_interest("$SYS.REQ.ACCOUNT.").iter().any(|subject| subject.ends_with(".EVENTS"))
+        });
+        tenant.send("PUB $SYS.REQ.ACCOUNT.PING.EVENTS events 0\r\n\r\n");
+        for _ in 0..2 {
+            let response = tenant.next(&inbox).json();
+            assert!(response["data"].is_object() && response["data"]["system"] != true, "{response}");
         }
     });
 }

@@ -11,6 +11,7 @@ use crate::account_state::AccountState;
 use crate::batch::Batch;
 use crate::connection::Connection;
 use crate::deliver::{Message, Publisher};
+use crate::imports::REPLY_PREFIX;
 use crate::peer::{Arrival, Copies, without_prefix};
 use crate::trace::Trace;
 
@@ -91,6 +92,19 @@ impl InternalDelivery<'_> {
     /// Whether it may count as a report or a response for this server. Those of other servers do, although they are no requests.
     pub fn may_inform(&self) -> bool {
         self.may_command || self.copies.0.is_some_and(|(from, _)| from.ingress.is_some())
+    }
+
+    /// Whether it must count as a request that a service import has brought from another account.
+    ///
+    /// The import names the requester in a header, but a server with `no_header_support` on the way removes that. The import has
+    /// also replaced the reply subject, by one that no client may name. If a request has neither, and its server sends no headers,
+    /// nothing shows whose it is.
+    pub fn is_imported(&self) -> bool {
+        if self.reply.starts_with(REPLY_PREFIX) || protocol::HeaderBlock::new(self.headers).request_info().is_some() {
+            return true;
+        }
+        let ingress = self.copies.0.and_then(|(from, _)| from.ingress);
+        self.reply.is_empty() && ingress.is_some_and(|ingress| !ingress.peer.traits.has_headers)
     }
 
     /// A copy that outlives the read.

@@ -30,8 +30,10 @@ pub(super) fn request_of<'a>(
 ///
 /// A nats-server without JetStream imports all requests into the system account. They also arrive in their own account.
 pub(crate) fn is_of_other_account(message: &InternalDelivery<'_>) -> bool {
-    protocol::HeaderBlock::new(message.headers).request_info().is_some_and(|info| {
-        let info: serde_json::Value = serde_json::from_slice(info).unwrap_or_default();
-        info["acc"] != message.account.name.as_str()
-    })
+    if !message.is_imported() {
+        return false;
+    }
+    let info = protocol::HeaderBlock::new(message.headers).request_info().unwrap_or_default();
+    let info: serde_json::Value = serde_json::from_slice(info).unwrap_or_default();
+    info["acc"] != message.account.name.as_str()
 }

@@ -166,13 +166,14 @@ impl fmt::Debug for ServiceReceiver {
     }
 }
 
-/// The account that asks: what the server notes where a request crosses accounts, else the asker's own.
+/// The account that asks: what the server notes where a request crosses accounts, else the asker's own. `None` if that note is lost.
 pub(crate) fn asking_account(message: &InternalMessage) -> Option<String> {
     match HeaderBlock::new(&message.headers).request_info() {
         Some(info) => {
             let info: monitor_api::ClientConnection = serde_json::from_slice(info).ok()?;
             [info.service, info.account].into_iter().find(|name| !name.is_empty())
         }
+        None if message.as_delivery().is_imported() => None,
         None => Some(message.from.as_ref()?.account()?.name.as_str().to_owned()),
     }
 }

@@ -269,11 +269,12 @@ impl SystemTask {
     }
 
     /// The server of the asker has put its account into the subject, and has marked the request as imported. An import that an
-    /// operator has configured for the subject of another account gets no response.
+    /// operator has configured for the subject of another account gets no response, if its header shows that.
     fn answer_events(&mut self, message: &InternalMessage) {
         let Some(named) = server_subject::requested_account(&message.subject) else { return };
-        let is_imported = HeaderBlock::new(&message.headers).request_info().is_some();
-        if is_imported && asking_account(message).as_deref() != Some(named) {
+        let is_imported = message.as_delivery().is_imported();
+        let has_header = HeaderBlock::new(&message.headers).request_info().is_some();
+        if has_header && asking_account(message).as_deref() != Some(named) {
             return;
         }
         let is_for_all = message.subject == server_subject::ACCOUNT_PING_EVENTS;
@@ -440,7 +441,7 @@ impl SystemTask {
 
     /// Whoever asks directly in the system account, and not through its import, learns nothing.
     fn answer_user_info(&mut self, message: &InternalMessage) {
-        let is_imported = HeaderBlock::new(&message.headers).request_info().is_some();
+        let is_imported = message.as_delivery().is_imported();
         let info = message
             .from
             .as_ref()
