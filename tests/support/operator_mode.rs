@@ -295,7 +295,8 @@ impl Names {
         }
         let exports: Vec<Value> = items(exports).iter().map(export).collect();
         let imports: Vec<Value> = items(imports).iter().map(|import| self.import(import)).collect();
-        let claims = json!({"name": name, "limits": limits, "exports": exports, "imports": imports});
+        // All have one time, because a reload may return to the claims of an earlier JWT, and would refuse an older one.
+        let claims = json!({"iat": 1, "name": name, "limits": limits, "exports": exports, "imports": imports});
         format!("{key}: {:?}\n", self.sign(&OPERATOR, "account", &key, claims))
     }
 

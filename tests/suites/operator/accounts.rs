@@ -23,6 +23,11 @@ fn updates_reach_connected_clients() {
         });
         admin.push(&operator.account(&a, claims))?;
         assert_eq!(revoked.line()?, "-ERR 'User Authentication Revoked'");
+        // nats-server 2.15.1 takes the older JWT.
+        if implementation == OURS {
+            let response = admin.json(&format!("$SYS.REQ.ACCOUNT.{}.CLAIMS.UPDATE", a.public_key()), &first)?;
+            assert_eq!(response["error"]["code"], 500, "{response}");
+        }
         assert_eq!(outcome(&server, &bob)?, REJECTED);
         signed.0.read_to_close()?;
         assert!(!stays.may_publish("x")?);

@@ -9,9 +9,13 @@
 //! | `Deleted` | a request to delete | with the signed request, which each receiver checks |
 //! | `Restored` | a push after a deletion, whichever of the two this resolver learns first | yes |
 //!
-//! The later decision wins. The `iat` of a JWT cannot order them, because the operator may push an old JWT. So a decision has the
+//! The later decision wins. The `iat` of a JWT cannot order them, because the operator may push the deleted JWT again. So a decision has the
 //! time at which a resolver received it, but always a later one than the decision that it replaces there. The clocks of two servers
 //! therefore matter only if each has missed the decision that the other one has.
+//!
+//! Only a JWT that is at least as new as the last one restores an account, so the `iat` of that one is kept too, and passed on with
+//! the deletion. A resolver that has missed the last JWT, but has received the request to delete itself, only knows an earlier one.
+//! If an old JWT restores the account there, the other resolvers do not copy it.
 //!
 //! A full resolver appends each [`Entry`] as a line of JSON to a file in its directory. nats-server reads only the files whose names
 //! end in `.jwt`. A cache keeps the decisions in memory, and requests them again after a start.
@@ -32,7 +36,7 @@ use super::directory::FILE_MODE;
 
 const FILE_NAME: &str = "deletions.jsonl";
 
-/// With 59 bytes for each key, an entry is at most 60 KB larger than its request.
+/// With 59 bytes for each key, and 80 for the time of its last JWT, an entry is at most 143 KB larger than its request.
 const ENTRY_ACCOUNTS_MAX: usize = 1024;
 
 /// The file is rewritten when it has two lines for each account, and this many more.
@@ -63,12 +67,17 @@ pub(super) struct Decision {
 pub(super) struct Entry {
     pub(super) accounts: Vec<String>,
     pub(super) decision: Decision,
+    /// The `iat` of the last JWT before a deletion, for those of `accounts` whose JWT is known. Release 0.8.0 leaves it out.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) last_issued_at: BTreeMap<String, i64>,
 }
 
 #[derive(Default)]
 pub(super) struct Deletions {
     /// The accounts of one request share it.
     decisions: BTreeMap<AccountName, Arc<Decision>>,
+    /// See [`Entry::last_issued_at`]. It outlasts the decision, because another resolver may restore an account with an older JWT.
+    last_issued_at: BTreeMap<AccountName, i64>,
     /// Where the file is; `None` if there is none to keep.
     directory: Option<PathBuf>,
     lines: usize,
@@ -86,7 +95,12 @@ impl Deletions {
         for line in bytes.split(|byte| *byte == b'\n').filter(|line| !line.is_empty()) {
             deletions.lines += 1;
             match serde_json::from_slice(line) {
-                Ok(entry) => deletions.insert(entry),
+                Ok(Entry { accounts, decision, last_issued_at }) => {
+                    for (key, issued_at) in last_issued_at {
+                        deletions.remember_jwt(&key, issued_at);
+                    }
+                    deletions.insert(accounts, decision);
+                }
                 Err(error) => tracing::warn!("Ignoring a damaged entry of {}: {error}", path.display()),
             }
         }
@@ -99,6 +113,17 @@ impl Deletions {
             Change::Deleted { issued_at, .. } => Some(issued_at),
             Change::Pushed | Change::Restored => None,
         }
+    }
+
+    /// The `iat` of the last JWT that an account had before a deletion. If that is not known, the newest one that it may have had.
+    pub(super) fn last_issued_at(&self, key: &str) -> Option<i64> {
+        self.last_issued_at.get(key).copied().or_else(|| self.deleted_until(key))
+    }
+
+    /// Notes the `iat` of a JWT that is being deleted. The next decision about the account makes it durable.
+    pub(super) fn remember_jwt(&mut self, key: &str, issued_at: i64) {
+        let last = self.last_issued_at.entry(AccountName::new(key)).or_insert(issued_at);
+        *last = issued_at.max(*last);
     }
 
     /// Whether the account is deleted, or has been.
@@ -115,7 +140,7 @@ impl Deletions {
     pub(super) fn decide(&mut self, accounts: Vec<String>, change: Change, now: Timestamp) -> io::Result<()> {
         let earlier = accounts.iter().filter_map(|key| self.decisions.get(key.as_str()));
         let time = earlier.map(|decision| decision.time.saturating_add(1)).fold(now.nanos(), i64::max);
-        self.record(Entry { accounts, decision: Decision { time, change } })
+        self.record(accounts, Decision { time, change })
     }
 
     pub(super) fn push(&mut self, key: &str, now: Timestamp) -> io::Result<()> {
@@ -125,16 +150,16 @@ impl Deletions {
 
     /// Keeps what is new in the entry of another resolver.
     pub(super) fn merge(&mut self, entry: Entry) -> io::Result<()> {
-        let Entry { accounts, decision } = entry;
+        let Entry { accounts, decision, .. } = entry;
         let (accounts, outdated): (Vec<_>, Vec<_>) = accounts.into_iter().partition(|key| self.is_news(key, &decision));
         // This resolver has missed a deletion, but not the push after it. The sender may have missed that push.
         for key in outdated {
             if let Some(own) = self.decisions.get(key.as_str()).filter(|own| own.change == Change::Pushed) {
                 let decision = Decision { time: own.time, change: Change::Restored };
-                self.record(Entry { accounts: vec![key], decision })?;
+                self.record(vec![key], decision)?;
             }
         }
-        self.record(Entry { accounts, decision })
+        self.record(accounts, decision)
     }
 
     /// Equal on resolvers that agree. It leaves out the times, because each resolver has received a request at another one.
@@ -163,25 +188,32 @@ impl Deletions {
         let mut lines = Vec::new();
         for part in alike.flat_map(|accounts| accounts.chunks(ENTRY_ACCOUNTS_MAX)) {
             let accounts = part.iter().map(|(key, _)| key.to_string()).collect();
-            lines.push(to_line(&Entry { accounts, decision: Decision::clone(part[0].1) }));
+            lines.push(self.to_line(accounts, Decision::clone(part[0].1)));
         }
         lines
     }
 
-    fn insert(&mut self, entry: Entry) {
-        let decision = Arc::new(entry.decision);
-        for key in entry.accounts {
+    fn to_line(&self, accounts: Vec<String>, decision: Decision) -> String {
+        let known = accounts.iter().filter_map(|key| Some((key.clone(), *self.last_issued_at.get(key.as_str())?)));
+        let last_issued_at = known.collect();
+        serde_json::to_string(&Entry { accounts, decision, last_issued_at })
+            .expect("an entry has only texts and numbers")
+    }
+
+    fn insert(&mut self, accounts: Vec<String>, decision: Decision) {
+        let decision = Arc::new(decision);
+        for key in accounts {
             self.decisions.insert(AccountName::new(&key), Arc::clone(&decision));
         }
     }
 
-    /// Makes an entry durable. It is in effect until the next start even if that fails.
-    fn record(&mut self, entry: Entry) -> io::Result<()> {
-        if entry.accounts.is_empty() {
+    /// Makes a decision durable. It is in effect until the next start even if that fails.
+    fn record(&mut self, accounts: Vec<String>, decision: Decision) -> io::Result<()> {
+        if accounts.is_empty() {
             return Ok(());
         }
-        let line = to_line(&entry);
-        self.insert(entry);
+        let line = self.to_line(accounts.clone(), decision.clone());
+        self.insert(accounts, decision);
         let Some(directory) = &self.directory else { return Ok(()) };
         let path = directory.join(FILE_NAME);
         if self.lines > 0 && self.lines < 2 * self.decisions.len() + SPARE_LINES {
@@ -201,10 +233,6 @@ impl Deletions {
         self.lines = lines.len();
         Ok(())
     }
-}
-
-fn to_line(entry: &Entry) -> String {
-    serde_json::to_string(entry).expect("an entry has only texts and numbers")
 }
 
 #[cfg(test)]

@@ -76,6 +76,9 @@ pub enum ResolverError {
     /// A JWT is not that of the requested account.
     #[error("subject does not match jwt content")]
     OtherAccount,
+    /// A JWT was issued before the last one of its account.
+    #[error("jwt is older than the last jwt of the account; pull the account, or sign it again")]
+    Outdated,
     /// A request is not allowed.
     #[error("{0}")]
     Refused(&'static str),

@@ -30,7 +30,9 @@ pub(crate) fn accounts_after_reload(loaded: &TrustedAccounts, old: &Options, new
         }
         if entry.is_none() {
             accounts.remove(key);
-        } else if let Some(account) = configured_account(new, key.as_str()) {
+        } else if let Some(account) = configured_account(new, key.as_str())
+            && loaded.get(key).is_none_or(|own| own.claims.issued_at <= account.claims.issued_at)
+        {
             accounts.insert(key.clone(), Arc::new(account));
         }
     }

@@ -161,12 +161,13 @@ impl AccountStore {
         }
     }
 
-    /// Stores a pushed JWT, even an older one; `false` if this resolver does not keep the account.
+    /// Stores a pushed JWT; `false` if this resolver does not keep the account.
     pub(super) fn update(&mut self, account: TrustedAccount, is_awaited: bool) -> Result<bool, ResolverError> {
         let name = account.key().clone();
         let key = name.as_str();
         let is_kept = self.is_full() || is_awaited || self.is_used(key) || self.read(key).is_some();
         if is_kept {
+            self.check_age(&account)?;
             self.save(account, is_awaited)?;
             self.directory().map_or(Ok(()), |directory| directory.sync_file(&name).and_then(|()| directory.sync()))?;
         }
@@ -195,7 +196,21 @@ impl AccountStore {
         {
             Some(own) if is_awaited => self.save(own, true),
             Some(_) => Ok(()),
+            // Another resolver may have restored the account, without knowing its last JWT.
+            None if self.check_age(&account).is_err() => Ok(()),
             None => self.save(account, is_awaited),
+        }
+    }
+
+    /// Refuses a JWT that was issued before the last one of its account, because it may lack revocations.
+    ///
+    /// JWTs of the same second have no order, so either may replace the other. A stored JWT that no longer verifies does not count:
+    /// its key may have been withdrawn for signing a false time.
+    fn check_age(&self, account: &TrustedAccount) -> Result<(), ResolverError> {
+        let key = account.key().as_str();
+        match self.issued_at(key).or_else(|| self.deletions.last_issued_at(key)) {
+            Some(last) if account.claims.issued_at < last => Err(ResolverError::Outdated),
+            Some(_) | None => Ok(()),
         }
     }
 
@@ -245,7 +260,7 @@ impl AccountStore {
 
     /// Takes a decision that another resolver has passed on.
     pub(super) fn merge_decision(&mut self, entry: Entry) -> Result<(), ResolverError> {
-        let Entry { accounts, decision } = &entry;
+        let Entry { accounts, decision, last_issued_at } = &entry;
         if !accounts.iter().all(|key| is_valid_public_key(key, KeyKind::Account)) {
             return Err(ResolverError::Refused("malformed request"));
         }
@@ -254,10 +269,16 @@ impl AccountStore {
             && !keys.is_empty()
         {
             // The time is not signed. If it could be later than the request's expiry, an old request could undo any push.
-            let signed = self.verify_deletion(request, Timestamp::from_nanos(decision.time))?.nats.accounts;
-            let signed = BTreeSet::from_iter(signed);
+            let claims = self.verify_deletion(request, Timestamp::from_nanos(decision.time))?;
+            let signed = BTreeSet::from_iter(claims.nats.accounts);
             if !keys.iter().all(|key| signed.contains(key)) {
                 return Err(ResolverError::OtherAccount);
+            }
+            for key in &keys {
+                // These times are not signed either. One in the future would keep the operator from restoring the account.
+                if let Some(last) = last_issued_at.get(key) {
+                    self.deletions.remember_jwt(key, claims.issued_at.min(*last));
+                }
             }
             keys.retain(|key| self.issued_at(key).is_some_and(|own| own <= *issued_at));
             self.remove(&keys)?;
@@ -296,6 +317,9 @@ impl AccountStore {
     /// Removes JWTs durably. That must precede the record of their deletion; see [`Self::restore_from_files`].
     fn remove(&mut self, keys: &[String]) -> std::io::Result<()> {
         for key in keys {
+            if let Some(issued_at) = self.issued_at(key) {
+                self.deletions.remember_jwt(key, issued_at);
+            }
             self.directory().map_or(Ok(()), |directory| directory.remove(key))?;
             self.unload(key);
         }
@@ -359,7 +383,10 @@ impl AccountStore {
                 let is_cache = !self.is_full();
                 self.merge(key, token, is_cache)
             } else {
-                self.verify(key, token).and_then(|account| self.save(account, false))
+                self.verify(key, token).and_then(|account| {
+                    self.check_age(&account)?;
+                    self.save(account, false)
+                })
             };
             log_failure(key, stored);
             if self.deletions.deleted_until(key).is_some() && self.read(key).is_none() {
@@ -463,3 +490,6 @@ fn required_accounts(options: &Options) -> Vec<AccountName> {
     }
     keys
 }
+
+#[cfg(test)]
+mod tests;
