@@ -7,6 +7,7 @@
 
 mod account;
 mod authenticate;
+mod callout_subjects;
 mod error;
 mod graph;
 mod import_export;
@@ -36,6 +37,7 @@ pub use authenticate::{
     PeerIdentity, PendingLogin, ProxyEvidence, Renewal, TrustedProxies, check_user, is_bcrypt, issuer_account,
     user_permissions,
 };
+pub use callout_subjects::{CALLOUT_INBOX_PREFIX, CALLOUT_SUBJECT, is_callout_subject};
 pub use error::{
     AccountItem, AuthError, GraphError, GraphErrorKind, MappingError, PermissionError, RoleError, RoleProblem,
     TranslationError,
@@ -58,8 +60,8 @@ pub use operator::{
 pub use passwords::Passwords;
 pub use peer_rules::PeerRules;
 pub use permissions::{
-    CALLOUT_INBOX_PREFIX, CALLOUT_SUBJECT, DecidingRule, Guarded, Permissions, PermissionsConfig, ResponsePermission,
-    Role, SubjectPermission, SubjectRule, SubscribeVerdict, is_callout_subject,
+    DecidingRule, Guarded, Permissions, PermissionsConfig, ResponsePermission, Role, SubjectPermission, SubjectRule,
+    SubscribeVerdict,
 };
 pub use reply_permits::ReplyPermits;
 pub use user::{AuthCalloutConfig, AuthConfig, ConnectionType, Credential, User};

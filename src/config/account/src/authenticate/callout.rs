@@ -13,8 +13,8 @@ use super::decision::REDACTED;
 use super::user_jwt::{Candidate, Origin, PendingLogin, Possession, issuer_account};
 use super::{Authenticator, ConnectEvidence, Decision, DenyReason, Evidence, Grant, Login};
 use crate::account::AccountName;
+use crate::callout_subjects::CalloutParty;
 use crate::operator::{TrustedAccount, unix_seconds};
-use crate::permissions::CalloutParty;
 use crate::user::{AuthCalloutConfig, ConnectionType};
 
 /// What a service learns of CONNECT.

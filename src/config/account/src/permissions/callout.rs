@@ -7,20 +7,7 @@
 //! Observed: nats-server 2.15.4 adds the same rules.
 
 use super::{Permissions, SubjectRule};
-
-/// The subject of callout requests.
-pub const CALLOUT_SUBJECT: &str = "$SYS.REQ.USER.AUTH";
-
-/// What their reply subjects start with.
-pub const CALLOUT_INBOX_PREFIX: &str = "$SYS._INBOX.";
-
-/// What a user in the account of the service is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum CalloutParty {
-    /// One of the `auth_users`.
-    Service,
-    Other,
-}
+use crate::callout_subjects::{CALLOUT_INBOX_PREFIX, CALLOUT_SUBJECT, CalloutParty, is_callout_subject};
 
 impl Permissions {
     /// Returns these permissions with the denials for a user in the account of the service.
@@ -49,10 +36,4 @@ impl Permissions {
             && is_callout_subject(subject)
             && self.publish.deny.as_ref().is_some_and(|deny| deny.matches_plain(subject))
     }
-}
-
-/// Whether a subject is that of callout requests, or can be that of a response.
-#[inline]
-pub fn is_callout_subject(subject: &[u8]) -> bool {
-    subject == CALLOUT_SUBJECT.as_bytes() || subject.starts_with(CALLOUT_INBOX_PREFIX.as_bytes())
 }

@@ -5,7 +5,7 @@
 
 use std::fmt;
 
-use super::{Guarded, Permissions, PermissionsConfig, SubjectPermission, SubjectRule, SubscribeVerdict};
+use super::{Permissions, PermissionsConfig, SubjectPermission, SubjectRule, SubscribeVerdict};
 
 /// Why a client may use a subject, or may not.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -24,6 +24,24 @@ pub enum DecidingRule {
     Mqtt,
     /// A restricted user needs a rule that names the subject.
     NotNamed(Guarded),
+}
+
+/// What a subject does, for which a restricted user needs a rule that names it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Guarded {
+    /// It requests the events, which name the streams, subjects and clients of the whole account.
+    Events,
+    /// It adds a dead letter, which the next redrive publishes to the subject in its header, with the operator's permissions.
+    DeadLetters,
+}
+
+impl fmt::Display for Guarded {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.write_str(match self {
+            Self::Events => "a restricted user needs an allow rule that starts with $SYS for events",
+            Self::DeadLetters => "a restricted user needs an allow rule that starts with $DLQ for dead letters",
+        })
+    }
 }
 
 impl DecidingRule {

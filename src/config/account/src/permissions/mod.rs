@@ -18,11 +18,8 @@ use subject::subject::{is_literal, tokens};
 
 use crate::error::PermissionError;
 use crate::rule_set::RuleSet;
-pub(crate) use callout::CalloutParty;
-pub use callout::{CALLOUT_INBOX_PREFIX, CALLOUT_SUBJECT, is_callout_subject};
-pub use deciding_rule::DecidingRule;
+pub use deciding_rule::{DecidingRule, Guarded};
 pub(crate) use leafnodes::passes_allow_lists;
-pub use named_rules::Guarded;
 use role::ReadingRoles;
 pub use role::Role;
 

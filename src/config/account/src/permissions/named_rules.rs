@@ -5,17 +5,8 @@
 
 use subject::overlap::matches_filter;
 
-use super::Permissions;
+use super::{Guarded, Permissions};
 use crate::graph::{DEAD_LETTER_PREFIX, EVENTS_EXPORT, SYSTEM_PREFIX};
-
-/// What such a subject does.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Guarded {
-    /// It requests the events, which name the streams, subjects and clients of the whole account.
-    Events,
-    /// It adds a dead letter, which the next redrive publishes to the subject in its header, with the operator's permissions.
-    DeadLetters,
-}
 
 impl Guarded {
     #[inline]
@@ -35,15 +26,6 @@ impl Guarded {
             Self::Events => SYSTEM_PREFIX,
             Self::DeadLetters => DEAD_LETTER_PREFIX,
         }
-    }
-}
-
-impl std::fmt::Display for Guarded {
-    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        out.write_str(match self {
-            Self::Events => "a restricted user needs an allow rule that starts with $SYS for events",
-            Self::DeadLetters => "a restricted user needs an allow rule that starts with $DLQ for dead letters",
-        })
     }
 }
 

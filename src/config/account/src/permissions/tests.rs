@@ -3,6 +3,7 @@
 use proptest::prelude::*;
 
 use super::*;
+use crate::callout_subjects::{CALLOUT_SUBJECT, CalloutParty};
 
 fn rule(text: &str) -> SubjectRule {
     match text.split_once(' ') {
