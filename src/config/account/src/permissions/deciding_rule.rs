@@ -22,8 +22,26 @@ pub enum DecidingRule {
     ReadingRole,
     /// The subject carries messages or sessions of MQTT that the rules keep from the user.
     Mqtt,
-    /// The subject requests the events of the account, which a restricted user needs a rule for.
+    /// A restricted user needs a rule that names the subject.
+    NotNamed(Guarded),
+}
+
+/// What a subject does, for which a restricted user needs a rule that names it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Guarded {
+    /// It requests the events, which name the streams, subjects and clients of the whole account.
     Events,
+    /// It adds a dead letter, which the next redrive publishes to the subject in its header, with the operator's permissions.
+    DeadLetters,
+}
+
+impl fmt::Display for Guarded {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.write_str(match self {
+            Self::Events => "a restricted user needs an allow rule that starts with $SYS for events",
+            Self::DeadLetters => "a restricted user needs an allow rule that starts with $DLQ for dead letters",
+        })
+    }
 }
 
 impl DecidingRule {
@@ -46,7 +64,7 @@ impl fmt::Display for DecidingRule {
             Self::OnlyResponses => out.write_str("no allow rule matches, and allow_responses only covers responses"),
             Self::ReadingRole => out.write_str("a role allows it, but only for requests that read"),
             Self::Mqtt => out.write_str("the subject carries MQTT topics or sessions that its rules do not allow"),
-            Self::Events => out.write_str("a restricted user needs an allow rule that starts with $SYS for events"),
+            Self::NotNamed(guarded) => guarded.fmt(out),
         }
     }
 }
@@ -67,7 +85,7 @@ impl Permissions {
             return DecidingRule::ReadingRole;
         }
         if self.may_publish(subject) {
-            return if self.withholds_events(subject) { DecidingRule::Events } else { DecidingRule::Mqtt };
+            return self.missing_named_rule(subject).map_or(DecidingRule::Mqtt, DecidingRule::NotNamed);
         }
         match rules.deny.into_iter().find(|rule| !passes(denying(rule))) {
             Some(rule) => DecidingRule::Deny(rule),
