@@ -219,9 +219,7 @@ async fn pack(connection: &Connection, store: &Store) -> Result<Vec<TrustedAccou
 }
 
 async fn connect(store: &Store, invocation: &Invocation) -> Result<Connection> {
-    let context = invocation.context()?;
-    let login = &context.login;
-    if [&login.user, &login.token, &login.creds, &login.nkey, &context.user_jwt].iter().any(|text| !text.is_empty()) {
+    if invocation.context()?.has_credentials() {
         return invocation.connect().await;
     }
     let system = store.accounts()?.into_iter().find(|account| store.is_system(account));
@@ -241,7 +239,9 @@ async fn connect(store: &Store, invocation: &Invocation) -> Result<Connection> {
 /// Connects to the servers of the context as another user.
 pub(crate) async fn connect_as(invocation: &Invocation, user_jwt: String, user_seed: String) -> Result<Connection> {
     let mut settings = invocation.connection_settings()?;
-    settings.context = Context { login: Default::default(), user_jwt, user_seed, ..settings.context };
+    settings.context.clear_login_fields();
+    settings.context.clear_address_logins();
+    settings.context = Context { user_jwt, user_seed, ..settings.context };
     invocation.connect_with(settings).await
 }
 

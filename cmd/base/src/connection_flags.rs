@@ -21,9 +21,9 @@ pub(crate) fn of(global: &GlobalArgs, is_person: bool) -> ConnectionFlags {
     for (flag, value) in [
         ("--server", server.server.as_deref().map(without_logins)),
         // A user without a password is a token.
-        ("--user", login.user.clone().filter(|_| has_password)),
+        ("--user", login.user.clone().filter(|_| has_password && address_login(global).is_none())),
         ("--creds", location(&login.creds)),
-        ("--nkey", location(&login.nkey)),
+        ("--nkey", location(&login.nkey).filter(|_| address_login(global).is_none())),
         ("--jwt", location(&login.jwt)),
         ("--seed", location(&login.seed)),
         ("--tlscert", location(&tls.tlscert)),
@@ -51,10 +51,18 @@ pub(crate) fn of(global: &GlobalArgs, is_person: bool) -> ConnectionFlags {
 
 /// Returns the flags that make a command ask for the typed secrets.
 fn questions(global: &GlobalArgs) -> Vec<(&'static str, Option<String>)> {
-    let GlobalArgs { server, login, typed, .. } = global;
+    let GlobalArgs { login, typed, .. } = global;
     let is_given = |value: &Option<String>| value.as_ref().is_some_and(|value| !value.is_empty());
     let is_typed = |id: &str, value: &Option<String>| is_given(value) && typed.iter().any(|typed| typed == id);
     let ask = |flag| (flag, Some(ASK.to_owned()));
+    if let Some(of_address) = address_login(global) {
+        return match of_address.split_once(':') {
+            // With a comma, it is a list that begins with other servers.
+            _ if of_address.contains(',') => Vec::new(),
+            Some((user, _)) => vec![("--user", Some(user.to_owned())), ask("--password")],
+            None => vec![ask("--token")],
+        };
+    }
     let mut flags = Vec::new();
     if is_typed("password", &login.password) {
         flags.push(ask("--password"));
@@ -62,17 +70,16 @@ fn questions(global: &GlobalArgs) -> Vec<(&'static str, Option<String>)> {
     if is_typed("token", &login.token) || (is_typed("user", &login.user) && !is_given(&login.password)) {
         flags.push(ask("--token"));
     }
-    let url = server.server.as_deref().filter(|_| is_typed("server", &server.server) && !is_given(&login.user));
-    if let Some((start, _)) = url.and_then(|url| url.split_once('@')).filter(|_| flags.is_empty()) {
-        let start = start.split_once("://").map_or(start, |(_, login)| login);
-        match start.split_once(':') {
-            // With a comma, it is a list that begins with other servers.
-            _ if start.contains(',') => {}
-            Some((user, _)) => flags.extend([("--user", Some(user.to_owned())), ask("--password")]),
-            None => flags.push(ask("--token")),
-        }
-    }
     flags
+}
+
+/// Returns what precedes the first host with a login in a typed `--server`. That login wins over `--user` and `--nkey`.
+fn address_login(global: &GlobalArgs) -> Option<&str> {
+    if !global.typed.iter().any(|typed| typed == "server") {
+        return None;
+    }
+    let (start, _) = global.server.server.as_deref()?.split_once('@')?;
+    Some(start.split_once("://").map_or(start, |(_, login)| login))
 }
 
 /// Whether a value says where credentials are. The flags also take the credentials themselves.
@@ -114,6 +121,7 @@ mod tests {
             ("--token SECRET", " --token ask://"),
             ("-s nats://ann:SECRET@a:1", " --server nats://a:1 --user ann --password ask://"),
             ("-s SECRET@a:1", " --server a:1 --token ask://"),
+            ("-s ann:SECRET@a:1 --user bob --password SECRET", " --server a:1 --user ann --password ask://"),
             ("--context c", " --context c"),
         ] {
             assert_eq!(of(&parsed(given), true).added_to("nats-rs doctor"), format!("nats-rs doctor{kept}"));

@@ -1,6 +1,7 @@
 //! The flags that every command knows.
 //!
 //! Flags and variables are those of the official tool where it has one. A flag wins over a variable, both win over the context.
+//! A login wins or loses as a whole: see `login_choice`.
 
 use std::time::Duration;
 

@@ -15,6 +15,7 @@ use crate::global::GlobalArgs;
 use crate::incomplete;
 use crate::interrupt::{Signal, Signals};
 use crate::local_file;
+use crate::login_choice::{self, Origin};
 use crate::output::{self, Block, ColorChoice, Output};
 use crate::personality::Personality;
 use crate::progress::Progress;
@@ -216,11 +217,24 @@ impl Invocation {
             saved.replace_servers(&context.url);
             context.url = saved.url;
         }
+        let addresses = login_choice::origin(&self.global, "server", self.global.server.server.as_deref());
+        login_choice::apply(&self.global, addresses, context);
+    }
+
+    /// Lets a login in the addresses of a context win as in `--server`. It is for addresses that another argument has named.
+    pub fn apply_address_login(&self, context: &mut Context) {
+        if context.has_address_login() {
+            login_choice::apply(&self.global, Origin::Typed, context);
+        }
     }
 
     /// Puts what was typed over the fields of a context that is going to be kept: variables are for one run.
     pub fn apply_typed_flags(&self, context: &mut Context) {
         self.apply(context, |flag| self.is_typed(flag));
+        // An edit changes single fields, but the saved ones would win over a login in the new address.
+        if login_choice::origin(&self.global, "server", self.global.server.server.as_deref()) == Origin::Typed {
+            self.apply_address_login(context);
+        }
     }
 
     fn apply(&self, context: &mut Context, is_meant: impl Fn(&str) -> bool) {
@@ -258,7 +272,11 @@ impl Invocation {
     /// Settings of a connection to the servers of a context.
     pub fn settings_for(&self, mut context: Context) -> ConnectionSettings {
         context.expand(&Environment);
-        keep_one_login(&mut context, &self.global);
+        // A user without a password is a token, unless a context has saved it.
+        let login = &mut context.login;
+        if !login.user.is_empty() && login.password.is_empty() && self.global.login.user.as_ref() == Some(&login.user) {
+            login.token = std::mem::take(&mut login.user);
+        }
         let name = self.global.server.connection_name.clone();
         let trace: Option<TraceSink> =
             self.global.output.trace.then(|| Arc::new(|line: &str| output::tell(&format!("{line}\n"))) as TraceSink);
@@ -403,24 +421,5 @@ impl Invocation {
     /// Progress bars, if they are wanted and can be seen.
     pub fn progress(&self, is_wanted: bool) -> Progress {
         Progress::new(is_wanted && !self.global.output.quiet)
-    }
-}
-
-/// A login given by flags replaces the one of the context; a user without a password is a token.
-fn keep_one_login(context: &mut Context, global: &GlobalArgs) {
-    let flags = &global.login;
-    let is_given = |flag: &Option<String>| flag.as_ref().is_some_and(|value| !value.is_empty());
-    let given = [is_given(&flags.user), is_given(&flags.creds), is_given(&flags.nkey), is_given(&flags.jwt)];
-    if given.contains(&true) {
-        let login = &mut context.login;
-        let fields = [&mut login.user, &mut login.creds, &mut login.nkey, &mut context.user_jwt];
-        for (field, is_given) in fields.into_iter().zip(given) {
-            if !is_given {
-                field.clear();
-            }
-        }
-    }
-    if is_given(&flags.user) && context.login.password.is_empty() {
-        context.login.token = std::mem::take(&mut context.login.user);
     }
 }

@@ -27,6 +27,7 @@ pub mod input_lines;
 pub mod interrupt;
 pub mod invocation;
 pub mod live;
+mod login_choice;
 pub mod lookup;
 pub mod message;
 pub mod official;

@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::address::ServerAddress;
 use crate::error::Error;
 use crate::secret::Lookup;
 
@@ -148,9 +149,34 @@ impl Context {
 
     /// Whether it tells a server who connects. A client certificate can do that too.
     pub fn has_login(&self) -> bool {
+        self.has_credentials() || !self.tls.cert.is_empty()
+    }
+
+    /// The same without client certificates.
+    pub fn has_credentials(&self) -> bool {
         let ContextLogin { token, user, creds, nkey, password: _ } = &self.login;
-        let logins = [token, user, creds, nkey, &self.user_jwt, &self.tls.cert];
-        self.url.contains('@') || logins.iter().any(|login| !login.is_empty())
+        self.has_address_login() || [token, user, creds, nkey, &self.user_jwt].iter().any(|login| !login.is_empty())
+    }
+
+    /// Whether any of its addresses has a user or a token.
+    pub fn has_address_login(&self) -> bool {
+        ServerAddress::list(&self.url).is_ok_and(|all| all.iter().any(|address| address.login().is_some()))
+    }
+
+    /// Removes all credentials outside the addresses. The client certificate stays, since TLS may need it for any login.
+    pub fn clear_login_fields(&mut self) {
+        self.login = ContextLogin::default();
+        self.nsc.clear();
+        self.user_jwt.clear();
+        self.user_seed.clear();
+    }
+
+    /// Removes the users, passwords and tokens from the addresses.
+    pub fn clear_address_logins(&mut self) {
+        // In an invalid list, a part of a password could remain as an address.
+        if self.has_address_login() {
+            self.url = replace_logins(&self.url, "");
+        }
     }
 
     /// Whether a TLS file, `tls_first` or the scheme of any address asks for TLS. Then no connection of this context sends anything
@@ -209,15 +235,19 @@ impl Context {
 
 /// Hides the user information of each address in a comma list.
 pub fn redact_servers(servers: &str) -> String {
-    let redacted = servers.split(',').map(|server| {
+    replace_logins(servers, "xxxxx@")
+}
+
+fn replace_logins(servers: &str, replacement: &str) -> String {
+    let replaced = servers.split(',').map(|server| {
         let (scheme, rest) = server.split_once("://").map_or(("", server), |(scheme, rest)| (scheme, rest));
         match rest.rsplit_once('@') {
-            Some((_, host)) if scheme.is_empty() => format!("xxxxx@{host}"),
-            Some((_, host)) => format!("{scheme}://xxxxx@{host}"),
+            Some((_, host)) if scheme.is_empty() => format!("{replacement}{host}"),
+            Some((_, host)) => format!("{scheme}://{replacement}{host}"),
             None => server.to_owned(),
         }
     });
-    redacted.collect::<Vec<_>>().join(",")
+    replaced.collect::<Vec<_>>().join(",")
 }
 
 /// Expands variables as Go's `os.ExpandEnv` does (unset is empty), then a leading tilde.

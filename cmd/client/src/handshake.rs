@@ -68,7 +68,7 @@ pub(crate) struct Target {
     pub(crate) address: ServerAddress,
     /// The name that its certificate must show.
     pub(crate) certificate_name: String,
-    /// The login that an address has brought. A login of the context replaces it.
+    /// The login that an address has brought. See [`Login::auth`].
     pub(crate) login: Option<UrlLogin>,
 }
 

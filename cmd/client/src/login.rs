@@ -81,22 +81,32 @@ impl Login {
         }
     }
 
-    /// What a server receives that signs its greeting with `nonce`; `of_address` is the login if the context has none.
+    /// What a server receives that signs its greeting with `nonce`; `of_address` is the login of its address.
+    ///
+    /// That replaces the token, and is sent beside a JWT, with which a server can choose the callout that checks it. A user or an
+    /// nkey of the context replaces it.
     ///
     /// # Errors
     /// [`Error::Secret`] if a secret has no key or JWT.
     pub(crate) fn auth(&self, nonce: &[u8], of_address: Option<UrlLogin>) -> Result<Auth, Error> {
         let signed = |field, key: KeyPair| key.sign(nonce).map_err(|_| Error::secret(field, "its key cannot sign"));
         let mut auth = Auth::default();
-        match &self.identity {
-            Identity::Address => match of_address {
+        let token = self.token.current();
+        if !token.is_empty() {
+            auth.token = Some(token);
+        }
+        if !matches!(self.identity, Identity::User { .. } | Identity::Nkey(_)) {
+            match of_address {
                 Some((user, Some(password))) => {
                     auth.username = Some(user);
                     auth.password = Some(password);
                 }
                 Some((token, None)) => auth.token = Some(token),
                 None => {}
-            },
+            }
+        }
+        match &self.identity {
+            Identity::Address => {}
             Identity::User { name, password } => {
                 auth.username = Some(name.clone());
                 auth.password = Some(password.current());
@@ -123,10 +133,6 @@ impl Login {
                 }
             }
         }
-        let token = self.token.current();
-        if !token.is_empty() {
-            auth.token = Some(token);
-        }
         Ok(auth)
     }
 }
@@ -148,6 +154,14 @@ fn creds_parts(content: &str) -> Option<(&str, &str)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test]
+    async fn the_login_of_an_address_is_sent_beside_a_jwt() {
+        let context = Context { user_jwt: "a.b.c".to_owned(), ..Context::default() };
+        let login = Login::of(&context, &crate::secret::Environment).await.unwrap();
+        let auth = login.auth(b"", Some(("ann".to_owned(), Some("secret".to_owned())))).unwrap();
+        assert_eq!([auth.jwt, auth.username, auth.password].map(Option::unwrap), ["a.b.c", "ann", "secret"]);
+    }
 
     #[test]
     fn credentials_files_have_two_parts() {

@@ -126,9 +126,10 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
 
 async fn connect_both(args: &Args, invocation: &Invocation) -> Result<(Connection, Connection), CommandError> {
     let a = invocation.connect().await?;
-    let mut settings = invocation.connection_settings()?;
-    settings.context.replace_servers(&args.server_b);
-    Ok((a, invocation.connect_with(settings).await?))
+    let mut context = invocation.context()?;
+    context.replace_servers(&args.server_b);
+    invocation.apply_address_login(&mut context);
+    Ok((a, invocation.connect_with(invocation.settings_for(context)).await?))
 }
 
 /// Waits until a message gets from one server to the other, which takes a moment after subscribing.

@@ -34,7 +34,7 @@ pub(crate) fn is_url(place: &str) -> bool {
     place.contains("://")
 }
 
-/// Connects to a saved context, or to URLs with the login and TLS flags of this run.
+/// Connects to a saved context, or to URLs with the TLS flags of this run, and with its login unless they have one.
 pub(crate) async fn connect(
     invocation: &Invocation,
     place: &str,
@@ -42,7 +42,9 @@ pub(crate) async fn connect(
     let mut context = Context::default();
     let mut settings = if is_url(place) {
         invocation.apply_flags(&mut context);
-        invocation.settings_for(Context { url: place.to_owned(), ..context })
+        place.clone_into(&mut context.url);
+        invocation.apply_address_login(&mut context);
+        invocation.settings_for(context)
     } else {
         let mut saved = invocation.context_files()?.load_named(place)?;
         saved.expand(&Environment);

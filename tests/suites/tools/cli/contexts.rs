@@ -89,7 +89,8 @@ fn files_of_the_official_tool_keep_fields_that_we_do_not_know() {
 #[test]
 fn secrets_are_never_shown() {
     let tool = tool();
-    tool.run("context add s --server nats://u:hunter1@h --token hunter2 --password hunter3 --user u", &[]).succeeds();
+    tool.run("context add s --server nats://u:hunter1@h --token hunter2", &[]).succeeds();
+    tool.run("context add s --password hunter3 --user u", &[]).succeeds();
     for line in ["context info s", "context info s -o json", "context ls", "context validate --connect --timeout 1s"] {
         let done = tool.run(line, &[]);
         assert!(!format!("{done:?}").contains("hunter"), "{done:?}");
@@ -128,6 +129,11 @@ fn the_selected_context_decides_unless_something_else_is_asked_for() {
     tool.run("pub a b --no-context", &[]).fails(7, "cannot connect");
     tool.run("pub a b --context bad", &[]).fails(7, "authorization violation");
     tool.run("pub a b --context bad --password p", &[]).succeeds();
+    let with_login = format!("nats://u:p@{url}");
+    tool.run("pub a b --context bad --server {}", &[&with_login]).succeeds();
+    tool.run("context copy bad edited", &[]).succeeds();
+    tool.run("context add edited --server {}", &[&with_login]).succeeds();
+    assert_eq!(file(&tool, "edited")["user"], "");
     let path = tool.folder().join(".config/nats/context/good.json");
     tool.run("pub a b --context {}", &[path.to_str().expect("text")]).succeeds();
     let verdicts = tool.run("context validate --connect -o jsonl", &[]);
