@@ -141,7 +141,7 @@ def a_restore_keeps_to_the_payload_limit_of_its_account(side: str) -> None:
         assert scene.state("ORDERS")["messages"] == 30
 
 
-def until_names_the_keys_that_it_leaves_empty() -> None:
+def until_names_the_keys_and_jobs_that_it_lacks() -> None:
     with Scene() as scene:
         scene.bucket("B")
         for key in "kept", "replaced":
@@ -154,6 +154,15 @@ def until_names_the_keys_that_it_leaves_empty() -> None:
         [row] = json.loads(run.stdout)["streams"]
         assert (run.status, row["result"], row["emptied"]) == (4, "different", ["replaced"]), str(run)
         assert scene.texts("KV_B") == ["good"]
+
+        scene.stream("JOBS", retention="workqueue")
+        scene.consumer("JOBS", "worker")
+        scene.publish("JOBS", "finished", "waiting")
+        until = scene.time_of("JOBS", 2)
+        scene.take("JOBS", "worker", 1)
+        scene.ok("backup create JOBS jobs")
+        scene.delete("JOBS")
+        scene.fails(f"backup restore jobs --until {until}", 9, "up to 1 may be missing")
 
 
 def the_source_of_a_leafnode_neither_repeats_nor_skips(side: str, has_read_further: bool) -> None:
@@ -256,7 +265,7 @@ CASES = [
     *((a_restore_keeps_to_the_payload_limit_of_its_account, side) for side in (OURS, GO)),
     (a_damaged_manifest_does_not_block_the_restore_of_an_account,),
     (a_backup_of_unknown_age_replaces_no_mqtt_streams,),
-    (until_names_the_keys_that_it_leaves_empty,),
+    (until_names_the_keys_and_jobs_that_it_lacks,),
     *((the_source_of_a_leafnode_neither_repeats_nor_skips, *it) for it in [(OURS, False), (OURS, True), (GO, True)]),
     *((an_early_device_does_not_block_the_sessions_of_the_others, side) for side in (OURS, GO)),
     *((purged_messages_return_without_being_published, *each) for each in PURGED),

@@ -10,6 +10,7 @@ use std::ops::ControlFlow;
 use clock::{Clock, Timestamp};
 use cmd_store::backup::BucketRename;
 use jetstream_api::switches::dead_letter;
+use jetstream_api::{RetentionPolicy, StreamConfig};
 use serde_json::Value;
 use store::{StoredMessage, header_value};
 use store_backup::reader::Backup;
@@ -29,6 +30,8 @@ pub(super) struct Survey {
     pub(super) first_subject: Option<String>,
     /// The sequence before the messages that are left out at the end.
     cut_seq: Option<u64>,
+    /// The number of those messages.
+    cut_msgs: u64,
     sources: BTreeMap<String, SourcedMessages>,
     /// Only with `until`, and only for a stream in which messages replace each other.
     subjects: Option<BTreeMap<Vec<u8>, SubjectMessages>>,
@@ -80,8 +83,10 @@ impl Survey {
         if is_kept {
             count_message(&mut self.kept, message);
             self.cut_seq = None;
+            self.cut_msgs = 0;
         } else {
             self.left_out += 1;
+            self.cut_msgs += 1;
             self.cut_seq.get_or_insert(message.seq - 1);
         }
         if let Some(subjects) = &mut self.subjects {
@@ -148,6 +153,18 @@ impl Adaptation {
             rename,
             sourcing,
         }
+    }
+
+    /// Counts the jobs that may have been in a queue at the time `until`, and had left it when the backup began at `saved_at`.
+    ///
+    /// A backup does not say when a job was finished, so each sequence counts that it lacks before the cut.
+    pub(super) fn finished_jobs(&self, config: &StreamConfig, saved_at: Option<Timestamp>) -> u64 {
+        let Survey { until: Some(until), kept, left_out, cut_msgs, .. } = &self.survey else { return 0 };
+        if config.retention == RetentionPolicy::Limits || saved_at.is_some_and(|saved_at| saved_at <= *until) {
+            return 0;
+        }
+        let sequences = self.last_seq.saturating_sub(config.first_seq.saturating_sub(1));
+        sequences.saturating_sub(kept.msgs + left_out - cut_msgs)
     }
 
     /// Returns the position of a source, unless that is in an earlier stream of the origin's name.
@@ -250,6 +267,39 @@ fn end_consumer_at(consumer: &mut Value, last_seq: u64) {
     for pointer in ["/state/pending", "/state/redelivered"] {
         if let Some(by_seq) = consumer.pointer_mut(pointer).and_then(Value::as_object_mut) {
             by_seq.retain(|seq, _| seq.parse().is_ok_and(|seq: u64| seq <= last_seq));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_queue_lacks_the_jobs_that_may_have_been_finished_after_the_time() {
+        use RetentionPolicy::{Interest, Limits, WorkQueue};
+        // Each message was stored at the time of its sequence.
+        for (retention, first_seq, saved, until, saved_at, expected) in [
+            (WorkQueue, 0, &[1, 2, 3, 4, 5, 6][..], 4, 9, 0),
+            (WorkQueue, 0, &[1, 2, 3, 4, 6], 3, 9, 0),
+            (WorkQueue, 0, &[3, 4, 5, 6], 4, 9, 2),
+            (WorkQueue, 3, &[3, 4, 5, 6], 4, 9, 0),
+            (Interest, 0, &[1, 4], 7, 9, 4),
+            (WorkQueue, 0, &[], 7, 9, 6),
+            (WorkQueue, 0, &[3, 4, 5, 6], 9, 9, 0),
+            (Limits, 0, &[3, 4, 5, 6], 4, 9, 0),
+        ] {
+            let mut survey = Survey::until(Some(Timestamp::from_nanos(until)));
+            for &seq in saved {
+                let timestamp = Timestamp::from_nanos(seq.try_into().unwrap());
+                survey.observe(&BackupItem::Message(StoredMessage { seq, timestamp, ..StoredMessage::default() }));
+            }
+            let mut contents = Contents::default();
+            contents.listed = Some(Totals { last_seq: 6, ..Totals::default() });
+            let config = StreamConfig { retention, first_seq, ..StreamConfig::default() };
+            let adaptation = Adaptation::new(survey, &contents, &[], None);
+            let found = adaptation.finished_jobs(&config, Some(Timestamp::from_nanos(saved_at)));
+            assert_eq!(found, expected, "{retention:?} with {saved:?} until {until}");
         }
     }
 }

@@ -111,6 +111,13 @@ impl Restorable {
             Expected::Listed(_) | Expected::Messages | Expected::Config => Vec::new(),
         };
         let mut adaptation = Adaptation::new(survey, &checked.contents, &sources, rename);
+        let finished = adaptation.finished_jobs(saved.as_ref().unwrap_or(&config), saved_at(&path));
+        if finished > 0 {
+            warnings.push(Warning::incomplete(format!(
+                "--until cannot bring back jobs that left the queue before the backup; up to {} may be missing",
+                quantity::count(finished)
+            )));
+        }
         // The records of the older form carry checksums that hold the stream's name.
         adaptation.is_needed |= checked.format == BackupFormat::V1 && old_name != config.name;
         let metadata = |consumer: &Value| BTreeMap::deserialize(&consumer["config"]["metadata"]).unwrap_or_default();
@@ -121,7 +128,7 @@ impl Restorable {
 
     /// When the backup began, if it has a manifest.
     pub(super) fn saved_at(&self) -> Option<clock::Timestamp> {
-        cmd_store::backup::StreamManifest::read(&self.path).ok()??.created()
+        saved_at(&self.path)
     }
 
     /// Returns what the restore means for the streams of other accounts and domains that source this one.
@@ -206,6 +213,10 @@ impl Restorable {
         };
         Ok(Box::new(interruptible(convert).await?))
     }
+}
+
+fn saved_at(backup: &Path) -> Option<clock::Timestamp> {
+    cmd_store::backup::StreamManifest::read(backup).ok()??.created()
 }
 
 /// Reads what a thread writes, and ends with its error.
