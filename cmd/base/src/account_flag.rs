@@ -8,6 +8,7 @@ use jetstream_api::{ConsumerInfo, StreamInfo};
 use serde::Serialize;
 
 use crate::error::{CommandError, CommandErrorKind};
+use crate::incomplete::entries;
 use crate::invocation::Invocation;
 use crate::lookup::Lookup;
 use crate::shell;
@@ -120,41 +121,37 @@ impl Row<ConsumerInfo> {
 }
 
 impl AccountsFlag {
-    /// Returns the streams that store a part of `subject`, or all if that is empty, by account and name.
-    pub async fn streams(
-        &self,
-        subject: &str,
-        invocation: &Invocation,
-    ) -> Result<Listed<Row<StreamInfo>>, CommandError> {
+    /// Returns the streams that store a part of `subject`, or all if that is empty, by account and name. Warns of missing ones.
+    pub async fn streams(&self, subject: &str, invocation: &Invocation) -> Result<Vec<Row<StreamInfo>>, CommandError> {
         let jetstream = self.one.jetstream(invocation).await?;
-        let mut listed = if self.all_accounts {
-            let reported = of_all_accounts(&jetstream, subject, false, invocation).await?;
-            rows(reported, |stream| Row { account: Some(stream.account_name), ..Row::from(stream.info) })
+        let mut rows: Vec<Row<StreamInfo>> = if self.all_accounts {
+            let reported = entries(of_all_accounts(&jetstream, subject, false, invocation).await?, "stream");
+            reported
+                .into_iter()
+                .map(|stream| Row { account: Some(stream.account_name), ..Row::from(stream.info) })
+                .collect()
         } else {
-            rows(jetstream.streams(subject).await?, Row::from)
+            entries(jetstream.streams(subject).await?, "stream").into_iter().map(Row::from).collect()
         };
-        listed.items.sort_by(|a, b| (&a.account, &a.config.name).cmp(&(&b.account, &b.config.name)));
-        Ok(listed)
+        rows.sort_by(|a, b| (&a.account, &a.config.name).cmp(&(&b.account, &b.config.name)));
+        Ok(rows)
     }
 
-    /// Returns the consumers of a stream, or without one those of all streams, by account, stream and name.
+    /// Returns the consumers of a stream, or without one those of all streams, by account, stream and name. Warns of missing ones.
     pub async fn consumers(
         &self,
         stream: Option<&str>,
         invocation: &Invocation,
-    ) -> Result<Listed<Row<ConsumerInfo>>, CommandError> {
+    ) -> Result<Vec<Row<ConsumerInfo>>, CommandError> {
         let jetstream = self.one.jetstream(invocation).await?;
         let mut listed = Listed::default();
         if let Some(stream) = stream {
-            listed = rows(jetstream.consumers(stream).await?, Row::from);
+            let Listed { items, missing, offline } = jetstream.consumers(stream).await?;
+            listed = Listed { items: items.into_iter().map(Row::from).collect(), missing, offline };
         } else if !self.all_accounts && jetstream.other_account().is_none() {
-            listed = of_own_streams(&jetstream, invocation).await?;
+            listed = of_own_streams(&jetstream).await?;
         } else {
-            let reported = of_all_accounts(&jetstream, "", true, invocation).await?;
-            for name in &reported.missing {
-                invocation.remark(&format!("The stream {name} did not respond"));
-            }
-            for stream in reported.items {
+            for stream in entries(of_all_accounts(&jetstream, "", true, invocation).await?, "stream") {
                 for consumer in stream.consumers {
                     let account = self.all_accounts.then(|| stream.account_name.clone());
                     let row = Row { account, info: consumer.info, names_stream: true };
@@ -164,22 +161,17 @@ impl AccountsFlag {
             }
         }
         listed.items.sort_by_cached_key(Row::title);
-        Ok(listed)
+        Ok(entries(listed, "consumer"))
     }
 }
 
-/// Returns the consumers of all streams of the user's account, and prints which streams could not be asked.
-async fn of_own_streams(
-    jetstream: &JetStream,
-    invocation: &Invocation,
-) -> Result<Listed<Row<ConsumerInfo>>, CommandError> {
-    let Listed { items, missing, offline } = jetstream.streams("").await?;
-    let silent: BTreeSet<String> = missing.into_iter().chain(offline.into_keys()).collect();
-    for name in &silent {
-        invocation.remark(&format!("The stream {name} did not respond"));
-    }
+/// Returns the consumers of all streams of the user's account, and warns of the streams that could not be asked.
+async fn of_own_streams(jetstream: &JetStream) -> Result<Listed<Row<ConsumerInfo>>, CommandError> {
+    let streams = jetstream.streams("").await?;
+    let silent: BTreeSet<String> = streams.missing.iter().chain(streams.offline.keys()).cloned().collect();
+    let streams = entries(streams, "stream");
     let mut all = Listed::default();
-    for stream in items.iter().filter(|it| it.state.consumer_count > 0 && !silent.contains(&it.config.name)) {
+    for stream in streams.iter().filter(|it| it.state.consumer_count > 0 && !silent.contains(&it.config.name)) {
         let listed = match jetstream.consumers(&stream.config.name).await {
             Err(error) if error.is_unknown_stream() => continue,
             listed => listed?,
@@ -210,8 +202,4 @@ async fn of_all_accounts(
         invocation.remark(&format!("Other domains are not listed; choose one with --js-domain: {names}"));
     }
     streams.map_err(system_error)
-}
-
-fn rows<T, U>(Listed { items, missing, offline }: Listed<T>, row: impl Fn(T) -> U) -> Listed<U> {
-    Listed { items: items.into_iter().map(row).collect(), missing, offline }
 }

@@ -1,6 +1,8 @@
 //! The list of all key-value buckets or object stores.
 
+use client::Listed;
 use cmd_base::error::CommandError;
+use cmd_base::incomplete;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns};
 use cmd_base::quantity;
@@ -25,10 +27,15 @@ impl<T: Serialize> BucketList<T> {
     /// Lists the buckets among streams, those with the most bytes last.
     pub(crate) fn show(
         &self,
-        streams: Vec<StreamInfo>,
+        mut streams: Listed<StreamInfo>,
         is_names_only: bool,
         invocation: &mut Invocation,
     ) -> Result<(), CommandError> {
+        // The streams of another account are missing as `ACCOUNT > STREAM`.
+        let is_bucket = |title: &str| title.rsplit(" > ").next().and_then(self.name_of).is_some();
+        streams.missing.retain(|title| is_bucket(title));
+        streams.offline.retain(|title, _| is_bucket(title));
+        let streams = incomplete::entries(streams, "stream");
         let named = |info: StreamInfo| (self.name_of)(&info.config.name).map(|name| (name, info));
         let mut found: Vec<(String, StreamInfo)> = streams.into_iter().filter_map(named).collect();
         found.sort_by(|a, b| a.0.cmp(&b.0));

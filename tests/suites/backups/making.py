@@ -90,6 +90,9 @@ def a_backup_of_an_account_fails_without_an_offline_stream() -> None:
             meta.write_text("damage")
         server.start()
         scene.fails("backup account b", 9, "skipped the stream OFFLINE")
+        for line in "stream ls --quiet", "consumer ls", "consumer ls --names":
+            scene.fails(line, 9, "the stream OFFLINE")
+        scene.ok("kv ls")
         scene.delete("S")
         scene.ok("backup restore account b")
         assert scene.texts("S") == []

@@ -38,7 +38,7 @@ pub(crate) async fn run(command: &Command, invocation: &mut Invocation) -> Resul
         Command::Balance(args) => args,
     };
     let jetstream = args.account.jetstream_to_change(invocation).await?;
-    let consumers = args.criteria.select(&jetstream, invocation).await?;
+    let consumers = args.criteria.select(&jetstream).await?;
     let assets: Vec<_> = consumers
         .iter()
         .filter_map(|info| {

@@ -6,11 +6,11 @@ use cmd_base::account_flag::{AccountFlag, Row};
 use cmd_base::argument;
 use cmd_base::condition::{self, ExpressionFlag};
 use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::incomplete;
 use cmd_base::invocation::Invocation;
 use jetstream_api::ConsumerInfo;
 
 use super::report::blocks;
-use crate::stream::report::responding;
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -74,7 +74,7 @@ pub(super) struct Criteria {
 
 /// Finds consumers; finding none is told by the exit status.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let consumers = args.criteria.select(&args.account.jetstream(invocation).await?, invocation).await?;
+    let consumers = args.criteria.select(&args.account.jetstream(invocation).await?).await?;
     let consumers: Vec<_> = consumers.into_iter().map(Row::from).collect();
     if args.names {
         let names: Vec<&str> = consumers.iter().map(|info| info.name.as_str()).collect();
@@ -90,12 +90,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
 
 impl Criteria {
     /// Returns the matching consumers, by name.
-    pub(super) async fn select(
-        &self,
-        jetstream: &client::JetStream,
-        invocation: &Invocation,
-    ) -> Result<Vec<ConsumerInfo>, CommandError> {
-        let mut consumers = responding(jetstream.consumers(&self.stream).await?, "consumer", invocation);
+    pub(super) async fn select(&self, jetstream: &client::JetStream) -> Result<Vec<ConsumerInfo>, CommandError> {
+        let mut consumers = incomplete::entries(jetstream.consumers(&self.stream).await?, "consumer");
         let now = clock::Clock::real().wall();
         condition::retain(&mut consumers, |info| {
             Ok((self.is_met(info, now) && self.condition.is_met(info)?) != self.invert)

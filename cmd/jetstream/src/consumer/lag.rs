@@ -1,6 +1,5 @@
 //! `nats-rs consumer lag`.
 
-use crate::stream::report::responding;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,6 +8,7 @@ use client::{JetStream, ReadMethod, ReadOptions, ReadStart, switches};
 use cmd_base::account_flag::AccountFlag;
 use cmd_base::argument;
 use cmd_base::error::CommandError;
+use cmd_base::incomplete;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns};
 use cmd_base::quantity;
@@ -57,15 +57,15 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let jetstream = args.account.jetstream(invocation).await?;
     let streams = match &args.stream {
         Some(name) => vec![jetstream.stream(name).await?],
-        None => responding(jetstream.streams("").await?, "stream", invocation),
+        None => incomplete::entries(jetstream.streams("").await?, "stream"),
     };
-    let first = look(&jetstream, &streams, invocation).await?;
+    let first = look(&jetstream, &streams).await?;
     let mut seconds = 0.0;
     let mut second = BTreeMap::new();
     if !args.interval.is_zero() && !first.is_empty() {
         let start = tokio::time::Instant::now();
         tokio::time::sleep(args.interval).await;
-        second = look(&jetstream, &streams, invocation).await?;
+        second = look(&jetstream, &streams).await?;
         seconds = start.elapsed().as_secs_f64();
     }
     let now = clock::Clock::real().wall();
@@ -91,13 +91,13 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
 
 type Look = BTreeMap<(String, String), ConsumerInfo>;
 
-async fn look(jetstream: &JetStream, streams: &[StreamInfo], invocation: &Invocation) -> Result<Look, CommandError> {
+async fn look(jetstream: &JetStream, streams: &[StreamInfo]) -> Result<Look, CommandError> {
     let mut found = BTreeMap::new();
     for StreamInfo { config, .. } in streams {
         let consumers = match jetstream.consumers(&config.name).await {
             // It was deleted meanwhile.
             Err(error) if error.is_unknown_stream() => continue,
-            consumers => responding(consumers?, "consumer", invocation),
+            consumers => incomplete::entries(consumers?, "consumer"),
         };
         for info in consumers {
             found.insert((config.name.clone(), info.name.clone()), info);

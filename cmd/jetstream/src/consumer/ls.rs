@@ -33,13 +33,12 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         return Ok(invocation.output.show_names(&names)?);
     }
     let mut listed = args.accounts.consumers(args.stream.as_deref(), invocation).await?;
-    args.condition.retain(&mut listed.items)?;
+    args.condition.retain(&mut listed)?;
     if args.names {
-        let names: Vec<String> = listed.items.iter().map(Row::title).collect();
+        let names: Vec<String> = listed.iter().map(Row::title).collect();
         return Ok(invocation.output.show_names(&names)?);
     }
     let view = |consumers: &[_]| blocks(consumers, false);
-    invocation.output.show_list_as(&listed.items, view, || official::consumer_names(&listed.items))?;
-    crate::stream::report::remark_unlisted(&listed, "consumer", invocation);
+    invocation.output.show_list_as(&listed, view, || official::consumer_names(&listed))?;
     Ok(())
 }

@@ -12,7 +12,7 @@ use cmd_base::output::{Block, Columns};
 use jetstream_api::{ConsumerConfig, ConsumerInfo};
 
 use super::dead_letter_stream::has_dead_letters;
-use crate::stream::report::{leaders, level, peers, remark_unlisted};
+use crate::stream::report::{leaders, level, peers};
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -34,9 +34,7 @@ pub struct Args {
 
 /// Compares consumers; those with the most unprocessed messages come first.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let listed = args.accounts.consumers(args.stream.as_deref(), invocation).await?;
-    remark_unlisted(&listed, "consumer", invocation);
-    let mut consumers = listed.items;
+    let mut consumers = args.accounts.consumers(args.stream.as_deref(), invocation).await?;
     consumers.sort_by_key(|info| Reverse(info.num_pending));
     args.condition.retain(&mut consumers)?;
     let view = |consumers: &[Row<ConsumerInfo>]| {

@@ -2,12 +2,12 @@
 
 use client::{JetStream, ReadMethod, ReadOptions, ReadStart, Scan};
 use cmd_base::error::CommandError;
+use cmd_base::incomplete;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Columns};
 
 use super::value::{Counter, stream_of};
 use crate::official;
-use crate::stream::report::responding;
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -26,7 +26,7 @@ pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let names: Vec<String> = match &args.stream {
         Some(name) => vec![stream_of(&jetstream, &args.subject, Some(name)).await?.name],
         None => {
-            let streams = responding(jetstream.streams("").await?, "stream", invocation);
+            let streams = incomplete::entries(jetstream.streams("").await?, "stream");
             streams.into_iter().filter(|info| info.config.allow_msg_counter).map(|info| info.config.name).collect()
         }
     };

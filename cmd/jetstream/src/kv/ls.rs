@@ -10,7 +10,6 @@ use jetstream_api::key_value::{BucketName, Operation};
 use super::entry::{EntryRecord, KeyRecord};
 use super::info::BucketStatus;
 use crate::bucket_list::BucketList;
-use crate::stream::report::responding;
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -46,10 +45,10 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
 
 async fn buckets(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let jetstream = args.account.jetstream(invocation).await?;
-    let mut streams = jetstream.streams("$KV.>").await?.items;
+    let mut streams = jetstream.streams("$KV.>").await?;
     // Copies of buckets store no subjects of their own.
-    if jetstream.stream_names("").await?.len() > streams.len() {
-        streams = responding(jetstream.streams("").await?, "stream", invocation);
+    if jetstream.stream_names("").await?.len() > streams.items.len() {
+        streams = jetstream.streams("").await?;
     }
     let list = BucketList {
         title: "Key-Value Buckets",

@@ -9,7 +9,6 @@ use jetstream_api::object_store::{ObjectInfo, bucket_of_stream};
 
 use super::info::StoreStatus;
 use crate::bucket_list::BucketList;
-use crate::stream::report::responding;
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -39,7 +38,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         name_of: |stream| bucket_of_stream(stream).map(|name| name.as_str().to_owned()),
         status: StoreStatus::of,
     };
-    list.show(responding(jetstream.streams("").await?, "stream", invocation), args.names, invocation)
+    list.show(jetstream.streams("").await?, args.names, invocation)
 }
 
 fn object_blocks(bucket: &str, objects: &[ObjectInfo]) -> Vec<Block> {

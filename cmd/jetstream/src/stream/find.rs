@@ -6,6 +6,7 @@ use cmd_base::account_flag::{AccountsFlag, Row};
 use cmd_base::argument;
 use cmd_base::condition::{self, ExpressionFlag};
 use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::incomplete;
 use cmd_base::invocation::Invocation;
 use jetstream_api::StreamInfo;
 use regex::Regex;
@@ -73,8 +74,7 @@ pub(super) struct Criteria {
 /// Finds streams; finding none is told by the exit status.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let listed = args.accounts.streams(&args.criteria.subject, invocation).await?;
-    super::report::remark_unlisted(&listed, "stream", invocation);
-    let streams = args.criteria.matching(listed.items)?;
+    let streams = args.criteria.matching(listed)?;
     let names: Vec<String> = streams.iter().map(|info| info.qualified(&info.config.name)).collect();
     if args.names {
         invocation.output.show_names(&names)?;
@@ -90,7 +90,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
 impl Criteria {
     /// Returns the matching streams, by name.
     pub(super) async fn select(&self, jetstream: &client::JetStream) -> Result<Vec<Row<StreamInfo>>, CommandError> {
-        let mut streams = jetstream.streams(&self.subject).await?.items;
+        let mut streams = incomplete::entries(jetstream.streams(&self.subject).await?, "stream");
         streams.sort_by(|a, b| a.config.name.cmp(&b.config.name));
         self.matching(streams.into_iter().map(Row::from).collect())
     }

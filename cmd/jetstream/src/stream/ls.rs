@@ -41,12 +41,12 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         return Ok(invocation.output.show_names(&names)?);
     }
     let mut listed = args.accounts.streams(&args.subject, invocation).await?;
-    let total = listed.items.len();
-    listed.items.retain(|info| is_shown(&info.config.name));
-    let are_all_hidden = total > 0 && listed.items.is_empty();
-    args.condition.retain(&mut listed.items)?;
+    let total = listed.len();
+    listed.retain(|info| is_shown(&info.config.name));
+    let are_all_hidden = total > 0 && listed.is_empty();
+    args.condition.retain(&mut listed)?;
     if args.names {
-        let names: Vec<String> = listed.items.iter().map(|info| info.qualified(&info.config.name)).collect();
+        let names: Vec<String> = listed.iter().map(|info| info.qualified(&info.config.name)).collect();
         return Ok(invocation.output.show_names(&names)?);
     }
     let view = |streams: &[Row<StreamInfo>]| {
@@ -56,8 +56,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
             blocks(streams)
         }
     };
-    invocation.output.show_list_as(&listed.items, view, || official::stream_names(&listed.items))?;
-    super::report::remark_unlisted(&listed, "stream", invocation);
+    invocation.output.show_list_as(&listed, view, || official::stream_names(&listed))?;
     Ok(())
 }
 

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use client::Listed;
 use client::survey::PeerState;
 use cmd_base::account_flag::{AccountsFlag, Row};
 use cmd_base::argument;
@@ -58,9 +57,7 @@ pub struct Args {
 
 /// Compares streams; those with the most bytes come first unless asked otherwise.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let listed = args.accounts.streams(&args.subject, invocation).await?;
-    remark_unlisted(&listed, "stream", invocation);
-    let mut streams = listed.items;
+    let mut streams = args.accounts.streams(&args.subject, invocation).await?;
     streams.retain(|info| args.all || !is_internal(&info.config.name));
     if let Some(wanted) = &args.cluster {
         streams.retain(|info| info.cluster.as_ref().is_some_and(|cluster| cluster.name == *wanted));
@@ -143,22 +140,6 @@ fn columns(streams: &[Row<StreamInfo>]) -> Columns<'_, Row<StreamInfo>, Order> {
         .text("API Level", |info| level(&info.config.metadata))
         .minor()
         .text("Replicas", |info| peers(info.cluster.as_ref()))
-}
-
-/// Prints the names of the streams or consumers that exist, but are not in a list.
-pub(crate) fn remark_unlisted<T>(listed: &Listed<T>, noun: &str, invocation: &Invocation) {
-    for name in listed.missing.iter().filter(|name| !listed.offline.contains_key(*name)) {
-        invocation.remark(&format!("The {noun} {name} did not respond"));
-    }
-    for (name, reason) in &listed.offline {
-        invocation.remark(&format!("The {noun} {name} is offline: {reason}"));
-    }
-}
-
-/// Returns the entries of a list, and prints which ones it lacks.
-pub(crate) fn responding<T>(listed: Listed<T>, noun: &str, invocation: &Invocation) -> Vec<T> {
-    remark_unlisted(&listed, noun, invocation);
-    listed.items
 }
 
 /// The API level that an asset needs.
