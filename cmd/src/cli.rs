@@ -34,6 +34,10 @@ Data in use:
   A failure leaves the old state, or says what is done and what is unknown. After a
   timeout, the server may still make the change.
 
+Logins:
+  A command takes its whole login from the command line, else from the variables, else
+  from the context. A login in an address counts too, and wins over a typed --user.
+
 Slow networks:
   For JetStream requests, --timeout does not count while a response is arriving, and an
   upload gets the time that it needs at 64 kbit/s. A command that reads messages waits

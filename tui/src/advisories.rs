@@ -93,7 +93,7 @@ async fn subscribe(logins: &Logins, batches: mpsc::Sender<Vec<Advisory>>) {
     let mut subscriptions = Vec::new();
     for (connection, account, subject) in wanted {
         // This fails only on a connection that is closed for good.
-        if let Ok(messages) = connection.subscribe(&subject, None).await {
+        if let Ok(messages) = connection.subscribe_with(&subject, None, client::Losses::Tolerated).await {
             subscriptions.push((connection, account, subject, messages));
         }
     }

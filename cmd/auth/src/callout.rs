@@ -131,8 +131,7 @@ async fn serve(args: &ServeArgs, invocation: &mut Invocation) -> Result {
     let (service, (token, seed)) = Service::open(args)?;
     let connection = connect_as(invocation, token, seed).await?;
     let requests = connection.subscribe(CALLOUT_SUBJECT, Some("callout")).await?;
-    connection.sync().await?;
-    connection.denied(CALLOUT_SUBJECT)?;
+    connection.confirm_subscriptions().await?;
     invocation.remark(&format!("Responding to the callouts of account {:?}", args.target.account));
     invocation.output.expect_records();
     let mut outcomes =
@@ -140,9 +139,10 @@ async fn serve(args: &ServeArgs, invocation: &mut Invocation) -> Result {
     let mut stop = std::pin::pin!(invocation.interrupted());
     loop {
         let (user, problem) = tokio::select! {
-            outcome = outcomes.next() => outcome.ok_or(client::Error::ConnectionLost)?,
-            _ = &mut stop => return Ok(()),
-        };
+                    outcome = outcomes.next() => outcome.ok_or(client::Error::ConnectionLost)?,
+        error = connection.lost_subscription() => return Err(error.into()),
+                    _ = &mut stop => return Ok(()),
+                };
         let record = json!({ "user": user, "accepted": problem.is_none(), "error": problem });
         invocation.output.record(&record, |_| match &problem {
             None => format!("Accepted {user:?}\n"),

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 use std::io;
 use std::path::Path;
 
-use client::{ConnectFailure, LoginKind, NoticeKind};
+use client::{ConnectFailure, LoginKind};
 use jetstream_api::{ApiError, ErrorCode, PlacementFailure};
 use serde::Serialize;
 
@@ -176,19 +176,6 @@ impl CommandError {
     /// The end of a check whose result is already told, with the exit status of its state.
     pub fn status(status: u8) -> Self {
         Self::message(CommandErrorKind::Status(status), "the check found a problem")
-    }
-
-    /// What the server complained about since; `None` where nothing that was asked for is refused by it.
-    pub fn of_notice(notice: &client::Notice) -> Option<Self> {
-        match notice.kind {
-            NoticeKind::Permissions => Some(Self::message(CommandErrorKind::Denied, notice.text.clone())),
-            NoticeKind::Server => Some(Self::message(CommandErrorKind::Failed, notice.text.clone())),
-            NoticeKind::Connected
-            | NoticeKind::Disconnected
-            | NoticeKind::LameDuck
-            | NoticeKind::SlowConsumer
-            | NoticeKind::Client => None,
-        }
     }
 
     /// Decides for a command that did the same `total` times and failed so often: not at all, sometimes, or always.
@@ -567,6 +554,8 @@ fn classify(error: &client::Error) -> (CommandErrorKind, Option<&'static str>) {
         Error::Object { .. } | Error::Input { .. } | Error::Output { .. } | Error::DirectRefused { .. } => {
             (CommandErrorKind::Failed, None)
         }
+        Error::ConnectionClosed { .. } if error.is_passing_closure() => (CommandErrorKind::Unreachable, None),
+        Error::ConnectionClosed { .. } | Error::Rejected { .. } => (CommandErrorKind::Failed, None),
         Error::Send { .. } | Error::Refused { .. } | Error::ConnectionLost | Error::BatchGap { .. } => {
             (CommandErrorKind::Failed, None)
         }

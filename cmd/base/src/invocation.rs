@@ -6,7 +6,9 @@ use std::time::Duration;
 
 use client::secret::Environment;
 use client::{AccountNames, ServerSource};
-use client::{Connection, ConnectionSettings, Context, ContextFiles, JetStream, TraceSink};
+use client::{
+    Connection, ConnectionSettings, Context, ContextFiles, JetStream, Notice, NoticeKind, NoticeSink, TraceSink,
+};
 
 use crate::connection_flags::ConnectionFlags;
 use crate::editor::edit_text;
@@ -341,7 +343,7 @@ impl Invocation {
     /// Connects with settings of one's own.
     pub async fn connect_with(&self, settings: ConnectionSettings) -> Result<Connection, CommandError> {
         let connection = Connection::open(settings, &Environment).await?;
-        connection.report_refusals(self.remarks());
+        connection.report_to(self.notices());
         Ok(connection)
     }
 
@@ -349,10 +351,7 @@ impl Invocation {
     pub async fn jetstream(&self) -> Result<JetStream, CommandError> {
         let context = self.context()?;
         let addressing = context.jetstream.clone();
-        Ok(JetStream::new(
-            self.connect_or_keep(self.settings_for(context)).await?.with_remarks(self.remarks(), incomplete::warn),
-            &addressing,
-        ))
+        Ok(JetStream::new(self.connect_or_keep(self.settings_for(context)).await?, &addressing))
     }
 
     /// Connects to the servers of another saved context, for their JetStream; without a name to those in use.
@@ -362,20 +361,24 @@ impl Invocation {
         context.expand(&Environment);
         let addressing = context.jetstream.clone();
         let settings = ConnectionSettings { context, ..self.connection_settings()? };
-        Ok(JetStream::new(
-            self.connect_with(settings).await?.with_remarks(self.remarks(), incomplete::warn),
-            &addressing,
-        ))
+        Ok(JetStream::new(self.connect_with(settings).await?, &addressing))
     }
 
-    /// Prints the remarks of a connection, but not the same one twice in a row.
-    fn remarks(&self) -> TraceSink {
+    /// Prints the notices of a connection, but not the same one twice in a row.
+    fn notices(&self) -> NoticeSink {
         let is_quiet = self.global.output.quiet;
-        let last = Mutex::new(String::new());
-        Arc::new(move |text| {
-            let last = std::mem::replace(&mut *last.lock().unwrap_or_else(PoisonError::into_inner), text.to_owned());
-            if !is_quiet && last != text {
-                output::tell(&format!("{}\n", output::escaped_line(text)));
+        let last = Mutex::new(None);
+        Arc::new(move |notice: Notice| {
+            if last.lock().unwrap_or_else(PoisonError::into_inner).replace(notice.clone()).as_ref() == Some(&notice) {
+                return;
+            }
+            let Notice { kind, text } = notice;
+            match kind {
+                NoticeKind::Remark | NoticeKind::Warning if is_quiet => {}
+                NoticeKind::Remark => output::tell(&format!("{}\n", output::escaped_line(&text))),
+                NoticeKind::Warning => output::tell(&format!("warning: {}\n", output::escaped_line(&text))),
+                NoticeKind::Interruption => incomplete::warn_of_ours(&text),
+                NoticeKind::Omission => incomplete::warn(&text),
             }
         })
     }

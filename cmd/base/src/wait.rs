@@ -69,9 +69,10 @@ pub async fn until<T>(
     }
 }
 
-/// Whether an error may only mean that there is no leader at the moment.
+/// Whether an error may only mean that there is no leader or no connection at the moment.
 pub fn is_passing(error: &CommandError) -> bool {
-    matches!(error.kind(), CommandErrorKind::Unavailable | CommandErrorKind::Timeout | CommandErrorKind::NoResponders)
+    use CommandErrorKind::{NoResponders, Timeout, Unavailable, Unreachable};
+    matches!(error.kind(), Unavailable | Timeout | NoResponders | Unreachable)
 }
 
 impl Times {

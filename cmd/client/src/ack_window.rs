@@ -10,7 +10,7 @@ use crate::error::Error;
 use crate::headers::HeaderMap;
 use crate::jetstream::JetStream;
 use crate::message::{Message, StatusCode};
-use crate::notices::{Notice, Notices};
+use crate::notices::{Expectation, Expected, Mark, Notices, Rejection};
 use crate::subscriber::Subscriber;
 
 /// Limits the memory that large messages take on a slow line.
@@ -29,6 +29,8 @@ pub struct AckWindow {
     /// Responses that the caller has not taken yet; at most `unanswered_max`.
     answered: VecDeque<NumberedAck>,
     number: u64,
+    /// A denial is the answer to its message.
+    _denials: Expectation,
 }
 
 struct Sent {
@@ -36,6 +38,7 @@ struct Sent {
     len: usize,
     /// The connection that it was sent on.
     connects: u64,
+    mark: Mark,
 }
 
 /// The answer to one of the messages.
@@ -64,6 +67,7 @@ impl JetStream {
             unanswered_bytes: 0,
             answered: VecDeque::new(),
             number: 0,
+            _denials: self.connection().wire().notices().expect(Expected::PublishFrom("")),
         })
     }
 }
@@ -72,7 +76,7 @@ impl AckWindow {
     /// Publishes a message; where the window is full, an answer is awaited before and given back.
     ///
     /// # Errors
-    /// [`Error::Send`], [`Error::ConnectionLost`], [`Error::RequestTimeout`], [`Error::Unsupported`]. What the stream refuses is an answer.
+    /// [`Error::Send`], [`Error::ConnectionClosed`], [`Error::RequestTimeout`], [`Error::Unsupported`]. What the stream refuses is an answer.
     pub async fn publish(
         &mut self,
         subject: &str,
@@ -86,7 +90,12 @@ impl AckWindow {
         }
         let connection = self.jetstream.connection();
         let reply = [self.inbox.as_str(), ".", itoa::Buffer::new().format(self.number)].concat();
-        let sent = Sent { subject: subject.to_owned(), len: payload.len(), connects: connection.wire().connects() };
+        let sent = Sent {
+            subject: subject.to_owned(),
+            len: payload.len(),
+            connects: connection.wire().connects(),
+            mark: connection.mark(),
+        };
         connection.publish(subject, Some(&reply), headers, payload).await?;
         self.unanswered_bytes += sent.len;
         self.unanswered.insert(self.number, sent);
@@ -142,15 +151,19 @@ impl AckWindow {
             let sent_bytes = oldest.map_or(0, |sent| sent.len);
             let connection = self.jetstream.connection();
             let waiting = connection.patiently(timeout, sent_bytes, self.acks.next());
-            let denied = connection.wire().notices().wait(|notices| first_denied(&self.unanswered, notices));
+            let notices = connection.wire().notices();
+            let denied = notices.wait(|| first_denied(&self.unanswered, notices));
+            // The connection may have been closed while the caller was publishing.
+            let closed = notices.wait(|| notices.closing_since(oldest?.mark));
             let answer = tokio::select! {
                 biased;
                 answer = connection.unless_denied(&self.inbox, waiting) => answer?,
                 (number, denial) = denied => {
                     self.unanswered_bytes -= self.unanswered.remove(&number).map_or(0, |sent| sent.len);
-                    let ack = Err(Error::PermissionDenied { text: denial.text, is_inbox: false });
+                    let ack = Err(denial.into_error(false));
                     return Ok(NumberedAck { number, ack });
                 }
+                error = closed => return Err(error),
             };
             let answer = match answer {
                 Some(Some(answer)) => answer,
@@ -176,7 +189,7 @@ impl AckWindow {
 
 /// Finds a message whose subject the user may not publish on. The server says so with an error that is not an answer, and
 /// names only the subject. Permissions can be withdrawn meanwhile, so only the latest message of that subject is sure to be denied.
-fn first_denied(unanswered: &BTreeMap<u64, Sent>, notices: &Notices) -> Option<(u64, Notice)> {
+fn first_denied(unanswered: &BTreeMap<u64, Sent>, notices: &Notices) -> Option<(u64, Rejection)> {
     if !notices.has_denial() {
         return None;
     }

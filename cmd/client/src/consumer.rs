@@ -24,7 +24,7 @@ use crate::features::{PAUSE, RESET, UNPIN, check_kept};
 use crate::jetstream::{JetStream, Listed, consumer_name, stream_name};
 use crate::message::{Message, StatusCode};
 use crate::paging::Paging;
-use crate::subscriber::Subscriber;
+use crate::subscriber::{Losses, Subscriber};
 
 /// Time that a server gets beyond the one that a pull request waits.
 const PULL_GRACE: Duration = Duration::from_secs(1);
@@ -201,7 +201,7 @@ async fn send_pull(
         silence = 2 * PULL_HEARTBEAT;
     }
     let inbox = connection.new_inbox();
-    let answers = connection.subscribe(&inbox, None).await?;
+    let answers = connection.subscribe_with(&inbox, None, Losses::Requested).await?;
     connection.publish(subject, Some(&inbox), None, Bytes::from(json::encode(&request))).await?;
     Ok((answers, silence.saturating_add(PULL_GRACE)))
 }
@@ -228,7 +228,11 @@ impl Pull {
     pub async fn next(&mut self) -> Result<Option<Message>, Error> {
         while self.missing > 0 && self.end.is_none() {
             let waiting = self.connection.patiently(self.patience, 0, self.answers.next());
-            let waited = self.connection.unless_denied(&self.subject, waiting).await?;
+            let waited = match self.connection.unless_denied(&self.subject, waiting).await {
+                // The server keeps the request for the next connection.
+                Err(error) if error.is_passing_closure() => continue,
+                waited => waited?,
+            };
             let answer = match (waited, self.ends_at) {
                 (Some(Some(answer)), _) => answer,
                 (Some(None), _) => return Err(Error::ConnectionLost),

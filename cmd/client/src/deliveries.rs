@@ -12,7 +12,7 @@ use jetstream_api::{ConsumerInfo, Nanos};
 use crate::error::Error;
 use crate::jetstream::JetStream;
 use crate::message::Message;
-use crate::subscriber::Subscriber;
+use crate::subscriber::{Subscriber, UNREAD_BYTES_MAX};
 
 /// How long one request for messages waits.
 const PULL_SPAN: Duration = Duration::from_secs(30);
@@ -55,8 +55,7 @@ impl JetStream {
         } else {
             let group = Some(group.unwrap_or(&config.deliver_group)).filter(|group| !group.is_empty());
             let messages = self.connection().subscribe(&config.deliver_subject, group).await?;
-            self.connection().sync().await?;
-            self.connection().denied(&config.deliver_subject)?;
+            self.connection().confirm_subscriptions().await?;
             Source::Push(messages)
         };
         let stream = info.stream_name.clone();
@@ -80,7 +79,11 @@ impl Deliveries {
     pub async fn next(&mut self, wanted: u64) -> Result<Message, Error> {
         match &mut self.source {
             Source::Push(messages) => loop {
-                let message = messages.next().await.ok_or(Error::ConnectionLost)?;
+                let message = tokio::select! {
+                    biased;
+                    message = messages.next() => message.ok_or(Error::ConnectionLost)?,
+                    error = self.jetstream.connection().lost_subscription() => return Err(error),
+                };
                 if message.status.is_none() {
                     return Ok(message);
                 }
@@ -102,7 +105,9 @@ impl Deliveries {
                 // The first message is waited for, what is there beside it comes at once.
                 let first = NextRequest { batch: 1, expires: Nanos::from(PULL_SPAN), ..NextRequest::default() };
                 waiting.extend(self.jetstream.pull(&self.stream, &self.consumer, &first).await?.messages);
-                let more = i64::try_from(wanted.min(batch)).unwrap_or(1).saturating_sub(1);
+                // Pulled messages are never dropped, so large ones are requested in smaller batches.
+                let fitting = UNREAD_BYTES_MAX / waiting.front().map_or(1, |first| first.payload.len().max(1));
+                let more = i64::try_from(wanted.min(batch).min(fitting as u64)).unwrap_or(1).saturating_sub(1);
                 let place = waiting.front().and_then(|first| AckSubject::parse(first.reply.as_ref()?));
                 if more > 0 && place.is_some_and(|place| place.pending > 0) {
                     let expires = Nanos::from(REST_SPAN);

@@ -105,6 +105,9 @@ pub enum Error {
         /// Whether it has refused the subscription for the response, and not the request.
         is_inbox: bool,
     },
+    /// The server has rejected a subscription or a message for another reason than permissions.
+    #[error("the server reports: {text}")]
+    Rejected { text: String },
     /// A server refused a request over the system account.
     #[error("the server {server} rejected the request: {description}")]
     Refused { server: String, description: String },
@@ -117,6 +120,9 @@ pub enum Error {
     /// The connection ended while it was needed.
     #[error("the connection to the server was lost")]
     ConnectionLost,
+    /// The same, after this `-ERR` of the server.
+    #[error("the server closed the connection: {reason}")]
+    ConnectionClosed { reason: String },
     /// The pages of a list did not end.
     #[error("the server's list has too many pages, or changes too fast to be read")]
     EndlessList,
@@ -441,12 +447,23 @@ impl Error {
     /// Whether the server may have carried out the request that failed with this error, or may still do so.
     pub fn leaves_outcome_open(&self) -> bool {
         matches!(self, Self::Api { error } if error.leaves_outcome_open())
-            || matches!(self, Self::RequestTimeout { .. } | Self::ConnectionLost | Self::ApiAnswer { .. })
+            || matches!(self, Self::RequestTimeout { .. } | Self::ApiAnswer { .. })
+            || matches!(self, Self::ConnectionLost | Self::ConnectionClosed { .. })
     }
 
     /// Whether an election or a new connection can end this error.
     pub fn is_transient(&self) -> bool {
-        self.is_leaderless() || matches!(self, Self::JetStreamUnavailable { .. } | Self::NoResponders { .. })
+        self.is_leaderless()
+            || self.is_passing_closure()
+            || matches!(self, Self::JetStreamUnavailable { .. } | Self::NoResponders { .. })
+    }
+
+    /// Whether the server has closed the connection for a reason that the next one need not meet, such as an expired login. A
+    /// message that is too large would end each connection.
+    pub fn is_passing_closure(&self) -> bool {
+        let Self::ConnectionClosed { reason } = self else { return false };
+        let reason = reason.to_lowercase();
+        !reason.contains("maximum payload") && !reason.contains("control line")
     }
 
     /// Whether a conditional write found another last message.

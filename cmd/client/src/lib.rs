@@ -105,7 +105,7 @@ pub use histogram::Histogram;
 pub use jetstream::{JetStream, Listed, is_imported};
 pub use key_value::{KeyValue, KeyValueEntry, KeyValueScope, KeyValueWatch, bucket_name, existing_key};
 pub use message::{Message, StatusCode};
-pub use notices::{Notice, NoticeKind, TraceSink};
+pub use notices::{Expectation, Mark, Notice, NoticeKind, NoticeSink, TraceSink};
 pub use object_store::{NewObject, ObjectStore, ObjectWatch, StrayChunks, UploadedObject, has_content};
 pub use ordered_publisher::{Confirmation, Fate, OrderedPublisher, Outgoing, UNDER_WAY_MAX, Unconfirmed};
 pub use paging::ReportPaging;
@@ -127,7 +127,7 @@ pub use service::{
 };
 pub use settings::ConnectionSettings;
 pub use stream::next_from;
-pub use subscriber::Subscriber;
+pub use subscriber::{Losses, Subscriber};
 pub use system::{
     ServerAnswer, ServerSelection, ServerSource, ask_about_account, ask_about_accounts, ask_servers, is_server_id,
     order_server, server_id,

@@ -22,8 +22,8 @@ use crate::jetstream::JetStream;
 
 /// The messages that are under way at once.
 pub const UNDER_WAY_MAX: usize = 256;
-// A server can deny each of them, with a notice.
-const _: () = assert!(UNDER_WAY_MAX < crate::notices::NOTICES_MAX);
+// A server can deny each of them, and each denial must be kept.
+const _: () = assert!(UNDER_WAY_MAX < crate::notices::REJECTIONS_MAX);
 /// How long responses are awaited after a signal. The process ends 5 s after it.
 const INTERRUPTED_WAIT_MAX: Duration = Duration::from_secs(2);
 

@@ -270,17 +270,23 @@ impl JetStream {
                 (index, connection.exchange(&replies[index], None, bytes::Bytes::from_static(body)).await)
             });
             let mut responses = requests.buffer_unordered(UNDER_WAY_MAX);
+            let mut closure = None;
             // They share one timer, since each timer that is set costs a system call.
             while let Some(Some((index, response))) = connection.patiently(timeout, 0, responses.next()).await {
                 match response {
                     // A consumer without acknowledgements does not listen for them.
-                    Ok(_) | Err(Error::NoResponders { .. }) => unconfirmed.remove(&index),
+                    Ok(_) | Err(Error::NoResponders { .. }) => {
+                        unconfirmed.remove(&index);
+                    }
+                    Err(error) if error.is_passing_closure() => closure = Some(error),
                     Err(error) => return Err(error),
-                };
+                }
             }
             let Some(first) = unconfirmed.first() else { return Ok(()) };
             if unanswered == UNANSWERED_MAX || self.is_single_server() {
-                return Err(Error::RequestTimeout { subject: replies[*first].clone(), timeout });
+                return Err(
+                    closure.unwrap_or_else(|| Error::RequestTimeout { subject: replies[*first].clone(), timeout })
+                );
             }
             unanswered += 1;
         }
@@ -303,7 +309,7 @@ impl JetStream {
                 && match &result {
                     Ok(response) => PubAckResponse::decode(&response.payload)
                         .is_ok_and(|response| response.error.is_some_and(|error| error.leaves_outcome_open())),
-                    Err(error) => matches!(error, Error::RequestTimeout { .. }),
+                    Err(error) => matches!(error, Error::RequestTimeout { .. }) || error.is_passing_closure(),
                 };
             match &result {
                 Err(Error::NoResponders { .. }) if unreceived < UNRECEIVED_MAX && !self.is_single_server() => {

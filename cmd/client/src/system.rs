@@ -97,7 +97,7 @@ pub fn is_server_id(text: &str) -> bool {
 ///
 /// `options` is the report's own request, an object. Answers come in the order of their arrival. How many are waited
 /// for is `expected`; where that is unknown, it is one for one server, the number of servers that can still respond
-/// for all, and else until no further answer comes. If servers are missing, the connection gets a notice.
+/// for all, and else until no further answer comes. If servers are missing, [`Connection::take_shortfall`] says so.
 ///
 /// # Errors
 /// [`Error::NoResponders`] when the user is not one of the system account, [`Error::Answer`] when an answer is not the
@@ -120,9 +120,9 @@ pub async fn ask_servers<T: DeserializeOwned>(
     let answers =
         gather_matching(connection, &subject, payload, patience, |answer| is_selected(answer, &filter)).await?;
     if answers.is_empty() {
-        connection.add_notice("no server responded".to_owned());
+        connection.note_shortfall("no server responded".to_owned());
     } else if answers.len() < known {
-        connection.add_notice(format!("only {} of {known} known servers responded", answers.len()));
+        connection.note_shortfall(format!("only {} of {known} known servers responded", answers.len()));
     }
     let read = if request == ServerRequest::Idz { bare_answer } else { answer };
     answers.into_iter().map(|(message, rtt)| read(&subject, &message, rtt)).collect()

@@ -74,7 +74,7 @@ struct Percentile {
 pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let (a, b) = connect_both(args, invocation).await?;
     let size = usize::try_from(args.size).unwrap_or(usize::MAX).max(NUMBER_BYTES);
-    if size > a.server_info().max_payload {
+    if size > a.payload_max().await {
         return Err(CommandError::usage("--size is larger than the server's max_payload"));
     }
     let subject = a.new_inbox();

@@ -65,8 +65,7 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
     let answering = answering(args)?;
     let connection = invocation.connect().await?;
     let mut requests = connection.subscribe(&args.subject, Some(&args.queue)).await?;
-    connection.sync().await?;
-    connection.denied(&args.subject)?;
+    connection.confirm_subscriptions().await?;
     invocation.remark(&format!("Listening on {:?} in group {:?}", args.subject, args.queue));
     let mut responder = Responder {
         connection: &connection,
@@ -82,9 +81,10 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
     let mut number = 0;
     while args.count.is_none_or(|count| number < count) {
         let request = tokio::select! {
-            request = requests.next() => request.ok_or(client::Error::ConnectionLost)?,
-            _ = &mut stop => break,
-        };
+                    request = requests.next() => request.ok_or(client::Error::ConnectionLost)?,
+        error = connection.lost_subscription() => return Err(error.into()),
+                    _ = &mut stop => break,
+                };
         number += 1;
         show(number, &request, invocation)?;
         responder.answer(&request, number, invocation).await?;
@@ -148,7 +148,21 @@ impl Responder<'_> {
                 }
             }
         };
-        Ok(self.connection.publish(reply, None, headers, body).await?)
+        respond(self.connection, reply, headers, body, invocation).await;
+        Ok(())
+    }
+}
+
+/// Sends a reply. If it is too large, or the request has an invalid reply subject, the other requests are still served.
+pub(crate) async fn respond(
+    connection: &Connection,
+    reply: &str,
+    headers: Option<HeaderMap>,
+    body: Bytes,
+    invocation: &Invocation,
+) {
+    if let Err(error) = connection.publish(reply, None, headers, body).await {
+        invocation.remark(&format!("error: {error}"));
     }
 }
 

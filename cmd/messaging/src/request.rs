@@ -102,7 +102,7 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
     let mut bodies = args.payload.bodies()?;
     let connection = invocation.connect().await?;
     let mut source = TemplateSource::system();
-    let max = connection.server_info().max_payload;
+    let max = connection.payload_max().await;
     invocation.output.expect_records();
     let mut number = 0;
     while let Some(body) = bodies.next(max).await? {

@@ -8,6 +8,7 @@ use std::time::Duration;
 use client::HeaderMap;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::wait::is_passing;
 use jetstream_api::headers::EXPECTED_LAST_SEQUENCE;
 use jetstream_api::{
     ConsumerConfig, ConsumerInfo, DeliverPolicy, ErrorCode, PubAckResponse, RetentionPolicy, StreamConfig, StreamInfo,
@@ -22,7 +23,7 @@ use crate::rules::consumer::{self, HELD_UNTIL, Placing};
 use crate::rules::state::{SavedStream, State, opening_waves, waves};
 use crate::rules::stream::{self, Method};
 use crate::side::{Side, unless_gone};
-use crate::task::{Outstanding, failed, for_all, is_passing, of_stream, persist};
+use crate::task::{Outstanding, failed, for_all, of_stream, persist};
 
 /// How long the acknowledgements of paused consumers are awaited, before the pause.
 const ACK_WAIT: Duration = Duration::from_secs(2);

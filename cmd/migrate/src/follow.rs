@@ -9,6 +9,7 @@ use client::{ReadMethod, ReadOptions, ReadStart, next_from, shell};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity::counted;
+use cmd_base::wait::is_passing;
 use jetstream_api::request::{MsgGetRequest, PurgeRequest};
 use jetstream_api::{ErrorCode, StreamInfo, StreamState, headers};
 use protocol::HeaderBlock;
@@ -22,7 +23,7 @@ use crate::rules::stall::Stall;
 use crate::rules::state::{SavedStream, State};
 use crate::rules::stream::{self, Method, PLACEHOLDER_SUBJECT};
 use crate::side::Side;
-use crate::task::{failed, for_all, is_passing, of_stream, persist};
+use crate::task::{failed, for_all, of_stream, persist};
 
 const ROUND_INTERVAL: Duration = Duration::from_secs(1);
 /// The target is current if it needs less than this to reach what the source had.

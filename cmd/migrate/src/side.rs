@@ -72,7 +72,8 @@ impl Side {
                 .hint("connect to the servers that store the streams, as a user of their account"));
         }
         let cluster = server.cluster.filter(|name| !name.is_empty());
-        let facts = Facts { is_nats_rs: jetstream.is_nats_rs(), cluster, max_payload: server.max_payload, account };
+        let max_payload = jetstream.connection().payload_max().await;
+        let facts = Facts { is_nats_rs: jetstream.is_nats_rs(), cluster, max_payload, account };
         Ok(Self { settings, jetstream, facts })
     }
 

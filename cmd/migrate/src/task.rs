@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::output;
+use cmd_base::wait::is_passing;
 use futures_util::{StreamExt, stream};
 use tokio::sync::RwLock;
 use tokio::task::JoinHandle;
@@ -78,11 +79,6 @@ pub(crate) async fn persist<T, E: Into<CommandError>>(
             outcome => return outcome,
         }
     }
-}
-
-pub(crate) fn is_passing(error: &CommandError) -> bool {
-    use CommandErrorKind::{NoResponders, Timeout, Unavailable, Unreachable};
-    [NoResponders, Timeout, Unavailable, Unreachable].contains(&error.kind())
 }
 
 pub(crate) fn refused(text: impl Into<String>) -> CommandError {

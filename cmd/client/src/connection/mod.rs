@@ -1,10 +1,10 @@
 //! One connection to the servers that a context names.
 //!
-//! It adds to a [`Wire`] what every tool needs: subscriptions, requests with a response, the server's complaints ([`Notice`]), and
+//! It adds to a [`Wire`] what every tool needs: subscriptions, requests with a response, the server's errors ([`crate::Notice`]), and
 //! "has the server seen all I sent" ([`Connection::sync`]).
 
 use std::fmt;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
@@ -17,18 +17,18 @@ use crate::dialer::{Dialer, Failure};
 use crate::error::{ConnectFailure, DialError, Error, LoginKind};
 use crate::headers::HeaderMap;
 use crate::message::{Message, StatusCode};
-use crate::notices::{Notice, NoticeKind, Notices, TraceSink};
+use crate::notices::{Expectation, Expected, Mark, NoticeKind, NoticeSink, Rejection, TraceSink};
 use crate::secret::Lookup;
 use crate::server_info::ServerInfo;
 use crate::settings::ConnectionSettings;
-use crate::subscriber::{Subscriber, Subscriptions};
+use crate::subscriber::{Losses, Subscriber, Subscriptions};
 use crate::wire::Wire;
 
 const INBOX_PREFIX_DEFAULT: &str = "_INBOX";
 /// The letters and digits that make an inbox unique, as many as in other clients.
 const INBOX_ID_LEN: usize = 22;
 
-/// A connection with its complaints.
+/// A connection that opens itself again when it is lost.
 #[derive(Clone)]
 pub struct Connection {
     subscriptions: Arc<Subscriptions>,
@@ -36,8 +36,8 @@ pub struct Connection {
     inbox_prefix: Arc<str>,
     timeout: Duration,
     trace: Option<TraceSink>,
-    remarks: Option<TraceSink>,
-    omissions: Option<fn(&str)>,
+    /// See [`Connection::take_shortfall`].
+    shortfall: Arc<Mutex<Option<String>>>,
     farewells: TaskTracker,
 }
 
@@ -62,8 +62,7 @@ impl Connection {
             inbox_prefix: inbox_prefix.into(),
             timeout,
             trace,
-            remarks: None,
-            omissions: None,
+            shortfall: Arc::default(),
             farewells,
         })
     }
@@ -87,16 +86,9 @@ impl Connection {
         &self.subscriptions.wire
     }
 
-    /// Names the receiver of sentences that explain a long wait, or what a failure has left behind, and that of
-    /// sentences about data that a result lacks.
-    #[must_use]
-    pub fn with_remarks(self, remarks: TraceSink, omissions: fn(&str)) -> Self {
-        Self { remarks: Some(remarks), omissions: Some(omissions), ..self }
-    }
-
-    /// Names the receiver of a sentence for each new reason why a lost connection is refused, and for its return after that.
-    pub fn report_refusals(&self, sink: TraceSink) {
-        self.wire().notices().report_refusals(sink);
+    /// Names the receiver of all notices, for this connection and its clones.
+    pub fn report_to(&self, sink: NoticeSink) {
+        self.wire().notices().set_sink(sink);
     }
 
     /// Returns why the connection is refused, while it is.
@@ -105,15 +97,11 @@ impl Connection {
     }
 
     pub(crate) fn remark(&self, text: &str) {
-        if let Some(remarks) = &self.remarks {
-            remarks(text);
-        }
+        self.wire().notices().report(NoticeKind::Remark, text);
     }
 
     pub(crate) fn report_omission(&self, text: &str) {
-        if let Some(omissions) = self.omissions {
-            omissions(text);
-        }
+        self.wire().notices().report(NoticeKind::Omission, text);
     }
 
     /// Returns the `INFO` with which the server has greeted this connection.
@@ -124,11 +112,10 @@ impl Connection {
     /// Returns the `max_payload` of the login, which may be lower than that of the server.
     pub async fn payload_max(&self) -> usize {
         // Servers announce it in a second `INFO`, which follows the `PONG` of the handshake.
-        if self.wire().login_payload_max().is_none() {
+        if !self.wire().has_later_info() {
             self.wire().sync().await;
         }
-        let of_server = self.wire().payload_max();
-        self.wire().login_payload_max().map_or(of_server, |max| max.min(of_server))
+        self.wire().payload_max()
     }
 
     /// Returns a subject that no other client uses.
@@ -162,16 +149,6 @@ impl Connection {
         self.farewells.spawn(requests).await.unwrap_or(Err(Error::ConnectionLost))
     }
 
-    /// Takes the oldest notice that was not taken yet.
-    pub fn take_notice(&self) -> Option<Notice> {
-        self.wire().notices().take()
-    }
-
-    /// Waits for a complaint and takes it.
-    pub async fn next_notice(&self) -> Notice {
-        self.wire().notices().wait(|notices| notices.take()).await
-    }
-
     /// Queues one message. It is written as soon as the caller waits for anything.
     ///
     /// # Errors
@@ -203,6 +180,16 @@ impl Connection {
     /// # Errors
     /// [`Error::Subscribe`] when the subject or the name of the group is not valid.
     pub async fn subscribe(&self, subject: &str, queue: Option<&str>) -> Result<Subscriber, Error> {
+        self.subscribe_with(subject, queue, Losses::Dropped).await
+    }
+
+    /// The same, with another meaning of missing messages.
+    pub async fn subscribe_with(
+        &self,
+        subject: &str,
+        queue: Option<&str>,
+        losses: Losses,
+    ) -> Result<Subscriber, Error> {
         if !subject::subject::is_valid_subject(subject) {
             // The server would only complain, and the subscription would wait for ever.
             let reason = "it is not a valid subject".to_owned();
@@ -211,13 +198,14 @@ impl Connection {
         let Some(queue) = queue.map_or(Some(Word::EMPTY), |queue| Word::required(queue.as_bytes())) else {
             return Err(Error::Subscribe { subject: subject.to_owned(), reason: "invalid queue name".to_owned() });
         };
-        Ok(self.subscriptions.subscribe(subject, queue).await)
+        Ok(self.subscriptions.subscribe(subject, queue, losses).await)
     }
 
     /// Sends a request and waits for its first answer.
     ///
     /// # Errors
-    /// [`Error::NoResponders`], [`Error::RequestTimeout`], [`Error::PermissionDenied`] or [`Error::Send`].
+    /// [`Error::NoResponders`], [`Error::RequestTimeout`], [`Error::PermissionDenied`], [`Error::ConnectionClosed`] or
+    /// [`Error::Send`].
     pub async fn request(&self, subject: &str, headers: Option<HeaderMap>, payload: Bytes) -> Result<Message, Error> {
         let answer = tokio::time::timeout(self.timeout, Box::pin(self.exchange(subject, headers, payload))).await;
         answer.unwrap_or_else(|_| Err(Error::RequestTimeout { subject: subject.to_owned(), timeout: self.timeout }))
@@ -251,7 +239,12 @@ impl Connection {
     ) -> Result<Message, Error> {
         let (reply, mut response) = self.subscriptions.expect_response().await;
         self.publish(subject, Some(&reply), headers, payload).await?;
-        let answer = self.unless_either_denied(subject, Notices::shared_inbox_denial, &mut response.message).await?;
+        let notices = self.wire().notices();
+        let answer = tokio::select! {
+            biased;
+            answer = &mut response.message => answer,
+            error = self.failure(subject, || notices.shared_inbox_denial()) => return Err(error),
+        };
         let answer = answer.map_err(|_| Error::ConnectionLost)?;
         if answer.status == Some(StatusCode::NO_RESPONDERS) {
             return Err(Error::NoResponders { subject: subject.to_owned() });
@@ -260,49 +253,96 @@ impl Connection {
         Ok(answer)
     }
 
-    /// Waits until the server has handled everything sent before, and returns how long that took. [`Connection::take_notice`] and
-    /// [`Connection::denied`] then know all complaints about it.
+    /// Waits until the server has handled everything sent before, and returns how long that took. All of its errors about that
+    /// have arrived then.
     ///
     /// # Errors
-    /// [`Error::RequestTimeout`] when nothing comes back in time, [`Error::ConnectionLost`] when the connection breaks.
+    /// [`Error::RequestTimeout`] when nothing comes back in time, and as of [`Connection::end_since`].
     pub async fn sync(&self) -> Result<Duration, Error> {
         let start = Instant::now();
-        let connects = self.wire().connects();
+        let mark = self.mark();
         let Ok(is_answered) = tokio::time::timeout(self.timeout, self.wire().ping()).await else {
             return Err(Error::RequestTimeout { subject: "PING".to_owned(), timeout: self.timeout });
         };
         // Another connection knows nothing of what was sent over the one before.
-        if !is_answered || self.wire().connects() != connects {
+        if let Some(error) = self.end_since(mark) {
+            return Err(error);
+        }
+        if !is_answered {
             return Err(Error::ConnectionLost);
         }
         Ok(start.elapsed())
     }
 
-    /// Waits for an answer to what was sent to a subject, unless the server refuses that or a [`Connection::new_inbox`]: then no
-    /// answer will come.
+    /// Waits until the server has accepted all subscriptions so far.
     ///
     /// # Errors
-    /// [`Error::PermissionDenied`].
-    pub async fn unless_denied<T>(&self, subject: &str, answer: impl Future<Output = T>) -> Result<T, Error> {
-        self.unless_either_denied(subject, |notices| notices.take_inbox_denial(&self.inbox_prefix), answer).await
+    /// [`Error::PermissionDenied`], [`Error::Rejected`], and as of [`Connection::sync`].
+    pub async fn confirm_subscriptions(&self) -> Result<(), Error> {
+        let expectation = self.wire().notices().expect(Expected::Subscription);
+        self.sync().await?;
+        expectation.check()
     }
 
-    async fn unless_either_denied<T>(
-        &self,
-        subject: &str,
-        inbox_denial: impl Fn(&Notices) -> Option<Notice>,
-        answer: impl Future<Output = T>,
-    ) -> Result<T, Error> {
+    /// Leaves the denials of a subject to the caller.
+    pub fn expect_denial(&self, subject: &str) -> Expectation {
+        self.wire().notices().expect(Expected::Subject(subject.to_owned()))
+    }
+
+    /// Leaves all errors to the caller after which the connection stays open.
+    pub fn expect_rejections(&self) -> Expectation {
+        self.wire().notices().expect(Expected::Any)
+    }
+
+    /// Waits until the server ends or rejects a subscription, as it may after a reload or on a new connection.
+    pub async fn lost_subscription(&self) -> Error {
         let notices = self.wire().notices();
+        let expectation = notices.expect(Expected::Subscription);
+        notices.wait(|| expectation.take()).await.into_error(false)
+    }
+
+    pub fn mark(&self) -> Mark {
+        self.wire().notices().mark()
+    }
+
+    /// Returns [`Error::ConnectionClosed`] or [`Error::ConnectionLost`] if a connection has ended after the mark.
+    pub fn end_since(&self, mark: Mark) -> Option<Error> {
+        if self.mark() == mark {
+            return None;
+        }
+        Some(self.wire().notices().closing_since(mark).unwrap_or(Error::ConnectionLost))
+    }
+
+    /// Waits for an answer to what was sent to a subject, unless the server denies that or a [`Connection::new_inbox`], or closes the
+    /// connection with an error. If the connection only breaks, the answer can still come over the next one.
+    ///
+    /// # Errors
+    /// [`Error::PermissionDenied`], [`Error::ConnectionClosed`].
+    pub async fn unless_denied<T>(&self, subject: &str, answer: impl Future<Output = T>) -> Result<T, Error> {
+        let failure = async {
+            let inboxes = self.wire().notices().expect(Expected::Inbox(Arc::clone(&self.inbox_prefix)));
+            self.failure(subject, || inboxes.take()).await
+        };
         tokio::select! {
             biased;
             answer = answer => Ok(answer),
-            // First, because the subject may be the inbox itself.
-            denial = notices.wait(inbox_denial) => Err(Error::PermissionDenied { text: denial.text, is_inbox: true }),
-            denial = notices.wait(|notices| notices.take_denial(subject)) => {
-                Err(Error::PermissionDenied { text: denial.text, is_inbox: false })
-            }
+            error = failure => Err(error),
         }
+    }
+
+    /// Waits for a reason why a request that was just sent will get no answer.
+    async fn failure(&self, subject: &str, inbox_denial: impl Fn() -> Option<Rejection>) -> Error {
+        let notices = self.wire().notices();
+        let mark = notices.mark();
+        let of_subject = self.expect_denial(subject);
+        let reason = || {
+            // First, because the subject may be the inbox itself.
+            if let Some(denial) = inbox_denial() {
+                return Some(denial.into_error(true));
+            }
+            of_subject.check().err().or_else(|| notices.closing_since(mark))
+        };
+        notices.wait(reason).await
     }
 
     /// Fails with the server's refusal if one names this subject; the refusal is then taken.
@@ -310,23 +350,17 @@ impl Connection {
     /// # Errors
     /// [`Error::PermissionDenied`].
     pub fn denied(&self, subject: &str) -> Result<(), Error> {
-        match self.wire().notices().take_denial(subject) {
-            Some(denial) => Err(Error::PermissionDenied { text: denial.text, is_inbox: false }),
-            None => Ok(()),
-        }
+        self.wire().notices().take_denial(subject).map_or(Ok(()), |denial| Err(denial.into_error(false)))
     }
 
-    /// The same for the subscription to a [`Connection::new_inbox`].
-    pub(crate) fn inbox_denied(&self, inbox: &str) -> Result<(), Error> {
-        match self.wire().notices().take_denial(inbox) {
-            Some(denial) => Err(Error::PermissionDenied { text: denial.text, is_inbox: true }),
-            None => Ok(()),
-        }
+    /// Takes a sentence about the servers that have not responded to the latest requests for reports. It belongs to their result, so
+    /// it is no notice.
+    pub fn take_shortfall(&self) -> Option<String> {
+        self.shortfall.lock().unwrap_or_else(PoisonError::into_inner).take()
     }
 
-    /// Adds a notice of kind [`NoticeKind::Client`].
-    pub(crate) fn add_notice(&self, text: String) {
-        self.wire().notices().add(NoticeKind::Client, text);
+    pub(crate) fn note_shortfall(&self, text: String) {
+        *self.shortfall.lock().unwrap_or_else(PoisonError::into_inner) = Some(text);
     }
 
     /// Shows a response if tracing is on; requests are shown when they are sent.

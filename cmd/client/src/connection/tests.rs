@@ -1,12 +1,13 @@
-use futures_util::StreamExt;
+use futures_util::{FutureExt, StreamExt};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
 use tokio::net::TcpListener;
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 
 use super::*;
 use crate::context::Context;
+use crate::notices::Notice;
 use crate::secret::Environment;
-use crate::subscriber::UNREAD_MAX;
+use crate::subscriber::{UNREAD_BYTES_MAX, UNREAD_MAX};
 
 /// The server's end of a connection.
 struct Peer {
@@ -62,6 +63,28 @@ async fn connect() -> (Connection, Peer, TcpListener) {
     (connection.unwrap(), peer, listener)
 }
 
+/// Returns a function that takes the notices so far.
+fn notices_of(connection: &Connection) -> impl Fn() -> Vec<Notice> + use<> {
+    let (sender, receiver) = std::sync::mpsc::channel();
+    connection.report_to(Arc::new(move |notice| drop(sender.send(notice))));
+    move || receiver.try_iter().collect()
+}
+
+fn kinds(notices: &[Notice]) -> Vec<NoticeKind> {
+    notices.iter().map(|notice| notice.kind).collect()
+}
+
+/// Takes the messages that have arrived, and returns their number.
+fn drain(messages: &mut Subscriber) -> usize {
+    std::iter::from_fn(|| tokio::task::unconstrained(messages.next()).now_or_never().flatten()).count()
+}
+
+const LARGE_LEN: usize = 4 << 20;
+
+fn large_message(sid: u64) -> String {
+    format!("MSG large {sid} {LARGE_LEN}\r\n{}\r\n", "x".repeat(LARGE_LEN))
+}
+
 /// Returns more numbered messages than a subscription can hold.
 fn flood() -> String {
     (0..UNREAD_MAX + 1000).map(|number| format!("MSG {number} 1 0\r\n\r\n")).collect::<Vec<_>>().concat()
@@ -71,12 +94,101 @@ fn flood() -> String {
 async fn a_full_subscription_keeps_its_messages_reports_the_loss_and_holds_back_no_response() {
     let (connection, mut peer, _listener) = connect().await;
     let mut messages = connection.subscribe("flood", None).await.unwrap();
+    let notices = notices_of(&connection);
     let flood = flood();
     tokio::join!(connection.sync(), peer.pong_after(&flood)).0.unwrap();
-    assert_eq!(connection.take_notice().map(|notice| notice.kind), Some(NoticeKind::SlowConsumer));
     for number in 0..UNREAD_MAX {
         assert_eq!(messages.next().await.unwrap().subject, number.to_string());
     }
+    assert_eq!(notices(), [], "a reader that ends here has missed nothing");
+    assert_eq!(drain(&mut messages), 0);
+    assert_eq!(kinds(&notices()), [NoticeKind::Omission]);
+}
+
+#[tokio::test]
+async fn large_messages_fill_a_subscription_by_their_bytes_unless_they_were_requested() {
+    let (connection, mut peer, _listener) = connect().await;
+    let notices = notices_of(&connection);
+    let fitting = UNREAD_BYTES_MAX / LARGE_LEN;
+    for (sid, losses, kept, reported) in [
+        (1, Losses::Dropped, fitting, &[NoticeKind::Omission][..]),
+        (2, Losses::Tolerated, fitting, &[]),
+        (3, Losses::Requested, fitting + 2, &[]),
+    ] {
+        let mut messages = connection.subscribe_with("large", None, losses).await.unwrap();
+        let flood = large_message(sid).repeat(fitting + 2);
+        tokio::join!(connection.sync(), peer.pong_after(&flood)).0.unwrap();
+        assert_eq!(drain(&mut messages), kept, "{losses:?}");
+        assert_eq!(kinds(&notices()), reported, "{losses:?}");
+        let next = large_message(sid);
+        tokio::join!(connection.sync(), peer.pong_after(&next)).0.unwrap();
+        assert_eq!(drain(&mut messages), 1, "reading has made room");
+    }
+}
+
+#[tokio::test]
+async fn a_lost_connection_interrupts_a_subscription_that_needs_all_messages() {
+    let (connection, mut peer, listener) = connect().await;
+    let mut all = connection.subscribe_with("all", None, Losses::All).await.unwrap();
+    let mut other = connection.subscribe("other", None).await.unwrap();
+    tokio::join!(connection.sync(), peer.pong_after("MSG all 1 0\r\n\r\n")).0.unwrap();
+    drop(peer);
+    let _next = Peer::accept(&listener, "").await;
+    let notices = notices_of(&connection);
+    all.next().await.unwrap();
+    drain(&mut other);
+    assert_eq!(notices(), []);
+    drain(&mut all);
+    assert_eq!(kinds(&notices()), [NoticeKind::Interruption]);
+}
+
+#[tokio::test]
+async fn an_error_goes_to_the_sink_unless_an_operation_fails_with_it() {
+    let (connection, mut peer, _listener) = connect().await;
+    let notices = notices_of(&connection);
+    let denial = |subject: &str| format!("-ERR 'Permissions Violation for Publish to \"{subject}\"'\r\n");
+    let denying = async {
+        peer.lines_before("body").await;
+        peer.send(&(denial("other") + &denial("asked"))).await;
+    };
+    let (response, ()) = tokio::join!(connection.request("asked", None, Bytes::from("body")), denying);
+    assert!(matches!(response, Err(Error::PermissionDenied { .. })), "{response:?}");
+    let text = "the server reports: Permissions Violation for Publish to \"other\"".to_owned();
+    assert_eq!(notices(), [Notice { kind: NoticeKind::Warning, text }]);
+
+    let rejection = "-ERR 'maximum subscriptions exceeded'\r\n";
+    let (confirmed, ()) = tokio::join!(connection.confirm_subscriptions(), peer.pong_after(rejection));
+    assert!(matches!(confirmed, Err(Error::Rejected { .. })), "{confirmed:?}");
+
+    let withdrawal = denial("reply") + "-ERR 'Permissions Violation for Subscription to \"a\" (sid \"1\")'\r\n";
+    let (lost, ()) = tokio::join!(connection.lost_subscription(), peer.send(&withdrawal));
+    assert!(lost.to_string().contains("Subscription to"), "{lost}");
+    assert_eq!(kinds(&notices()), [NoticeKind::Warning], "only the denied reply");
+}
+
+#[tokio::test]
+async fn an_open_request_fails_with_the_error_that_ends_its_connection_and_a_later_one_does_not() {
+    let (connection, mut peer, listener) = connect().await;
+    let jetstream = crate::JetStream::new(connection.clone(), &crate::ContextJetStream::default());
+    let mut window = jetstream.ack_window(1).await.unwrap();
+    window.publish("stored", None, Bytes::new()).await.unwrap();
+    let closing = async move {
+        peer.lines_before("first").await;
+        peer.send("-ERR 'User Authentication Expired'\r\n").await;
+    };
+    let (response, ()) = tokio::join!(connection.request("a", None, Bytes::from("first")), closing);
+    for error in [response.unwrap_err(), window.take().await.unwrap_err()] {
+        assert_eq!(error.to_string(), "the server closed the connection: User Authentication Expired");
+        assert!(error.leaves_outcome_open() && error.is_transient());
+    }
+
+    let responding = async {
+        let mut peer = Peer::accept(&listener, "PONG\r\n").await;
+        let request = peer.lines_before("second").await.pop().unwrap();
+        peer.send(&format!("MSG {} 0 0\r\n\r\n", request.split(' ').nth(2).unwrap())).await;
+        peer
+    };
+    tokio::join!(connection.request("a", None, Bytes::from("second")), responding).0.unwrap();
 }
 
 #[tokio::test]
@@ -84,12 +196,12 @@ async fn a_subscriber_that_keeps_reading_loses_nothing_in_a_flood() {
     let (connection, mut peer, _listener) = connect().await;
     let mut messages = connection.subscribe("flood", None).await.unwrap();
     let _server = tokio::spawn(async move {
+        peer.send(&large_message(1).repeat(2 * UNREAD_BYTES_MAX / LARGE_LEN)).await;
         peer.send(&(flood().repeat(3) + "MSG end 1 0\r\n\r\n")).await;
         peer
     });
-    while messages.next().await.unwrap().subject != "end" {
-        assert_eq!(connection.take_notice(), None);
-    }
+    while messages.next().await.unwrap().subject != "end" {}
+    assert!(!messages.has_dropped());
 }
 
 #[tokio::test]
@@ -116,4 +228,8 @@ async fn the_limit_of_the_login_comes_from_a_later_info() {
     let (connection, mut peer, _listener) = connect().await;
     let (payload_max, ()) = tokio::join!(connection.payload_max(), peer.pong_after("INFO {\"max_payload\":100}\r\n"));
     assert_eq!(payload_max, 100);
+    let publish = |len| connection.publish("a", None, None, vec![0; len].into());
+    assert!(publish(101).await.unwrap_err().to_string().contains("the limit is 100 bytes"));
+    tokio::join!(connection.sync(), peer.pong_after("INFO {\"max_payload\":2000}\r\n")).0.unwrap();
+    publish(2000).await.unwrap();
 }

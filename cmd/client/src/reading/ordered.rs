@@ -21,7 +21,8 @@ use super::{ReadMessage, ReadMethod, ReadOptions, ReadStart};
 use crate::error::Error;
 use crate::jetstream::JetStream;
 use crate::message::{Message, StatusCode};
-use crate::subscriber::Subscriber;
+use crate::notices::{Expectation, Expected};
+use crate::subscriber::{Losses, Subscriber};
 
 /// How often the server says that it is there.
 const HEARTBEAT: Duration = Duration::from_secs(1);
@@ -54,6 +55,8 @@ pub(super) struct OrderedReader {
     /// When the first of them said that the server awaits a response to flow control.
     stalled_since: Option<Instant>,
     pub(super) allows_gets: bool,
+    /// Heartbeats show when responses to flow control are denied, and the reader continues without them.
+    _denials: Expectation,
 }
 
 impl OrderedReader {
@@ -83,6 +86,7 @@ impl OrderedReader {
             idle_heartbeats: 0,
             stalled_since: None,
             allows_gets: false,
+            _denials: jetstream.connection().wire().notices().expect(Expected::PublishFrom("$JS.FC.")),
         })
     }
 
@@ -252,7 +256,8 @@ async fn start(
     options: &ReadOptions,
 ) -> Result<(ConsumerInfo, Subscriber), Error> {
     let deliver_subject = jetstream.connection().new_inbox();
-    let inbox = jetstream.connection().subscribe(&deliver_subject, None).await?;
+    let denials = jetstream.connection().expect_denial(&deliver_subject);
+    let inbox = jetstream.connection().subscribe_with(&deliver_subject, None, Losses::Tolerated).await?;
     let mut config = ConsumerConfig {
         deliver_subject,
         ack_policy: AckPolicy::None,
@@ -276,9 +281,9 @@ async fn start(
     }
     let created = created?;
     // The subscription has preceded the request, so a refusal has preceded the response.
-    if let Err(denial) = jetstream.connection().inbox_denied(&config.deliver_subject) {
+    if let Some(denial) = denials.take() {
         jetstream.delete_consumer(stream, &created.name).await.ok();
-        return Err(denial);
+        return Err(denial.into_error(true));
     }
     Ok((created, inbox))
 }

@@ -74,7 +74,7 @@ impl Wire {
         Self { shared, timeout, _task: AbortOnDropHandle::new(task) }
     }
 
-    pub(crate) fn notices(&self) -> &Notices {
+    pub(crate) fn notices(&self) -> &Arc<Notices> {
         &self.shared.notices
     }
 
@@ -99,14 +99,14 @@ impl Wire {
         self.shared.state().certificates.clone()
     }
 
-    /// Returns the `max_payload` of the server.
+    /// Returns the `max_payload` of the latest `INFO`.
     pub(crate) fn payload_max(&self) -> usize {
         self.shared.payload_max.load(Ordering::Relaxed)
     }
 
-    /// Returns the `max_payload` of the account or user, if the server has announced it.
-    pub(crate) fn login_payload_max(&self) -> Option<usize> {
-        self.shared.state().update.as_ref().map(|info| info.max_payload).filter(|max| *max > 0)
+    /// Whether an `INFO` has followed the greeting of this connection.
+    pub(crate) fn has_later_info(&self) -> bool {
+        self.shared.state().update.is_some()
     }
 
     /// Takes the text of the last `-ERR`.

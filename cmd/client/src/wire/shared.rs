@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use rustls::pki_types::CertificateDer;
@@ -17,10 +17,10 @@ use crate::server_info::ServerInfo;
 pub(super) struct Shared {
     pub(super) role: Role,
     pub(super) ping_interval: Duration,
-    pub(super) notices: Notices,
+    pub(super) notices: Arc<Notices>,
     pub(super) connects: AtomicU64,
     pub(super) received_bytes: AtomicU64,
-    /// That of the greeting. Each message is checked against it.
+    /// That of the latest `INFO`. Each message is checked against it.
     pub(super) payload_max: AtomicUsize,
     state: Mutex<State>,
     outbox: Mutex<Outbox>,
@@ -35,7 +35,7 @@ pub(super) struct State {
     /// The lines that subscribe, by subscription. Each new connection begins with them.
     pub(super) subscriptions: BTreeMap<u64, Vec<u8>>,
     pub(super) last_sid: u64,
-    /// The last `-ERR`, until it is taken.
+    /// The last `-ERR`, until a relay takes it. It outlasts its connection, whose end may have lost messages.
     pub(super) complaint: Option<String>,
     pub(super) is_connected: bool,
     /// Who waits for each outstanding `PONG` of this connection.
@@ -52,7 +52,7 @@ impl Shared {
         Self {
             role,
             ping_interval,
-            notices: Notices::default(),
+            notices: Arc::default(),
             connects: AtomicU64::new(0),
             received_bytes: AtomicU64::new(0),
             payload_max: AtomicUsize::new(0),

@@ -16,10 +16,13 @@ use super::shared::Shared;
 use crate::dialer::Dialer;
 use crate::error::DialError;
 use crate::handshake::{ByteStream, Link};
-use crate::notices::{NoticeKind, Notices};
+use crate::notices::NoticeKind;
 use crate::server_info::ServerInfo;
 
 const READ_LEN: usize = 256 << 10;
+/// A message of this length ends the turn of the task. A turn has 128 steps, so it delivers 32 MiB of shorter ones at most: half of what
+/// a subscription holds.
+const TURN_ENDING_LEN: usize = 256 << 10;
 /// A connection counts as broken when it has been silent for this many intervals between pings.
 const SILENT_PINGS_MAX: u32 = 5;
 /// The least time between two rounds of attempts to connect.
@@ -44,24 +47,26 @@ pub enum Event {
 pub(crate) enum Listener {
     /// All events. While the queue is full, the wire reads nothing.
     Queue(mpsc::Sender<Event>),
-    /// Only messages, within the wire's task.
-    Direct(Deliver),
+    /// All events, within the wire's task.
+    Direct(Box<dyn Fn(Event) + Send + Sync>),
 }
 
-type Deliver = Box<dyn Fn(Message, &Notices) + Send + Sync>;
-
 impl Listener {
-    async fn take(&self, event: Event, notices: &Notices) {
-        match (self, event) {
+    async fn take(&self, event: Event) {
+        match self {
             // Without a receiver, the wire still sends.
-            (Self::Queue(queue), event) => drop(queue.send(event).await),
-            (Self::Direct(deliver), Event::Message(message)) => {
-                deliver(message, notices);
+            Self::Queue(queue) => drop(queue.send(event).await),
+            Self::Direct(deliver) => {
+                let is_large = matches!(&event, Event::Message(message) if message.size() >= TURN_ENDING_LEN);
+                deliver(event);
                 // The runtime limits the steps of a task in one turn, and a subscriber needs one for each message. With the same
                 // share here, a subscriber on this thread keeps up, and a flood waits in the socket instead of being dropped.
-                tokio::task::coop::consume_budget().await;
+                if is_large {
+                    tokio::task::yield_now().await;
+                } else {
+                    tokio::task::coop::consume_budget().await;
+                }
             }
-            (Self::Direct(_), Event::Interest { .. } | Event::Broken) => {}
         }
     }
 }
@@ -90,13 +95,12 @@ pub(super) async fn keep_connected(mut dialer: Dialer, mut link: Link, shared: A
         if let Some(info) = update.filter(|info| info.connect_urls.is_some()) {
             dialer.learn(&info);
         }
-        shared.notices.add(NoticeKind::Disconnected, "disconnected");
-        listener.take(Event::Broken, &shared.notices).await;
+        shared.notices.handle_end();
+        listener.take(Event::Broken).await;
         tokio::time::sleep_until(connected_at + RECONNECT_PAUSE).await;
         link = reconnect(&mut dialer, &shared).await;
         shared.begin(&link);
-        shared.notices.add(NoticeKind::Connected, "connected");
-        shared.notices.set_refusal(None);
+        shared.notices.handle_reconnect();
     }
 }
 
@@ -113,7 +117,7 @@ async fn reconnect(dialer: &mut Dialer, shared: &Shared) -> Link {
                 if let DialError::Refused(text) = &failure.error {
                     shared.state().complaint = Some(text.clone());
                 }
-                shared.notices.set_refusal(Some(&failure.error.reason()));
+                shared.notices.handle_refusal(&failure.error.reason());
                 pause = REFUSED_PAUSE_MAX.min(2 * pause);
             }
             None => pause = RECONNECT_PAUSE,
@@ -134,12 +138,13 @@ async fn read(
     loop {
         while let Some(operation) = codec::decode(&mut input, shared.role).map_err(io::Error::other)? {
             match operation {
-                Operation::Message(message) => listener.take(Event::Message(message), &shared.notices).await,
+                Operation::Message(message) => listener.take(Event::Message(message)).await,
                 Operation::Interest { subject, is_added } => {
-                    listener.take(Event::Interest { subject, is_added }, &shared.notices).await;
+                    listener.take(Event::Interest { subject, is_added }).await;
                 }
                 Operation::Ping => shared.owe_pong(),
                 Operation::Pong => {
+                    shared.notices.handle_pong();
                     let waiter = shared.state().pings.pop_front();
                     if let Some(waiter) = waiter {
                         waiter.send(()).ok();
@@ -148,12 +153,15 @@ async fn read(
                 Operation::Error(text) => {
                     let text = text.trim_matches('\'');
                     shared.state().complaint = Some(text.to_owned());
-                    shared.notices.add_error(text);
+                    shared.notices.handle_error(text);
                 }
                 Operation::Info(json) => {
                     let Ok(info) = serde_json::from_str::<ServerInfo>(&json) else { continue };
                     if info.is_lame_duck {
-                        shared.notices.add(NoticeKind::LameDuck, "lame duck mode detected");
+                        shared.notices.report(NoticeKind::Warning, "lame duck mode detected");
+                    }
+                    if info.max_payload > 0 {
+                        shared.payload_max.store(info.max_payload, Ordering::Relaxed);
                     }
                     let mut state = shared.state();
                     // Only the `INFO` that follows the login has this.

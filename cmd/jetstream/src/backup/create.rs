@@ -278,7 +278,10 @@ impl HowArgs {
             };
             let may_help = matches!(
                 error.kind(),
-                CommandErrorKind::Timeout | CommandErrorKind::Failed | CommandErrorKind::Unavailable
+                CommandErrorKind::Timeout
+                    | CommandErrorKind::Failed
+                    | CommandErrorKind::Unavailable
+                    | CommandErrorKind::Unreachable
             );
             if !may_help || retries.next().is_none() {
                 return Err(error);

@@ -221,7 +221,7 @@ impl DeadLetters {
         copy.headers.retain(|name, _| !is_for_jetstream(name));
         copy.headers.extend(earlier);
         let id = format!("redrive:{}:{}:{}", copy.stream, copy.seq, copy.time);
-        let payload_max = jetstream.connection().server_info().max_payload;
+        let payload_max = jetstream.connection().payload_max().await;
         let len_max = destination.config().msg_len_max().map_or(payload_max, |max| max.min(payload_max));
         let (headers, len) = match headers_that_fit(&copy, block, &id, len_max) {
             Ok(fitting) => fitting,

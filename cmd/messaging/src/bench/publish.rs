@@ -48,6 +48,7 @@ async fn publish(
 ) -> Result<BenchSample, CommandError> {
     let mut rng = Rng::from_system();
     let mut turns = load.turns(share, bar);
+    let rejections = connection.expect_rejections();
     let start = Instant::now();
     while let Some(number) = turns.next().await {
         let subject = subjects.subject(&subject, number, &mut rng);
@@ -56,7 +57,7 @@ async fn publish(
     // What is still in a buffer has not been published.
     connection.sync().await?;
     let end = Instant::now();
-    connection.denied(&subject)?;
+    rejections.check()?;
     let bytes = share.saturating_mul(load.payload.len() as u64);
     Ok(BenchSample { messages: share, bytes, start, end, latencies: None })
 }

@@ -62,10 +62,11 @@ pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     for _ in 0..args.clients {
         let connection = invocation.connect().await?;
         let requests = connection.subscribe(&args.subject, Some(QUEUE)).await?;
-        connection.sync().await?;
-        connection.denied(&args.subject)?;
-        let subject = args.subject.clone();
-        serving.spawn(serve(connection, subject, requests, answer.clone(), args.sleep, stop.subscribe()));
+        connection.confirm_subscriptions().await?;
+        if answer.len() > connection.payload_max().await {
+            return Err(CommandError::usage("--size is larger than the server's max_payload"));
+        }
+        serving.spawn(serve(connection, requests, answer.clone(), args.sleep, stop.subscribe()));
     }
     invocation.remark(&format!("Serving {:?} with {} clients", args.subject, args.clients));
     invocation.interrupted().await;
@@ -79,7 +80,6 @@ pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
 
 async fn serve(
     connection: Connection,
-    subject: String,
     mut requests: client::Subscriber,
     answer: Bytes,
     sleep: Duration,
@@ -88,7 +88,7 @@ async fn serve(
     let mut count = 0;
     loop {
         let request = tokio::select! {
-            request = connection.unless_denied(&subject, requests.next()) => request?.ok_or(client::Error::ConnectionLost)?,
+            request = requests.next() => request.ok_or(client::Error::ConnectionLost)?,
             _ = stop.changed() => return Ok(count),
         };
         let Some(reply) = request.reply else { continue };

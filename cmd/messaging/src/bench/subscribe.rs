@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use client::{BenchSample, Connection, NoticeKind};
+use client::{BenchSample, Connection, Losses};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use futures_util::StreamExt;
@@ -44,17 +44,15 @@ async fn receive(
     count: u64,
     bar: ProgressBar,
 ) -> Result<BenchSample, CommandError> {
-    let mut messages = connection.subscribe(&filter, None).await?;
-    connection.sync().await?;
-    connection.denied(&filter)?;
+    let mut messages = connection.subscribe_with(&filter, None, Losses::Tolerated).await?;
+    connection.confirm_subscriptions().await?;
     let mut start = Instant::now();
     let mut bytes = 0_u64;
     for number in 0..count {
-        let message = tokio::select! {
-            biased;
-            message = messages.next() => message.ok_or(client::Error::ConnectionLost)?,
-            error = trouble(&connection) => return Err(error),
-        };
+        if messages.has_dropped() && !messages.has_unread() {
+            return Err(lost());
+        }
+        let message = connection.unless_denied(&filter, messages.next()).await?.ok_or(client::Error::ConnectionLost)?;
         if number == 0 {
             start = Instant::now();
         }
@@ -64,19 +62,6 @@ async fn receive(
         }
     }
     Ok(BenchSample { messages: count, bytes, start, end: Instant::now(), latencies: None })
-}
-
-/// Waits for what keeps the count from being reached: messages that were dropped in this client, or a refusal.
-async fn trouble(connection: &Connection) -> CommandError {
-    loop {
-        let notice = connection.next_notice().await;
-        if notice.kind == NoticeKind::SlowConsumer {
-            return lost();
-        }
-        if let Some(refusal) = CommandError::of_notice(&notice) {
-            return refusal;
-        }
-    }
 }
 
 fn lost() -> CommandError {

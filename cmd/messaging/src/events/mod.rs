@@ -135,12 +135,11 @@ async fn listen(args: &Args, invocation: &Invocation) -> Result<Events<'static>,
     for subject in &subjects {
         events.push(connection.subscribe(subject, None).await?);
     }
-    connection.sync().await?;
-    for subject in &subjects {
-        connection
-            .denied(subject)
-            .map_err(|error| CommandError::from(error).hint("server events need a system account user"))?;
-    }
+    connection.confirm_subscriptions().await.map_err(|error| {
+        let is_denial = matches!(error, client::Error::PermissionDenied { .. });
+        let error = CommandError::from(error);
+        if is_denial { error.hint("server events need a system account user") } else { error }
+    })?;
     if !args.no_srv_advisory && !is_system_user(&connection).await? {
         invocation.remark("warning: this user does not belong to the system account, so server events may be missing");
     }
@@ -150,12 +149,15 @@ async fn listen(args: &Args, invocation: &Invocation) -> Result<Events<'static>,
             invocation.remark(&format!("Listening for events on {subject}"));
         }
     }
-    // The connection has to live as long as it is listened to.
-    let event = move |message: client::Message| {
-        let _ = &connection;
-        Ok(Event { subject: message.subject, body: message.payload })
-    };
-    Ok(events.map(event).boxed())
+    let events = try_unfold((connection, events), |(connection, mut events)| async move {
+        let message = tokio::select! {
+            biased;
+            message = events.next() => message.ok_or(client::Error::ConnectionLost)?,
+            error = connection.lost_subscription() => return Err(error.into()),
+        };
+        Ok(Some((Event { subject: message.subject, body: message.payload }, (connection, events))))
+    });
+    Ok(events.boxed())
 }
 
 /// Events that a stream has kept, and those that it stores from now on.

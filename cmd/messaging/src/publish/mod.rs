@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 use std::pin::pin;
 use std::time::{Duration, Instant};
 
-use client::{Confirmation, JetStream, NoticeKind, OrderedPublisher, Outgoing, Unconfirmed};
+use client::{Confirmation, Expectation, JetStream, Mark, OrderedPublisher, Outgoing, Unconfirmed};
 use cmd_base::Running;
 use cmd_base::argument::{self, Header};
 use cmd_base::error::CommandError;
@@ -88,6 +88,12 @@ struct Sender<'a> {
     has_lines: bool,
     /// The lines that are not printed yet. Without a stream, they are true only after the next round trip.
     untold: String,
+    /// Any error of the server about a message fails the command.
+    rejections: Expectation,
+    /// When the connection was last checked.
+    checked: Mark,
+    /// Whether plain messages were sent since the last pause.
+    is_sending: bool,
     sent_count: u64,
     done: Published,
 }
@@ -154,6 +160,9 @@ async fn publish(args: &Args, invocation: &mut Invocation) -> Result<(), Command
         source: TemplateSource::system(),
         has_lines: is_chatty && args.count <= LINES_MAX,
         untold: String::new(),
+        rejections: jetstream.connection().expect_rejections(),
+        checked: jetstream.connection().mark(),
+        is_sending: false,
         sent_count: 0,
         done: Published { messages: 0, bytes: 0, seconds: 0.0, ack: None },
     };
@@ -177,7 +186,7 @@ async fn publish(args: &Args, invocation: &mut Invocation) -> Result<(), Command
 impl Sender<'_> {
     async fn send_bodies(&mut self, bodies: &mut Bodies) -> Result<(), CommandError> {
         let connection = self.jetstream.connection();
-        let max = connection.server_info().max_payload;
+        let max = connection.payload_max().await;
         loop {
             let mut next = pin!(bodies.next(max));
             let body = match unless_paused(next.as_mut()).await {
@@ -200,7 +209,7 @@ impl Sender<'_> {
             self.done.ack = Some(ack);
         }
         connection.sync().await?;
-        self.check_notices()
+        self.check_connection()
     }
 
     async fn send_all(&mut self, body: &Body) -> Result<(), CommandError> {
@@ -247,7 +256,8 @@ impl Sender<'_> {
         self.sent_count += 1;
         match &mut self.way {
             Way::Plain => {
-                self.check_notices()?;
+                self.check_connection()?;
+                self.is_sending = true;
                 let connection = self.jetstream.connection();
                 connection.publish(&subject.text, self.args.reply.as_deref(), headers, payload).await?;
                 self.done.add(size);
@@ -278,35 +288,39 @@ impl Sender<'_> {
     async fn confirm(&mut self) -> Result<(), CommandError> {
         let mut outcome = Ok(());
         match &mut self.way {
-            Way::Plain if !self.untold.is_empty() => {
-                self.jetstream.connection().sync().await.inspect_err(|_| self.untold.clear())?;
-                self.check_notices()?;
+            Way::Plain => {
+                if !self.untold.is_empty() {
+                    self.jetstream.connection().sync().await.inspect_err(|_| self.untold.clear())?;
+                }
+                self.check_connection()?;
+                self.is_sending = false;
             }
             Way::Stored(publisher) => {
                 outcome = publisher.settle().await.map_err(|failure| self.unconfirmed(failure));
                 self.note_confirmed();
             }
-            Way::Plain | Way::Batch(_) => {}
+            Way::Batch(_) => {}
         }
         self.tell();
         outcome
     }
 
-    /// Fails if the server has refused anything, or if messages with an untold line may have been lost with a connection. It is
-    /// not known then which of those lines are true.
-    fn check_notices(&mut self) -> Result<(), CommandError> {
-        while let Some(notice) = self.jetstream.connection().take_notice() {
-            let error = if notice.kind == NoticeKind::Disconnected && !self.untold.is_empty() {
-                Some(client::Error::ConnectionLost.into())
-            } else {
-                CommandError::of_notice(&notice)
-            };
-            if let Some(error) = error {
-                self.untold.clear();
-                return Err(error);
-            }
+    /// Fails if the server has rejected a message, or if messages may have been lost with a connection. It is not known then which of
+    /// the untold lines are true.
+    fn check_connection(&mut self) -> Result<(), CommandError> {
+        self.rejections.check().inspect_err(|_| self.untold.clear())?;
+        let connection = self.jetstream.connection();
+        let Some(end) = connection.end_since(self.checked) else { return Ok(()) };
+        self.checked = connection.mark();
+        // Messages without a line are sent without a promise that they survive a broken connection.
+        if matches!(end, client::Error::ConnectionLost) && self.untold.is_empty() {
+            return Ok(());
         }
-        Ok(())
+        if end.is_passing_closure() && !self.is_sending {
+            return Ok(());
+        }
+        self.untold.clear();
+        Err(end.into())
     }
 
     /// Says after a signal what is stored.

@@ -18,6 +18,8 @@ use futures_util::StreamExt;
 use futures_util::stream::SelectAll;
 use serde::Serialize;
 
+use crate::reply::respond;
+
 /// The queue group in which instances share the requests, as with every library.
 const QUEUE: &str = "q";
 
@@ -58,24 +60,26 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     }
     let subject = service.figures.subject.clone();
     let mut requests = connection.subscribe(&subject, Some(QUEUE)).await?;
-    connection.sync().await?;
-    connection.denied(&subject)?;
+    connection.confirm_subscriptions().await?;
     invocation.remark(&format!("Serving {} {} on {subject}", args.service, service.identity.id));
     let stop = invocation.interrupted();
     tokio::pin!(stop);
     while args.count.is_none_or(|count| service.figures.num_requests < count) {
         tokio::select! {
-            request = requests.next() => {
-                let request = request.ok_or(client::Error::ConnectionLost)?;
-                service.echo(&request, &connection).await?;
-                invocation.remark(&format!("Handled a request of {} bytes", request.payload.len()));
-            }
-            asked = discovery.next() => {
-                let (verb, request) = asked.ok_or(client::Error::ConnectionLost)?;
-                service.tell(verb, &request, &connection).await?;
-            }
-            _ = &mut stop => break,
-        }
+                    request = requests.next() => {
+                        let request = request.ok_or(client::Error::ConnectionLost)?;
+                        service.echo(&request, &connection, invocation).await;
+                        invocation.remark(&format!("Handled a request of {} bytes", request.payload.len()));
+                    }
+                    asked = discovery.next() => {
+                        let (verb, request) = asked.ok_or(client::Error::ConnectionLost)?;
+                        if let Some(reply) = &request.reply {
+                            respond(&connection, reply, None, service.description(verb)?, invocation).await;
+                        }
+                    }
+        error = connection.lost_subscription() => return Err(error.into()),
+                    _ = &mut stop => break,
+                }
     }
     // Answers must have left before the connection is closed.
     connection.sync().await?;
@@ -110,28 +114,26 @@ impl EchoService {
     }
 
     /// Sends a request back with its headers and those asked for.
-    async fn echo(&mut self, request: &Message, connection: &Connection) -> Result<(), CommandError> {
+    async fn echo(&mut self, request: &Message, connection: &Connection, invocation: &Invocation) {
         let start = Instant::now();
         let mut headers = self.headers.clone();
         for (name, value) in request.headers.iter().flat_map(HeaderMap::fields) {
             headers.append(&name, value);
         }
         if let Some(reply) = &request.reply {
-            connection.publish(reply, None, Some(headers), request.payload.clone()).await?;
+            respond(connection, reply, Some(headers), request.payload.clone(), invocation).await;
         }
         let figures = &mut self.figures;
         figures.num_requests += 1;
         figures.processing_time += u64::try_from(start.elapsed().as_nanos()).unwrap_or(u64::MAX);
         figures.average_processing_time = figures.processing_time / figures.num_requests;
-        Ok(())
     }
 
-    /// Answers a question about the service.
-    async fn tell(&self, verb: ServiceVerb, request: &Message, connection: &Connection) -> Result<(), CommandError> {
-        let Some(reply) = &request.reply else { return Ok(()) };
+    /// Returns the answer to a question about the service.
+    fn description(&self, verb: ServiceVerb) -> Result<Bytes, CommandError> {
         let answer_type = verb.answer_type().to_owned();
         let identity = self.identity.clone();
-        let answer = match verb {
+        match verb {
             ServiceVerb::Ping => json(&ServicePing { answer_type, identity }),
             ServiceVerb::Info => json(&ServiceInfo {
                 answer_type,
@@ -145,8 +147,7 @@ impl EchoService {
                 started: self.started.clone(),
                 endpoints: vec![self.figures.clone()],
             }),
-        };
-        Ok(connection.publish(reply, None, None, answer?).await?)
+        }
     }
 
     fn endpoint(&self) -> ServiceEndpoint {

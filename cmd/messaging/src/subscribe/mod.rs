@@ -9,12 +9,11 @@ mod stored;
 use std::pin::pin;
 use std::time::{Duration, Instant};
 
-use client::{Connection, JetStream, Message, Notice, NoticeKind};
+use client::{Connection, JetStream, Losses, Message};
 use cmd_base::Running;
 use cmd_base::argument;
 use cmd_base::consuming::Printed;
 use cmd_base::error::CommandError;
-use cmd_base::incomplete;
 use cmd_base::invocation::Invocation;
 use cmd_base::translate;
 use futures_util::StreamExt;
@@ -119,7 +118,6 @@ struct Incoming {
 /// What ends a wait of the command.
 enum Event {
     Received(Option<Result<Incoming, CommandError>>),
-    Notice(Notice),
     Tick,
     /// A signal, or the end of `--wait`.
     End,
@@ -179,7 +177,7 @@ async fn receive(
     let mut tick = tokio::time::interval(Duration::from_secs(1));
     let mut number = 0;
     let mut idle_since = None;
-    let mut complaint = None;
+    let is_stored = args.stored.is_wanted();
     while !sink.is_complete(args.count, number) {
         // The branches after the messages are polled only in a pause, so a burst reads no clock and sets no timer.
         let event = async {
@@ -187,22 +185,16 @@ async fn receive(
                 biased;
                 _ = &mut stop => Event::End,
                 next = incoming.next() => Event::Received(next),
-                notice = connection.next_notice() => Event::Notice(notice),
+                // The reader of a stream knows better why its inbox is denied.
+                error = connection.lost_subscription(), if !is_stored => Event::Received(Some(Err(error.into()))),
                 _ = tick.tick() => Event::Tick,
                 () = stay_idle(args.wait, &mut idle_since) => Event::End,
             }
         };
         let next = match printed.before(event, &mut invocation.output).await? {
             Event::Received(Some(next)) => next?,
-            Event::Received(None) if args.stored.is_wanted() => break,
+            Event::Received(None) if is_stored => break,
             Event::Received(None) => return Err(client::Error::ConnectionLost.into()),
-            // A server that is away is told of once, not at every attempt to reach it.
-            Event::Notice(notice) if complaint.as_ref() == Some(&notice) => continue,
-            Event::Notice(notice) => {
-                complain(&notice, invocation)?;
-                complaint = Some(notice);
-                continue;
-            }
             Event::Tick => {
                 sink.tick(invocation)?;
                 continue;
@@ -259,13 +251,10 @@ async fn subscribe(
         incoming.push(answers.map(move |message| received(None, message)).boxed());
     }
     for (index, subject) in subjects.iter().enumerate() {
-        let messages = connection.subscribe(subject, args.queue.as_deref()).await?;
+        let messages = connection.subscribe_with(subject, args.queue.as_deref(), Losses::All).await?;
         incoming.push(messages.map(move |message| received(Some(index), message)).boxed());
     }
-    connection.sync().await?;
-    for subject in subjects {
-        connection.denied(subject)?;
-    }
+    connection.confirm_subscriptions().await?;
     Ok(incoming.boxed())
 }
 
@@ -284,21 +273,6 @@ fn is_over(count: Option<u64>, number: u64, next: &Incoming) -> bool {
 fn is_ignored(next: &Incoming, filters: &[String]) -> bool {
     let subject = next.message.subject.as_bytes();
     filters.iter().any(|filter| subject::overlap::filters_overlap(subject, filter.as_bytes()))
-}
-
-fn complain(notice: &Notice, invocation: &Invocation) -> Result<(), CommandError> {
-    match notice.kind {
-        NoticeKind::Permissions => return CommandError::of_notice(notice).map_or(Ok(()), Err),
-        NoticeKind::SlowConsumer => {
-            incomplete::warn("messages were lost because this client did not read them fast enough")
-        }
-        NoticeKind::Connected
-        | NoticeKind::Disconnected
-        | NoticeKind::LameDuck
-        | NoticeKind::Server
-        | NoticeKind::Client => invocation.remark(&format!("warning: {}", notice.text)),
-    }
-    Ok(())
 }
 
 /// What happens to messages.

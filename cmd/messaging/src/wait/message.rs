@@ -22,10 +22,14 @@ pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let start = Instant::now();
     let connection = invocation.connect().await?;
     let mut messages = connection.subscribe(&args.subject, None).await?;
-    connection.sync().await?;
-    connection.denied(&args.subject)?;
+    connection.confirm_subscriptions().await?;
     let left = args.times.deadline.saturating_sub(start.elapsed());
-    let Ok(message) = tokio::time::timeout(left, messages.next()).await else {
+    let waited = tokio::select! {
+        biased;
+        waited = tokio::time::timeout(left, messages.next()) => waited,
+        error = connection.lost_subscription() => return Err(error.into()),
+    };
+    let Ok(message) = waited else {
         let spent = clock::plain_duration(args.times.deadline);
         let message = format!("no message on {:?} within {spent}", args.subject);
         return Err(CommandError::message(CommandErrorKind::Timeout, message).hint("--deadline waits longer"));

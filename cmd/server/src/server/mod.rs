@@ -121,9 +121,8 @@ pub async fn run(command: Command, invocation: &mut Invocation) -> Result<(), Co
 /// Warns if the latest requests missed servers, so that a partial report is not taken for a complete one.
 fn warn_of_missing_servers(source: &client::ServerSource, invocation: &Invocation) {
     let client::ServerSource::Connection(connection) = source else { return };
-    let notices = std::iter::from_fn(|| connection.take_notice());
-    if let Some(notice) = notices.filter(|notice| notice.kind == client::NoticeKind::Client).last() {
-        invocation.remark(&format!("warning: {}", notice.text));
+    if let Some(text) = connection.take_shortfall() {
+        invocation.remark(&format!("warning: {text}"));
     }
 }
 

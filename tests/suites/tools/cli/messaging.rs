@@ -153,6 +153,54 @@ fn refusals_of_the_server_fail_the_command() {
 }
 
 #[test]
+fn running_commands_heed_the_errors_of_the_server() {
+    let config = |denied: &str, password: &str| {
+        format!(
+            r#"accounts {{ A {{ limits {{ max_payload: 1000, max_subscriptions: 5 }}, users: [
+                {{user: u, password: p, permissions: {{subscribe: {{deny: {denied}}}}}}}
+                {{user: renewed, password: {password}}}
+            ] }} }}"#
+        )
+    };
+    let server = go_server(&config("other", "old"));
+    let tool = Tool::with_url(&format!("nats://u:p@{}", server.address()));
+    tool.run("req a {}", &[&"x".repeat(1001)]).fails(1, "the limit is 1000 bytes");
+    tool.run("service serve prices", &[]).fails(1, "maximum subscriptions exceeded");
+    let responder = tool.start("reply a {{Request}}{{Request}}", &[]);
+    let events = tool.start("events --no-srv-advisory --subjects a", &[]);
+    responder.wait_for("Listening");
+    events.wait_for("Listening");
+    tool.run("pub a {} --reply b", &[&"x".repeat(501)]).succeeds();
+    responder.wait_for("the limit is 1000 bytes");
+    assert_eq!(tool.run("req a x --raw", &[]).succeeds().trim(), "xx");
+
+    let password = tool.folder().join("password");
+    std::fs::write(&password, "old").expect("written");
+    let login = format!("--user renewed --password file://{}", password.display());
+    let subscriber = tool.start(&format!("sub log --count 2 {login}"), &[]);
+    subscriber.wait_for("Subscribing");
+    let mut publisher = tool.start_with_input(&format!("pub log --send-on newline {login}"));
+    publisher.write_input("first\n");
+    publisher.wait_for("Published");
+
+    std::fs::write(&password, "new").expect("written");
+    let old = std::fs::read_to_string(server.config_path()).expect("it exists");
+    std::fs::write(server.config_path(), old.replace(&config("other", "old"), &config("a", "new"))).expect("written");
+    server.signal(rustix::process::Signal::HUP).expect("it runs");
+    for command in [responder, events] {
+        command.finish().fails(7, "Permissions Violation for Subscription to \"a\"");
+    }
+    publisher.wait_for("the server reports: Authorization Violation");
+    publisher.wait_for("Connected again");
+    subscriber.wait_for("Connected again");
+    let is_subscribed = || Ok((listeners(&tool, "log") == 1).then_some(()));
+    support::wait_until("the subscription", std::time::Duration::from_mins(1), is_subscribed).expect("it is renewed");
+    publisher.write_input("second\n");
+    publisher.finish().succeeds();
+    subscriber.finish().fails(9, "messages on log may be missing");
+}
+
+#[test]
 fn a_denied_direct_get_is_no_timeout() {
     let store = tempfile::tempdir().expect("a folder");
     let user = r#"{user: u, password: p, permissions: {publish: {deny: ["$JS.API.DIRECT.>"]}}}"#;

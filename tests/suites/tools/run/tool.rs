@@ -1,8 +1,8 @@
 //! The program with a home that lasts for several runs, and runs in the background.
 
-use std::io::{BufRead, BufReader, Read};
+use std::io::{BufRead, BufReader, Read, Write};
 use std::path::Path;
-use std::process::{Child, Command};
+use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Mutex, mpsc};
 
 use support::{Implementation, Launch, Process, Server, wait_until};
@@ -71,7 +71,18 @@ impl Tool {
 
     /// Runs in the background.
     pub(crate) fn start(&self, line: &str, rest: &[&str]) -> Running {
-        let mut child = self.command(line, rest).spawn().expect("the program starts");
+        Running::start(&mut self.command(line, rest))
+    }
+
+    /// The same, for [`Running::write_input`].
+    pub(crate) fn start_with_input(&self, line: &str) -> Running {
+        Running::start(self.command(line, &[]).stdin(Stdio::piped()))
+    }
+}
+
+impl Running {
+    fn start(command: &mut Command) -> Self {
+        let mut child = command.spawn().expect("the program starts");
         let pipe = child.stderr.take().expect("it is piped");
         let stderr = Arc::new(Mutex::new(String::new()));
         let sink = Arc::clone(&stderr);
@@ -82,11 +93,13 @@ impl Tool {
                 text.push('\n');
             }
         });
-        Running { child, stderr, stderr_reader: Some(stderr_reader) }
+        Self { child, stderr, stderr_reader: Some(stderr_reader) }
     }
-}
 
-impl Running {
+    pub(crate) fn write_input(&mut self, text: &str) {
+        self.child.stdin.as_mut().expect("it is piped").write_all(text.as_bytes()).expect("the program reads");
+    }
+
     /// What the system says about it.
     pub(crate) fn process(&self) -> Process {
         Process::new(self.child.id())
@@ -122,8 +135,9 @@ impl Running {
         assert!(status.expect("kill is there").success());
     }
 
-    /// Waits for the end.
+    /// Ends its input, and waits for the end.
     pub(crate) fn finish(mut self) -> Run {
+        drop(self.child.stdin.take());
         let mut pipe = self.child.stdout.take().expect("it is piped");
         let (sender, receiver) = mpsc::channel();
         std::thread::spawn(move || {

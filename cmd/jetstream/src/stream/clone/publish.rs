@@ -75,9 +75,10 @@ async fn private_prefix(to: &JetStream) -> Result<Option<String>, CommandError> 
     let connection = to.connection();
     let prefix = connection.new_inbox();
     let subject = format!("{prefix}.permission");
+    let denial = connection.expect_denial(&subject);
     connection.publish(&subject, None, None, bytes::Bytes::new()).await?;
     connection.sync().await?;
-    Ok(connection.denied(&subject).is_ok().then_some(prefix))
+    Ok(denial.check().is_ok().then_some(prefix))
 }
 
 /// Returns the configuration under which a stream stores the messages of `PREFIX.SUBJECT` as `SUBJECT`.

@@ -83,11 +83,12 @@ async fn measure(args: &Args, invocation: &Invocation, check: &mut Check) -> Res
 async fn measure_message(args: &Args, connection: &client::Connection, check: &mut Check) -> Result<(), CommandError> {
     let message = clock::Rng::from_system().alphanumeric(MESSAGE_CHARS);
     let inbox = connection.new_inbox();
+    let denial = connection.expect_denial(&inbox);
     let mut back = connection.subscribe(&inbox, None).await?;
     let start = Instant::now();
     connection.publish(&inbox, None, None, message.clone().into()).await?;
     let Ok(Some(received)) = tokio::time::timeout(connection.timeout(), back.next()).await else {
-        connection.denied(&inbox)?;
+        denial.check()?;
         check.critical(format!("did not receive from {inbox}"));
         return Ok(());
     };

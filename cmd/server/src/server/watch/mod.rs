@@ -164,16 +164,17 @@ async fn follow(
     while left > 0 {
         tokio::select! {
             _ = &mut ending => return Ok(()),
-            message = connection.unless_denied(question, messages.next()) => {
-                let message = message.map_err(super::system_error)?.ok_or(client::Error::ConnectionLost)?;
+            message = connection.unless_denied(question, connection.unless_denied(events, messages.next())) => {
+                let message = match message.flatten() {
+                    // The next question goes to the next connection.
+                    Err(error) if error.is_passing_closure() => continue,
+                    message => message.map_err(super::system_error)?.ok_or(client::Error::ConnectionLost)?,
+                };
                 refuse_strangers(&message, question)?;
                 left = left.saturating_sub(watched.take(&message, invocation)?);
             }
             _ = asking.tick() => connection.publish(question, Some(&inbox), None, "{}".into()).await?,
-            _ = tick.tick() => {
-                connection.denied(events).map_err(super::system_error)?;
-                left = left.saturating_sub(u64::from(draw(watched, invocation)?));
-            }
+            _ = tick.tick() => left = left.saturating_sub(u64::from(draw(watched, invocation)?)),
         }
     }
     Ok(())
