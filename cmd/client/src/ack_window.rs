@@ -76,7 +76,8 @@ impl AckWindow {
     /// Publishes a message; where the window is full, an answer is awaited before and given back.
     ///
     /// # Errors
-    /// [`Error::Send`], [`Error::ConnectionClosed`], [`Error::RequestTimeout`], [`Error::Unsupported`]. What the stream refuses is an answer.
+    /// [`Error::Send`], [`Error::ConnectionClosed`], [`Error::RequestTimeout`], [`Error::Unsupported`]. What the stream refuses is an
+    /// answer.
     pub async fn publish(
         &mut self,
         subject: &str,

@@ -159,7 +159,7 @@ def until_keeps_the_dead_letters_of_earlier_jobs() -> None:
         wait_until("both jobs have left", lambda: not scene.texts("JOBS"))
         scene.ok("backup create --all b")
         scene.delete("JOBS", "DEAD")
-        scene.ok("backup restore --all b --until", until)
+        scene.fails(f"backup restore --all b --until {until}", 9, "JOBS: --until cannot bring back jobs")
         assert scene.texts("DEAD") == ["early"]
 
 

@@ -111,6 +111,8 @@ impl OrderedReader {
         if !self.allows_gets || self.stalled_since.is_none_or(|since| since.elapsed() < HEARTBEAT) {
             return Ok(None);
         }
+        // The denial of the last response must arrive while this reader still expects it.
+        self.jetstream.connection().wire().sync().await;
         GetReader::open(&self.jetstream, ReadMethod::Gets, &self.stream.config.name, self.options.clone())
             .await
             .map(Some)
