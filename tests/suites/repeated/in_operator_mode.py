@@ -36,7 +36,7 @@ def main():
         sys.exit(f"tests/suites/repeated/in_operator_mode.py: {names} name only {tests}")
     environment = os.environ | {"OPERATOR_MODE": "1"}
     streams = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True, "errors": "replace"}
-    output = subprocess.run([program, "--exact", "--test-threads", "4", *tests], env=environment, **streams).stdout
+    output = subprocess.run([program, "--exact", "--include-ignored", "--test-threads", "4", *tests], env=environment, **streams).stdout
     summary = re.search(r"^test result: \w+\. (\d+) passed; (\d+) failed", output, re.MULTILINE)
     if not summary or summary.groups() == ("0", "0"):
         sys.exit(f"{output}\ntests/suites/repeated/in_operator_mode.py: no test has ended")
