@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::StreamExt;
+use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
 use tokio::time::{Instant, timeout, timeout_at};
 use tokio_rustls::TlsConnector;
@@ -122,11 +123,15 @@ impl Dialer {
 
     /// Connects to the first server that accepts the login. They are tried in their order; one that fails is followed by the next at
     /// once, one that is silent after [`HEAD_START_MAX`] at the latest. Without a deadline for all, each has the whole timeout.
-    pub(crate) async fn dial(&mut self, deadline: Option<Instant>) -> Result<Link, Vec<Failure>> {
-        let (target, link) = self.race(deadline).await?;
-        self.last = Some((target, link.greeting.tls_required));
-        self.learn(&link.greeting);
-        Ok(link)
+    ///
+    /// The future is boxed, or each crate that connects would compile TLS, WebSocket and the handshake again.
+    pub(crate) fn dial(&mut self, deadline: Option<Instant>) -> BoxFuture<'_, Result<Link, Vec<Failure>>> {
+        Box::pin(async move {
+            let (target, link) = self.race(deadline).await?;
+            self.last = Some((target, link.greeting.tls_required));
+            self.learn(&link.greeting);
+            Ok(link)
+        })
     }
 
     async fn race(&self, deadline: Option<Instant>) -> Result<(Target, Link), Vec<Failure>> {

@@ -40,7 +40,7 @@ impl InstantLog {
         self.term += 1;
         self.push(Vec::new());
         let store = MemoryStore::new(store_config(&self.config, false, Durability::Synced));
-        let mut applied = Applied::new(self.config.clone(), Box::new(store)).expect("memory");
+        let mut applied = Applied::new(self.config.clone(), store.boxed()).expect("memory");
         for (id, bytes) in &self.entries {
             _ = applied.apply(*id, bytes).expect("a leader has written it");
         }

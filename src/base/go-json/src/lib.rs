@@ -7,7 +7,8 @@
 //! Writing differs in the escapes of `<`, `>`, `&`, U+2028 and U+2029, and in floats.
 //!
 //! The compiler generates the code of a type again for each serializer and deserializer that it meets. So this crate has one of
-//! each, and their generic methods leave the work to functions that are not generic.
+//! each, and their generic methods leave the work to functions that are not generic. Its entry points are `#[inline(never)]`: only
+//! then does an optimised crate use the copy that a crate below it has made for the same type.
 //!
 //! A struct that leaves out most of its empty fields has the attribute `#[omit_empty]`, and `#[always]` on the others.
 //!

@@ -52,6 +52,7 @@ pub fn decode_beside<T: DeserializeOwned + Default>(
 ///
 /// # Errors
 /// [`JsonProblem`] in the words that Go has for a text that is read as a whole.
+#[inline(never)]
 pub fn decode_whole<T: DeserializeOwned>(text: &[u8], name: &'static str) -> Result<T, JsonProblem> {
     let text = text_of(text);
     let raw = text.get(only_value(text.as_bytes())?).unwrap_or_default();
@@ -75,6 +76,7 @@ pub fn decode_readable<T: DeserializeOwned + Default>(text: &[u8], name: &'stati
     })
 }
 
+#[inline(never)]
 fn decode_last<T: DeserializeOwned + Default>(text: &[u8], reading: &Reading) -> Result<T, JsonProblem> {
     let mut last = None;
     read_values(text, reading, &mut |node| {

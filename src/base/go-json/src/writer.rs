@@ -13,6 +13,7 @@ use crate::scan::{next_value, text_of};
 ///
 /// # Errors
 /// A value that JSON cannot hold, such as a map whose keys are not texts.
+#[inline(never)]
 pub fn to_compact_json<T: Serialize + ?Sized>(value: &T) -> Result<Vec<u8>, serde_json::Error> {
     let mut out = Vec::with_capacity(256);
     value.serialize(&mut Serializer::with_formatter(&mut out, GoFormatter))?;

@@ -122,11 +122,11 @@ impl Storage {
         let directory = self.directory.with_durability(self.durability);
         let mut unfinished = Unfinished { directory: &directory, account, name: &name, is_kept: true };
         let store: Box<dyn StreamStore> = match config.storage {
-            StorageType::Memory => Box::new(MemoryStore::new(settings)),
+            StorageType::Memory => MemoryStore::new(settings).boxed(),
             StorageType::File => {
                 let location = directory.create_stream(account, &name, &stream_meta(&config, created))?;
                 unfinished.is_kept = false;
-                Box::new(FileStore::create(location, settings)?)
+                FileStore::create(location, settings)?.boxed()
             }
         };
         let mut stream =

@@ -114,7 +114,7 @@ impl ReplicaFiles {
         let account = &self.account;
         let name = self.name();
         let store: Box<dyn ReplicaStore> = match self.location() {
-            None => Box::new(MemoryStore::new(local)),
+            None => MemoryStore::new(local).boxed(),
             Some(location) => {
                 if location.disk.exists(&location.dir).map_err(store::Error::from)?
                     && !self.directory.has_contents(account, name)?
@@ -123,7 +123,7 @@ impl ReplicaFiles {
                 }
                 let directory = self.directory.with_durability(Durability::Written);
                 let location = directory.create_stream(account, name, &stream_meta(&config, self.created))?;
-                Box::new(FileStore::create(location, local)?)
+                FileStore::create(location, local)?.boxed()
             }
         };
         Applied::new(config, store)
@@ -153,8 +153,10 @@ impl ReplicaFiles {
         let unsupported = self.unsupported_consumers(&stream)?;
         let mut handed = stream.hand_over(context)?;
         let store: Box<dyn ReplicaStore> = match (handed.store as Box<dyn Any>).downcast::<FileStore>() {
-            Ok(files) => files,
-            Err(other) => other.downcast::<MemoryStore>().expect("a stream with one replica is in files or in memory"),
+            Ok(files) => files.boxed(),
+            Err(other) => {
+                other.downcast::<MemoryStore>().expect("a stream with one replica is in files or in memory").boxed()
+            }
         };
         let mut applied = Applied::new(handed.config, store)?;
         // A stream in memory keeps its sizes, or a full one would be above its limit. Its first snapshot has them for the others.

@@ -46,7 +46,8 @@ impl OpenedStream {
         let drops_expired =
             drops_expired && config.subject_delete_marker_ttl.is_zero() && context.environment.clock_doubt().is_none();
         let now = if drops_expired { context.now.wall } else { Timestamp::EPOCH };
-        let open_store = || FileStore::open(directory.stream_location(account, &name), settings.clone(), now);
+        let open_store =
+            || FileStore::open(directory.stream_location(account, &name), settings.clone(), now).map(FileStore::boxed);
         let mut store = open_store()?;
         let secured = directory.secure_stream(account, &name);
         if matches!(secured, Ok(true)) {
@@ -54,7 +55,7 @@ impl OpenedStream {
             drop(store);
             store = open_store()?;
         }
-        let parts = StreamParts { config, created, account: account.to_owned(), domain, store: Box::new(store) };
+        let parts = StreamParts { config, created, account: account.to_owned(), domain, store };
         let mut stream = Stream::open(parts, context.now.wall)?;
         if stream.last_seq() == 0 {
             // A crash may have come before a new stream was given its first sequence.

@@ -13,7 +13,7 @@ use jetstream_api::{
 use jetstream_node::Past;
 use serde_json::Value;
 use server_core::Batch;
-use store::{ConsumerStore, KeptStream, MemoryConsumerStore, MemoryStore, StoreDirectory};
+use store::{ConsumerStore, KeptStream, MemoryConsumerStore, MemoryStore, StoreDirectory, StreamStore};
 use store_backup::{BackupItem, Contents, ItemVisitor, Items, Prepared, Restore, RestoredConsumer};
 
 use super::account::JsAccount;
@@ -104,7 +104,7 @@ enum PreparedStore {
     File(Box<Prepared>),
     /// The store directory of a deleted stream.
     Kept(StoreDirectory),
-    Memory(Box<MemoryStore>, Vec<ConsumerParts>),
+    Memory(Box<dyn StreamStore>, Vec<ConsumerParts>),
 }
 
 impl JsAccount {
@@ -131,8 +131,8 @@ impl JsAccount {
                 PreparedStore::File(Box::new(restore.prepare_in(directory.stage_as(self.name(), id)?, items)?))
             }
             StorageType::Memory => {
-                let mut store = Box::new(MemoryStore::new(restore.config.clone()));
-                let consumers = restore.fill_memory(&mut store, items)?.into_iter();
+                let mut store = MemoryStore::new(restore.config.clone()).boxed();
+                let consumers = restore.fill_memory(&mut *store, items)?.into_iter();
                 let consumers = consumers.map(|consumer| self.consumer_parts(&config, consumer));
                 PreparedStore::Memory(store, consumers.collect::<Result<_, _>>()?)
             }
@@ -204,13 +204,13 @@ impl JsAccount {
                 self.context().storage().undelete(&kept, self.name(), &config, created)?;
                 Ok(recover::open_unlisted(self.context(), self, config, created, batch)?)
             }
-            PreparedStore::Memory(store, consumers) => self.place_in_memory(*store, consumers, config, created, batch),
+            PreparedStore::Memory(store, consumers) => self.place_in_memory(store, consumers, config, created, batch),
         }
     }
 
     fn place_in_memory(
         self: &Arc<Self>,
-        store: MemoryStore,
+        store: Box<dyn StreamStore>,
         consumers: Vec<ConsumerParts>,
         config: StreamConfig,
         created: Timestamp,
@@ -219,7 +219,7 @@ impl JsAccount {
         let context = self.context();
         let account = self.name().to_owned();
         let domain = context.settings().domain.clone();
-        let parts = StreamParts { config, created, account, domain, store: Box::new(store) };
+        let parts = StreamParts { config, created, account, domain, store };
         let stream = Stream::open(parts, context.clock.wall())?;
         let footprint = stream.footprint();
         let past = if self.context().is_clustered() { Past::MayHaveRun } else { Past::Known };

@@ -10,6 +10,7 @@ use store_scan::block_scan::Edge;
 use crate::blocks::{Block, BlockStore, Content, NoBacking, RecoveredState};
 use crate::config::StoreConfig;
 use crate::error::{Error, Result};
+use crate::replica_store::ReplicaStore;
 use crate::snapshot_write::SNAPSHOT;
 
 /// A stream's messages in memory only: durable at once, gone with the process.
@@ -24,6 +25,12 @@ impl MemoryStore {
         let config = StoreConfig { block_len: BLOCK_LEN.min(config.block_len), ..config };
         let blocks = VecDeque::from([Block::with_content(1, Edge::default(), Content::in_memory(0))]);
         Self::from_recovered(config, NoBacking, RecoveredState { blocks, ..RecoveredState::default() })
+    }
+
+    /// As [`crate::FileStore::boxed`].
+    #[inline(never)]
+    pub fn boxed(self) -> Box<dyn ReplicaStore> {
+        Box::new(self)
     }
 
     /// A store in the state of a snapshot, to which a log is applied. `contents` has the snapshot's blocks.

@@ -11,6 +11,7 @@ use crate::error::Result;
 use crate::held_snapshot::HeldSnapshot;
 use crate::message::{NewMessage, StoredMessage};
 use crate::snapshot_write::{SnapshotOutcome, SnapshotWrite};
+use crate::state::Appended;
 use crate::stream_store::StreamStore;
 
 /// What the changes in flight add to a store; negative if they remove more.
@@ -25,6 +26,9 @@ pub struct Ahead {
 
 /// A store to which the entries of a log are applied: [`crate::FileStore`] or [`crate::MemoryStore`].
 pub trait ReplicaStore: StreamStore {
+    /// See [`crate::BlockStore::append_after_gap`].
+    fn append_after_gap(&mut self, message: NewMessage<'_>, seq: u64, timestamp: Timestamp) -> Result<Appended>;
+
     /// Lets a log be applied to the store from now on. Changes count as durable at once, limits take effect within the call and
     /// refuse nothing, and blocks only grow between two snapshots. A write that fails poisons the store, also on a full disk.
     /// No sync may be under way.

@@ -412,14 +412,14 @@ impl FoundSnapshot {
     pub fn open(self, local: &StoreConfig) -> Result<Applied, LocalFault> {
         let Self { entry, config, location, snapshot, rest, .. } = self;
         let store = FileStore::open_at_snapshot(location, configured(local, &config), snapshot)?;
-        Applied::resume(config, Box::new(store), entry, rest)
+        Applied::resume(config, store.boxed(), entry, rest)
     }
 
     /// As [`FoundSnapshot::open`], but the messages of blocks that do not fit count as missing.
     pub(crate) fn salvage(self, local: &StoreConfig) -> Result<Applied, LocalFault> {
         let Self { entry, config, location, snapshot, rest, .. } = self;
         let store = FileStore::salvage_at_snapshot(location, configured(local, &config), snapshot)?;
-        Applied::resume(config, Box::new(store), entry, rest)
+        Applied::resume(config, store.boxed(), entry, rest)
     }
 }
 

@@ -6,7 +6,7 @@ use std::error::Error;
 use clock::Timestamp;
 use jetstream_api::leftovers::{LeftoverKind, MessageStamp};
 use jetstream_meta::StoredStream;
-use store::{CLUSTER_DIRECTORIES, Durability, FileStore, Limits, Removal, StoreConfig, StreamStore};
+use store::{CLUSTER_DIRECTORIES, Durability, FileStore, Limits, Removal, StoreConfig};
 
 use super::files::LeftoverFiles;
 use crate::cluster::Cluster;
@@ -99,7 +99,8 @@ impl Orphans<'_> {
             let (config, _) = StoredStream::read(directory, account, name)?.ok_or(IS_GONE)?.meta?;
             let usual = self.context.storage().store_config(&config);
             let config = StoreConfig { limits: Limits::default(), durability: Durability::Synced, ..usual };
-            let mut store = FileStore::open(directory.stream_location(account, name), config, Timestamp::EPOCH)?;
+            let mut store =
+                FileStore::open(directory.stream_location(account, name), config, Timestamp::EPOCH)?.boxed();
             for message in &found {
                 if store.load_seq(message.seq)?.is_some_and(|it| super::files::stamp_of(&it) == *message) {
                     store.remove(message.seq, Removal::Erase)?;

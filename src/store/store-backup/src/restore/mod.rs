@@ -9,8 +9,8 @@ use clock::Timestamp;
 use jetstream_api::{read_stored_stream, short_hash};
 use serde_json::{Value, json};
 use store::{
-    AckPolicy, Backing, BlockStore, ConsumerStore, ConsumerStoreConfig, FileConsumerStore, FileStore, Filter, Limits,
-    MemoryStore, NewMessage, Result, StoreConfig, StoreDirectory, StoreLocation, StoredMessage, StreamStore,
+    AckPolicy, ConsumerStore, ConsumerStoreConfig, FileConsumerStore, FileStore, Filter, Limits, NewMessage,
+    ReplicaStore, Result, StoreConfig, StoreDirectory, StoreLocation, StoredMessage, StreamStore,
 };
 use store_format::checksum::{Checksum, Hasher};
 
@@ -106,7 +106,7 @@ impl Restore<'_> {
     ///
     /// # Errors
     /// As [`Restore::run`]; the store is of no use then.
-    pub fn fill_memory(&self, store: &mut MemoryStore, items: &mut Items<'_>) -> Result<Vec<RestoredConsumer>> {
+    pub fn fill_memory(&self, store: &mut dyn ReplicaStore, items: &mut Items<'_>) -> Result<Vec<RestoredConsumer>> {
         Ok(self.write_messages(store, items)?.1)
     }
 
@@ -146,8 +146,8 @@ impl Restore<'_> {
             checkpoint_interval: None,
             ..self.config.clone()
         };
-        let open = || FileStore::open(location.clone(), config.clone(), Timestamp::EPOCH);
-        let (written, consumers) = self.write_messages(&mut open()?, items)?;
+        let open = || FileStore::open(location.clone(), config.clone(), Timestamp::EPOCH).map(FileStore::boxed);
+        let (written, consumers) = self.write_messages(&mut *open()?, items)?;
         if self.read_back(open()?)? != written {
             return Err(invalid("what was restored does not read back as it was"));
         }
@@ -156,9 +156,9 @@ impl Restore<'_> {
         Ok(prepared)
     }
 
-    fn write_messages<B: Backing>(
+    fn write_messages(
         &self,
-        store: &mut BlockStore<B>,
+        store: &mut dyn ReplicaStore,
         items: &mut Items<'_>,
     ) -> Result<(Digest, Vec<RestoredConsumer>)> {
         let mut digest = Digest::default();
@@ -197,7 +197,7 @@ impl Restore<'_> {
         Ok((digest, contents.consumers.into_iter().map(read).collect::<Result<_>>()?))
     }
 
-    fn read_back(&self, mut store: FileStore) -> Result<Digest> {
+    fn read_back(&self, mut store: Box<dyn StreamStore>) -> Result<Digest> {
         let mut digest = Digest::default();
         let hasher = Hasher::named(&self.config.name);
         let all = [Filter::all()];

@@ -16,6 +16,7 @@ use crate::held_snapshot::HeldSnapshot;
 use crate::message::{NewMessage, StoredMessage};
 use crate::replica_store::{Ahead, ReplicaStore};
 use crate::snapshot_write::{SnapshotFailure, SnapshotOutcome, SnapshotWrite};
+use crate::state::Appended;
 
 impl<B: Backing> ReplicaStore for BlockStore<B> {
     fn begin_applying(&mut self) -> Result<()> {
@@ -36,6 +37,10 @@ impl<B: Backing> ReplicaStore for BlockStore<B> {
         let has_damaged_blocks = self.catalog.blocks().iter().any(|block| block.is_damaged);
         self.snapshots.insert(Box::default()).repair.set_has_damaged_blocks(has_damaged_blocks);
         Ok(())
+    }
+
+    fn append_after_gap(&mut self, message: NewMessage<'_>, seq: u64, timestamp: Timestamp) -> Result<Appended> {
+        Self::append_after_gap(self, message, seq, timestamp)
     }
 
     fn admits(&mut self, message: NewMessage<'_>, limits: &Limits, ahead: Ahead) -> Result<()> {

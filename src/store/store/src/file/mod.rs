@@ -32,6 +32,7 @@ use crate::blocks::BlockStore;
 use crate::config::StoreConfig;
 use crate::error::Result;
 use crate::location::StoreLocation;
+use crate::replica_store::ReplicaStore;
 
 pub(crate) use backing::BLOCK_NUMBER_MAX;
 pub use backing::FileBacking;
@@ -49,6 +50,13 @@ pub(crate) use staged_files::StagedFiles;
 pub type FileStore = BlockStore<FileBacking>;
 
 impl FileStore {
+    /// Returns the store as a trait object. Other crates call this instead of converting a `Box`, which would compile all methods
+    /// of the store again in each of them.
+    #[inline(never)]
+    pub fn boxed(self) -> Box<dyn ReplicaStore> {
+        Box::new(self)
+    }
+
     /// Begins a stream in the directory that [`StoreDirectory::create_stream`](crate::StoreDirectory::create_stream) has made.
     ///
     /// # Errors
