@@ -28,7 +28,8 @@ class Repository:
         programs += [f"../tests/.venv/bin/{name}" for name in ("python", "pip", "node", "ruff", "shellcheck")]
         for name, body in (dict.fromkeys(programs, "") | {"id": "echo 1000"} | stand_ins).items():
             self.write(f"bin/{name}", f"#!/bin/sh\n{body}\n").chmod(0o755)
-        self.write("tests/run", (ROOT / "tests/run").read_text()).chmod(0o755)
+        for name in "tests/run", "tests/support/compiler":
+            self.write(name, (ROOT / name).read_text()).chmod(0o755)
         self.write(f"target/released/{LAST_RELEASE}/nats-rs", "").chmod(0o755)
 
     def write(self, name: str, text: str) -> Path:

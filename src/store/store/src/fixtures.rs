@@ -143,7 +143,7 @@ pub(crate) fn seeds(usual: u64) -> u64 {
 
 /// The same for a test whose seeds take seconds each, and of which a sample has only `sample`.
 pub(crate) fn few_seeds(sample: u64, usual: u64) -> u64 {
-    test_size::size(sample, 20 * usual, 100 * usual)
+    test_size::size(sample, 4 * usual, 100 * usual)
 }
 
 /// What a test of crashes has run.

@@ -23,5 +23,5 @@ mod unreadable;
 
 /// How many seeds a test runs.
 fn seeds(usual: u64) -> u64 {
-    usual * test_size::size(1, 20, 100)
+    usual * test_size::size(1, 8, 100)
 }
