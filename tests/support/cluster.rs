@@ -298,9 +298,10 @@ impl Cluster {
         retry("a meta leader", || {
             let mut named = BTreeSet::new();
             for index in self.running_with_jetstream() {
-                named.insert(self.monitor(index, "/jsz")?["meta_cluster"]["leader"].as_str().and_then(Self::index));
+                let leader = self.monitor(index, "/jsz")?["meta_cluster"]["leader"].as_str().and_then(Self::index);
+                named.insert(leader.ok_or_else(|| format!("{} names none", Self::name(index)))?);
             }
-            let leader = named.first().copied().flatten().filter(|leader| !self.away.contains(leader));
+            let leader = named.first().copied().filter(|leader| !self.away.contains(leader));
             Ok(leader.filter(|_| named.len() == 1).ok_or_else(|| format!("the servers name {named:?}"))?)
         })
     }
@@ -335,10 +336,20 @@ impl Cluster {
     /// # Errors
     /// [`Error::Deadline`] after 60 s; [`Error::Unexpected`] with any other error response.
     pub fn api(&self, request: &str, body: &Value) -> Result<Value> {
+        self.api_on(&mut None, request, body)
+    }
+
+    /// Uses the client in `connection`, and leaves one there that has got a response. A new connection costs the servers more
+    /// than a request does. None outlasts a public method, because tests count connections.
+    fn api_on(&self, connection: &mut Option<Client>, request: &str, body: &Value) -> Result<Value> {
         let response = retry(request, || {
-            let mut client = self.client(*self.running().first().ok_or("no server runs")?)?;
+            let mut client = match connection.take() {
+                Some(client) => client,
+                None => self.client(*self.running().first().ok_or("no server runs")?)?,
+            };
             client.set_patience(ATTEMPT_PATIENCE);
             let response = client.api(request, body)?;
+            *connection = Some(client);
             let error = &response["error"];
             let is_temporary = error["err_code"].as_u64().is_none_or(|code| TEMPORARY_ERRORS.contains(&code));
             if !error.is_null() && is_temporary { Err(error.to_string().into()) } else { Ok(response) }
@@ -352,9 +363,10 @@ impl Cluster {
     /// Creates a stream and waits as [`Cluster::wait_current`] does. Returns the index of its leader.
     pub fn create_stream(&self, config: &Value) -> Result<usize> {
         let name = config["name"].as_str().unwrap_or_default();
-        self.api(&format!("STREAM.CREATE.{name}"), config)?;
-        self.wait_current(name)?;
-        self.stream_leader(name)
+        let connection = &mut None;
+        self.api_on(connection, &format!("STREAM.CREATE.{name}"), config)?;
+        self.wait_current_on(connection, name)?;
+        self.stream_leader_on(connection, name)
     }
 
     /// Waits until a running server leads a stream, and returns its index.
@@ -362,8 +374,12 @@ impl Cluster {
     /// # Errors
     /// [`Error::Deadline`] after 60 s.
     pub fn stream_leader(&self, stream: &str) -> Result<usize> {
+        self.stream_leader_on(&mut None, stream)
+    }
+
+    fn stream_leader_on(&self, connection: &mut Option<Client>, stream: &str) -> Result<usize> {
         retry(&format!("a leader of {stream}"), || {
-            let cluster = &self.api(&format!("STREAM.INFO.{stream}"), &Value::Null)?["cluster"];
+            let cluster = &self.api_on(connection, &format!("STREAM.INFO.{stream}"), &Value::Null)?["cluster"];
             let leader = cluster["leader"].as_str().and_then(Self::index);
             Ok(leader.filter(|leader| !self.away.contains(leader)).ok_or_else(|| cluster.to_string())?)
         })
@@ -374,8 +390,12 @@ impl Cluster {
     /// # Errors
     /// [`Error::Deadline`] after 60 s.
     pub fn wait_current(&self, stream: &str) -> Result<Value> {
+        self.wait_current_on(&mut None, stream)
+    }
+
+    fn wait_current_on(&self, connection: &mut Option<Client>, stream: &str) -> Result<Value> {
         retry(&format!("all replicas of {stream}"), || {
-            let info = self.api(&format!("STREAM.INFO.{stream}"), &Value::Null)?;
+            let info = self.api_on(connection, &format!("STREAM.INFO.{stream}"), &Value::Null)?;
             let (members, current) = (Self::members(&info), current_members(&info["cluster"]));
             let is_complete = info["config"]["num_replicas"] == members.len()
                 && members.iter().all(|index| current.contains(index) || self.away.contains(index));

@@ -8,6 +8,9 @@ use crate::{Error, Result};
 /// The shortest time between two looks at a condition.
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
 
+/// The shortest time between two attempts, each of which usually sends requests to servers.
+const RETRY_INTERVAL: Duration = Duration::from_millis(5);
+
 /// Calls `look` until it returns a value, and returns that.
 ///
 /// A look often costs a server more than 2 ms, so the pauses grow to 50 ms. They add at most a twentieth to a measured wait.
@@ -47,7 +50,7 @@ pub fn retry<T>(
             Err(failure) if start.elapsed() >= patience => {
                 return Err(Error::Deadline { what: what.into(), patience, seen: format!("; last: {failure}") });
             }
-            Err(_) => thread::sleep((start.elapsed() / 4).clamp(POLL_INTERVAL, Duration::from_millis(100))),
+            Err(_) => thread::sleep((start.elapsed() / 4).clamp(RETRY_INTERVAL, Duration::from_millis(100))),
         }
     }
 }

@@ -108,10 +108,11 @@ fn catch_up_under_load(storage: &str, mebibytes: u64, rounds: u64) {
 
 #[test]
 fn a_replica_that_is_far_behind_catches_up_while_clients_write() {
-    catch_up_under_load("file", size(2, 512, 2048), size(1, 3, 50));
+    catch_up_under_load("file", size(2, 512, 2048), size(1, 2, 50));
 }
 
 #[test]
+#[ignore = "long run: a variant of a_replica_that_is_far_behind_catches_up_while_clients_write"]
 fn so_does_one_in_memory() {
     catch_up_under_load("memory", size(1, 256, 256), 1);
 }

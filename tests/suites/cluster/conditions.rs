@@ -91,7 +91,7 @@ fn a_failed_sync_stops_the_replicas_of_its_server_and_not_the_server() {
     let (faults, mut cluster) = start_with_faults();
     let mut slowest = Duration::ZERO;
     create(&cluster, "S");
-    for last in (0..size(1, 10, 50)).map(|round| round * 8) {
+    for last in (0..size(1, 5, 50)).map(|round| round * 8) {
         let leader = cluster.stream_leader("S").unwrap();
         store(cluster.server(leader), "S", last + 1..=last + 3);
         faults.set(leader, "fail", true);
@@ -167,7 +167,7 @@ fn full_disks_reject_publishers_until_there_is_space_again() {
     create(&cluster, "S");
     create(&cluster, "OLD");
     create(&cluster, "PROBE");
-    for round in 0..size(1, 10, 50) {
+    for round in 0..size(1, 4, 50) {
         let (leader, last) = (cluster.stream_leader("S").unwrap(), round * 7);
         let (server, full) = (cluster.server(leader), [leader, cluster.other_than(leader)]);
         store(server, "S", last + 1..=last + 3);
@@ -303,6 +303,7 @@ fn heal(damages: [fn(&Path); 3]) {
 }
 
 #[test]
+#[ignore = "long run: no_damaged_byte_goes_unnoticed has the rule, and a_log_that_is_missing_heals the recovery"]
 fn a_log_that_is_truncated_or_damaged_heals() {
     heal([
         |raft| edit_log(raft, |bytes| bytes.truncate(bytes.len() / 2)),

@@ -351,6 +351,7 @@ fn memory_streams_survive_the_kill_of_their_leader() {
 }
 
 #[test]
+#[ignore = "long run: a variant of the two other tests of this file"]
 fn file_streams_survive_the_kill_of_their_leader_and_then_of_all_servers() {
     survive(three(), &json!({"num_replicas": 3}), |cluster, streams| {
         kill_the_leader(cluster, streams);

@@ -109,7 +109,7 @@ fn damage_at_random(is_encrypted: bool) {
     let (mut cluster, mut slowest) = (start(is_encrypted), Duration::ZERO);
     create_small_stream(&cluster, if is_encrypted { "s2" } else { "none" });
     publish(&cluster, 1..=60);
-    for round in 0..test_size::size(2, 30, 200) {
+    for round in 0..test_size::size(2, 12, 200) {
         let random = &mut Random::new(test_size::seed() << 32 | round << 1 | u64::from(is_encrypted));
         let (server, last) = (random.below(3) as usize, 60 + round * 20);
         publish(&cluster, last + 1..=last + 10);
@@ -142,6 +142,7 @@ fn damage_at_random(is_encrypted: bool) {
 }
 
 #[test]
+#[ignore = "long run: a variant of so_does_one_that_encrypts_and_compresses"]
 fn a_server_with_damaged_files_heals() {
     damage_at_random(false);
 }

@@ -95,10 +95,11 @@ fn config(replicas: u64, storage: &str) -> Value {
 }
 
 fn scale_under_load(storage: &str) {
-    let cluster = Cluster::launch(Implementation::NatsRs, 5).start().unwrap();
+    let (servers, steps) = if test_size::is_long() { (5, &[3, 5, 1, 3][..]) } else { (3, &[3, 1][..]) };
+    let cluster = Cluster::launch(Implementation::NatsRs, servers).start().unwrap();
     cluster.create_stream(&config(1, storage)).unwrap();
     under_load(&cluster, |progress| {
-        for replicas in [3, 5, 1, 3] {
+        for &replicas in steps {
             cluster.api("STREAM.UPDATE.S", &config(replicas, storage)).unwrap();
             let members = Cluster::members(&cluster.wait_current("S").unwrap());
             progress();
@@ -116,11 +117,13 @@ fn a_file_stream_is_scaled_and_changes_leaders_under_load() {
 }
 
 #[test]
+#[ignore = "long run: a variant of a_file_stream_is_scaled_and_changes_leaders_under_load"]
 fn a_memory_stream_is_scaled_and_changes_leaders_under_load() {
     scale_under_load("memory");
 }
 
 #[test]
+#[ignore = "long run: every_seed_keeps_the_invariants scales streams under load and with delays"]
 fn a_distant_server_becomes_a_voter_while_clients_write() {
     let mut cluster = Cluster::launch(Implementation::NatsRs, 3).behind_proxies().start().unwrap();
     cluster.create_stream(&config(3, "file")).unwrap();

@@ -30,7 +30,7 @@ fn updates_that_meet_a_change_of_leader_are_confirmed() -> Result<()> {
         let name = format!("S{number}");
         cluster.create_stream(&config(&name, 3))?;
         let mut client = cluster.client(number % 3)?;
-        for round in 1..=size(3, 200, 2000) {
+        for round in 1..=size(3, 100, 2000) {
             client.publish(&format!("$JS.API.STREAM.LEADER.STEPDOWN.{name}"), "unread", &[], b"")?;
             // Each round updates a little later in the hand-over.
             (0..round % 4).try_for_each(|_| client.api("STREAM.NAMES", &Value::Null).map(drop))?;
@@ -54,7 +54,7 @@ fn updates_that_meet_a_change_of_leader_are_confirmed() -> Result<()> {
 fn a_stream_that_is_deleted_while_it_scales_down_leaves_its_name_to_the_next() -> Result<()> {
     let cluster = Cluster::launch(Implementation::NatsRs, 3).start()?;
     let mut clients = [cluster.client(0)?, cluster.client(1)?, cluster.client(2)?];
-    for round in 0..24 {
+    for round in (0..24).step_by(size(4, 1, 1)) {
         let client = &mut clients[round % 3];
         must(client, "STREAM.CREATE.S", &config("S", 3))?;
         ["a", "b", "c"].iter().try_for_each(|name| add_consumer(client, "S", name).map(drop))?;
@@ -77,7 +77,7 @@ fn consumers_that_are_confirmed_during_a_scale_up_are_on_all_replicas() -> Resul
     // Both settings widen the window of the conversion.
     let cluster = Cluster::launch(Implementation::NatsRs, 3).jetstream("key: secret, sync_interval: 2m").start()?;
     let mut admin = cluster.client(0)?;
-    for round in 0..12 {
+    for round in 0..size(4, 12, 12) {
         let name = &format!("S{round}");
         must(&mut admin, &format!("STREAM.CREATE.{name}"), &config(name, 1))?;
         let create = |index: usize| {

@@ -94,6 +94,7 @@ fn a_deleted_stream_leaves_the_log_also_of_a_server_that_is_killed_before_it_era
 }
 
 #[test]
+#[ignore = "long run: purged_messages_leave_the_log_also_if_no_block_is_emptied_or_a_server_restarts has the rule"]
 fn a_purged_message_leaves_the_log_although_its_servers_stop() {
     let mut cluster = cluster_with_secret();
     cluster.api("STREAM.PURGE.S", &json!({"filter": "S"})).unwrap();

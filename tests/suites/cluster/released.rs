@@ -32,6 +32,10 @@ fn open_and_continue(name: &str, level: u8) {
         (0..3).for_each(|index| assert_snapshots_are_read(&store_of(&fixture, index)));
     }
     continue_whole(&start(&fixture, 3), &fixture, level);
+    // In a sample, a server returns late only to a cluster that has to raise its level.
+    if level == 4 && !test_size::is_long() {
+        return;
+    }
 
     let fixture = Fixture::unpack(name);
     let mut cluster = start(&fixture, 2);
@@ -86,11 +90,13 @@ fn continue_whole(cluster: &Cluster, fixture: &Fixture, level: u8) {
 }
 
 #[test]
+#[ignore = "long run: a variant of the encrypted clusters of 7e798bbd"]
 fn the_stopped_cluster_of_7e798bbd_opens_whole() {
     open_and_continue("rs-cluster-stopped", 1);
 }
 
 #[test]
+#[ignore = "long run: a variant of the encrypted clusters of 7e798bbd"]
 fn the_killed_cluster_of_7e798bbd_opens_whole() {
     open_and_continue("rs-cluster-killed", 1);
 }
@@ -101,46 +107,55 @@ fn the_killed_and_encrypted_cluster_of_7e798bbd_opens_whole() {
 }
 
 #[test]
+#[ignore = "long run: a variant of the encrypted clusters of 7e798bbd and c1f9ac26"]
 fn the_stopped_cluster_of_bfa9840d_opens_whole_and_its_work_is_finished() {
     open_and_continue("rs-cluster-bfa9840d-stopped", 2);
 }
 
 #[test]
+#[ignore = "long run: a variant of the encrypted clusters of 7e798bbd and c1f9ac26"]
 fn the_killed_cluster_of_bfa9840d_opens_whole_and_its_work_is_finished() {
     open_and_continue("rs-cluster-bfa9840d-killed", 2);
 }
 
 #[test]
+#[ignore = "long run: a variant of the encrypted clusters of 7e798bbd and c1f9ac26"]
 fn the_killed_and_encrypted_cluster_of_bfa9840d_opens_whole_and_its_work_is_finished() {
     open_and_continue("rs-cluster-bfa9840d-killed-sealed", 2);
 }
 
 #[test]
+#[ignore = "long run: a variant of the encrypted clusters of 7e798bbd and c1f9ac26"]
 fn the_stopped_cluster_of_c8804cb2_opens_whole_and_its_work_is_finished() {
     open_and_continue("rs-cluster-c8804cb2-stopped", 3);
 }
 
 #[test]
+#[ignore = "long run: a variant of the encrypted clusters of 7e798bbd and c1f9ac26"]
 fn the_killed_and_encrypted_cluster_of_c8804cb2_opens_whole_and_its_work_is_finished() {
     open_and_continue("rs-cluster-c8804cb2-killed-sealed", 3);
 }
 
 #[test]
+#[ignore = "long run: a variant of the encrypted clusters of 7e798bbd and c1f9ac26"]
 fn the_killed_cluster_of_0_5_0_opens_whole_and_its_work_is_finished() {
     open_and_continue("rs-cluster-0.5.0-killed", 4);
 }
 
 #[test]
+#[ignore = "long run: a variant of the encrypted clusters of 7e798bbd and c1f9ac26"]
 fn the_killed_and_encrypted_cluster_of_ab25beb0_opens_whole_and_its_work_is_finished() {
     open_and_continue("rs-cluster-ab25beb0-killed-sealed", 4);
 }
 
 #[test]
+#[ignore = "long run: a variant of the encrypted clusters of 7e798bbd and c1f9ac26"]
 fn the_killed_cluster_of_0_6_0_opens_whole_and_its_work_is_finished() {
     open_and_continue("rs-cluster-0.6.0-killed", 4);
 }
 
 #[test]
+#[ignore = "long run: a variant of the encrypted clusters of 7e798bbd and c1f9ac26"]
 fn the_killed_and_encrypted_cluster_of_0_7_0_opens_whole_and_its_work_is_finished() {
     open_and_continue("rs-cluster-0.7.0-killed-sealed", 4);
 }

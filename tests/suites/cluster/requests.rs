@@ -252,8 +252,9 @@ fn concurrent_creates_make_one_stream_and_keep_the_limits() {
     let accounts = "accounts { APP { jetstream { max_streams: 5, max_consumers: 4 }, users: [{user: app, password: app}] }, SYS {} }
         system_account: SYS\nno_auth_user: app";
     let cluster = Cluster::launch(Implementation::NatsRs, 3).accounts(accounts).start().unwrap();
+    let count = test_size::size(12, 50, 50);
     let outcomes = |request: &(dyn Fn(usize) -> (String, Value) + Sync)| {
-        let clients: Vec<_> = (0..50).map(|number| cluster.client(number % 3).unwrap()).collect();
+        let clients: Vec<_> = (0..count).map(|number| cluster.client(number % 3).unwrap()).collect();
         let responses: Vec<Value> = thread::scope(|scope| {
             let start = |(number, mut client)| {
                 scope.spawn(move || {
@@ -275,17 +276,23 @@ fn concurrent_creates_make_one_stream_and_keep_the_limits() {
         let config = json!({"name": name, "subjects": [subject], "num_replicas": 3, "max_msgs": max_msgs});
         (format!("STREAM.CREATE.{name}"), config)
     };
-    assert_eq!(outcomes(&|_| stream("SAME".into(), "same".into(), 1)), (vec![(0, 50)], 1));
-    assert_eq!(outcomes(&|number| stream("ONE".into(), "one".into(), number + 1)), (vec![(0, 1), (10058, 49)], 1));
-    assert_eq!(outcomes(&|number| stream(format!("O{number}"), "shared".into(), 1)).0, [(0, 1), (10065, 49)]);
-    assert_eq!(outcomes(&|number| stream(format!("L{number}"), format!("l{number}"), 1)).0, [(0, 2), (10027, 48)]);
+    assert_eq!(outcomes(&|_| stream("SAME".into(), "same".into(), 1)), (vec![(0, count)], 1));
+    assert_eq!(
+        outcomes(&|number| stream("ONE".into(), "one".into(), number + 1)),
+        (vec![(0, 1), (10058, count - 1)], 1)
+    );
+    assert_eq!(outcomes(&|number| stream(format!("O{number}"), "shared".into(), 1)).0, [(0, 1), (10065, count - 1)]);
+    assert_eq!(
+        outcomes(&|number| stream(format!("L{number}"), format!("l{number}"), 1)).0,
+        [(0, 2), (10027, count - 2)]
+    );
     let consumer = |name: String, max_deliver: usize| {
         let config = json!({"durable_name": name, "ack_policy": "explicit", "max_deliver": max_deliver});
         (format!("CONSUMER.CREATE.SAME.{name}"), json!({"stream_name": "SAME", "config": config, "action": "create"}))
     };
-    assert_eq!(outcomes(&|_| consumer("SAME".into(), 1)), (vec![(0, 50)], 1));
-    assert_eq!(outcomes(&|number| consumer("ONE".into(), number + 1)), (vec![(0, 1), (10148, 49)], 1));
-    assert_eq!(outcomes(&|number| consumer(format!("L{number}"), 1)).0, [(0, 2), (10026, 48)]);
+    assert_eq!(outcomes(&|_| consumer("SAME".into(), 1)), (vec![(0, count)], 1));
+    assert_eq!(outcomes(&|number| consumer("ONE".into(), number + 1)), (vec![(0, 1), (10148, count - 1)], 1));
+    assert_eq!(outcomes(&|number| consumer(format!("L{number}"), 1)).0, [(0, 2), (10026, count - 2)]);
     assert_eq!(cluster.api("STREAM.NAMES", &Value::Null).unwrap()["total"], 5);
 }
 

@@ -67,6 +67,7 @@ fn each_is_stored_once_through_kills_of_one_server() {
 }
 
 #[test]
+#[ignore = "long run: every_trial_keeps_the_invariants has the rule; a variant of the test with one server"]
 fn each_is_stored_once_through_failovers() {
     let launch = Cluster::launch(Implementation::NatsRs, 3);
     let launch = (0..3).fold(launch, |it, at| it.config_of(at, format!("server_tags: [{}]", Cluster::name(at))));

@@ -54,7 +54,6 @@ fn work(servers: &mut Servers, app: &Application, retention: &str, order_by: &st
     );
 }
 
-/// The sample has the last variant with three replicas, and the others on one server.
 fn work_with_each_retention(mut servers: Servers) {
     let app = Application::connect(servers.addresses());
     let variants = [
@@ -63,10 +62,8 @@ fn work_with_each_retention(mut servers: Servers) {
         ("workqueue", "subject", Mode::Push),
         ("workqueue", "2", Mode::Pull),
     ];
-    for (at, (retention, order_by, mode)) in variants.into_iter().enumerate() {
-        if is_long() || (at == 3) == (servers.all().len() > 1) {
-            work(&mut servers, &app, retention, order_by, mode);
-        }
+    for (retention, order_by, mode) in variants {
+        work(&mut servers, &app, retention, order_by, mode);
     }
 }
 
@@ -76,6 +73,7 @@ fn workers_keep_the_order_through_kills_of_one_server() {
 }
 
 #[test]
+#[ignore = "long run: every_trial_keeps_the_invariants has the rule; a variant of the test with one server"]
 fn workers_keep_the_order_through_failovers() {
     work_with_each_retention(Servers::three());
 }

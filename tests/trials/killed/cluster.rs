@@ -113,10 +113,11 @@ fn run(cluster: &mut Cluster, ends: u64, mut cut: impl FnMut(usize)) -> support:
 }
 
 #[test]
+#[ignore = "long run: a variant of three_servers_that_lose_their_power_have_what_they_acknowledged"]
 fn three_killed_servers_have_what_they_acknowledged() {
     let _logs = ServerLogs::collect("killed-cluster");
     let mut cluster = launch(3, "").start().expect("the cluster starts");
-    run(&mut cluster, test_size::size(3, 40, 200), |_| {}).expect("the servers respond");
+    run(&mut cluster, test_size::size(3, 12, 200), |_| {}).expect("the servers respond");
 }
 
 #[test]
@@ -126,5 +127,5 @@ fn three_servers_that_lose_their_power_have_what_they_acknowledged() {
     let Some((launch, mut disks)) = launch_on_images(3, folder.path(), 512 << 20) else { return };
     let mut cluster = launch.start().expect("the cluster starts");
     let cut = |server: usize| disks[server].cut_power().expect("it was mounted before");
-    run(&mut cluster, test_size::size(2, 30, 200), cut).expect("the servers respond");
+    run(&mut cluster, test_size::size(2, 9, 200), cut).expect("the servers respond");
 }

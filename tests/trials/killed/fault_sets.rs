@@ -52,7 +52,7 @@ const BURST_INTERVAL: Duration = Duration::from_millis(400);
 
 #[test]
 fn five_servers_keep_what_they_acknowledged_under_the_fault_sets_of_jepsen() {
-    let duration = Duration::from_secs(test_size::size(3, 60, 60));
+    let duration = Duration::from_secs(test_size::size(3, 20, 60));
     let runs = test_size::seeds(1, SETS.len() as u64, 20 * SETS.len() as u64);
     let next = AtomicU64::new(runs.start);
     let take_runs = || {

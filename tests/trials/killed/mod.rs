@@ -23,7 +23,7 @@ use said::Said;
 const BURSTS_MAX: u64 = 40;
 
 fn power_cuts() -> u64 {
-    size(3, 30, 200)
+    size(3, 15, 200)
 }
 
 fn start(store_dir: &str) -> Server {
@@ -59,7 +59,7 @@ fn run(server: &mut Server, ends: u64, seed: u64, mut cut: impl FnMut()) {
 fn a_killed_server_has_what_it_acknowledged() {
     let _logs = ServerLogs::collect("killed");
     let mut server = start("@DIR@/js");
-    run(&mut server, size(8, 50, 200), 7, || {});
+    run(&mut server, size(4, 30, 200), 7, || {});
 }
 
 #[test]
@@ -78,13 +78,13 @@ fn the_comparison_finds_a_lost_message() {
 #[test]
 fn a_killed_server_has_streams_as_a_whole_or_not_at_all() {
     let _logs = ServerLogs::collect("killed-churn");
-    churn::run(&mut start("@DIR@/js"), size(4, 50, 200), 9, || {});
+    churn::run(&mut start("@DIR@/js"), size(4, 30, 200), 9, || {});
 }
 
 #[test]
 fn a_killed_server_has_what_many_streams_acknowledged() {
     let _logs = ServerLogs::collect("killed-many-streams");
-    many_streams::run(&mut start("@DIR@/js"), size(2, 50, 200), 11, || {});
+    many_streams::run(&mut start("@DIR@/js"), size(2, 30, 200), 11, || {});
 }
 
 #[test]

@@ -226,7 +226,7 @@ fn stopped_one_by_one() -> Cluster {
 #[test]
 fn what_happened_while_nats_servers_stopped_one_by_one_is_kept() {
     // The leaders, the servers of the single consumers and the IDs that break ties differ from run to run.
-    (0..if test_size::is_long() { 20 } else { 1 }).for_each(|_| keeps_the_newest_state());
+    (0..test_size::size(1, 6, 20)).for_each(|_| keeps_the_newest_state());
 }
 
 fn keeps_the_newest_state() {
@@ -262,6 +262,7 @@ fn keeps_the_newest_state() {
 }
 
 #[test]
+#[ignore = "long run: going_back also takes over killed nats-servers"]
 fn the_stores_of_nats_servers_that_were_killed_continue() {
     takes_over("go-store-clusterkill", "", &[]);
 }

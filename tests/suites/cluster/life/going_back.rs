@@ -239,9 +239,10 @@ fn there_and_back(variant: Variant) {
 fn a_cluster_goes_from_nats_server_to_nats_rs_and_back_with_all_changes() {
     // Each variant mostly waits, so the versions run at once.
     thread::scope(|scope| {
-        for version in variants(&["2.15", "2.12.8", "2.10.26"], 1) {
+        for (place, version) in variants(&["2.15", "2.12.8", "2.10.26"], 1).iter().enumerate() {
             scope.spawn(move || {
-                for number in 0..if test_size::is_long() { 8 } else { 1 } {
+                // In a long run, the versions share the eight variants. In a soak, each has all.
+                for number in test_size::size((0..1).step_by(1), (place..8).step_by(3), (0..8).step_by(1)) {
                     let variant = Variant::new(version, number);
                     eprintln!("{variant:?}");
                     there_and_back(variant);

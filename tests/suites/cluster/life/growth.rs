@@ -51,6 +51,7 @@ fn remove_server(cluster: &mut Cluster, index: usize) {
 }
 
 #[test]
+#[ignore = "long run: a_cluster_shrinks_to_one_server_and_grows_again has the rule, and this file has the steps"]
 fn one_server_with_streams_grows_to_three_and_five_and_shrinks_again() {
     let mut cluster = single_with_stream();
     consume(&cluster, "S", 4);
@@ -146,6 +147,7 @@ fn of_two_servers_that_bring_a_stream_of_one_name_one_keeps_an_orphan() {
 }
 
 #[test]
+#[ignore = "long run: two_empty_servers_leave_the_cluster_that_they_have_begun_for_the_survivor has the rule"]
 fn two_empty_servers_that_have_begun_a_cluster_return_to_the_survivor() {
     let mut cluster = three();
     cluster.create_stream(&config("S", 3)).unwrap();
@@ -168,6 +170,7 @@ fn two_empty_servers_that_have_begun_a_cluster_return_to_the_survivor() {
 }
 
 #[test]
+#[ignore = "long run: a_server_with_an_empty_disk_takes_the_place_of_its_name has the rule"]
 fn an_empty_server_takes_the_place_of_a_dead_one() {
     let mut cluster = three();
     let first = cluster.create_stream(&config("S", 3)).unwrap();

@@ -96,6 +96,7 @@ fn under_load(mut client: Client, disturb: impl FnOnce(&dyn Fn())) -> u64 {
 }
 
 #[test]
+#[ignore = "long run: every_seed_keeps_the_invariants moves streams amid kills; steering has the requests"]
 fn a_move_ends_although_its_leaders_and_its_targets_are_killed() {
     // The last server has no replica at any time, and keeps the publisher's connection.
     let mut cluster = start(Implementation::NatsRs, "", &["a", "a", "a, b", "b", "b", "none"]);
@@ -122,6 +123,7 @@ fn a_move_ends_although_its_leaders_and_its_targets_are_killed() {
 }
 
 #[test]
+#[ignore = "long run: every_seed_keeps_the_invariants moves streams amid kills; leafnodes moves an only replica"]
 fn the_only_replica_moves_although_either_server_is_killed() {
     let mut cluster = start(Implementation::NatsRs, "", &["a", "b", "none"]);
     cluster.create_stream(&placed(1, &["a"])).unwrap();
@@ -163,6 +165,7 @@ fn a_move_to_a_dead_server_keeps_all_copies_until_it_is_cancelled() {
 }
 
 #[test]
+#[ignore = "long run: every_trial_keeps_the_invariants has the rule, and system_user::it_rescues_a_stream the request"]
 fn a_stream_is_rescued_from_its_last_replica_and_gets_the_others_back() {
     [true, false].into_iter().for_each(rescue_and_return);
 }

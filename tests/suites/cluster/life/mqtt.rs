@@ -119,7 +119,6 @@ fn a_session_and_retained_messages_survive_their_server() {
 
 #[test]
 fn releases_that_are_repeated_on_another_server_reach_nats_subscribers_once() -> Outcome<()> {
-    const ROUNDS: usize = 12;
     const WINDOW: u8 = 50;
     let (cluster, ports) = start("");
     let mut device = retry("the streams", || Device::connect(&ports[0], "meter"))?;
@@ -135,7 +134,7 @@ fn releases_that_are_repeated_on_another_server_reach_nats_subscribers_once() ->
     (0..3).for_each(|index| super::wait_readyz(&cluster, index));
     let releases: Vec<u8> = (1..=WINDOW).flat_map(|id| [PUBREL, 2, 0, id]).collect();
     let (mut expected, mut received) = (Vec::new(), Vec::new());
-    for round in 1..=ROUNDS {
+    for round in 1..=test_size::size(6, 12, 12) {
         for id in 1..=WINDOW {
             let payload = format!("{round:02}-{id:02}");
             device.send(PUBLISH_ONCE, &[&text("reading"), &[0, id], payload.as_bytes()])?;

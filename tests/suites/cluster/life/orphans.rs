@@ -43,6 +43,7 @@ fn messages_in(dir: &Path) -> Value {
 }
 
 #[test]
+#[ignore = "long run: a variant of two_servers_that_lost_their_metadata_delete_nothing_and_continue_after_a_rescue"]
 fn one_server_that_lost_its_metadata_gets_it_back_and_keeps_its_streams() {
     for parts in variants(&[&["raft", "meta"][..], &["meta"]], 1) {
         let mut cluster = stopped(&[]);

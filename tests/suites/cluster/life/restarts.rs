@@ -13,6 +13,7 @@ use super::{
 };
 
 #[test]
+#[ignore = "long run: a variant of features::encrypted_and_compressed_streams_are_scaled_up_and_down_between_restarts"]
 fn streams_and_consumers_survive_the_death_and_the_stop_of_all_servers() {
     let mut cluster = three();
     for (name, replicas) in [("R1", 1), ("R3", 3)] {
@@ -53,6 +54,7 @@ fn a_stream_with_one_replica_stores_what_the_first_client_publishes_with_and_wit
 }
 
 #[test]
+#[ignore = "long run: only_evidence_deletes_a_stream and a_successor_of_the_same_name_never_gets_the_old_files"]
 fn a_server_that_was_away_follows_what_happened_meanwhile() {
     let mut cluster = tagged(3).start().unwrap();
     for stream in [config("KEPT", 3), config("GONE", 3), config("AGAIN", 3), solo_on("SOLO", 2), solo_on("MOVED", 2)] {
@@ -86,6 +88,7 @@ fn a_server_that_was_away_follows_what_happened_meanwhile() {
 }
 
 #[test]
+#[ignore = "long run: a variant of races::a_stream_that_is_deleted_while_it_scales_down_leaves_its_name_to_the_next"]
 fn a_stream_that_is_deleted_and_created_again_at_once_starts_empty_on_every_server() {
     let cluster = three();
     for round in 1..=3 {

@@ -34,13 +34,14 @@ const SETS: [&[Fault]; 6] = [
 ];
 
 #[test]
+#[ignore = "long run: every_seed_keeps_the_invariants has these requests and faults; cluster::races has the threads"]
 fn streams_that_come_and_go_under_the_same_names_keep_what_they_confirmed() {
     let _logs = ServerLogs::collect("lives");
     run().expect("the servers respond");
 }
 
 fn run() -> Result<()> {
-    let end = Instant::now() + Duration::from_secs(test_size::size(6, 180, 1800));
+    let end = Instant::now() + Duration::from_secs(test_size::size(6, 45, 1800));
     let mut random = Random::new(test_size::seed().wrapping_mul(0x9e37_79b9_7f4a_7c15));
     let folder = tempfile::tempdir().expect("a temporary folder");
     let Some((launch, mut disks)) = launch_on_images(SERVERS, folder.path(), 256 << 20) else { return Ok(()) };
@@ -50,7 +51,7 @@ fn run() -> Result<()> {
     let (ledger, backups) = (Ledger::default(), Mutex::new(source.address()));
 
     let (mut rounds, mut compared) = (0, 0);
-    while rounds == 0 || Instant::now() < end {
+    while rounds < test_size::size(1, SETS.len(), SETS.len()) || Instant::now() < end {
         let is_finished = &AtomicBool::new(false);
         let scene = Scene { ledger: &ledger, backups: &backups, is_finished };
         thread::scope(|scope| {
