@@ -7,6 +7,7 @@
 
 mod account;
 mod authenticate;
+mod callout_subjects;
 mod error;
 mod graph;
 mod import_export;
@@ -31,11 +32,12 @@ pub use authenticate::oidc::{
     RuleProblem, discovered_keys_url, discovery_url, is_protected_url, looks_like_token,
 };
 pub use authenticate::{
-    AuthContext, Authenticator, CALLOUT_SUBJECT, Callout, CalloutConnect, CalloutError, CalloutReply,
-    CertificateAttribute, ConnectEvidence, Decision, DenyReason, Evidence, Grant, HashResults, JwtUser, Login,
-    OperatorMode, PasswordCheck, PeerIdentity, PendingLogin, ProxyEvidence, Renewal, TrustedProxies, check_user,
-    is_bcrypt, issuer_account, user_permissions,
+    AuthContext, Authenticator, Callout, CalloutConnect, CalloutError, CalloutReply, CertificateAttribute,
+    ConnectEvidence, Decision, DenyReason, Evidence, Grant, HashResults, JwtUser, Login, OperatorMode, PasswordCheck,
+    PeerIdentity, PendingLogin, ProxyEvidence, Renewal, TrustedProxies, check_user, is_bcrypt, issuer_account,
+    user_permissions,
 };
+pub use callout_subjects::{CALLOUT_INBOX_PREFIX, CALLOUT_SUBJECT, is_callout_subject};
 pub use error::{
     AccountItem, AuthError, GraphError, GraphErrorKind, MappingError, PermissionError, RoleError, RoleProblem,
     TranslationError,
@@ -58,7 +60,7 @@ pub use operator::{
 pub use passwords::Passwords;
 pub use peer_rules::PeerRules;
 pub use permissions::{
-    DecidingRule, Permissions, PermissionsConfig, ResponsePermission, Role, SubjectPermission, SubjectRule,
+    DecidingRule, Guarded, Permissions, PermissionsConfig, ResponsePermission, Role, SubjectPermission, SubjectRule,
     SubscribeVerdict,
 };
 pub use reply_permits::ReplyPermits;

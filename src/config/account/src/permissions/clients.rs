@@ -15,7 +15,7 @@ impl Permissions {
     pub fn client_may_publish(&self, subject: &[u8]) -> bool {
         self.may_publish(subject)
             && !self.publish.withholds(subject, None)
-            && !self.withholds_events(subject)
+            && self.missing_named_rule(subject).is_none()
             && !self.is_only_for_reading(subject)
     }
 
@@ -61,10 +61,5 @@ impl Rules {
         // An allow rule such as `*.*.*.status` is not meant for stored messages; `$MQTT.msgs.>` is.
         self.deny.as_ref().is_some_and(matches)
             || self.allow.as_ref().is_some_and(|allow| !matches(allow) && !allow.names(RESERVED, subject))
-    }
-
-    /// Whether nothing at all is denied, and the whole filter is allowed.
-    fn permits_all_of(&self, filter: &[u8]) -> bool {
-        self.deny.is_none() && self.allow.as_ref().is_none_or(|allow| allow.covers(filter, None))
     }
 }

@@ -3,6 +3,7 @@
 use proptest::prelude::*;
 
 use super::*;
+use crate::callout_subjects::{CALLOUT_SUBJECT, CalloutParty};
 
 fn rule(text: &str) -> SubjectRule {
     match text.split_once(' ') {
@@ -322,7 +323,9 @@ fn a_restricted_user_needs_a_rule_of_the_system_account_for_events() {
         (Permissions::unrestricted(), true),
         (publishing(&[">"], &[]), true),
         (subscribing(&[">"], &[]), true),
-        (publishing(&[], &[crate::CALLOUT_SUBJECT]), true),
+        (Permissions::unrestricted().in_callout_account(CalloutParty::Service), true),
+        (Permissions::unrestricted().in_callout_account(CalloutParty::Other), true),
+        (subscribing(&[], &["a"]).in_callout_account(CalloutParty::Other), false),
         (publishing(&[">", "$SYS.REQ.ACCOUNT.*.EVENTS"], &["a"]), true),
         (publishing(&["$SYS.>"], &[]), true),
         (publishing(&["$SYS.>"], &["$SYS.REQ.>"]), false),
@@ -336,6 +339,35 @@ fn a_restricted_user_needs_a_rule_of_the_system_account_for_events() {
         assert_eq!(EVENTS.map(|subject| user.client_may_publish(subject)), [may_read; 2], "{:?}", user.config());
     }
     assert!(publishing(&[], &["a"]).client_may_publish(b"$SYS.REQ.ACCOUNT.PING.CONNZ"));
+}
+
+#[test]
+fn a_restricted_user_needs_a_rule_that_names_dead_letters() {
+    const COPY: &[u8] = b"$DLQ.S.C.2-1";
+    for (user, may_add) in [
+        (Permissions::unrestricted(), true),
+        (Permissions::unrestricted().in_callout_account(CalloutParty::Other), true),
+        (publishing(&[">", "$DLQ.S.>"], &["a"]), true),
+        (publishing(&[">", "$DLQ.other.>", "$SYS.>"], &["a"]), false),
+        (publishing(&[], &["a"]), false),
+        (publishing(&["*.S.>"], &[]), false),
+        (subscribing(&[], &["a"]), false),
+    ] {
+        assert_eq!([user.client_may_publish(COPY), user.may_respond_to(COPY)], [may_add; 2], "{:?}", user.config());
+    }
+    assert_eq!(publishing(&[], &["a"]).rule_for_publishing(COPY), DecidingRule::NotNamed(Guarded::DeadLetters));
+}
+
+#[test]
+fn the_denials_of_a_callout_hold_for_responses_and_restrict_nothing_else() {
+    let [service, other] =
+        [CalloutParty::Service, CalloutParty::Other].map(|party| Permissions::unrestricted().in_callout_account(party));
+    let replies = [CALLOUT_SUBJECT, "$SYS._INBOX.a.b", "a"].map(str::as_bytes);
+    assert_eq!(replies.map(|reply| service.may_respond_to(reply)), [false, true, true]);
+    assert_eq!(replies.map(|reply| other.may_respond_to(reply)), [false, false, true]);
+    for user in [service, other] {
+        assert!(user.client_may_publish(b"$MQTT.sess.a") && !user.is_withheld(b"$MQTT.sess.a", None));
+    }
 }
 
 #[test]

@@ -13,8 +13,8 @@ mod server_queue;
 mod stored_subject;
 mod tried_mark;
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use account::{ImportedStream, PeerRules};
@@ -40,6 +40,9 @@ pub use server_queue::{Arrival, SERVER_QUEUE, relay, relay_back};
 
 /// What the subjects start with by which servers detect loops of leafnode connections.
 pub(crate) const LOOP_DETECTION_PREFIX: &str = "$LDS.";
+
+/// What lines between routes have in place of the cluster of a leafnode that has none. No cluster may have this name.
+const NO_CLUSTER: &Word = Word::constant(b"_");
 
 /// The role of another server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -117,7 +120,7 @@ pub struct PeerTraits {
     pub waits_for_room: bool,
     /// It knows the mark of messages that another server has passed on for a queue group.
     pub has_tried_mark: bool,
-    /// It must not learn the interest of other leafnodes.
+    /// It must neither learn the interest of other leafnodes, nor receive their messages.
     pub is_isolated: bool,
     /// What it understands of leafnodes.
     pub origins: OriginSupport,
@@ -140,10 +143,7 @@ pub struct Peer {
     pub traits: PeerTraits,
     /// The messages that it may receive. After a change, call [`crate::Interest::invalidate_matches`].
     pub may_receive: ArcSwap<PeerRules>,
-    /// On a leafnode connection that this server has opened: the first subscription, on either side, that has made the rules for
-    /// incoming messages apply to outgoing ones as well. `DeniedImports` of `server-links` has the rule.
-    pub overlapping_interest: OnceLock<Box<str>>,
-    /// [`PeerTraits::cluster`] for lines. The handshake rejects a name that is not a word.
+    /// The [`Ingress::origin`] of its messages, unless their lines name one. The handshake rejects a name that is not a word.
     origin: WordBuf,
     pings: fence::Pings,
     /// The largest message that it is known to accept. Only a hub that announces its limit has one.
@@ -167,14 +167,17 @@ impl Peer {
             PeerKind::Hub | PeerKind::Spoke | PeerKind::Gateway => {}
         }
         let may_receive = ArcSwap::from_pointee(may_receive);
-        let origin = Word::escaped(traits.cluster.as_bytes()).into_owned();
+        let origin = if kind.is_leafnode() && traits.cluster.is_empty() {
+            NO_CLUSTER.to_owned()
+        } else {
+            Word::escaped(traits.cluster.as_bytes()).into_owned()
+        };
         let (pings, is_other_domain, extends_jetstream, is_in_doubt, is_closed) = Default::default();
         Arc::new(Self {
             connection,
             kind,
             traits,
             may_receive,
-            overlapping_interest: OnceLock::new(),
             origin,
             pings,
             payload_max: AtomicUsize::new(usize::MAX),
