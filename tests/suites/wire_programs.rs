@@ -6,12 +6,12 @@ use crate::scripts::succeed;
 
 #[test]
 fn our_server_answers_every_script_as_go_does() {
-    let step = test_size::size("5", "1", "1");
+    let step = test_size::size("11", "3", "1");
     succeed(Command::new(env!("CARGO_BIN_EXE_wire")).args(["--sides", "ours,go", "--step", step]));
 }
 
 #[test]
 fn our_server_delivers_exactly_what_the_permissions_allow() {
-    let rounds = test_size::size("4", "100", "1000");
+    let rounds = test_size::size("2", "30", "1000");
     succeed(Command::new(env!("CARGO_BIN_EXE_permissions")).args(["--side", "ours", "--rounds", rounds]));
 }

@@ -10,6 +10,8 @@ const ENDINGS: [&str; 6] = [" LEAK", "\tLEAK", "\rLEAK", "\nLEAK", "\0LEAK", " 0
 
 /// Copies of `value` in which one string or one key with a dot has a hostile ending. Equal strings change together, since names
 /// must agree in several places.
+///
+/// In a sample, each string gets the ending with a whole line, and the strings take the other endings in turn.
 pub fn hostile_variants(value: &Value) -> Vec<Value> {
     let json = value.to_string();
     let parts: Vec<&str> = json.split('"').collect();
@@ -18,9 +20,15 @@ pub fn hostile_variants(value: &Value) -> Vec<Value> {
     texts.sort_unstable();
     texts.dedup();
     let changed =
-        |text: &str, ending| json.replace(&format!("\"{text}\""), &json!(format!("{text}{ending}")).to_string());
-    let all = texts.iter().flat_map(|text| ENDINGS.map(|ending| changed(text, ending)));
-    all.map(|json| serde_json::from_str(&json).expect("strings were replaced by strings")).collect()
+        |text: &str, ending: &str| json.replace(&format!("\"{text}\""), &json!(format!("{text}{ending}")).to_string());
+    let mut all = Vec::new();
+    for (number, text) in texts.iter().enumerate() {
+        let [single_bytes @ .., whole_line] = ENDINGS;
+        let sample = [single_bytes[number % single_bytes.len()], whole_line];
+        let endings = if test_size::is_long() { &ENDINGS[..] } else { &sample };
+        all.extend(endings.iter().map(|ending| changed(text, ending)));
+    }
+    all.into_iter().map(|json| serde_json::from_str(&json).expect("strings were replaced by strings")).collect()
 }
 
 /// Reads the messages before the one with the subject `end`, and returns their lines. The client's subscription IDs must begin

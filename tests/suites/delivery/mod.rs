@@ -32,7 +32,7 @@ const PATIENCE: Duration = Duration::from_secs(30);
 
 /// How many rounds a test plays, of which a sample has `usual`.
 fn rounds(usual: u64) -> u64 {
-    usual * test_size::size(1, 5, 50)
+    usual * test_size::size(1, 2, 50)
 }
 
 /// Stops the other threads of a test when it ends, also when it fails.

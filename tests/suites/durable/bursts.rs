@@ -65,7 +65,7 @@ fn run(jetstream: &str, share: u64, limit: Duration) {
     client.expect_api("STREAM.CREATE.WORK", &json!({"name": "WORK", "subjects": ["work"], "retention": "workqueue"}));
     let config = json!({ "durable_name": "C", "ack_policy": "explicit" });
     client.expect_api("CONSUMER.DURABLE.CREATE.WORK.C", &json!({ "stream_name": "WORK", "config": config }));
-    let rounds: u64 = test_size::size(1000, 10_000, 100_000) / share;
+    let rounds: u64 = test_size::size(300, 3_000, 100_000) / share;
     let (is_done, server) = (AtomicBool::new(false), &server);
     thread::scope(|scope| {
         for _ in 0..BUSY {

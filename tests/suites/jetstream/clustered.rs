@@ -28,5 +28,6 @@ fn a_cluster_responds_as_one_of_nats_servers_does() {
     if test_size::only().is_some() {
         all.extend(conversations("suites/jetstream/corpus"));
     }
-    assert_equal(all.iter().map(|conversation| compare(followers(), conversation, &allowed)).collect());
+    let mut previous = None;
+    assert_equal(all.iter().map(|conversation| compare(followers(), conversation, &mut previous, &allowed)).collect());
 }

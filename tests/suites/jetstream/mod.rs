@@ -111,12 +111,20 @@ fn said(played: support::Result<Vec<String>>) -> Vec<String> {
 const GO_PLAYS_MAX: usize = 4;
 
 /// Plays a conversation on nats-server, and then once on our server. Returns how much was compared, and what is wrong.
-fn compare([ours, go]: [&Server; 2], conversation: &Conversation, allowed: &[String]) -> (usize, Option<String>) {
-    let play_go = || said(Player::new(go).and_then(|mut player| player.play(conversation)));
+///
+/// `previous` is the last conversation that these servers have played.
+fn compare<'a>(
+    [ours, go]: [&Server; 2],
+    conversation: &'a Conversation,
+    previous: &mut Option<&'a Conversation>,
+    allowed: &[String],
+) -> (usize, Option<String>) {
+    let played = [previous.replace(conversation).unwrap_or(conversation), conversation];
+    let play_go = || said(Player::after(go, &played).and_then(|mut player| player.play(conversation)));
     let should_differ = allowed.contains(&conversation.name);
     let mut go = play_go();
     let play = |player: Player<'_>| player.expecting(&go, allowed).differing(should_differ).play(conversation);
-    let ours = said(Player::new(ours).and_then(play));
+    let ours = said(Player::after(ours, &played).and_then(play));
     let mut found = normal::differences(&ours, &go, allowed);
     for _ in 1..GO_PLAYS_MAX {
         if found.is_empty() == should_differ {
@@ -181,9 +189,10 @@ fn play_all(corpus: &str, config: &str) {
     let (allowed, conversations, next) = (allowed(), conversations(corpus), AtomicUsize::new(0));
     let work = || {
         let servers = sides.map(|side| start_with(side, config));
+        let mut previous = None;
         let one = || conversations.get(next.fetch_add(1, Ordering::Relaxed));
         std::iter::from_fn(one)
-            .map(|conversation| compare(servers.each_ref(), conversation, &allowed))
+            .map(|conversation| compare(servers.each_ref(), conversation, &mut previous, &allowed))
             .collect::<Vec<_>>()
     };
     let pairs = PAIRS.min(conversations.len());

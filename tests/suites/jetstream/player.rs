@@ -126,7 +126,21 @@ pub(crate) struct Player<'a> {
 }
 
 impl<'a> Player<'a> {
+    /// Empties all accounts.
     pub(crate) fn new(server: &'a Server) -> Result<Self> {
+        Self::clearing(server, USERS.into_iter())
+    }
+
+    /// Empties the accounts that these conversations use. The others must be empty already.
+    pub(crate) fn after(server: &'a Server, played: &[&Conversation]) -> Result<Self> {
+        let is_used = |user: &&str| {
+            let mut steps = played.iter().flat_map(|conversation| &conversation.steps);
+            *user == "a" || steps.any(|step| matches!(step, Step::As(name) if name.starts_with(user)))
+        };
+        Self::clearing(server, USERS.into_iter().filter(is_used))
+    }
+
+    fn clearing(server: &'a Server, users: impl Iterator<Item = &'static str>) -> Result<Self> {
         let mut player = Self {
             server,
             clients: BTreeMap::new(),
@@ -139,7 +153,7 @@ impl<'a> Player<'a> {
             expects_silence: false,
             has_waited: false,
         };
-        for user in USERS {
+        for user in users {
             player.clear(user)?;
         }
         Ok(player)

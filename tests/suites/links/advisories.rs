@@ -10,7 +10,7 @@ use crate::links::config::{ACCOUNTS, KINDS, Kind, cluster, gateway, hub, remote,
 use crate::links::delivery::NOTHING;
 use crate::links::imports::SHARING;
 use crate::links::leafnodes::restricted;
-use crate::links::network::{OURS, ROUTES_PER_PEER, column, count, eventually, run};
+use crate::links::network::{OURS, ROUTES_PER_PEER, column, eventually, run};
 use crate::links::scripted::{Script, accept, converse, line_with, listen, merge, open};
 use crate::links::wire::login;
 
@@ -53,7 +53,7 @@ fn no_order_of_operations_gets_past_the_login() {
         let client = a.client("one");
         client.subscribe("t.in");
         for (password, prefix) in [("wrong", ""), ("pw", ""), ("pw", "%CONNECT;")] {
-            for sequence in sequences(count(2, 4)).iter().map(|rest| format!("{prefix}{rest}")) {
+            for sequence in sequences(test_size::size(2, 3, 4)).iter().map(|rest| format!("{prefix}{rest}")) {
                 let mut script = Script::new(network, kind);
                 script.connect["pass"] = password.into();
                 let (mut peer, _) = open(network, kind);

@@ -5,7 +5,7 @@ use support::{Implementation, Launch, Proxy};
 
 use crate::links::client::exchange_as;
 use crate::links::config::{ACCOUNTS, KINDS, Kind, cluster, gateway, hub, remote, remotes, spoke};
-use crate::links::network::{MIXES, Node, OURS, count, eventually, run};
+use crate::links::network::{MIXES, Node, OURS, count, eventually, long_mixes, run};
 use crate::links::scripted::{Script, accept, converse, line_with, listen, merge, open};
 
 /// Counts the warnings and errors that contain `cause`, ignoring case.
@@ -81,7 +81,7 @@ fn a_mistake_in_the_configuration_is_logged_once() {
 
 #[test]
 fn two_leafnodes_with_one_name_are_logged_once_with_the_remedy() {
-    run(MIXES, &[()], |network, ()| {
+    run(long_mixes(), &[()], |network, ()| {
         let h = network.start("H", &[&hub("no_advertise: true")]);
         let proxy = network.proxy("P.leaf", "H.leaf");
         let block = format!("server_name: L\nleafnodes {{ reconnect: \"20ms\", {} }}", remotes(&[remote("", "P", "")]));
@@ -229,7 +229,7 @@ fn a_silent_handshake_ends_when_pings_would_have() {
 
 #[test]
 fn a_server_without_the_gateway_of_its_cluster_logs_that() {
-    run(MIXES, &[()], |network, ()| {
+    run(long_mixes(), &[()], |network, ()| {
         let a = network.start("A", &[&cluster("GA", &[], ""), &gateway("GA", &[], "")]);
         let without = network.start("B", &[&cluster("GA", &["A"], "")]);
         a.await_peer(Kind::Route);

@@ -8,7 +8,7 @@ use crate::links::client::{
     delivered, exchange, exchange_as, is_no_responders, publication, request_many, shares, sync, sync_all, text,
 };
 use crate::links::config::{ACCOUNTS, KINDS, Kind, cluster, gateway, hub, remote, spoke};
-use crate::links::network::{MIXES, Network, OLD_MIXES, OURS, count, eventually, in_mixes, run};
+use crate::links::network::{MIXES, Network, OLD_MIXES, OURS, count, eventually, in_mixes, long_mixes, run};
 use crate::links::scripted::{Script, converse, line_with};
 
 pub const NOTHING: [&str; 0] = [];
@@ -24,7 +24,7 @@ fn messages_and_requests(network: &Network, kind: Kind) {
         service.serve(&subject);
         stranger.subscribe(&subject);
         sync(&requester, &service);
-        request_many(&requester, &subject, count(100, 100_000));
+        request_many(&requester, &subject, test_size::size(100, 10_000, 100_000));
         assert_eq!(delivered(&near.client("two"), &stranger, &[]), NOTHING, "accounts are separate");
     }
 }
@@ -36,12 +36,13 @@ fn messages_arrive_and_no_reply_overtakes_its_inbox() {
 
 #[test]
 fn older_releases_are_peers() {
-    run(OLD_MIXES, KINDS, messages_and_requests);
+    // A sample has each release in one role.
+    run(test_size::size(&OLD_MIXES[1..3], OLD_MIXES, OLD_MIXES), KINDS, messages_and_requests);
 }
 
 #[test]
 fn interest_ends_with_its_last_subscription() {
-    run(MIXES, KINDS, |network, kind| {
+    run(long_mixes(), KINDS, |network, kind| {
         let [a, b] = network.pair(kind);
         for (near, far) in [(&a, &b), (&b, &a)] {
             let (publisher, subscriber, leaver) = (near.client("one"), far.client("one"), far.client("one"));
@@ -108,11 +109,11 @@ fn changes_from_several_threads_are_announced_in_their_order() {
 
 #[test]
 fn bursts_and_the_largest_messages_stay_in_order() {
-    run(MIXES, KINDS, |network, kind| {
+    run(long_mixes(), KINDS, |network, kind| {
         let [a, b] = network.pair(kind);
         let size = |index: usize| if index == 500 { 1 << 20 } else { index * 7 % 300 };
         let payload = |index: usize| format!("{index:08}") + &"x".repeat(size(index).saturating_sub(8));
-        let total = count(1_000, 100_000);
+        let total = test_size::size(1_000, 20_000, 100_000);
         let burst: String = (0..total).map(|it| publication(&format!("t.{}", it / 9 % 3), &payload(it))).collect();
         for (near, far) in [(&a, &b), (&b, &a)] {
             let (publisher, subscriber) = (near.client("one"), far.client("one"));
@@ -128,7 +129,7 @@ fn bursts_and_the_largest_messages_stay_in_order() {
 
 #[test]
 fn interest_is_correct_after_a_reconnect() {
-    run(MIXES, KINDS, |network, kind| {
+    run(long_mixes(), KINDS, |network, kind| {
         let proxy = network.proxy(&format!("P.{}", kind.port()), &format!("A.{}", kind.port()));
         let a = network.start("A", &[ACCOUNTS, &kind.accepting(&format!("advertise: \"<P.{}>\"", kind.port()))]);
         let b = network.start("B", &[ACCOUNTS, &kind.soliciting("P", "")]);
@@ -153,7 +154,7 @@ fn interest_is_correct_after_a_reconnect() {
 
 #[test]
 fn a_peer_can_start_late_and_be_replaced_by_another_program() {
-    run(MIXES, KINDS, |network, kind| {
+    run(long_mixes(), KINDS, |network, kind| {
         let b = network.start("B", &[ACCOUNTS, &kind.soliciting("A", "")]);
         let subscriber = b.client("one");
         subscriber.subscribe("t");
@@ -170,7 +171,7 @@ fn a_peer_can_start_late_and_be_replaced_by_another_program() {
 fn a_peer_that_joins_while_subscriptions_change_keeps_no_interest() {
     in_mixes(|network| {
         let a = network.start("A", &[ACCOUNTS, &cluster("GA", &[], ""), &gateway("GA", &[], "")]);
-        let total = count(1_500, 100_000);
+        let total = test_size::size(1_500, 20_000, 100_000);
         let (standing, changing) = (a.client("one"), a.client("one"));
         standing.send(&(0..total).map(|it| format!("SUB t.{it} {it}\r\n")).collect::<String>());
         standing.flush();
@@ -213,7 +214,7 @@ fn a_peer_that_joins_while_subscriptions_change_keeps_no_interest() {
 
 #[test]
 fn messages_cross_leafnodes_routes_and_gateways_in_one_journey() {
-    run(&[MIXES, &["ours,2.10.26,2.12.8"]].concat(), &[()], |network, ()| {
+    run(&[long_mixes(), &["ours,2.10.26,2.12.8"]].concat(), &[()], |network, ()| {
         let [a1, a2] = network.cluster("GA", ["A1", "A2"], &[ACCOUNTS, &hub(""), &gateway("GA", &[], "")]);
         let [b1, b2] = network.cluster("GB", ["B1", "B2"], &[ACCOUNTS, &hub(""), &gateway("GB", &[("GA", "A1")], "")]);
         let la = network.start("LA", &[&spoke(&[remote("one", "A2", "")])]);
@@ -227,7 +228,7 @@ fn messages_cross_leafnodes_routes_and_gateways_in_one_journey() {
         sync_all(&clients);
         for index in 0..clients.len() {
             for requester in &clients {
-                request_many(requester, &format!("service.{index}"), count(3, 2_000));
+                request_many(requester, &format!("service.{index}"), test_size::size(3, 300, 2_000));
             }
         }
     });

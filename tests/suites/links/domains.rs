@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use crate::links::client::{Client, delivered, is_no_responders, json_of, sync, sync_all, text};
 use crate::links::config::{ACCOUNTS, Kind, hub, remote, spoke};
 use crate::links::delivery::NOTHING;
-use crate::links::network::{MIXES, Network, Node, OURS, eventually, in_mixes, run, wide_mixes};
+use crate::links::network::{MIXES, Network, Node, OURS, and_old, eventually, in_mixes, long_mixes, run};
 use crate::links::replicated::{api, await_health, lead, pair, subjects};
 use crate::links::scripted::{Script, converse};
 
@@ -36,7 +36,7 @@ fn call(client: &Client, domain: &str, operation: &str, request: &Value) -> Valu
 
 /// Runs `scenario` with a client on each side. It receives that client, one on the other side, and the other domain.
 fn in_both_directions(scenario: impl Fn(&Client, &Client, &str) + Sync) {
-    run(&wide_mixes(), &[()], |network, ()| {
+    run(&and_old(long_mixes()), &[()], |network, ()| {
         let (_nodes, [on_h, on_l]) = domains(network, "H");
         scenario(&on_l, &on_h, "H");
         scenario(&on_h, &on_l, "L");
@@ -151,7 +151,7 @@ fn mirrors_and_sources_follow_a_stream_of_another_domain() {
 
 #[test]
 fn mirrors_and_sources_catch_up_after_an_outage() {
-    in_mixes(|network| {
+    run(MIXES, &[()], |network, ()| {
         let proxy = network.proxy("P.leaf", "H.leaf");
         let ([h, _l], [on_h, on_l]) = domains(network, "P");
         fill(&on_l, &on_h, "H");
@@ -174,7 +174,7 @@ fn a_leafnode_without_jetstream_uses_that_of_the_hub() {
         ("H", "", "default_js_domain { ONE: H }", "$JS.API"),
         ("", "default_js_domain { ONE: \"\" }", "default_js_domain { ONE: \"\" }", "$JS.API"),
     ];
-    run(MIXES, &cases, |network, (domain, on_hub, on_leaf, prefix)| {
+    run(long_mixes(), &cases, |network, (domain, on_hub, on_leaf, prefix)| {
         let h = network.start("H", &[&jetstream(domain), on_hub, &hub("")]);
         let l = network.start("L", &[ACCOUNTS, on_leaf, &spoke(&[remote("one", "H", "account: ONE")])]);
         // In operator mode, nats-server loses the mappings of `default_js_domain` if a client and a remote load the account at once.

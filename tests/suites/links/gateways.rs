@@ -4,11 +4,11 @@ use std::time::Instant;
 
 use crate::links::client::{Client, exchange_as, publication, request_many, shares, sync, text};
 use crate::links::config::{ACCOUNTS, Kind, cluster, gateway};
-use crate::links::network::{MIXES, OURS, count, eventually, in_mixes, run, wide_mixes};
+use crate::links::network::{MIXES, OURS, and_old, count, eventually, in_mixes, long_mixes, run};
 
 #[test]
 fn gossip_connects_three_clusters_and_queue_groups_prefer_their_own() {
-    run(&wide_mixes(), &[()], |network, ()| {
+    run(&and_old(long_mixes()), &[()], |network, ()| {
         let [a1, a2] = network.cluster("GA", ["A1", "A2"], &[&gateway("GA", &[], "")]);
         let b = network.start("B", &[&gateway("GB", &[("GA", "A1")], "")]);
         [&a1, &a2, &b].iter().for_each(|node| node.await_gateways(1));
@@ -37,7 +37,7 @@ fn gossip_connects_three_clusters_and_queue_groups_prefer_their_own() {
 
 #[test]
 fn messages_without_interest_stay_in_their_cluster() {
-    in_mixes(|network| {
+    run(MIXES, &[()], |network, ()| {
         let proxy = network.proxy("P.gateway", "A.gateway");
         let a = network.start("A", &[ACCOUNTS, &Kind::Gateway.accepting("advertise: \"<P.gateway>\"")]);
         let b = network.start("B", &[ACCOUNTS, &Kind::Gateway.soliciting("P", "")]);
@@ -57,7 +57,7 @@ fn messages_without_interest_stay_in_their_cluster() {
 
 #[test]
 fn replies_find_the_requesting_server_and_clients_see_no_prefix() {
-    run(&[MIXES, &["ours,ours,go,go", "ours,2.10.26"]].concat(), &[()], |network, ()| {
+    run(&[long_mixes(), &["ours,ours,go,go", "ours,2.10.26"]].concat(), &[()], |network, ()| {
         // Each cluster is reached through its first server only, so replies to the second one need a route.
         let block = |name, other, first| gateway(name, &[other], &format!("advertise: \"<{first}.gateway>\""));
         let [_a1, a2] = network.cluster("GA", ["A1", "A2"], &[&block("GA", ("GB", "B1"), "A1")]);
@@ -68,8 +68,8 @@ fn replies_find_the_requesting_server_and_clients_see_no_prefix() {
         let manual = on_b.subscribe("manual");
         sync(&on_a, &on_b);
         sync(&on_b, &on_a);
-        request_many(&on_a, "to.b", count(100, 100_000));
-        request_many(&on_b, "to.a", count(100, 100_000));
+        request_many(&on_a, "to.b", test_size::size(100, 10_000, 100_000));
+        request_many(&on_b, "to.a", test_size::size(100, 10_000, 100_000));
 
         let inbox = on_a.begin_request("manual", "");
         let reply = on_b.next(&manual).reply;
@@ -103,7 +103,7 @@ fn a_gateway_moves_to_a_server_that_joined_later() {
 
 #[test]
 fn gateways_log_in_and_unknown_clusters_are_rejected() {
-    in_mixes(|network| {
+    run(MIXES, &[()], |network, ()| {
         let login = "authorization { user: gate, password: s3cret, timeout: 60 }";
         let strict = format!("{login}, reject_unknown_cluster: true");
         let a = network.start("A", &[&gateway("GA", &[("GB", "gate:s3cret@B")], &strict)]);
@@ -152,7 +152,7 @@ fn requests_without_a_response_leave_nothing_in_memory() {
 #[test]
 fn a_cluster_with_many_accounts_serves_clients_while_a_gateway_joins() {
     in_mixes(|network| {
-        let total = count(100, 10_000);
+        let total = test_size::size(100, 3_000, 10_000);
         let account = |index| format!("A{index} {{ users: [{{ user: u{index}, password: pw }}] }}\n");
         let accounts = format!("accounts {{ {} }}", (0..total).map(account).collect::<String>());
         let a = network.start("A", &[&accounts, &Kind::Gateway.accepting("")]);

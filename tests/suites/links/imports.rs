@@ -5,7 +5,7 @@ use serde_json::Value;
 use crate::links::client::{Client, delivered, json_of, request_many, sync, sync_all, text};
 use crate::links::config::{ACCOUNTS, KINDS, Kind, hub, remote, spoke};
 use crate::links::delivery::NOTHING;
-use crate::links::network::{MIXES, count, eventually, in_mixes, run, wide_mixes};
+use crate::links::network::{MIXES, and_old, eventually, in_mixes, long_mixes, run};
 
 /// ONE exports, TWO imports.
 pub const SHARING: &str = r#"
@@ -49,7 +49,7 @@ fn use_imports(exporter: &Client, importer: &Client, place: &str) -> Value {
     let list = exporter.subscribe("list");
     exporter.serve(&format!("price.{place} q"));
     importer.reach(exporter, &format!("cost.{place}"));
-    request_many(importer, &format!("cost.{place}"), count(40, 10_000));
+    request_many(importer, &format!("cost.{place}"), test_size::size(40, 1_000, 10_000));
 
     let inbox = importer.begin_request("list", "");
     let request = exporter.next(&list);
@@ -64,7 +64,7 @@ fn use_imports(exporter: &Client, importer: &Client, place: &str) -> Value {
 
 #[test]
 fn streams_and_services_cross_routes_and_gateways() {
-    run(&wide_mixes(), &[Kind::Route, Kind::Gateway], |network, kind| {
+    run(&and_old(MIXES), &[Kind::Route, Kind::Gateway], |network, kind| {
         let [a, b] = network.pair_with(kind, SHARING);
         for (near, far) in [(&a, &b), (&b, &a)] {
             assert_eq!(use_imports(&near.client("one"), &far.client("two"), &near.name), "TWO");
@@ -102,7 +102,7 @@ fn leafnodes_use_the_imports_of_their_hub() {
 
 #[test]
 fn an_import_of_the_hub_connects_two_accounts_of_one_leafnode() {
-    run(MIXES, &["H1", "H2"], |network, second| {
+    run(long_mixes(), &["H1", "H2"], |network, second| {
         let _hub = network.cluster("H", ["H1", "H2"], &[SHARING, &hub("")]);
         let remotes = [remote("one", "H1", "account: ONE"), remote("two", second, "account: TWO")];
         let l = network.start("L", &[ACCOUNTS, &spoke(&remotes)]);
@@ -137,7 +137,7 @@ fn opposite_imports_on_hub_and_leafnode_do_not_pass_a_message_in_a_circle() {
 
 #[test]
 fn a_hub_uses_the_imports_of_its_leafnode() {
-    run(MIXES, &["ONE", "TWO"], |network, account| {
+    run(long_mixes(), &["ONE", "TWO"], |network, account| {
         let h = network.start("H", &[&hub("")]);
         let l = network.start("L", &[SHARING, &spoke(&[remote("", "H", &format!("account: {account}"))])]);
         match account {
@@ -165,7 +165,7 @@ fn a_reload_adds_an_import_for_existing_subscriptions() {
 
 #[test]
 fn the_latency_of_a_service_on_another_server_is_reported() {
-    in_mixes(|network| {
+    run(MIXES, &[()], |network, ()| {
         let [a, b] = network.pair_with(Kind::Route, SHARING);
         let (service, requester) = (a.client("one"), b.client("two"));
         service.subscribe("latency");
@@ -187,7 +187,7 @@ fn the_latency_of_a_service_on_another_server_is_reported() {
 
 #[test]
 fn mappings_apply_to_messages_from_clients_and_leafnodes_only() {
-    run(MIXES, KINDS, |network, kind| {
+    run(long_mixes(), KINDS, |network, kind| {
         let accounts = ACCOUNTS.replace("ONE {", "ONE { mappings { \"t.1\": \"t.2\", \"t.2\": \"t.3\" }\n");
         let [a, b] = network.pair_with(kind, &accounts);
         let (publisher, subscriber) = (b.client("one"), a.client("one"));

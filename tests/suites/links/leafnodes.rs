@@ -8,7 +8,7 @@ use support::Random;
 use crate::links::client::{Client, delivered, exchange, exchange_as, shares, sync};
 use crate::links::config::{ACCOUNTS, Kind, cluster, hub, remote, remotes, spoke};
 use crate::links::delivery::NOTHING;
-use crate::links::network::{MIXES, OURS, ROUTES_PER_PEER, column, count, eventually, in_mixes, run, wide_mixes};
+use crate::links::network::{MIXES, OURS, ROUTES_PER_PEER, and_old, column, eventually, in_mixes, long_mixes, run};
 use crate::links::routes::{AUTO, compression};
 
 /// The account ONE with the user `one`, and the user `leaf` who has these permissions.
@@ -29,7 +29,7 @@ fn the_login_decides_the_account_on_the_hub() {
         ("authorization { users: [{ user: edge, password: pw, account: TWO }] }", "edge", ""),
         (&format!("authorization {{ nkey: {public}, account: TWO }}"), "", &seed),
     ];
-    run(MIXES, &cases, |network, (authorization, user, more)| {
+    run(long_mixes(), &cases, |network, (authorization, user, more)| {
         let h = network.start("H", &[&with_nkey, &hub(authorization)]);
         let good = remote(user, "H", &format!("account: ONE\n{more}"));
         let l = network.start("L", &[ACCOUNTS, &spoke(&[good, remote("", "edge:wr0ng@H", "account: TWO")])]);
@@ -92,7 +92,7 @@ fn compression_in_every_mode() {
 fn a_leafnode_moves_to_another_server_of_the_hub() {
     let listed = "{ urls: [\"nats://<H1.leaf>\", \"nats://<H2.leaf>\"], no_randomize: true }";
     let cases = [("no_advertise: true", listed), ("", &remote("", "H1", ""))];
-    run(MIXES, &cases, |network, (advertising, remote)| {
+    run(long_mixes(), &cases, |network, (advertising, remote)| {
         let [h1, h2] = network.cluster("H", ["H1", "H2"], &[&hub(advertising)]);
         let l = network.start("L", &[&spoke(&[remote.into()])]);
         let subscriber = l.client("");
@@ -133,7 +133,7 @@ fn a_spoke_of_two_hubs_does_not_connect_them_unless_it_is_the_hub() {
 
 #[test]
 fn clusters_on_both_sides_deliver_one_copy() {
-    run(&wide_mixes(), &[["H1", "H1"], ["H2", "H1"]], |network, [first, second]| {
+    run(&and_old(long_mixes()), &[["H1", "H1"], ["H2", "H1"]], |network, [first, second]| {
         let [h1, h2] = network.cluster("H", ["H1", "H2"], &[&hub("")]);
         let l1 = network.start("L1", &[&cluster("L", &[], ""), &spoke(&[remote("", first, "")])]);
         let l2 = network.start("L2", &[&cluster("L", &["L1"], ""), &spoke(&[remote("", second, "")])]);
@@ -198,10 +198,10 @@ fn no_wildcard_or_queue_group_evades_a_deny_rule() {
             to.unsubscribe(&sid);
         }
     };
-    for seed in 1..=count(1, 100) {
+    for seed in 1..=test_size::size(1, 15, 100) {
         let mut random = Random::new(seed as u64 * 7919);
         let rules = [(); 4].map(|()| *random.pick(&FILTERS[..7]).unwrap());
-        run(MIXES, &[rules], |network, [publish, subscribe, exports, imports]| {
+        run(long_mixes(), &[rules], |network, [publish, subscribe, exports, imports]| {
             let user = restricted(&format!("publish {{ deny: {publish:?} }}, subscribe {{ deny: {subscribe:?} }}"));
             let h = network.start("H", &[&user, &hub("")]);
             let lists = format!("deny_exports: {exports:?}, deny_imports: {imports:?}");
@@ -216,7 +216,7 @@ fn no_wildcard_or_queue_group_evades_a_deny_rule() {
 
 #[test]
 fn allow_lists_of_the_hub_apply_and_a_removed_user_is_disconnected() {
-    run(&wide_mixes(), &[()], |network, ()| {
+    run(&and_old(MIXES), &[()], |network, ()| {
         let user = restricted("publish: [up.1, \"sync.*\"], subscribe: [down.1, \"sync.*\"]");
         let h = network.start("H", &[&user, &hub("")]);
         let l = network.start("L", &[&spoke(&[remote("leaf", "H", "")])]);
@@ -238,7 +238,7 @@ fn allow_lists_of_the_hub_apply_and_a_removed_user_is_disconnected() {
 
 #[test]
 fn a_ring_is_detected_and_no_message_arrives_twice() {
-    in_mixes(|network| {
+    run(MIXES, &[()], |network, ()| {
         let a = network.start("A", &[&hub("")]);
         let b = network.start("B", &[&hub(&remotes(&[remote("", "A", "")]))]);
         let c = network.start("C", &[&hub(&remotes(&[remote("", "B", "")]))]);
@@ -260,7 +260,7 @@ fn a_ring_is_detected_and_no_message_arrives_twice() {
 
 #[test]
 fn two_servers_with_remotes_to_each_other_are_a_loop() {
-    run(MIXES, &["", "hub: true"], |network, role| {
+    run(long_mixes(), &["", "hub: true"], |network, role| {
         let a = network.start("A", &[&hub(&remotes(&[remote("", "B", role)]))]);
         let b = network.start("B", &[&hub(&remotes(&[remote("", "A", "")]))]);
         eventually("a loop is logged", true, || a.logged("loop detected") + b.logged("loop detected") > 0);
@@ -298,7 +298,7 @@ fn a_leafnode_that_calls_itself_a_hub_cannot_name_another_account_as_the_sender(
 #[test]
 fn isolated_leafnodes_do_not_receive_the_interest_of_other_leafnodes() {
     let cases = [("isolate_leafnode_interest: true", ""), ("", "request_isolation: true")];
-    run(MIXES, &cases, |network, (on_hub, on_remote)| {
+    run(long_mixes(), &cases, |network, (on_hub, on_remote)| {
         let [h1, h2] = network.cluster("H", ["H1", "H2"], &[&hub(on_hub)]);
         let near = network.start("N", &[&spoke(&[remote("", "H1", "")])]);
         let far = network.start("F", &[&spoke(&[remote("", "H2", "")])]);
@@ -352,7 +352,7 @@ fn a_reload_adds_the_first_remote_which_never_stops_trying() {
         let subscriber = l.client("");
         subscriber.subscribe("t");
         l.reload(&[&block(&[remote("", "P", "")])]);
-        proxy.await_attempts(count(10, 200));
+        proxy.await_attempts(test_size::size(10, 50, 200));
         proxy.heal();
         assert_eq!(delivered(&h.client(""), &subscriber, &["t"]), ["t"]);
     });
@@ -360,7 +360,7 @@ fn a_reload_adds_the_first_remote_which_never_stops_trying() {
 
 #[test]
 fn a_leafnode_with_too_many_subscriptions_keeps_the_first_ones() {
-    in_mixes(|network| {
+    run(MIXES, &[()], |network, ()| {
         let h = network.start("H", &[&ACCOUNTS.replace("ONE {", "ONE { limits { max_subscriptions: 20 },"), &hub("")]);
         let l = network.start("L", &[&spoke(&[remote("one", "H", "")])]);
         let (publisher, subscriber) = (h.client("one"), l.client(""));

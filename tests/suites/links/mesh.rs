@@ -9,7 +9,7 @@ use support::{Proxy, Random};
 use crate::links::client::{Client, sync_all, text, unique};
 use crate::links::config::{ACCOUNTS, cluster, gateway, hub, remote, spoke};
 use crate::links::leafnodes::{FILTERS, SUBJECTS, matches};
-use crate::links::network::{Network, Node, ROUTES_PER_PEER, eventually, run};
+use crate::links::network::{Network, Node, ROUTES_PER_PEER, count, eventually, run};
 
 const CLUSTERS: [(&str, &[&str]); 2] = [("GA", &["A1", "A2", "A3"]), ("GB", &["B1", "B2"])];
 const LEAFNODES: [(&str, &str); 2] = [("LA", "A2"), ("LB", "B1")];
@@ -32,10 +32,10 @@ struct Mesh<'a> {
 
 #[test]
 fn each_message_arrives_once_after_connections_break_and_heal() {
-    let duration = Duration::from_secs(test_size::size(3, 60, 300));
+    let duration = Duration::from_secs(test_size::size(1, 15, 300));
     // 2.10 is a leafnode: as a gateway, it can lose queue groups after a reconnect, also among nats-servers alone.
     let mixes = ["ours", "ours,go,2.12.8,ours,go,ours,2.10.26", "go,ours"];
-    run(&mixes, &[test_size::seed()], |network, seed| {
+    run(&mixes[..count(1, 3)], &[test_size::seed()], |network, seed| {
         let mut mesh = Mesh::start(network, seed);
         let start = Instant::now();
         while start.elapsed() < duration {

@@ -10,6 +10,7 @@ use std::{fs, thread};
 use rustix::process::Signal;
 use serde_json::Value;
 use support::{Implementation, Launch, Proxy, ReservedPort, Server, operator_config, released_server};
+use test_size::size;
 
 use crate::links::client::Client;
 use crate::links::config::{ACCOUNTS, Kind, cluster};
@@ -22,25 +23,30 @@ pub const OURS: &[&str] = &["ours"];
 /// Connections between two servers of a cluster: the default pool, and one for the system account.
 pub const ROUTES_PER_PEER: usize = 4;
 
-/// Returns [`MIXES`], and in a full run also the mixes with 2.10.
-pub fn wide_mixes() -> Vec<&'static str> {
-    [MIXES, &OLD_MIXES[..count(0, 2)]].concat()
+/// Returns [`OURS`] in a sample, and else [`MIXES`]. It is for scenarios whose part of the protocol another one tries
+/// with nats-server in every run.
+pub fn long_mixes() -> &'static [&'static str] {
+    size(OURS, MIXES, MIXES)
 }
 
-/// Runs a scenario with our servers only and in both mixes.
+/// Returns `mixes`, and in a long run also the mixes with 2.10.
+pub fn and_old(mixes: &[&'static str]) -> Vec<&'static str> {
+    [mixes, &OLD_MIXES[..count(0, 2)]].concat()
+}
+
+/// Runs a scenario in the [`long_mixes`].
 pub fn in_mixes(scenario: impl Fn(&Network) + Sync) {
-    run(MIXES, &[()], |network, ()| scenario(network));
+    run(long_mixes(), &[()], |network, ()| scenario(network));
 }
 
 /// Runs a scenario for each mix and each case, all at the same time.
 ///
-/// Of more than three cases, a normal run tries only the first one with our servers alone, since the two mixes have ours
-/// in both roles.
+/// Of more than three cases, a sample of [`MIXES`] tries only the first one with nats-server.
 pub fn run<C: Copy + Debug + Sync>(mixes: &[&str], cases: &[C], scenario: impl Fn(&Network, C) + Sync) {
     let chosen = support::chosen_servers();
     let mixes = chosen.as_deref().map_or(mixes.to_vec(), |mix| vec![mix]);
     let cases_of = |mix: &str| {
-        let is_covered = mix == "ours" && mixes == MIXES && cases.len() > 3;
+        let is_covered = mix != "ours" && mixes == MIXES && cases.len() > 3;
         cases.iter().take(if is_covered { count(1, cases.len()) } else { cases.len() })
     };
     thread::scope(|scope| {

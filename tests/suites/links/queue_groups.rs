@@ -2,7 +2,7 @@
 
 use crate::links::client::{Client, publication, sync_all};
 use crate::links::config::{cluster, gateway, hub, remote, remotes, spoke};
-use crate::links::network::{MIXES, Node, OURS, ROUTES_PER_PEER, in_mixes, run};
+use crate::links::network::{MIXES, Node, OURS, ROUTES_PER_PEER, long_mixes, run};
 
 const JOBS: usize = 40;
 
@@ -39,7 +39,7 @@ fn leafnode_of(server: &str, more: &str) -> String {
 
 #[test]
 fn a_member_on_the_same_or_another_server_takes_the_message() {
-    run(MIXES, &[0, 1], |network, denied| {
+    run(long_mixes(), &[0, 1], |network, denied| {
         let nodes = network.cluster("C", ["A", "B", "C"], &[ACCOUNTS]);
         let [denied, allowed, publisher] = [0, 1, 2].map(|step| &nodes[(denied + step) % 3]);
         check(publisher, allowed, &[(denied, "denied"), (allowed, "denied")]);
@@ -48,7 +48,7 @@ fn a_member_on_the_same_or_another_server_takes_the_message() {
 
 #[test]
 fn a_member_behind_a_gateway_takes_the_message() {
-    in_mixes(|network| {
+    run(MIXES, &[()], |network, ()| {
         let [a1, a2] = network.cluster("GA", ["A1", "A2"], &[ACCOUNTS, &gateway("GA", &[], "")]);
         let b = network.start("B", &[ACCOUNTS, &gateway("GB", &[("GA", "A1")], "")]);
         // A nats-server that has chosen the wrong member does not get the message back.
@@ -69,7 +69,7 @@ fn a_member_on_a_leafnode_takes_what_the_members_of_the_hub_may_not() {
 
 #[test]
 fn a_member_on_the_hub_takes_what_the_members_of_a_leafnode_cluster_may_not() {
-    in_mixes(|network| {
+    run(MIXES, &[()], |network, ()| {
         let h = network.start("H", &[ACCOUNTS, &hub("")]);
         let l1 = network.start("L1", &[ACCOUNTS, &cluster("L", &[], ""), &leafnode_of("H", "")]);
         let l2 = network.start("L2", &[ACCOUNTS, &cluster("L", &["L1"], ""), &leafnode_of("H", "")]);

@@ -9,7 +9,8 @@ use crate::links::client::{Client, delivered, exchange, exchange_as, publication
 use crate::links::config::{ACCOUNTS, Kind, cluster};
 use crate::links::delivery::NOTHING;
 use crate::links::network::{
-    MIXES, Network, Node, OLD_MIXES, OURS, PATIENCE, ROUTES_PER_PEER, column, count, eventually, in_mixes, items, run,
+    MIXES, Network, Node, OLD_MIXES, OURS, PATIENCE, ROUTES_PER_PEER, column, count, eventually, in_mixes, items,
+    long_mixes, run,
 };
 use crate::links::scripted::{Script, converse};
 
@@ -40,14 +41,18 @@ fn addresses(nodes: &[&Node]) -> BTreeSet<String> {
 
 #[test]
 fn gossip_turns_a_chain_into_a_mesh() {
-    run(&[MIXES, &["ours,2.10.26,2.12.8", "2.10.26,ours,ours"]].concat(), &[()], |network, ()| {
-        let mut nodes = Vec::new();
-        for (name, routes) in [("A", &[][..]), ("B", &["A"]), ("C", &["B"]), ("D", &["C"])] {
-            nodes.push(network.start(name, &[&cluster("C", routes, "connect_retries: 60")]));
-            nodes.iter().for_each(|node| node.await_routes((nodes.len() - 1) * ROUTES_PER_PEER));
-        }
-        exchange_as("", &nodes.iter().collect::<Vec<_>>());
-    });
+    run(
+        &[long_mixes(), &["ours,2.10.26,2.12.8", "2.10.26,ours,ours"][..count(1, 2)]].concat(),
+        &[()],
+        |network, ()| {
+            let mut nodes = Vec::new();
+            for (name, routes) in [("A", &[][..]), ("B", &["A"]), ("C", &["B"]), ("D", &["C"])] {
+                nodes.push(network.start(name, &[&cluster("C", routes, "connect_retries: 60")]));
+                nodes.iter().for_each(|node| node.await_routes((nodes.len() - 1) * ROUTES_PER_PEER));
+            }
+            exchange_as("", &nodes.iter().collect::<Vec<_>>());
+        },
+    );
 }
 
 #[test]
@@ -106,7 +111,11 @@ fn pools_of_any_size_and_pinned_accounts() {
 
 #[test]
 fn peers_without_a_pool() {
-    run(MIXES, &[("pool_size: -1", "pool_size: -1", 1), ("pool_size: -1", "", 1), ("", "pool_size: -1", 1)], pools);
+    run(
+        long_mixes(),
+        &[("pool_size: -1", "pool_size: -1", 1), ("pool_size: -1", "", 1), ("", "pool_size: -1", 1)],
+        pools,
+    );
 }
 
 /// Checks the modes that two servers agree on, and that only the modes that compress reduce the bytes on the wire.
@@ -152,7 +161,7 @@ fn compression_in_every_mode() {
 
 #[test]
 fn automatic_compression_follows_the_round_trip_time() {
-    run(MIXES, &[Kind::Route, Kind::Leaf], |network, kind| {
+    run(long_mixes(), &[Kind::Route, Kind::Leaf], |network, kind| {
         let mode = "compression: { mode: s2_auto, rtt_thresholds: [\"1ns\", \"2ns\", \"100s\"] }";
         let pings = "ping_interval: \"200ms\", ping_max: 1000";
         let a = network.start("A", &[ACCOUNTS, pings, &kind.accepting(mode)]);
@@ -167,7 +176,7 @@ fn automatic_compression_follows_the_round_trip_time() {
 
 #[test]
 fn routes_log_in_also_when_they_are_gossiped() {
-    in_mixes(|network| {
+    run(MIXES, &[()], |network, ()| {
         let login = "authorization { user: route, password: s3cret, timeout: 60 }, connect_retries: 60";
         let a = network.start("A", &[&cluster("C", &[], login)]);
         let b = network.start("B", &[&cluster("C", &["route:s3cret@A"], login)]);
@@ -215,7 +224,7 @@ fn permissions_limit_imports_and_exports_and_can_be_reloaded() {
 
 #[test]
 fn a_server_without_a_cluster_name_adopts_one() {
-    run(MIXES, &[("named", ""), ("", "named"), ("", "")], |network, (first, second)| {
+    run(long_mixes(), &[("named", ""), ("", "named"), ("", "")], |network, (first, second)| {
         let a = network.start("A", &[&cluster(first, &[], "")]);
         let b = network.start("B", &[&cluster(second, &["A"], "")]);
         await_mesh("", &[&a, &b], ROUTES_PER_PEER);
@@ -264,7 +273,7 @@ fn a_reload_changes_pool_pinned_accounts_and_compression() {
         ("accounts: [ONE]", 5, "", 4, "off"),
         ("", 4, "compression: s2_fast", 4, "s2_fast"),
     ];
-    run(MIXES, &cases, |network, (before, routes_before, after, routes, mode)| {
+    run(long_mixes(), &cases, |network, (before, routes_before, after, routes, mode)| {
         let a = network.start("A", &[ACCOUNTS, &cluster("C", &[], before)]);
         let b = network.start("B", &[ACCOUNTS, &cluster("C", &["A"], before)]);
         await_mesh("one", &[&a, &b], routes_before);
@@ -305,7 +314,7 @@ fn interest_that_is_under_way_on_the_pool_when_its_account_is_pinned_is_ignored(
 
 #[test]
 fn an_account_that_a_reload_adds_has_the_interest_of_peers() {
-    run(MIXES, &[Kind::Route, Kind::Gateway], |network, kind| {
+    run(long_mixes(), &[Kind::Route, Kind::Gateway], |network, kind| {
         let without = ACCOUNTS.replace("TWO {", "# TWO {");
         let a = network.start("A", &[&without, &kind.accepting("")]);
         let b = network.start("B", &[ACCOUNTS, &kind.soliciting("A", "")]);
@@ -337,7 +346,7 @@ fn a_queue_group_receives_each_message_once_while_members_join_and_leave() {
         let observers = nodes.each_ref().map(|node| node.client(""));
         observers.iter().for_each(|observer| drop(observer.subscribe("jobs")));
         sync_all(&clients);
-        let rounds = count(60, 4_000);
+        let rounds = test_size::size(60, 1_000, 4_000);
         for round in 0..rounds {
             let changing = &clients[round % 3];
             changing.send(&format!("SUB jobs q {round}\r\n"));
@@ -353,7 +362,7 @@ fn a_queue_group_receives_each_message_once_while_members_join_and_leave() {
 
 #[test]
 fn a_queue_group_shares_messages_by_its_members_on_each_server() {
-    in_mixes(|network| {
+    run(MIXES, &[()], |network, ()| {
         let nodes = network.cluster("C", ["A", "B", "C"], &[]);
         let [publisher, few, many] = nodes.each_ref().map(|node| node.client(""));
         few.subscribe("jobs q");
@@ -366,7 +375,7 @@ fn a_queue_group_shares_messages_by_its_members_on_each_server() {
 
 #[test]
 fn clients_learn_of_servers_that_join_and_leave() {
-    in_mixes(|network| {
+    run(MIXES, &[()], |network, ()| {
         let a = network.start("A", &[&cluster("C", &[], "")]);
         let client = a.client("");
         let b = network.start("B", &[&cluster("C", &["A"], "")]);
@@ -421,27 +430,31 @@ fn flags_alone_make_a_cluster() {
 
 #[test]
 fn an_official_client_survives_the_replacement_of_every_server() {
-    run(&["ours", "go,go,go,ours,ours,ours", "ours,ours,ours,go,go,go"], &[()], |network, ()| {
-        let mut nodes = Vec::from(network.cluster("C", ["A", "B", "C"], &[]));
-        let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
-        let options = async_nats::ConnectOptions::new().connection_timeout(PATIENCE);
-        let official = runtime.block_on(options.connect(nodes[0].server.address().to_string())).unwrap();
-        let mut requests = runtime.block_on(official.subscribe("there")).unwrap();
-        runtime.spawn(async move {
-            while let Some(message) = requests.next().await {
-                // The test repeats its message if this one is lost.
-                let _ = official.publish("back", message.payload).await;
+    run(
+        &["ours", "go,go,go,ours,ours,ours", "ours,ours,ours,go,go,go"][count(1, 0)..count(2, 3)],
+        &[()],
+        |network, ()| {
+            let mut nodes = Vec::from(network.cluster("C", ["A", "B", "C"], &[]));
+            let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
+            let options = async_nats::ConnectOptions::new().connection_timeout(PATIENCE);
+            let official = runtime.block_on(options.connect(nodes[0].server.address().to_string())).unwrap();
+            let mut requests = runtime.block_on(official.subscribe("there")).unwrap();
+            runtime.spawn(async move {
+                while let Some(message) = requests.next().await {
+                    // The test repeats its message if this one is lost.
+                    let _ = official.publish("back", message.payload).await;
+                }
+            });
+            for _ in 0..3 {
+                let mut old = nodes.remove(0);
+                assert!(old.server.stop().unwrap().code().is_some());
+                nodes.iter().for_each(|node| node.await_routes(ROUTES_PER_PEER));
+                nodes.push(network.start(&old.name, &[&cluster("C", &[&nodes[0].name, &nodes[1].name], "")]));
+                await_mesh("", &nodes.iter().collect::<Vec<_>>(), ROUTES_PER_PEER);
+                let client = nodes[2].client("");
+                client.subscribe("back");
+                client.reach(&client, "there");
             }
-        });
-        for _ in 0..3 {
-            let mut old = nodes.remove(0);
-            assert!(old.server.stop().unwrap().code().is_some());
-            nodes.iter().for_each(|node| node.await_routes(ROUTES_PER_PEER));
-            nodes.push(network.start(&old.name, &[&cluster("C", &[&nodes[0].name, &nodes[1].name], "")]));
-            await_mesh("", &nodes.iter().collect::<Vec<_>>(), ROUTES_PER_PEER);
-            let client = nodes[2].client("");
-            client.subscribe("back");
-            client.reach(&client, "there");
-        }
-    });
+        },
+    );
 }

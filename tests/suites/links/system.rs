@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use crate::links::client::{Client, json_of, sync, sync_all};
 use crate::links::config::{ACCOUNTS, KINDS, Kind, cluster, gateway, hub, remote, spoke};
-use crate::links::network::{MIXES, Node, OURS, eventually, in_mixes, items, run, wide_mixes};
+use crate::links::network::{MIXES, Node, OURS, and_old, eventually, in_mixes, items, long_mixes, run};
 
 /// Sends a request and returns the names of the first `count` servers that respond, sorted.
 #[track_caller]
@@ -22,7 +22,7 @@ fn responders(client: &Client, subject: &str, filter: &str, count: usize) -> Vec
 
 #[test]
 fn requests_reach_all_servers_or_the_chosen_ones() {
-    run(&wide_mixes(), KINDS, |network, kind| {
+    run(&and_old(MIXES), KINDS, |network, kind| {
         let [a, b] = network.pair(kind);
         // In operator mode, a server reports only the accounts that it has loaded.
         let _users = [a.client("one"), b.client("one")];
@@ -64,7 +64,7 @@ fn an_account_sees_its_own_connections_on_all_servers() {
 
 #[test]
 fn events_reach_other_servers() {
-    run(MIXES, KINDS, |network, kind| {
+    run(long_mixes(), KINDS, |network, kind| {
         let [a, b] = network.pair(kind);
         let (observer, remaining) = (a.client("sys"), b.client("sys"));
         let [connect, disconnect] =
@@ -245,7 +245,7 @@ fn the_clients_of_a_server_that_was_cut_off_count_again() {
 
 #[test]
 fn peers_do_not_count_as_clients() {
-    run(MIXES, &[Kind::Route, Kind::Leaf], |network, kind| {
+    run(long_mixes(), &[Kind::Route, Kind::Leaf], |network, kind| {
         let [a, b] = network.pair_with(kind, &format!("{ACCOUNTS}\nmax_connections: 1"));
         let clients = [a.client("one"), b.client("one")];
         sync_all(&clients);

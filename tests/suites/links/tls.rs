@@ -9,7 +9,7 @@ use tempfile::TempDir;
 
 use crate::links::client::{exchange, exchange_as};
 use crate::links::config::{ACCOUNTS, KINDS, Kind, cluster, hub, remote, spoke};
-use crate::links::network::{MIXES, OURS, ROUTES_PER_PEER, eventually, in_mixes, run, wide_mixes};
+use crate::links::network::{MIXES, OURS, ROUTES_PER_PEER, and_old, eventually, in_mixes, long_mixes, run};
 use crate::links::routes::await_mesh;
 
 /// The certificate, key and trusted authority of one server.
@@ -56,7 +56,7 @@ pub fn authority(name: &str) -> TestAuthority {
 fn servers_verify_and_pin_each_other() {
     let authority = authority("trusted");
     let (first, second) = (Identity::of(&authority), Identity::of(&authority));
-    run(&wide_mixes(), KINDS, |network, kind| {
+    run(&and_old(long_mixes()), KINDS, |network, kind| {
         let more = if kind == Kind::Gateway { "" } else { "\ncompression: s2_fast" };
         let accepting = first.block(&format!("verify: true, {}", second.pin())) + more;
         let a = network.start("A", &[ACCOUNTS, &kind.accepting(&accepting)]);
@@ -85,7 +85,7 @@ fn wrong_certificates_are_rejected() {
     let (foreign, misnamed) = (Identity::new(&other, "127.0.0.1", &trusted), Identity::new(&trusted, "x", &trusted));
     let faults = ["foreign client", "foreign server", "other host", "not pinned"];
     let cases: Vec<_> = KINDS.iter().flat_map(|kind| faults.map(|fault| (*kind, fault))).collect();
-    run(&MIXES[1..], &cases, |network, (kind, fault)| {
+    run(test_size::size(OURS, &MIXES[1..], &MIXES[1..]), &cases, |network, (kind, fault)| {
         // Routes and gateways always verify both sides.
         let verify = if kind == Kind::Leaf { "verify: true" } else { "" };
         let (accepting, soliciting, rejecting) = match fault {
@@ -107,7 +107,7 @@ fn wrong_certificates_are_rejected() {
 fn a_reload_renews_certificates_for_new_connections() {
     let (old, new) = (authority("old"), authority("new"));
     let cases: Vec<_> = KINDS.iter().flat_map(|kind| [(*kind, 0), (*kind, 1)]).collect();
-    run(MIXES, &cases, |network, (kind, restarted)| {
+    run(long_mixes(), &cases, |network, (kind, restarted)| {
         let identity = Identity::of(&old);
         let blocks = [kind.accepting(&identity.block("verify: true")), kind.soliciting("A", &identity.block(""))];
         let mut nodes = [("A", 0), ("B", 1)].map(|(name, index)| network.start(name, &[ACCOUNTS, &blocks[index]]));
@@ -149,7 +149,7 @@ fn changed_files_renew_both_ends_and_a_bad_block_holds_back_no_other() {
 fn a_reload_closes_connections_whose_certificate_is_no_longer_pinned() {
     let authority = authority("trusted");
     let (first, second) = (Identity::of(&authority), Identity::of(&authority));
-    run(MIXES, &[Kind::Route, Kind::Gateway], |network, kind| {
+    run(long_mixes(), &[Kind::Route, Kind::Gateway], |network, kind| {
         let a = network.start("A", &[ACCOUNTS, &kind.accepting(&first.block(&second.pin()))]);
         let _b = network.start("B", &[ACCOUNTS, &kind.soliciting("A", &second.block(""))]);
         a.await_peer(kind);

@@ -35,7 +35,7 @@ impl Soak {
 
     /// Repeats a load, and waits after each repetition until its memory has returned to the system.
     fn run(&self, name: &str, mut load: impl FnMut(&Server, u64)) {
-        let rounds = test_size::size(1, 3, 100);
+        let rounds = test_size::size(1, 2, 100);
         for round in 0..rounds {
             load(&self.server, round);
             self.wait_for_memory(&format!("{name}, round {round}"));

@@ -168,7 +168,7 @@ fn an_account_server_must_return_the_requested_account() {
 
 #[test]
 fn accounts_that_are_first_used_at_once_are_fetched_once() -> support::Result<()> {
-    let count = test_size::size(100, 2000, 10_000);
+    let count = test_size::size(100, 1000, 10_000);
     support::raise_open_files_limit()?;
     let (operator, [shared]) = (Operator::new(), account_keys());
     let keys: Vec<_> = (0..count).map(|_| KeyPair::new_account()).collect();

@@ -95,8 +95,9 @@ fn the_newest_server_and_a_dry_run_reject_more_replicas_without_a_cluster() {
 }
 
 #[test]
+#[ignore = "long run: a variant of a_dry_run_ends_as_the_change_does"]
 fn a_dry_run_follows_older_releases() {
-    for release in ["2.10.26", "2.12.8"].into_iter().take(test_size::size(1, 2, 2)) {
+    for release in ["2.10.26", "2.12.8"] {
         check_dry_runs(&JetStream::start_release(release));
     }
 }

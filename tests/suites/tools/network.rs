@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use support::{Implementation, Launch, Server, free_port, wait_until};
+use support::{Implementation, Launch, Server, free_port, tested_servers, wait_until};
 
 use crate::tools::run::{CONFIG, Run, run_as};
 use crate::tools::terminal::Terminal;
 
-/// The servers that each test runs on.
+/// The servers that the reports run on. `links::monitoring` compares the traces of both, so a sample traces only on ours.
 const IMPLEMENTATIONS: &[Implementation] = &[Implementation::NatsServer, Implementation::NatsRs];
 
 const NAMES: [&str; 4] = ["east-1", "east-2", "leaf", "west-1"];
@@ -144,7 +144,7 @@ fn a_name_does_not_select_an_old_server_with_a_longer_name() {
 
 #[test]
 fn messages_are_measured_and_traced_across_servers() {
-    for &implementation in IMPLEMENTATIONS {
+    for implementation in tested_servers() {
         let network = Network::start(implementation);
         let (near, far) = (&network.east[0], [&network.east[1], &network.west, &network.leaf]);
         let urls = far.map(|server| format!("nats://a:a@{}", server.address()));
@@ -175,7 +175,7 @@ fn messages_are_measured_and_traced_across_servers() {
 
 #[test]
 fn the_dashboard_lists_all_servers_and_switches_between_them() {
-    for &implementation in IMPLEMENTATIONS {
+    for implementation in tested_servers() {
         let mut network = Network::start(implementation);
         eventually("sys", &network.east[0], "top --view servers --sort name", |snapshot| {
             let hub = &snapshot["servers"][1];

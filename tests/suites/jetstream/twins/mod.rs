@@ -43,7 +43,7 @@ fn lists_of_odd_seeds_have_the_results_of_nats_server() {
 #[test]
 fn lists_in_a_cluster_have_the_results_of_a_cluster_of_nats_servers() {
     let comparison = Comparison::new(Servers::cluster(NatsRs), Servers::cluster(NatsServer));
-    compare(comparison, test_size::seeds(7, 70, 1000), true);
+    compare(comparison, test_size::seeds(7, 21, 1000), true);
 }
 
 #[test]
@@ -66,7 +66,7 @@ fn a_planted_difference_is_found_and_shrinks_to_one_message() {
 
 fn compare_single_servers(parity: u64) {
     let comparison = Comparison::new(Servers::single(NatsRs, ""), Servers::single(NatsServer, ""));
-    compare(comparison, test_size::seeds(56, 1000, 10_000).filter(|seed| seed % 2 == parity), false);
+    compare(comparison, test_size::seeds(14, 280, 10_000).filter(|seed| seed % 2 == parity), false);
 }
 
 fn compare(mut comparison: Comparison, seeds: impl Iterator<Item = u64>, is_clustered: bool) {

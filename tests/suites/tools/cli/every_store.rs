@@ -104,8 +104,21 @@ const TIMED: &[&str] = &["store watch", "store repair plan", "store recovery-est
 /// Stores on which commands run more than once, and change something: one of each kind, since every run takes its time.
 const THOROUGH: &[&str] = &["go-store-chacha", "go-store-cluster"];
 
-/// The other stores of a sample: a killed one, a compressed one and the oldest.
-const SAMPLE: &[&str] = &["go-store-kill", "go-store-s2", "go-store-old210"];
+/// The stores of a sample, with the beginnings of the lines of [`READING`] that run on them: an encrypted one, one of a
+/// cluster, a killed one, a compressed one and the oldest.
+const SAMPLE: &[(&str, &[&str])] = &[
+    ("go-store-chacha", &["store", "raft"]),
+    ("go-store-cluster", &["store orphans", "raft"]),
+    ("go-store-kill", &["store cat", "store index"]),
+    ("go-store-s2", &["store cat", "store block"]),
+    ("go-store-old210", &["store cat", "store index"]),
+];
+
+/// Whether this run has a reading command on a store.
+fn is_read(fixture: &str, line: &str) -> bool {
+    let mut starts = SAMPLE.iter().filter(|(name, _)| *name == fixture).flat_map(|(_, starts)| *starts);
+    test_size::is_long() || starts.any(|start| line.starts_with(start))
+}
 
 /// All files of a store with their contents.
 fn files(store_dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
@@ -204,7 +217,7 @@ impl Walk {
         self.run(line, &["-o", "json"]).expect("nothing is asked for").ok_json()
     }
 
-    /// Runs what only reads as JSON; if `is_thorough` a second time, and as text.
+    /// Runs what only reads as JSON; if `is_thorough` also as text, and in a long run a second time.
     fn read(&mut self, line: &str, statuses: &[i32], is_thorough: bool) -> bool {
         let Some(done) = self.run(line, &["-o", "json"]) else { return false };
         let context = format!("{line} on {}", self.store.dir.display());
@@ -214,10 +227,12 @@ impl Walk {
             let documents: Result<Vec<Value>, _> = documents.collect();
             assert!(documents.is_ok(), "{context}: {documents:?}");
         }
-        if is_thorough {
+        if is_thorough && test_size::is_long() {
             let again = self.run(line, &["-o", "json"]).expect("it ran before");
             let is_same = line.contains("NEW") || TIMED.iter().any(|timed| line.starts_with(timed));
             assert!(is_same || again.stdout == done.stdout, "{context} says something else the second time");
+        }
+        if is_thorough {
             let text = self.run(line, &[]).expect("it ran before");
             assert_eq!(text.status, done.status, "{context}: {text:?}");
         }
@@ -288,14 +303,15 @@ fn every_command_works_on_every_store() {
     }
     assert!(stores.len() >= 14, "{stores:?}");
     if !test_size::is_long() {
-        stores.retain(|(name, _)| THOROUGH.contains(&name.as_str()) || SAMPLE.contains(&name.as_str()));
+        stores.retain(|(name, _)| SAMPLE.iter().any(|(sampled, _)| sampled == name));
     }
     let (next, ran) = (AtomicUsize::new(0), Mutex::new(BTreeSet::new()));
     let work = || {
         while let Some((fixture, part)) = stores.get(next.fetch_add(1, Ordering::Relaxed)) {
             let mut walk = Walk::new(fixture, part);
             let (before, is_thorough) = (files(&walk.store.dir), THOROUGH.contains(&fixture.as_str()));
-            let reading = READING.iter().filter(|(line, ends)| walk.read(line, ends, is_thorough));
+            let reading =
+                READING.iter().filter(|(line, ends)| is_read(fixture, line) && walk.read(line, ends, is_thorough));
             let mut done: Vec<&str> = reading.map(|(line, _)| *line).collect();
             assert!(files(&walk.store.dir) == before, "reading {fixture} has changed it");
             let [verified, planned] =

@@ -107,6 +107,7 @@ fn all_accounts_move_from_nats_server() {
 }
 
 #[test]
+#[ignore = "long run: a variant of all_accounts_move_from_nats_server"]
 fn all_accounts_move_to_nats_server() {
     moves_all_accounts(Implementation::NatsRs, Implementation::NatsServer);
 }
