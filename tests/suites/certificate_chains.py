@@ -16,6 +16,7 @@ import subprocess
 import sys
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from pathlib import Path
 
 from cryptography import x509
@@ -29,6 +30,7 @@ sys.path.append(str(Path(__file__).resolve().parents[1]))
 from support.client import open_socket
 from support.programs import GO, OURS, program
 from support.server import HOST, Server, Workspace
+from support.size import is_long
 from support.wait import PATIENCE_SECONDS
 
 NOW = datetime.datetime.now(datetime.timezone.utc)
@@ -183,6 +185,10 @@ def logs_in(server: Server, row: Row, version: ssl.TLSVersion) -> bool:
             return False
 
 
+def admitted_clients(server: Server, rows: list[Row], version: ssl.TLSVersion) -> set[str]:
+    return {row.name for row in rows if logs_in(server, row, version)}
+
+
 def start_for_clients(workspace: Workspace, side: str, own: Row, rows: list[Row]) -> Server:
     server = Server(workspace, side, f"clients-{side}")
     (server.directory / "ca.pem").write_bytes(b"".join(row.trusted.read_bytes() for row in rows))
@@ -243,7 +249,8 @@ def compare(what: str, rows: list[Row], ours: set[str], go: set[str]) -> list[st
     assert len(rows) / 4 < len(go) < len(rows) * 3 / 4, f"{what}: nats-server admits {len(go)} of {len(rows)}"
     faults = [f"{what}: only nats-rs admits {name}" for name in sorted(ours - go)]
     faults += [f"{what}: only nats-server admits {name}" for name in sorted(go - ours - STRICTER)]
-    faults += [f"{what}: the servers agree on {name}" for name in sorted(STRICTER - (go - ours))]
+    stricter = STRICTER & {row.name for row in rows}
+    faults += [f"{what}: the servers agree on {name}" for name in sorted(stricter - (go - ours))]
     print(f"{what}: of {len(rows)} chains, nats-server admits {len(go)}, and nats-rs {len(ours)}")
     return faults
 
@@ -253,15 +260,21 @@ def main() -> None:
     with Workspace() as workspace, ThreadPoolExecutor(2) as pool:
         rows = [write_chain(workspace.directory / f"c{number}", *row) for number, row in enumerate(table())]
         servers = [start_for_clients(workspace, side, rows[0], rows) for side in (OURS, GO)]
-        for version in ssl.TLSVersion.TLSv1_3, ssl.TLSVersion.TLSv1_2:
-            ours, go = pool.map(
-                lambda it, version=version: {row.name for row in rows if logs_in(it, row, version)}, servers
-            )
-            faults += compare(f"clients with {version.name}", rows, ours, go)
-        ours, go = (trusted_by_leafnode(workspace, side, rows) for side in (OURS, GO))
-        faults += compare("servers", rows, ours, go)
-        for row in rows:
-            if row.name.startswith("root-own, root") and is_trusted_by_tool(workspace, row) != (row.name in ours):
+        assert {row.name for row in rows} >= STRICTER
+        # A sample judges the whole table once, for clients with TLS 1.3.
+        of_roots = [row for row in rows if row.name.startswith("root-own, root")]
+        shallow = [row for row in rows if "middle-own" not in row.name or ", middle: " in row.name]
+        for version, chosen in (
+            (ssl.TLSVersion.TLSv1_3, rows),
+            (ssl.TLSVersion.TLSv1_2, rows if is_long() else of_roots),
+        ):
+            ours, go = pool.map(partial(admitted_clients, rows=chosen, version=version), servers)
+            faults += compare(f"clients with {version.name}", chosen, ours, go)
+        chosen = rows if is_long() else shallow
+        ours, go = (trusted_by_leafnode(workspace, side, chosen) for side in (OURS, GO))
+        faults += compare("servers", chosen, ours, go)
+        for row in of_roots:
+            if is_trusted_by_tool(workspace, row) != (row.name in ours):
                 faults.append(f"the tools differ from the server on {row.name}")
     assert not faults, "\n".join(faults)
 

@@ -257,7 +257,7 @@ fn an_exported_configuration_changes_no_setting_on_both_servers() {
 #[test]
 fn mqtt_works_as_on_nats_server() {
     // On nats-server, the cases only check themselves.
-    let sides: &[&str] = if test_size::is_long() { &[] } else { &["--side", "nats-rs"] };
+    let sides: &[&str] = test_size::size(&["--side", "nats-rs"], &["--side", "nats-rs"], &[]);
     succeed(script("suites/mqtt/run.py").args(sides));
 }
 
@@ -327,6 +327,11 @@ mod repeated {
         succeed(script("suites/interop/run.py").arg("--replicated"));
     }
 
+    #[test]
+    fn async_nats_gets_each_response_in_time() {
+        succeed(script("suites/official/run.py").arg("--timed"));
+    }
+
     fn keep_goals_at(scales: &[&str], loads: &str, replicas: &[&str]) {
         let mut command = script("bench/aging/run.py");
         command.args(["--strict", "--scales"]).args(scales).arg("--only").args(loads.split(' '));
@@ -379,7 +384,7 @@ mod repeated {
     }
 
     mod largest {
-        use super::keep_goals_at;
+        use super::{keep_goals_at, rerun, script, succeed};
 
         /// It needs 35 GB of disk.
         #[test]
@@ -390,6 +395,16 @@ mod repeated {
         #[test]
         fn a_hundred_million_messages_are_served_in_512_mib() {
             keep_goals_at(&["0.1", "1"], "huge", &["1"]);
+        }
+
+        #[test]
+        fn mqtt_in_a_cluster_in_operator_mode() {
+            succeed(script("suites/mqtt/run.py").args(["--operator", "--cluster"]).env("TEST_SIZE", "sample"));
+        }
+
+        #[test]
+        fn the_tools_with_nats_server_2_12() {
+            succeed(rerun("suites/repeated/with_older_nats_server.py").arg("2.12.8"));
         }
     }
 
@@ -461,12 +476,18 @@ mod repeated {
 
     #[test]
     fn no_command_harms_data_in_use_on_nats_server() {
-        succeed(script("suites/tools/in_use/run.py").arg("nats-server"));
+        let size = test_size::size("sample", "sample", "soak");
+        succeed(script("suites/tools/in_use/run.py").arg("nats-server").env("TEST_SIZE", size));
     }
 
     #[test]
     fn a_project_outside_the_checkout_embeds_the_server() {
-        succeed(&mut script("suites/embed/run.py"));
+        // The build takes nearly all the time. Only a soak optimises it, and limits the time of a start.
+        let mut command = script("suites/embed/run.py");
+        if test_size::size(true, true, false) {
+            command.env("CARGO_PROFILE_RELEASE_OPT_LEVEL", "0").env("TEST_SIZE", "sample");
+        }
+        succeed(&mut command);
     }
 
     #[test]
@@ -477,11 +498,6 @@ mod repeated {
     #[test]
     fn mqtt_in_operator_mode() {
         succeed(script("suites/mqtt/run.py").arg("--operator").env("TEST_SIZE", "sample"));
-    }
-
-    #[test]
-    fn mqtt_in_a_cluster_in_operator_mode() {
-        succeed(script("suites/mqtt/run.py").args(["--operator", "--cluster"]).env("TEST_SIZE", "sample"));
     }
 
     #[test]
@@ -497,10 +513,5 @@ mod repeated {
     #[test]
     fn the_tools_with_nats_server_2_10() {
         succeed(rerun("suites/repeated/with_older_nats_server.py").arg("2.10.26"));
-    }
-
-    #[test]
-    fn the_tools_with_nats_server_2_12() {
-        succeed(rerun("suites/repeated/with_older_nats_server.py").arg("2.12.8"));
     }
 }

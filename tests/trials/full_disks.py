@@ -540,7 +540,7 @@ def main(part: str = "") -> None:
     if part == "--last-release":
         a_cluster_that_the_last_release_has_left_full_recovers()
         return
-    seeds = [int(os.environ["TEST_SEED"])] if os.environ.get("TEST_SEED") else range(size(1, 4, 20))
+    seeds = [int(os.environ["TEST_SEED"])] if os.environ.get("TEST_SEED") else range(size(1, 1, 20))
     full_counts = [1, 2, 3] if is_long() else [3]
     filled = a_cluster_frees_disks_that_another_program_has_filled
     trials = [(filled, full_count, seed) for seed in seeds for full_count in full_counts]

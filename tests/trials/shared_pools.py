@@ -208,10 +208,11 @@ POOLS = [
     Pool(message_ids_beside_reserved_memory, range(440, 600), 100),
     Pool(atomic_batches, range(32, 33), 8, batch_limits(32)),
     Pool(fast_batches, range(32, 33), 8, batch_limits(32)),
-    Pool(delayed_wills, range(227, 247), 15, "max_memory_store: 1MB"),
     Pool(logins, range(30, 165), 7, "memory_budget: 1GB"),
 ]
 if is_long():
+    # A sample has the unit test in offline_memory.rs, and delayed_wills_count_for_the_memory_of_their_account of MQTT.
+    POOLS.append(Pool(delayed_wills, range(227, 247), 15, "max_memory_store: 1MB"))
     POOLS.append(Pool(bytes_of_batches, range(930, 941), 60, batch_limits(1000)))
 
 

@@ -146,7 +146,7 @@ def drill(number: int) -> None:
 
 
 def main() -> None:
-    for number in range(int(sys.argv[1]) if sys.argv[1:] else size(1, 50, 200)):
+    for number in range(int(sys.argv[1]) if sys.argv[1:] else size(1, 6, 200)):
         begin = time.monotonic()
         drill(number)
         print(f"round {number + 1} has passed in {time.monotonic() - begin:.1f} s")

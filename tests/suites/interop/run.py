@@ -1,4 +1,4 @@
-"""Runs the scenarios of the official clients on our server, and in a long run on nats-server: the same outcome is expected of each.
+"""Runs the scenarios of the official clients on our server, and in a soak on nats-server: the same outcome is expected of each.
 
     NATS_RS_BIN=… ASYNC_NATS_RUNNER=… tests/suites/interop/run.py [--client NAME]... [--replicated] [SCENARIO]...
 
@@ -8,6 +8,8 @@ What is expected stands in scenarios.py and websocket.py, what each client does 
 nats-server must come to something else. A client is one process (the runner), which is told line by line, as
 JSON, which scenario to run on which server; see nats_py/runner.py. A scenario that fails on nats-server is a fault of the scenario, and
 fails too.
+
+A sample gives each scenario to one client, and to one more over WebSocket, unless clients or scenarios are named.
 """
 
 import argparse
@@ -23,6 +25,7 @@ import sys
 import tempfile
 import threading
 import time
+import zlib
 
 sys.dont_write_bytecode = True
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
@@ -35,7 +38,7 @@ from scenarios import EXCEPTIONS, LANGUAGES, SCENARIOS  # noqa: E402
 from server import ScenarioServer  # noqa: E402
 from support.programs import GO, OURS, ROOT, node_environment, program, server_command  # noqa: E402
 from support.server import HOST, Workspace  # noqa: E402
-from support.size import is_long  # noqa: E402
+from support.size import is_long, size  # noqa: E402
 from support.skip import can_run  # noqa: E402
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -148,11 +151,28 @@ def meant_differences():
     return ids
 
 
+def scenarios_of(name):
+    if name in websocket.CLIENTS:
+        return set(websocket.CLIENTS[name][1])
+    return set(SCENARIOS) - {scenario for client, scenario in EXCEPTIONS if client == name}
+
+
+def share_of(name):
+    """Returns the scenarios of a client in a sample. Their names decide, so a new scenario moves no other."""
+    group = websocket.CLIENTS if name in websocket.CLIENTS else LANGUAGES
+
+    def client_of(scenario):
+        able = [client for client in group if scenario in scenarios_of(client)]
+        return able[zlib.crc32(scenario.encode()) % len(able)]
+
+    return [scenario for scenario in ALL_SCENARIOS if scenario in scenarios_of(name) and client_of(scenario) == name]
+
+
 def run_client(name, scenarios, servers, folder, differences):
     """Runs a client's scenarios on both servers; returns whether each has passed."""
     client, repeated = websocket.CLIENTS.get(name, (name, []))
     process = runner(client)
-    needed = set(repeated) or set(SCENARIOS) - {scenario for client, scenario in EXCEPTIONS if client == name}
+    needed = scenarios_of(name)
     lacks, has = sorted(needed - process.scenarios), [] if repeated else sorted(process.scenarios - needed)
     if lacks or has:
         raise SystemExit(f"tests/suites/interop: {name} lacks the scenarios {lacks}, and has {has}, which it isn't asked for")
@@ -199,7 +219,7 @@ def arguments():
 def main():
     asked = arguments()
     # On nats-server, the scenarios only check themselves.
-    servers = {GO: ScenarioServer, OURS: ScenarioServer} if is_long() else {OURS: ScenarioServer}
+    servers = {GO: ScenarioServer, OURS: ScenarioServer} if size(False, False, True) else {OURS: ScenarioServer}
     if asked.replicated:
         servers = {OURS: replicated.ReplicatedServer}
         ALL_SCENARIOS.update({name: (ALL_SCENARIOS[name][0], outcome) for name, outcome in replicated.OUTCOMES.items()})
@@ -208,12 +228,11 @@ def main():
         server_command(side)
     clients, differences = asked.client or ALL_CLIENTS, meant_differences()
     clients = [client for client in clients if client != "chromium" or can_run("the scenarios in a browser", "chromium")]
+    is_shared = not (is_long() or asked.client or asked.scenarios)
+    chosen = {client: share_of(client) if is_shared else asked.scenarios or list(ALL_SCENARIOS) for client in clients}
     with tempfile.TemporaryDirectory() as folder, concurrent.futures.ThreadPoolExecutor(len(LANGUAGES)) as pool:
         make_certificates(pathlib.Path(folder))
-        work = [
-            pool.submit(run_client, client, asked.scenarios or list(ALL_SCENARIOS), servers, pathlib.Path(folder), differences)
-            for client in clients
-        ]
+        work = [pool.submit(run_client, client, chosen[client], servers, pathlib.Path(folder), differences) for client in clients]
         results = [is_passed for done in work for is_passed in done.result()]
     print(f"{', '.join(clients)} on {' and '.join(servers)}")
     print(f"clients: {results.count(True)} passed, {results.count(False)} failed")

@@ -4,6 +4,7 @@
 
 NATS_SERVER, NODE and NPM name other programs than those of tests/.venv and the PATH.
 A test that fails on nats-server is a fault of the test, and fails the run too.
+A sample leaves some variants to a long run, unless it has names, --cluster or --operator.
 """
 
 import argparse
@@ -21,6 +22,7 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
 from operator_mode import NotApplicable  # noqa: E402
 from scene import CASES, Scene  # noqa: E402
 from support.programs import GO, OURS, server_command  # noqa: E402
+from support.size import is_long  # noqa: E402
 from support.skip import can_run  # noqa: E402
 from three_servers import NeedsOneServer  # noqa: E402
 
@@ -66,6 +68,8 @@ def main():
         importlib.import_module(f"cases.{path.stem}")
     cases = [case for case in CASES if (OURS if asked.cluster else asked.side) in (None, case.side)]
     cases = [case for case in cases if any(name in case.name for name in asked.names or [""])]
+    if not (is_long() or asked.cluster or asked.operator or asked.names):
+        cases = [case for case in cases if case.is_in_sample]
     if not cases:
         parser.error("there is no such test")
     cases = [

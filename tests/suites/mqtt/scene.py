@@ -17,17 +17,18 @@ class Case:
     side: str
     function: object
     arguments: tuple
+    is_in_sample: bool = True
 
 
 CASES = []
 
 
-def register(sides, variants):
+def register(sides, variants, long_variants=()):
     def decorate(function):
         name = f"{function.__module__.removeprefix('cases.')}.{function.__name__}"
-        for arguments in variants:
+        for arguments in [*variants, *long_variants]:
             suffix = "".join(f".{argument}" for argument in arguments).replace(" ", "_")
-            CASES.extend(Case(name + suffix, side, function, arguments) for side in sides)
+            CASES.extend(Case(name + suffix, side, function, arguments, arguments in variants) for side in sides)
         return function
 
     return decorate
@@ -38,12 +39,21 @@ both = register([GO, OURS], [()])
 ours = register([OURS], [()])
 
 
-def both_with(*values):
-    return register([GO, OURS], [value if isinstance(value, tuple) else (value,) for value in values])
+def as_arguments(values):
+    return [value if isinstance(value, tuple) else (value,) for value in values]
 
 
-def ours_with(*values):
-    return register([OURS], [value if isinstance(value, tuple) else (value,) for value in values])
+# A test runs once with each value. A sample on one server leaves out those of `long`.
+def both_with(*values, long=()):
+    return register([GO, OURS], as_arguments(values), as_arguments(long))
+
+
+def ours_with(*values, long=()):
+    return register([OURS], as_arguments(values), as_arguments(long))
+
+
+# For a dear test of a rule that another test keeps in a sample.
+both_in_long_run = register([GO, OURS], [], [()])
 
 
 class Scene(Workspace):

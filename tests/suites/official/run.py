@@ -1,6 +1,8 @@
-"""Runs the tests that the package async-nats carries, on our server. A long run repeats them on nats-server, and compares the verdicts.
+"""Runs the tests that the package async-nats carries, on our server. A soak repeats them on nats-server, and compares the verdicts.
 
-    NATS_RS_BIN=… tests/suites/official/run.py [--binary NAME]... [TEST]...
+    NATS_RS_BIN=… tests/suites/official/run.py [--timed] [--binary NAME]... [TEST]...
+
+A sample has the tests of sample.txt, unless binaries or tests are named.
 
 The package is taken from cargo's own copy, in the version of the workspace's lock file. A temporary copy of it under target/official gets
 our launcher (tests/suites/official/launcher) in place of the one that isn't published. Tests that need what this server doesn't have yet stand in
@@ -24,7 +26,7 @@ sys.dont_write_bytecode = True
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
 
 from support.programs import ROOT, program  # noqa: E402
-from support.size import is_long  # noqa: E402
+from support.size import is_long, size  # noqa: E402
 
 HERE = pathlib.Path(__file__).resolve().parent
 WORK = ROOT / "target" / "official"
@@ -32,12 +34,9 @@ CARGO = os.environ.get("CARGO", "cargo")
 # How long the tests of one binary may take on one server.
 BINARY_MAX_SECONDS = 300
 NATS_SERVER_TRIES = 3
-# These give a server 200 ms to create a stream, which includes a sync. Only a long run has them, last and alone, because a sync also
+# These give a server 200 ms to create a stream, which includes a sync. Only --timed runs them, on an idle machine, because a sync also
 # waits for what other programs have written.
 TIMED = {"jetstream_api_timeout_tests::every_api_call_is_bounded"}
-
-# Four tests publish this many messages, and a sample gives them fewer. The subjects still fill more than one page.
-SAMPLE_COUNTS = {"220_000": "101_000", "51_000": "6_000", "50_000": "5_000"}
 
 # What the tests need of the package's development dependencies; the others serve its benches and examples.
 DEV_DEPENDENCIES = """
@@ -85,8 +84,6 @@ def write_if_changed(path, text):
 def as_module(name, text):
     """The text of a test binary, as a module of the one program."""
     text = text.replace("use crate::", f"use crate::{name}::")
-    if name == "jetstream_tests" and not is_long():
-        text = re.sub(r"\b\d+_000\b", lambda count: SAMPLE_COUNTS.get(count[0], count[0]), text)
     # This test needs GitHub, and it alone needs an HTTP client and a validator of schemas, which take minutes to build.
     return re.sub(r"(use jsonschema|#\[tokio::test\]\s*async fn schemas\()", r"#[cfg(any())] \1", text)
 
@@ -101,7 +98,7 @@ def join_workspace(copy):
     shutil.copy(ROOT / "Cargo.lock", WORK)
 
 
-def make_copy(left_out):
+def make_copy(is_built):
     """Copies the package; gives the copy, and the names of the package's test binaries."""
     package = package_folder()
     copy = WORK / package.name
@@ -112,7 +109,7 @@ def make_copy(left_out):
     manifest = without_sections(manifest, ["dev-dependencies", "bench", "example", "test"])
     manifest = manifest.replace('name = "async-nats"', 'name = "official"', 1)
     write_if_changed(copy / "Cargo.toml", manifest + DEV_DEPENDENCIES.format(launcher=json.dumps(str(HERE / "launcher"))))
-    modules = [name for name in names if name not in left_out]
+    modules = [name for name in names if is_built(name)]
     text = "".join(f"mod {name} {{\n{as_module(name, (copy / 'tests' / f'{name}.rs').read_text())}\n}}\n" for name in modules)
     write_if_changed(copy / "tests/official.rs", text)
     return copy, names
@@ -142,26 +139,34 @@ def tests_of(executable, copy):
     return tests
 
 
+def listed(file):
+    lines = (HERE / file).read_text().splitlines()
+    return {line.strip() for line in lines if line.strip() and not line.startswith("#")}
+
+
 def not_applicable():
     """What is left out: the names of whole binaries, and of single tests."""
-    lines = (HERE / "not_applicable.txt").read_text().splitlines()
-    named = {line.strip() for line in lines if line.strip() and not line.startswith("#")}
+    named = listed("not_applicable.txt")
     return {name.removesuffix("::*") for name in named if name.endswith("::*")}, {name for name in named if not name.endswith("::*")}
 
 
 def applicable(asked):
     """Builds what can be run; gives the copy, the path and tests of each binary, and how much is left out."""
     whole, single = (set(), set()) if asked.all else not_applicable()
-    copy, names = make_copy(whole)
+    is_sample = not (is_long() or asked.all or asked.timed or asked.binary or asked.tests)
+    sample = listed("sample.txt")
+    of_sample = {test.partition("::")[0] for test in sample}
+    copy, names = make_copy(lambda name: name in of_sample if is_sample else name not in whole)
     executable = build(copy)
     tests = tests_of(executable, copy)
-    unknown = (whole - set(names)) | single.difference(*tests.values())
+    unknown = (whole - set(names)) | (single | sample).difference(*tests.values())
     if unknown:
-        sys.exit(f"tests/suites/official: not_applicable.txt names {sorted(unknown)}, which don't exist")
-    left_out = single if is_long() else single | TIMED
+        sys.exit(f"tests/suites/official: not_applicable.txt or sample.txt names {sorted(unknown)}, which don't exist")
 
     def is_chosen(test):
-        return test not in left_out and (not asked.tests or test.partition("::")[2] in asked.tests)
+        if is_sample:
+            return test in sample
+        return test not in single and (test in TIMED) == asked.timed and (not asked.tests or test.partition("::")[2] in asked.tests)
 
     chosen = {
         name: (executable, list(filter(is_chosen, tests[name]))) for name in sorted(tests) if not asked.binary or name in asked.binary
@@ -200,24 +205,13 @@ def first_verdicts(chosen, copy, servers, threads):
             with in_use[name]:
                 started = time.monotonic()
                 executable, tests = chosen[name]
-                tests = [test for test in tests if test not in TIMED]
-                said, text = verdicts(executable, copy, server, tests, threads) if tests else ({}, "")
+                said, text = verdicts(executable, copy, server, tests, threads)
                 found[name] = (said, text, time.monotonic() - started)
         return found
 
     with concurrent.futures.ThreadPoolExecutor(len(servers)) as turns:
         begun = {side: turns.submit(take_turn, place, server) for place, (side, server) in enumerate(servers.items())}
         return {side: turn.result() for side, turn in begun.items()}
-
-
-def add_timed_verdicts(outcome, chosen, copy, servers):
-    """Runs the timed tests one by one."""
-    os.sync()
-    for name, (executable, tests) in chosen.items():
-        for test in (test for test in tests if test in TIMED):
-            for side, server in servers.items():
-                (found, text, seconds), (said, more) = outcome[side][name], verdicts(executable, copy, server, [test], 1)
-                outcome[side][name] = (found | said, text + more, seconds)
 
 
 def repeat_on_nats_server(executable, copy, server, found):
@@ -242,6 +236,7 @@ def arguments():
     parser = argparse.ArgumentParser(description="Runs the tests of async-nats on nats-server and on ours.")
     parser.add_argument("--binary", action="append", help="only this test binary")
     parser.add_argument("--threads", type=int, default=8, help="tests at once (they wait more than they work)")
+    parser.add_argument("--timed", action="store_true", help="the tests that limit the time of a sync, instead of the others")
     parser.add_argument("--all", action="store_true", help="also those of not_applicable.txt")
     parser.add_argument("--build-only", action="store_true", help="build the tests, and run none")
     parser.add_argument("tests", nargs="*", help="only these tests")
@@ -253,14 +248,14 @@ def main():
     if asked.build_only:
         applicable(asked)
         return
-    servers = {"nats-server": program("NATS_SERVER")} if is_long() else {}
+    servers = {"nats-server": program("NATS_SERVER")} if size(False, False, True) else {}
     servers["nats-rs"] = our_server(program("NATS_RS_BIN"))
     copy, chosen, left_out = applicable(asked)
     chosen = {name: (executable, tests) for name, (executable, tests) in chosen.items() if tests}
     passed = failed = 0
-    outcome = first_verdicts(chosen, copy, servers, asked.threads)
-    if is_long():
-        add_timed_verdicts(outcome, chosen, copy, servers)
+    if asked.timed:
+        os.sync()
+    outcome = first_verdicts(chosen, copy, servers, 1 if asked.timed else asked.threads)
     for name, (executable, tests) in chosen.items():
         if "nats-server" in servers:
             repeat_on_nats_server(executable, copy, servers["nats-server"], outcome["nats-server"][name][0])

@@ -2,11 +2,17 @@
 
 import os
 import subprocess
+import sys
 import tempfile
 import textwrap
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
+
+sys.dont_write_bytecode = True
+sys.path.append(str(Path(__file__).resolve().parents[2]))
+
+from support.size import is_long
 
 ROOT = Path(__file__).resolve().parents[3]
 LAST_RELEASE = "c25d4fcd"
@@ -64,7 +70,9 @@ def a_warning_in_any_target_fails_the_whole_run() -> None:
         for name, text in TARGETS.items():
             it.write(f"crates/nats-rs/{name}", text)
         it.run("tests/run")
-        cases = [(name, WARNING) for name in TARGETS] + [("src/lib.rs", f"#[cfg(test)]\n{WARNING}")]
+        # A sample has the targets that clippy sees only because the runner names them.
+        names = TARGETS if is_long() else ["benches/it.rs", "examples/it.rs"]
+        cases = [(name, WARNING) for name in names] + [("src/lib.rs", f"#[cfg(test)]\n{WARNING}")]
         for name, warning in cases:
             it.write(f"crates/nats-rs/{name}", TARGETS[name] + warning)
             assert "clippy::needless-return" in it.run("tests/run", 101), name
@@ -73,7 +81,9 @@ def a_warning_in_any_target_fails_the_whole_run() -> None:
 
 def only_a_soak_chooses_the_tests_that_take_an_hour() -> None:
     with repository(cargo="", cargo_nextest=NEXTEST) as it:
-        loads, hour = (f"--filterset package(tests) & test(/^scripts::repeated::{name}::/)" for name in ("loads", "hour"))
+        loads, hour = (
+            f"--filterset package(tests) & test(/^scripts::repeated::{name}::/)" for name in ("loads", "hour")
+        )
         long, soak = it.run("tests/run long"), it.run("tests/run soak")
         assert "size long: " in long and loads in long and hour not in long
         assert "size soak: " in soak and loads in soak and hour in soak

@@ -173,7 +173,7 @@ def a_rejected_write_does_not_stop_the_others(site: BusySite) -> None:
 
 
 def a_large_revert_reports_a_silent_line_and_can_be_repeated(site: BusySite) -> None:
-    keys = [f"key.{number}" for number in range(size(300, 20_000, 100_000))]
+    keys = [f"key.{number}" for number in range(size(300, 5000, 100_000))]
     bucket = Bucket(site, "LARGE").deploy(*(" ".join(f"{key}={value}" for key in keys) for value in "12"))
     relay = site.relay()
     relay.after(relay.pause, sent=CONDITION, nth=100)
@@ -215,7 +215,7 @@ def no_write_of_a_running_application_is_undone(site: BusySite) -> None:
 
 def main() -> None:
     for side, server_count in [(OURS, 1), (GO, 1), *([(OURS, 3)] if is_long() else [])]:
-        sizes = Sizes(entries=size(500, 5000, 50_000))
+        sizes = Sizes(entries=size(500, 1500, 50_000))
         with BusySite(side, server_count, sizes=sizes, applications=[Profiles]) as site:
             for test in (
                 changed_deleted_and_new_keys_are_reverted,

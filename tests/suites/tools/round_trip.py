@@ -295,7 +295,7 @@ PROPERTIES: list[Callable[[Account], None]] = [
 
 def main() -> None:
     check_all_settings_are_chosen()
-    for seed in [int(word) for word in sys.argv[1:]] or range(size(1, 10, 100)):
+    for seed in [int(word) for word in sys.argv[1:]] or range(size(1, 3, 100)):
         for side in OURS, GO:
             print(f"seed {seed} on {side}", flush=True)
             with Workspace() as workspace:

@@ -435,7 +435,7 @@ def compaction_reads_a_stream_about_twice_and_reclaims_what_du_reports() -> None
     with Scene() as scene:
         scene.stream("DOCS", subjects=["docs.*"], max_msgs_per_subject=1)
         # Each block loses a quarter of its messages, which is too little for the server to compact it.
-        keys = [key for number in range(size(750, 6000, 6000)) for key in [number] * (1 + (number % 3 == 0))]
+        keys = [key for number in range(size(750, 2000, 6000)) for key in [number] * (1 + (number % 3 == 0))]
         scene.fill((f"docs.{key}" for key in keys), 30_000)
         scene.members[0].stop()
         store = scene.members[0].directory / "store"

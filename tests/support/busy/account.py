@@ -18,7 +18,7 @@ A = TypeVar("A", bound=Application)
 # Between two steps. A slow server gets fewer requests, because each step waits for its responses.
 # The steps take most of the CPU time of a site. A sample has fewer, and the same changes at fixed
 # points of each command.
-PAUSE_SECONDS = size(0.2, 0.03, 0.03)
+PAUSE_SECONDS = size(0.4, 0.03, 0.03)
 # Ephemeral consumers of the applications, and those that servers make for mirrors and sources.
 PASSING_CONSUMERS = ("brief-", "JS_SRC_", "JS_MIRROR_")
 

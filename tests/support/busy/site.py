@@ -141,7 +141,11 @@ class BusySite(Workspace):
 
     def inventory(self) -> dict[str, object]:
         """Returns the state of each `ACCOUNT/STREAM`, `ACCOUNT/STREAM/CONSUMER` and `./FILE`."""
-        inventory = {f"./{path.relative_to(self.work)}": file_state(path) for path in self.work.rglob("*")}
+        files = {f"./{path.relative_to(self.work)}": file_state(path) for path in self.work.rglob("*")}
+        return files | self.inventory_of_accounts()
+
+    def inventory_of_accounts(self) -> dict[str, object]:
+        inventory: dict[str, object] = {}
         for account in self.accounts.values():
             inventory |= {f"{account.name}/{name}": state for name, state in account.inventory().items()}
         return inventory

@@ -84,8 +84,8 @@ def exchange_with_paho(scene, broker, port, **options):
     same(subscriber.receive().payload, b"after the restart")
 
 
-@both_with((4, "plain"), (4, "tls"))
-@ours_with((5, "plain"), (5, "tls"))
+@both_with((4, "plain"), long=[(4, "tls")])
+@ours_with((5, "tls"), long=[(5, "plain")])
 def paho_continues_after_a_restart(scene, level, transport):
     authority = Authority(scene.directory / "ca") if transport == "tls" else None
     broker = scene.start(mqtt=authority.block() if authority else "")
@@ -152,7 +152,7 @@ def exchange_with_node(url, level):
     same(received, [["node/0", "live", 0, unit], ["node/1", "stored", 1, unit], ["node/2", "stored", 2, unit]])
 
 
-@both_with(4)
+@both_with(long=[4])
 @ours_with(5)
 def node_resumes_a_session(scene, level):
     exchange_with_node(f"mqtt://{HOST}:{scene.start().port}", level)

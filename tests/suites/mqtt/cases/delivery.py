@@ -6,7 +6,7 @@ import random
 import packets
 from device import END, same
 from packets import PUBACK, PUBLISH
-from scene import both, both_with, ours
+from scene import both, both_in_long_run, both_with, ours
 from support.wait import wait_until
 
 
@@ -55,7 +55,7 @@ def filters_match_as_specified(scene, qos):
         same(sorted((m.topic, m.payload.decode()) for m in got), sorted(zip(expected, expected)), topic_filter)
 
 
-@both_with(0, 1, 2)
+@both_with(0, 2, long=[1])
 def payloads_of_every_length_form_arrive_unchanged(scene, qos):
     broker = scene.start()
     subscriber, publisher = broker.connect().subscribe("t", qos), broker.connect()
@@ -92,7 +92,7 @@ def each_matching_filter_delivers_a_copy(scene, qos):
     same(device.payloads() + device.payloads(), [b"x", b"x"])
 
 
-@both_with(0, 1, 2)
+@both_with(0, 2, long=[1])
 def unsubscribing_ends_delivery(scene, qos):
     broker = scene.start()
     device, admin = broker.connect().subscribe("a/#", qos), broker.nats()
@@ -155,7 +155,8 @@ def packet_ids_are_not_reused_early(scene):
     same(len(set(ids)), len(ids))
 
 
-@both
+# A sample has the unit test an_id_returns_after_all_others_and_never_while_it_is_in_use.
+@both_in_long_run
 def packet_ids_wrap_around_those_in_use(scene):
     """Retained messages use up the IDs fastest, because they are stored only once."""
     broker = scene.start(mqtt='ack_wait: "1h"')

@@ -12,6 +12,7 @@ from support.wait import PATIENCE_SECONDS, wait_until
 
 PUBLISHER_STEPS = ["half of PUBLISH", "PUBLISH", "PUBREC", "PUBREL", "PUBCOMP"]
 SUBSCRIBER_STEPS = ["PUBLISH", "PUBREC", "PUBREL", "PUBCOMP"]
+OTHER_STOPS = [("stopped", step) for step in SUBSCRIBER_STEPS if step != "PUBREC"]
 
 
 def interrupt(broker, device, how):
@@ -109,7 +110,7 @@ def the_connection_of_a_subscriber_breaks_after(scene, step):
     subscribe_with_interruption(scene, "broken", step)
 
 
-@ours_with(*[(how, step) for how in ("stopped", "killed") for step in SUBSCRIBER_STEPS])
+@ours_with(*[("killed", step) for step in SUBSCRIBER_STEPS], ("stopped", "PUBREC"), long=OTHER_STOPS)
 def the_server_of_a_subscriber_is(scene, how, step):
     subscribe_with_interruption(scene, how, step)
 
@@ -139,7 +140,7 @@ class Sender:
         return self.open[packet.id]
 
 
-@ours_with(*range(size(1, 10, 50)))
+@ours_with(*range(size(1, 5, 50)))
 def many_messages_arrive_once_despite_random_breaks_and_kills(scene, seed):
     generator, broker, count = random.Random(seed), scene.start(mqtt='ack_wait: "1h"'), 120
     sender, receiver = Sender(count, window=8), Receiver()
@@ -212,7 +213,7 @@ def a_small_message_that_is_released_at_once_needs_no_get(scene):
     same(observer.receive().subject, "$JS.API.STREAM.MSG.DELETE.$MQTT_qos2in")
 
 
-@ours_with(0, 1, 40)
+@ours_with(1, long=[0, 40])
 def a_window_of_retained_messages_arrives_once_and_in_order_through_a_kill(scene, completed):
     broker, ids = scene.start(mqtt='ack_wait: "1h"'), range(1, 61)
     broker.connect("sub", clean=False).subscribe("t", 2).disconnect()

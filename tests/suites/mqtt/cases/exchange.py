@@ -87,7 +87,7 @@ def a_stream_stores_mqtt_messages_and_republishes_to_mqtt(scene):
     same((stored["subject"], base64.b64decode(stored["data"])), ("sensor.2", b"x"))
 
 
-@both_with(0, 1, 2)
+@both_with(0, 2, long=[1])
 def subject_mappings_apply(scene, qos):
     broker = scene.start('mappings { "old.*": "new.{{wildcard(1)}}" }')
     device = broker.connect().subscribe("+/a", qos)

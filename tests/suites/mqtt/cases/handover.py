@@ -8,10 +8,13 @@ from device import END, same
 from packets import PUBCOMP, PUBLISH, PUBREC, PUBREL
 from scene import ours, ours_with
 from support.programs import GO, OURS
+from support.size import size
 from support.wait import wait_until
 
 STREAMS = ["$MQTT_sess", "$MQTT_msgs", "$MQTT_rmsgs", "$MQTT_qos2in", "$MQTT_out"]
-ORDERS = [(GO, OURS), (OURS, GO), (GO, GO)]
+ORDERS = [(GO, OURS), (OURS, GO)]
+# This only checks the tests themselves.
+WITHOUT_OURS = size([], [], [(GO, GO)])
 
 
 def switch(broker, side):
@@ -20,7 +23,7 @@ def switch(broker, side):
     broker.start()
 
 
-@ours_with(*ORDERS)
+@ours_with(*ORDERS, *WITHOUT_OURS)
 def sessions_and_retained_messages_continue(scene, first, second):
     broker = scene.start(side=first)
     device = broker.connect("keeper", clean=False)
@@ -50,7 +53,7 @@ def sessions_and_retained_messages_continue(scene, first, second):
     wait_until("the consumers are deleted", lambda: not admin.consumers() and not admin.consumers("$MQTT_out"))
 
 
-@ours_with(*ORDERS)
+@ours_with(*ORDERS, *WITHOUT_OURS)
 def open_handshakes_continue(scene, first, second):
     broker = scene.start(side=first, mqtt='ack_wait: "1s"')
     one, two = (broker.connect(name, clean=False).subscribe(name, qos) for name, qos in [("one", 1), ("two", 2)])

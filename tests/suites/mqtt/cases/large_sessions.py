@@ -36,7 +36,7 @@ def check_subscriptions(publisher, resume, count, expected):
     return device
 
 
-@ours_with("stopped", "killed")
+@ours_with("killed", long=["stopped"])
 def one_that_exceeds_max_payload_continues_and_ends_whole(scene, server):
     broker = scene.start(SMALL)
     device = subscribe_each(broker.connect("c", clean=False), range(30))

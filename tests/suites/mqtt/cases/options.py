@@ -170,7 +170,7 @@ def stream_replicas_cannot_exceed_the_servers(scene):
     wait_until("a warning", lambda: "current is 1 but configuration is 3" in broker.log())
 
 
-@ours_with("$MQTT_sess", "$MQTT_msgs", "$MQTT_rmsgs", "$MQTT_qos2in", "$MQTT_out")
+@ours_with("$MQTT_sess", "$MQTT_msgs", "$MQTT_rmsgs", long=["$MQTT_qos2in", "$MQTT_out"])
 def a_deleted_stream_is_created_again(scene, stream):
     broker = scene.start(mqtt='js_api_timeout: "2s"')
     admin = broker.nats()

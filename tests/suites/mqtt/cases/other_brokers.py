@@ -7,7 +7,7 @@ from scene import ours, ours_with
 from support.wait import wait_until
 
 
-@ours_with(0, 1, 2)
+@ours_with(0, 2, long=[1])
 def topics_may_have_spaces(scene, qos):
     broker, topics = scene.start(), [" ", "Living Room", "Living%20Room", "a. b "]
     subscriber, listener = broker.connect().subscribe("my home/+", qos), broker.nats().subscribe("my/%20home.*")
@@ -59,7 +59,7 @@ def a_session_has_more_than_63_subscriptions_with_qos_1(scene):
     same(sorted(device.receive().topic for _ in topics), sorted(topics))
 
 
-@ours_with(0, 1, 2)
+@ours_with(0, 2, long=[1])
 def a_bridge_gets_no_echo_and_sees_what_is_retained(scene, qos):
     broker = scene.start()
     bridge, device = broker.connect(level=0x84).subscribe("site/#", qos), broker.connect().subscribe("site/light", qos)

@@ -51,7 +51,7 @@ def topics_until_end(device):
     return sorted(message.topic for message in device.until_end())
 
 
-@both_with(0, 1, 2)
+@both_with(0, 2, long=[1])
 def only_permitted_topics_are_published(scene, qos):
     generator, broker = random.Random(qos), scene.start(config())
     for round in range(4):
@@ -83,7 +83,7 @@ def the_wildcards_of_nats_work_under_the_same_permissions(scene, qos):
     same([message.topic for message in broker.retained("*/*", 2)], ["a/a", "a/b"])
 
 
-@both_with(0, 1, 2)
+@both_with(0, 1, long=[2])
 def denied_topics_do_not_arrive_live_or_retained(scene, qos):
     generator, broker = random.Random(10 + qos), scene.start(config())
     publisher = broker.connect()

@@ -44,7 +44,7 @@ def a_wildcard_does_not_match_those_with_a_dollar(scene):
         same(broker.retained(topic_filter, 1)[0].topic, topic)
 
 
-@both_with("running", "stopped")
+@both_with("running", long=["stopped"])
 @ours_with("killed")
 def the_last_one_counts_and_an_empty_one_deletes(scene, server):
     broker = scene.start()

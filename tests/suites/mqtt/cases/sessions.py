@@ -19,7 +19,7 @@ def is_empty(admin):
     return not admin.consumers() and not admin.consumers("$MQTT_out") and admin.stored("$MQTT_sess") == 0
 
 
-@both_with("running", "stopped")
+@both_with("running", long=["stopped"])
 @ours_with("killed")
 def a_persistent_session_receives_what_it_missed(scene, server):
     broker = scene.start()
@@ -116,7 +116,7 @@ def unacknowledged_messages_are_sent_again_in_order_on_reconnect(scene):
     same([(m.id, m.payload, m.dup) for m in again], [(m.id, m.payload, True) for m in first[3:5] + first[6:]])
 
 
-@ours_with((4, 1024), (4, 5), (5, 5))
+@ours_with((4, 1024), (5, 5), long=[(4, 5)])
 def a_backlog_beyond_max_pending_arrives_once_and_in_order(scene, level, window):
     """nats-server closes the subscriber as a slow consumer."""
     broker = scene.start("max_pending: 1MB\nmax_payload: 100KB", mqtt='ack_wait: "1h"')
@@ -252,7 +252,7 @@ def accounts_have_separate_sessions(scene):
         same(broker.retained("#", 1, user=name, password="p")[0].payload, name.encode())
 
 
-@both_with(0, 1, 2)
+@both_with(0, 2, long=[1])
 def a_will_is_published_when_the_connection_breaks(scene, qos):
     broker = scene.start()
     watcher, listener = broker.connect().subscribe("will/+", 2), broker.nats().subscribe("will.*")
@@ -330,7 +330,7 @@ def the_server_sends_no_pings(scene):
     same(list(device.early), [])
 
 
-@ours_with(1, 2)
+@ours_with(2, long=[1])
 def acknowledged_messages_survive_a_kill_in_the_middle(scene, qos):
     broker = scene.start()
     broker.connect("c", clean=False).subscribe("t", qos).disconnect()

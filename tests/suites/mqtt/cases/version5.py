@@ -35,7 +35,7 @@ def reason_for_closing(device):
     return last.code
 
 
-@ours_with(0, 1, 2)
+@ours_with(0, 2, long=[1])
 def properties_arrive_unchanged(scene, qos):
     """3.3.2.3, also for stored messages, retained messages and wills."""
     broker = scene.start()
@@ -53,7 +53,7 @@ def properties_arrive_unchanged(scene, qos):
         same((message.payload, message.qos, message.properties), (b"x", qos, PROPERTIES), index)
 
 
-@ours_with(0, 1, 2)
+@ours_with(0, 2, long=[1])
 def user_properties_may_be_any_text(scene, qos):
     broker = scene.start()
     device, listener = connect(broker).subscribe("t", qos), broker.nats().subscribe("t")
@@ -108,7 +108,7 @@ def user_properties_are_nats_headers(scene):
     same((message.payload, message.properties), (b"x", {"user": pairs}))
 
 
-@ours_with(0, 1, 2)
+@ours_with(0, 2, long=[1])
 def an_mqtt_client_sends_a_request_to_a_nats_service(scene, qos):
     broker = scene.start()
     device, service = connect(broker).subscribe("responses/#"), broker.nats().subscribe("service")
@@ -227,7 +227,7 @@ def topic_aliases_belong_to_a_connection(scene):
             assert reason_for_closing(device) in codes, (topic, alias)
 
 
-@ours_with(0, 1, 2)
+@ours_with(0, 1, long=[2])
 def a_shared_subscription_delivers_each_message_once_per_group(scene, qos):
     """4.8.2."""
     broker = scene.start()
@@ -375,7 +375,7 @@ def a_shared_subscription_is_a_queue_group_without_retained_messages(scene):
     same(device.payloads(), [])
 
 
-@ours_with(0, 1, 2)
+@ours_with(0, 2, long=[1])
 def no_local_hides_a_clients_own_messages(scene, qos):
     """3.8.3.1, also after a restart."""
     broker = scene.start()
@@ -394,7 +394,7 @@ def no_local_hides_a_clients_own_messages(scene, qos):
             device = resume(broker, "c")
 
 
-@ours_with(0, 1, 2)
+@ours_with(0, 2, long=[1])
 def retain_as_published_keeps_the_flag(scene, qos):
     broker = scene.start()
     devices = [connect(broker).subscribe("t", qos | option) for option in (RETAIN_AS_PUBLISHED, 0)]

@@ -45,7 +45,7 @@ def start(scene, config="", tls="no_tls: true"):
     return scene.start(f'{config}\nwebsocket {{ listen: "{HOST}:{port}", handshake_timeout: "50s"\n{tls} }}'), port
 
 
-@both_with(1, 7, 125)
+@both_with(7, long=[1, 125])
 def packets_and_frames_need_not_align(scene, frame_bytes):
     broker, port = start(scene)
     device = Device(Frames(scene, broker.socket(port), frame_bytes))
@@ -77,7 +77,7 @@ def its_connection_type_is_mqtt_ws(scene):
     same(codes, [0, 5, 5])
 
 
-@both_with((4, "plain"), (4, "tls"))
+@both_with((4, "tls"), long=[(4, "plain")])
 @ours_with((5, "plain"))
 def paho_connects(scene, level, transport):
     authority = Authority(scene.directory / "ca") if transport == "tls" else None
@@ -86,6 +86,6 @@ def paho_connects(scene, level, transport):
 
 
 @both_with(4)
-@ours_with(5)
+@ours_with(long=[5])
 def node_connects(scene, level):
     exchange_with_node(f"ws://{HOST}:{start(scene)[1]}/mqtt", level)

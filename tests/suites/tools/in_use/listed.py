@@ -1,6 +1,8 @@
 """Runs the commands of a list; commands.txt describes its form."""
 
+import contextlib
 import fnmatch
+import itertools
 import re
 import shlex
 import shutil
@@ -31,9 +33,13 @@ def scenario(title: str, text: str) -> Scenario:
             site.environment["XDG_CONFIG_HOME"] = str(site.work / "out")
         (site.work / "out").mkdir()
         try:
-            for row in text.splitlines():
-                if row and not row.startswith("#"):
-                    run_row(site, string.Template(row).safe_substitute(variables), variables)
+            rows = [row for row in text.splitlines() if row and not row.startswith("#")]
+            for are_sparing, group in itertools.groupby(rows, spares_accounts):
+                # Listing the accounts costs more than most commands. A sample does it once for neighbours that must
+                # change none; a long run names the command.
+                with site.accounts_checked_at_end() if are_sparing and not is_long() else contextlib.nullcontext():
+                    for row in group:
+                        run_row(site, string.Template(row).safe_substitute(variables), variables)
         finally:
             site.environment = usual
             shutil.rmtree(site.work / "out")
@@ -42,8 +48,17 @@ def scenario(title: str, text: str) -> Scenario:
     return run
 
 
+def cells(row: str) -> list[str]:
+    return [cell.strip() for cell in f"{row} | | ".split("|")[:4]]
+
+
+def spares_accounts(row: str) -> bool:
+    kind, _, changes, _ = cells(row)
+    return kind == "file" or (kind != "setup" and all(pattern.startswith("./") for pattern in changes.split()))
+
+
 def run_row(site: ToolSite, row: str, variables: dict[str, str]) -> None:
-    kind, line, changes, pattern = (cell.strip() for cell in f"{row} | | ".split("|")[:4])
+    kind, line, changes, pattern = cells(row)
     if kind == "file":
         site.write(line, changes)
         return

@@ -39,6 +39,8 @@ class ToolSite(BusySite):
         self.spare: Connection = self.accounts["spare"].connection
         self.environment["XDG_DATA_HOME"] = str(self.work / "data")
         self.environment.pop("NKEYS_PATH", None)
+        self._unchecked_lines: list[str] | None = None
+        """Within `accounts_checked_at_end`, the commands so far."""
         self.process: subprocess.Popen[str]
         """The last command."""
 
@@ -75,7 +77,23 @@ class ToolSite(BusySite):
             through.check()
         self.check_unchanged(before, changes.split(), str(run))
         self.checked_commands.add(command_of(line))
+        if self._unchecked_lines is not None:
+            self._unchecked_lines.append(line)
         return run
+
+    def inventory_of_accounts(self) -> dict[str, object]:
+        return super().inventory_of_accounts() if self._unchecked_lines is None else {}
+
+    @contextlib.contextmanager
+    def accounts_checked_at_end(self) -> Iterator[None]:
+        """Within the block, `expect` compares only the files. No account may have changed at its end."""
+        before = self.inventory_of_accounts()
+        self._unchecked_lines = lines = []
+        try:
+            yield
+        finally:
+            self._unchecked_lines = None
+        self.check_unchanged(before, ["."], "after these commands:\n" + "\n".join(lines))
 
     def when(
         self,
