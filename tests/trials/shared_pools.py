@@ -204,13 +204,14 @@ def batch_limits(count: int) -> str:
 POOLS = [
     Pool(reply_routes, range(55, 57), 13),
     Pool(response_permits, range(55, 57), 13),
-    Pool(message_ids, range(1250, 1570), 70),
     Pool(message_ids_beside_reserved_memory, range(440, 600), 100),
     Pool(atomic_batches, range(32, 33), 8, batch_limits(32)),
     Pool(fast_batches, range(32, 33), 8, batch_limits(32)),
     Pool(logins, range(30, 165), 7, "memory_budget: 1GB"),
 ]
 if is_long():
+    # A sample has the unit tests in stream_memory.rs, and the same pool beside reserved memory.
+    POOLS.append(Pool(message_ids, range(1250, 1570), 70))
     # A sample has the unit test in offline_memory.rs, and delayed_wills_count_for_the_memory_of_their_account of MQTT.
     POOLS.append(Pool(delayed_wills, range(227, 247), 15, "max_memory_store: 1MB"))
     POOLS.append(Pool(bytes_of_batches, range(930, 941), 60, batch_limits(1000)))
