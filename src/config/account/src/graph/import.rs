@@ -146,6 +146,14 @@ impl ImportedStream {
         crate::mqtt_subjects::is_imported_by(&self.remote, remote)
     }
 
+    /// Whether a stream of the importing account may store one of its messages under a local subject.
+    ///
+    /// A redrive turns dead letters into messages on other subjects, so they need an import that names them.
+    #[inline]
+    pub fn may_be_stored(&self, local: &[u8]) -> bool {
+        !local.starts_with(DEAD_LETTER_PREFIX.as_bytes()) || self.local.starts_with(DEAD_LETTER_PREFIX)
+    }
+
     /// What a local subscription has to be subscribed to in the exporting account; `None` if it concerns other subjects.
     pub fn remote_subscription(&self, subscription: &[u8]) -> Option<Box<[u8]>> {
         let common = intersection(subscription, self.local.as_bytes())?;
@@ -164,4 +172,24 @@ pub struct ShadowSubscription {
     pub import: Arc<ImportedStream>,
     /// The subject to subscribe to in the exporting account.
     pub subject: Box<[u8]>,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn imported_dead_letters_are_stored_only_if_the_local_subject_names_them() {
+        for (remote, local, is_stored) in [
+            (">", ">", false),
+            ("*.*.*.*", "*.*.*.*", false),
+            ("site.>", ">", false),
+            ("$DLQ.>", "$DLQ.>", true),
+            ("site.>", "$DLQ.>", true),
+        ] {
+            let import = ImportedStream::compile(&AccountName::new("A"), remote, local, false).unwrap();
+            assert_eq!(import.may_be_stored(b"$DLQ.S.C.1"), is_stored, "{remote} to {local}");
+            assert!(import.may_be_stored(b"orders.S.C.1"));
+        }
+    }
 }

@@ -261,6 +261,10 @@ impl Destination {
         }
         let imported = self.import.as_ref().map(|import| import.local_subject(subject));
         let subject = gateway_reply::without_prefix(imported.as_deref().unwrap_or(subject));
+        // The leafnode's streams cannot tell that the message was imported.
+        if self.import.as_ref().is_some_and(|import| !import.may_be_stored(subject)) {
+            return false;
+        }
         self.peer.may_receive.load().allow_message(subject, queue.map(str::as_bytes)) && !self.denies_topic_of(subject)
     }
 

@@ -61,6 +61,9 @@ impl InternalReceiver for ImportReceiver {
         }
         let local = self.import.local_subject(message.subject);
         let subject = if message.shown == message.subject { &*local } else { message.shown };
+        if !self.import.may_be_stored(&local) || !self.import.may_be_stored(subject) {
+            return;
+        }
         self.owner.take(InputKind::Publish, batch, &InternalDelivery { subject, trace: None, ..*message });
     }
 
