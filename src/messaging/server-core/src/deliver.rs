@@ -14,7 +14,7 @@ use crate::account_state::AccountState;
 use crate::batch::{Batch, Stall};
 use crate::connection::Connection;
 use crate::imports::{ImportChain, ImportingSubscription, send_request};
-use crate::interest::Matches;
+use crate::interest::{Matches, RemoteMatch};
 use crate::internal::{InternalDelivery, InternalReceiver, OtherReceivers, Traced};
 use crate::outbound::{Appended, Line, SHARED_BODY_MIN};
 use crate::peer::{Arrival, Copies, Ingress, PeerKind, SERVER_QUEUE, dead_letter_receivers};
@@ -243,7 +243,8 @@ pub fn deliver(batch: &mut Batch, from: &Publisher<'_>, message: &Message<'_>, m
 #[cold]
 fn callout_receivers(from: &Publisher<'_>, message: &Message<'_>, matches: &Matches) -> Box<Matches> {
     let mut kept = Box::<Matches>::default();
-    if !from.may_command && **message.subject == *CALLOUT_SUBJECT.as_bytes() {
+    let is_request = **message.subject == *CALLOUT_SUBJECT.as_bytes();
+    if is_request && !from.may_command {
         return kept;
     }
     let is_meant = |subscription: &&SubscriptionRef| match &subscription.receiver {
@@ -260,9 +261,48 @@ fn callout_receivers(from: &Publisher<'_>, message: &Message<'_>, matches: &Matc
             kept.queues.push(group);
         }
     }
-    kept.remote.extend(matches.remote.iter().filter(|found| found.destination.import.is_none()).cloned());
+    for found in &matches.remote {
+        if found.destination.import.is_none() && (!is_request || may_have_callout_service(from.account, found)) {
+            kept.remote.push(found.clone());
+        }
+    }
     kept.redirect = matches.redirect;
     kept
+}
+
+/// All filters that begin with `$SYS.` and match [`CALLOUT_SUBJECT`].
+const CALLOUT_FILTERS: [&str; 15] = [
+    CALLOUT_SUBJECT,
+    "$SYS.REQ.USER.*",
+    "$SYS.REQ.USER.>",
+    "$SYS.REQ.*.AUTH",
+    "$SYS.REQ.*.*",
+    "$SYS.REQ.*.>",
+    "$SYS.REQ.>",
+    "$SYS.*.USER.AUTH",
+    "$SYS.*.USER.*",
+    "$SYS.*.USER.>",
+    "$SYS.*.*.AUTH",
+    "$SYS.*.*.*",
+    "$SYS.*.*.>",
+    "$SYS.*.>",
+    "$SYS.>",
+];
+
+/// Whether the interest of another server can be that of an auth callout service.
+///
+/// The other side of a remote has no user here, so no permissions keep requests from it. It receives them only if its interest
+/// names them, and not for a client that subscribes to `>`.
+fn may_have_callout_service(account: &AccountState, found: &RemoteMatch) -> bool {
+    let peer = &found.destination.peer;
+    if !peer.kind.is_leafnode() || !peer.traits.is_solicited {
+        return true;
+    }
+    CALLOUT_FILTERS.iter().any(|filter| {
+        account.interest.has_remote_entry(CALLOUT_SUBJECT.as_bytes(), filter, |destination, queue| {
+            destination.line_key() == found.destination.line_key() && queue == found.queue.as_deref()
+        })
+    })
 }
 
 pub(crate) struct Delivery<'a> {

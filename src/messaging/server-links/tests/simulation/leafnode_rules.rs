@@ -112,3 +112,19 @@ fn a_leafnode_or_an_importer_adds_dead_letters_only_by_a_rule_that_names_them() 
         assert_eq!(network.received(0).len(), expected, "{subject}");
     }
 }
+
+#[test]
+fn a_hub_gets_callout_requests_only_for_interest_that_names_them() {
+    for (interest, expected) in
+        [(">", 0), ("*.REQ.USER.AUTH q", 0), ("$SYS.REQ.USER.AUTH", 1), ("$SYS.REQ.USER.AUTH q", 1), ("$SYS.>", 1)]
+    {
+        let mut network = Network::new(1);
+        network.start("leafnodes { port: 30 }");
+        network.start(r#"leafnodes { remotes: [{ url: "nats://127.0.0.1:30" }] }"#);
+        network.send(0, &format!("SUB {interest} 1\r\n"));
+        network.run(HEALING);
+        network.send(1, "PUB $SYS.REQ.USER.AUTH reply 0\r\n\r\n");
+        network.settle();
+        assert_eq!(network.received(0).len(), expected, "{interest}");
+    }
+}
