@@ -18,7 +18,7 @@ use monitor_api::{Jsz, JszOptions, ServerInfo};
 use crate::diagnosis::{RollCall, report};
 use crate::error::Error;
 use crate::jetstream::{JetStream, Listed};
-use crate::quantity::listed;
+use crate::quantity::{counted, listed};
 use crate::survey::{LedStream, Survey, led_streams, typed};
 
 impl JetStream {
@@ -69,17 +69,30 @@ impl JetStream {
 
     /// Returns the streams in the reports of the servers: those of the other account, or else of all accounts. With a
     /// `subject`, only those that store a part of it. Streams that no leader reports are also listed as missing.
+    /// If the reports cannot name those, the connection reports an omission.
     ///
     /// # Errors
     /// As of [`RollCall::take`]; a report cannot be read.
     pub async fn reported_streams(&self, subject: &str, has_consumers: bool) -> Result<Listed<LedStream>, Error> {
+        let reports = self.stream_reports(has_consumers).await?;
+        if let Some(servers) = unreported_members(&reports) {
+            self.connection()
+                .report_omission(&format!("streams and consumers may be missing: {servers} did not respond"));
+        }
+        Ok(self.streams_in(&reports, subject))
+    }
+
+    async fn stream_reports(&self, has_consumers: bool) -> Result<Vec<(ServerInfo, Jsz)>, Error> {
         let account = self.account.clone().unwrap_or_default();
         let options = JszOptions { consumer: has_consumers, account, ..Survey::stream_options() };
-        let reports = self.reports(&options).await?;
+        self.reports(&options).await
+    }
+
+    fn streams_in(&self, reports: &[(ServerInfo, Jsz)], subject: &str) -> Listed<LedStream> {
         let is_wanted = |account: &str| self.other_account().is_none_or(|wanted| wanted == account);
         let mut groups = BTreeMap::new();
         let mut unled = BTreeSet::new();
-        for (server, jsz) in &reports {
+        for (server, jsz) in reports {
             unled.extend(jsz.assignments.iter().flatten().map(|it| (it.account.clone(), it.name.clone())));
             for account in &jsz.account_details {
                 for stream in &account.streams {
@@ -89,7 +102,7 @@ impl JetStream {
             }
         }
         let mut listed = Listed::default();
-        for mut stream in led_streams(&reports).into_iter().flatten().filter(|it| is_wanted(&it.account)) {
+        for mut stream in led_streams(reports).into_iter().flatten().filter(|it| is_wanted(&it.account)) {
             let config = &stream.info.config;
             if stream.is_led {
                 unled.remove(&(stream.account.clone(), config.name.clone()));
@@ -103,7 +116,7 @@ impl JetStream {
         }
         unled.retain(|(account, _)| is_wanted(account));
         listed.missing = unled.into_iter().map(|(account, stream)| format!("{account} > {stream}")).collect();
-        Ok(listed)
+        listed
     }
 
     /// Returns the domains that [`JetStream::reported_streams`] leaves out. An empty name stands for servers without one.
@@ -219,10 +232,55 @@ impl JetStream {
     }
 
     async fn led_stream(&self, name: &str, has_consumers: bool) -> Result<LedStream, Error> {
-        match self.reported_streams("", has_consumers).await?.items.into_iter().find(|it| it.info.config.name == name) {
+        let reports = self.stream_reports(has_consumers).await?;
+        match self.streams_in(&reports, "").items.into_iter().find(|it| it.info.config.name == name) {
             Some(stream) if stream.is_led => Ok(stream),
             Some(_) => Err(Error::Api { error: ErrorCode::ClusterNotAvail.error() }),
             None => Err(Error::Api { error: ErrorCode::StreamNotFound.error() }),
         }
+    }
+}
+
+/// Returns the names or the number of the meta group's members that have sent no report, unless a report names all streams.
+///
+/// A nats-server reports only its own streams, and only the meta leader names the members.
+fn unreported_members(reports: &[(ServerInfo, Jsz)]) -> Option<String> {
+    if reports.iter().any(|(_, jsz)| jsz.assignments.is_some()) {
+        return None;
+    }
+    let groups: Vec<_> = reports.iter().filter_map(|(_, jsz)| jsz.meta_cluster.as_ref()).collect();
+    let mut names: BTreeSet<&str> = groups.iter().flat_map(|it| &it.replicas).map(|it| it.name.as_str()).collect();
+    if names.is_empty() {
+        let size = groups.iter().map(|it| it.cluster_size).max()?;
+        let count = size.saturating_sub(groups.len() as u64);
+        return (count > 0).then(|| counted(count, "server"));
+    }
+    for (server, _) in reports {
+        names.remove(server.name.as_str());
+    }
+    (!names.is_empty()).then(|| listed(names))
+}
+
+#[cfg(test)]
+mod tests {
+    use monitor_api::{MetaClusterInfo, PeerInfo};
+
+    use super::*;
+
+    fn member(name: &str, replicas: &[&str]) -> (ServerInfo, Jsz) {
+        let replicas = replicas.iter().map(|it| PeerInfo { name: (*it).to_owned(), ..PeerInfo::default() }).collect();
+        let meta_cluster = Some(MetaClusterInfo { replicas, cluster_size: 3, ..MetaClusterInfo::default() });
+        (ServerInfo { name: name.to_owned(), ..ServerInfo::default() }, Jsz { meta_cluster, ..Jsz::default() })
+    }
+
+    #[test]
+    fn members_without_a_report_are_an_omission_unless_assignments_name_their_streams() {
+        let mut reports = [member("a", &["b", "c"]), member("b", &[]), member("c", &[])];
+        assert_eq!(unreported_members(&reports), None);
+        assert_eq!(unreported_members(&reports[..2]).as_deref(), Some("c"));
+        assert_eq!(unreported_members(&reports[1..]).as_deref(), Some("1 server"));
+        reports[1].1.assignments = Some(Vec::new());
+        assert_eq!(unreported_members(&reports[..2]), None);
+        assert_eq!(unreported_members(&[(ServerInfo::default(), Jsz::default())]), None);
     }
 }
