@@ -233,10 +233,7 @@ impl Invocation {
     /// Puts what was typed over the fields of a context that is going to be kept: variables are for one run.
     pub fn apply_typed_flags(&self, context: &mut Context) {
         self.apply(context, |flag| self.is_typed(flag));
-        // An edit changes single fields, but the saved ones would win over a login in the new address.
-        if login_choice::origin(&self.global, "server", self.global.server.server.as_deref()) == Origin::Typed {
-            self.apply_address_login(context);
-        }
+        login_choice::apply_to_edited(&self.global, context);
     }
 
     fn apply(&self, context: &mut Context, is_meant: impl Fn(&str) -> bool) {

@@ -20,14 +20,8 @@ pub(crate) enum Origin {
 /// A password or a seed names no login. It completes the chosen one, so that `--user` works with `NATS_PASSWORD`.
 pub(crate) fn apply(global: &GlobalArgs, addresses: Origin, context: &mut Context) {
     let flags = &global.login;
-    let naming = [
-        ("user", &flags.user),
-        ("token", &flags.token),
-        ("creds", &flags.creds),
-        ("nkey", &flags.nkey),
-        ("jwt", &flags.jwt),
-    ];
-    let origins = naming.map(|(flag, value)| origin(global, flag, value.as_deref()));
+    let naming = naming_flags(global);
+    let origins = naming.map(|(flag, value)| origin(global, flag, value));
     let of_address = if context.has_address_login() { addresses } else { Origin::Context };
     let chosen = origins.into_iter().fold(of_address, Origin::max);
 
@@ -41,7 +35,7 @@ pub(crate) fn apply(global: &GlobalArgs, addresses: Origin, context: &mut Contex
     let fields = [&mut login.user, &mut login.token, &mut login.creds, &mut login.nkey, &mut context.user_jwt];
     for ((field, (_, value)), origin) in fields.into_iter().zip(naming).zip(origins) {
         if origin == chosen {
-            set(field, value.as_deref());
+            set(field, value);
         }
     }
     if !login.user.is_empty() {
@@ -57,6 +51,31 @@ pub(crate) fn apply(global: &GlobalArgs, addresses: Origin, context: &mut Contex
         login.password.clear();
         login.nkey.clear();
     }
+}
+
+/// Removes the saved login that would win over a typed one, from a context that already has the typed values.
+///
+/// An edit changes single fields, so the rest of the login stays.
+pub(crate) fn apply_to_edited(global: &GlobalArgs, context: &mut Context) {
+    if origin(global, "server", global.server.server.as_deref()) == Origin::Typed {
+        if context.has_address_login() {
+            apply(global, Origin::Typed, context);
+        }
+    } else if naming_flags(global).into_iter().any(|(flag, value)| origin(global, flag, value) == Origin::Typed) {
+        context.clear_address_logins();
+    }
+}
+
+/// The flags that name a login, with their values.
+fn naming_flags(global: &GlobalArgs) -> [(&'static str, Option<&str>); 5] {
+    let flags = &global.login;
+    [
+        ("user", flags.user.as_deref()),
+        ("token", flags.token.as_deref()),
+        ("creds", flags.creds.as_deref()),
+        ("nkey", flags.nkey.as_deref()),
+        ("jwt", flags.jwt.as_deref()),
+    ]
 }
 
 /// Returns where the value of a flag comes from. An empty one leaves that of the context.
@@ -83,14 +102,20 @@ mod tests {
 
     use super::*;
 
-    /// Returns the fields that a saved context has afterwards. `variables` are written as flags.
-    fn chosen(saved: &Value, variables: &str, typed: &str) -> Value {
+    /// `variables` are written as flags.
+    fn parsed(variables: &str, typed: &str) -> GlobalArgs {
         let parse = |line: &str| {
             let command = GlobalArgs::augment_args(Command::new("x")).mut_args(|flag| flag.env(None));
             command.no_binary_name(true).args_override_self(true).get_matches_from(line.split_whitespace())
         };
         let mut global = GlobalArgs::from_arg_matches(&parse(&format!("{variables} {typed}"))).unwrap();
         global.record_typed(&parse(typed));
+        global
+    }
+
+    /// Returns the fields that a saved context has afterwards.
+    fn chosen(saved: &Value, variables: &str, typed: &str) -> Value {
+        let global = parsed(variables, typed);
         let mut context = Context::from_json(saved.to_string().as_bytes()).unwrap();
         let server = global.server.server.as_deref();
         set(&mut context.url, server);
@@ -138,6 +163,22 @@ mod tests {
             ("", "-s t:t@h --user u --password u --nkey u", json!({"url": "t:t@h"})),
         ] {
             assert_eq!(chosen(&saved, variables, typed), expected, "{typed} over {variables}");
+        }
+    }
+
+    #[test]
+    fn an_edit_with_a_typed_login_removes_those_of_the_saved_addresses() {
+        for (variables, typed, expected) in [
+            ("", "--token new", "nats://h"),
+            ("", "--creds new", "nats://h"),
+            ("-s other", "--user new", "nats://h"),
+            ("--token new", "", "nats://old@h"),
+            ("", "--password new", "nats://old@h"),
+            ("", "-s nats://old@h --token new", "nats://old@h"),
+        ] {
+            let mut context = Context { url: "nats://old@h".to_owned(), ..Context::default() };
+            apply_to_edited(&parsed(variables, typed), &mut context);
+            assert_eq!(context.url, expected, "{typed} over {variables}");
         }
     }
 
