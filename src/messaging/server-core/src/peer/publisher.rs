@@ -20,6 +20,7 @@ use crate::batch::{Batch, MessageCount};
 use crate::deliver::{Message, Publisher, deliver};
 use crate::flows::{Counting, FlowCounter};
 use crate::imports::{REPLY_PREFIX, send_answer, with_true_info};
+use crate::interest::Matches;
 use crate::internal::show_received;
 use crate::match_cache::{Known, MatchCache, outcome_of};
 use crate::reader_request::ReaderRequest;
@@ -101,8 +102,8 @@ impl PeerPublisher {
         if is_plain
             && let Some(entry) = self.cache.find(sent.subject, &self.account.interest)
             && entry.may_join_run
-            // A run does not keep the origin, which only decides about other servers.
-            && (sent.origin.is_empty() || entry.known.receivers.matches.is_local())
+            // A run does not keep the origin.
+            && (sent.origin.is_empty() || !needs_origin(context.peer, &entry.known.receivers.matches))
             && Run::takes(&message, &entry.known.receivers.matches)
         {
             entry.count(true);
@@ -257,6 +258,15 @@ impl PeerPublisher {
         };
         Asked::Traced(Trace::new(headers, destination, is_only, message.size(), ingress, &self.account))
     }
+}
+
+/// Whether the origin of a peer's message can matter for plain subscriptions.
+///
+/// It only concerns the other servers that the message may go to. From a route, those are the ones on leafnode connections, see
+/// [`Ingress::reaches`]. Queue groups and redirected replies take other ways, but never in a run.
+#[inline]
+fn needs_origin(from: &Peer, matches: &Matches) -> bool {
+    matches.remote.iter().any(|found| from.kind != PeerKind::Route || found.destination.peer.kind.is_leafnode())
 }
 
 /// What the headers of a message mean for its delivery.

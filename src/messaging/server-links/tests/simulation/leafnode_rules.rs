@@ -73,6 +73,18 @@ fn an_isolated_leafnode_gets_no_messages_of_another_although_the_hub_subscribes(
 }
 
 #[test]
+fn routed_runs_of_a_leafnode_arrive_once_and_end_when_an_isolated_leafnode_subscribes() {
+    let mut network = isolated_leafnodes(31, "");
+    for subject in ["other", "data"] {
+        network.send(3, &format!("SUB {subject} {subject}\r\n"));
+        network.run(HEALING);
+        network.send(2, &"PUB data 0\r\n\r\n".repeat(5));
+        network.settle();
+        assert_eq!([0, 1, 3].map(|server| network.received(server).len()), [5, 5, 0], "{subject}");
+    }
+}
+
+#[test]
 fn imports_and_their_responses_pass_between_isolated_leafnodes() {
     for port in [30, 31] {
         let mut network = isolated_leafnodes(port, "");
