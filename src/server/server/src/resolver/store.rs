@@ -16,6 +16,10 @@ use super::deletions::{Change, Deletions, Entry};
 use super::directory::Directory;
 use super::{PEER_ACCOUNTS_MAX, ResolverError};
 
+/// How many seconds the last JWT of an account counts as newer than the request to delete it. Tools date a JWT ahead if it must be
+/// newer than another one of the same second.
+const JWT_AHEAD_SECONDS_MAX: i64 = 10;
+
 /// Where JWTs are kept.
 pub(super) enum Source {
     Memory(BTreeMap<String, String>),
@@ -253,7 +257,7 @@ impl AccountStore {
         // Tools date a JWT ahead if it must be newer than another one of the same second.
         let known = keys.iter().filter_map(|key| self.issued_at(key).max(self.deletions.deleted_until(key)));
         let issued_at = known.fold(claims.issued_at, i64::max);
-        self.remove(&keys)?;
+        self.remove(&keys, claims.issued_at)?;
         self.deletions.decide(keys, Change::Deleted { issued_at, request: request.to_owned() }, now)?;
         Ok(count)
     }
@@ -275,13 +279,12 @@ impl AccountStore {
                 return Err(ResolverError::OtherAccount);
             }
             for key in &keys {
-                // These times are not signed either. One in the future would keep the operator from restoring the account.
                 if let Some(last) = last_issued_at.get(key) {
-                    self.deletions.remember_jwt(key, claims.issued_at.min(*last));
+                    self.remember_jwt(key, *last, claims.issued_at);
                 }
             }
             keys.retain(|key| self.issued_at(key).is_some_and(|own| own <= *issued_at));
-            self.remove(&keys)?;
+            self.remove(&keys, claims.issued_at)?;
             for key in keys {
                 tracing::info!("Deleted account {key}, as the operator has requested from another resolver");
             }
@@ -314,11 +317,19 @@ impl AccountStore {
         stored.as_ref().or(self.loaded.get(key).map(AsRef::as_ref)).map(|own| own.claims.issued_at)
     }
 
+    /// Notes the `iat` that a JWT needs to restore an account. `requested_at` is that of the request to delete it.
+    ///
+    /// A stolen key may have dated the last JWT far ahead, and the times that other resolvers pass on are not signed. Either would
+    /// keep the operator from restoring the account, so the request limits the time.
+    fn remember_jwt(&mut self, key: &str, issued_at: i64, requested_at: i64) {
+        self.deletions.remember_jwt(key, issued_at.min(requested_at.saturating_add(JWT_AHEAD_SECONDS_MAX)));
+    }
+
     /// Removes JWTs durably. That must precede the record of their deletion; see [`Self::restore_from_files`].
-    fn remove(&mut self, keys: &[String]) -> std::io::Result<()> {
+    fn remove(&mut self, keys: &[String], requested_at: i64) -> std::io::Result<()> {
         for key in keys {
             if let Some(issued_at) = self.issued_at(key) {
-                self.deletions.remember_jwt(key, issued_at);
+                self.remember_jwt(key, issued_at, requested_at);
             }
             self.directory().map_or(Ok(()), |directory| directory.remove(key))?;
             self.unload(key);

@@ -96,9 +96,23 @@ fn only_a_jwt_as_new_as_the_last_one_restores_an_account_on_any_resolver() {
     delete(&mut one, 30);
     pass_on(&one, &mut behind, |_| {});
     pass_on(&one, &mut misled, |entry| entry.last_issued_at = BTreeMap::from([(account(), i64::MAX)]));
-    for (directory, last) in directories.iter().zip([20, 20, 30]) {
+    for (directory, last) in directories.iter().zip([20, 20, 30 + JWT_AHEAD_SECONDS_MAX]) {
         let mut restarted = full(directory.path());
         assert_eq!([last - 1, last].map(|issued_at| push(&mut restarted, &jwt(issued_at))), [false, true]);
+    }
+}
+
+#[test]
+fn a_jwt_that_is_dated_far_ahead_does_not_block_the_restore() {
+    for (last, needed) in [(32, 32), (1_000_000, 30 + JWT_AHEAD_SECONDS_MAX)] {
+        let directories = [(); 2].map(|()| tempfile::tempdir().unwrap());
+        let [mut one, mut other] = directories.each_ref().map(|directory| full(directory.path()));
+        assert!(push(&mut one, &jwt(last)) && push(&mut other, &jwt(last)));
+        delete(&mut one, 30);
+        pass_on(&one, &mut other, |_| {});
+        for store in [&mut one, &mut other] {
+            assert_eq!([needed - 1, needed].map(|issued_at| push(store, &jwt(issued_at))), [false, true]);
+        }
     }
 }
 
