@@ -139,10 +139,10 @@ async fn serve(args: &ServeArgs, invocation: &mut Invocation) -> Result {
     let mut stop = std::pin::pin!(invocation.interrupted());
     loop {
         let (user, problem) = tokio::select! {
-                    outcome = outcomes.next() => outcome.ok_or(client::Error::ConnectionLost)?,
-        error = connection.lost_subscription() => return Err(error.into()),
-                    _ = &mut stop => return Ok(()),
-                };
+            outcome = outcomes.next() => outcome.ok_or(client::Error::ConnectionLost)?,
+            error = connection.lost_subscription() => return Err(error.into()),
+            _ = &mut stop => return Ok(()),
+        };
         let record = json!({ "user": user, "accepted": problem.is_none(), "error": problem });
         invocation.output.record(&record, |_| match &problem {
             None => format!("Accepted {user:?}\n"),

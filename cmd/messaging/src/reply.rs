@@ -81,10 +81,10 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
     let mut number = 0;
     while args.count.is_none_or(|count| number < count) {
         let request = tokio::select! {
-                    request = requests.next() => request.ok_or(client::Error::ConnectionLost)?,
-        error = connection.lost_subscription() => return Err(error.into()),
-                    _ = &mut stop => break,
-                };
+            request = requests.next() => request.ok_or(client::Error::ConnectionLost)?,
+            error = connection.lost_subscription() => return Err(error.into()),
+            _ = &mut stop => break,
+        };
         number += 1;
         show(number, &request, invocation)?;
         responder.answer(&request, number, invocation).await?;

@@ -82,19 +82,19 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
     let mut printed = 0;
     while args.count.is_none_or(|count| printed < count) {
         tokio::select! {
-                    _ = &mut stop => break,
-                    message = messages.next() => row.count(&message.ok_or(client::Error::ConnectionLost)?),
-        error = connection.lost_subscription() => return Err(error.into()),
-                    _ = tick.tick() => {
-                        row.time = clock::Clock::real().wall().to_string();
-                        rows.push_back(std::mem::take(&mut row));
-                        if rows.len() > ROWS_MAX {
-                            rows.pop_front();
-                        }
-                        print(&rows, invocation)?;
-                        printed += 1;
-                    }
+            _ = &mut stop => break,
+            message = messages.next() => row.count(&message.ok_or(client::Error::ConnectionLost)?),
+            error = connection.lost_subscription() => return Err(error.into()),
+            _ = tick.tick() => {
+                row.time = clock::Clock::real().wall().to_string();
+                rows.push_back(std::mem::take(&mut row));
+                if rows.len() > ROWS_MAX {
+                    rows.pop_front();
                 }
+                print(&rows, invocation)?;
+                printed += 1;
+            }
+        }
     }
     Ok(())
 }

@@ -66,20 +66,20 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     tokio::pin!(stop);
     while args.count.is_none_or(|count| service.figures.num_requests < count) {
         tokio::select! {
-                    request = requests.next() => {
-                        let request = request.ok_or(client::Error::ConnectionLost)?;
-                        service.echo(&request, &connection, invocation).await;
-                        invocation.remark(&format!("Handled a request of {} bytes", request.payload.len()));
-                    }
-                    asked = discovery.next() => {
-                        let (verb, request) = asked.ok_or(client::Error::ConnectionLost)?;
-                        if let Some(reply) = &request.reply {
-                            respond(&connection, reply, None, service.description(verb)?, invocation).await;
-                        }
-                    }
-        error = connection.lost_subscription() => return Err(error.into()),
-                    _ = &mut stop => break,
+            request = requests.next() => {
+                let request = request.ok_or(client::Error::ConnectionLost)?;
+                service.echo(&request, &connection, invocation).await;
+                invocation.remark(&format!("Handled a request of {} bytes", request.payload.len()));
+            }
+            asked = discovery.next() => {
+                let (verb, request) = asked.ok_or(client::Error::ConnectionLost)?;
+                if let Some(reply) = &request.reply {
+                    respond(&connection, reply, None, service.description(verb)?, invocation).await;
                 }
+            }
+            error = connection.lost_subscription() => return Err(error.into()),
+            _ = &mut stop => break,
+        }
     }
     // Answers must have left before the connection is closed.
     connection.sync().await?;
