@@ -73,6 +73,18 @@ fn an_isolated_leafnode_gets_no_messages_of_another_although_the_hub_subscribes(
 }
 
 #[test]
+fn routed_runs_of_a_leafnode_arrive_once_and_end_when_an_isolated_leafnode_subscribes() {
+    let mut network = isolated_leafnodes(31, "");
+    for subject in ["other", "data"] {
+        network.send(3, &format!("SUB {subject} {subject}\r\n"));
+        network.run(HEALING);
+        network.send(2, &"PUB data 0\r\n\r\n".repeat(5));
+        network.settle();
+        assert_eq!([0, 1, 3].map(|server| network.received(server).len()), [5, 5, 0], "{subject}");
+    }
+}
+
+#[test]
 fn imports_and_their_responses_pass_between_isolated_leafnodes() {
     for port in [30, 31] {
         let mut network = isolated_leafnodes(port, "");
@@ -110,5 +122,21 @@ fn a_leafnode_or_an_importer_adds_dead_letters_only_by_a_rule_that_names_them() 
         network.send(1, "PUB $DLQ.S.C.2 0\r\n\r\n");
         network.settle();
         assert_eq!(network.received(0).len(), expected, "{subject}");
+    }
+}
+
+#[test]
+fn a_hub_gets_callout_requests_only_for_interest_that_names_them() {
+    for (interest, expected) in
+        [(">", 0), ("*.REQ.USER.AUTH q", 0), ("$SYS.REQ.USER.AUTH", 1), ("$SYS.REQ.USER.AUTH q", 1), ("$SYS.>", 1)]
+    {
+        let mut network = Network::new(1);
+        network.start("leafnodes { port: 30 }");
+        network.start(r#"leafnodes { remotes: [{ url: "nats://127.0.0.1:30" }] }"#);
+        network.send(0, &format!("SUB {interest} 1\r\n"));
+        network.run(HEALING);
+        network.send(1, "PUB $SYS.REQ.USER.AUTH reply 0\r\n\r\n");
+        network.settle();
+        assert_eq!(network.received(0).len(), expected, "{interest}");
     }
 }
