@@ -383,6 +383,7 @@ mod repeated {
         }
     }
 
+    /// The largest sizes, and repetitions that only a soak has time for.
     mod largest {
         use super::{keep_goals_at, rerun, script, succeed};
 
