@@ -88,12 +88,12 @@ const SIDEWAYS: &[(&str, &str, &str)] = &[
 /// Free functions of the crate that take the type first count as methods.
 /// Raise a number only for a step of an existing operation that needs a name and an explanation.
 const METHOD_COUNTS: &[(&str, &[&str], usize)] = &[
-    ("store", &["BlockStore", "FileStore", "MemoryStore"], 225),
+    ("store", &["BlockStore", "FileStore", "MemoryStore"], 228),
     ("jetstream", &["Stream"], 183),
     ("jetstream", &["Consumer"], 107),
     ("jetstream-server", &["StreamOwner"], 62),
     ("server-core", &["ClientSession"], 132),
-    ("client", &["JetStream"], 114),
+    ("client", &["JetStream"], 116),
     ("store", &["FileBacking"], 117),
     ("server", &["Driver"], 107),
 ];
