@@ -1,7 +1,7 @@
 //! nats-rs: a NATS server and the toolkit of its operators in one program.
 //!
 //! Owns the start of the process: which tool was called, the runtime, signals and the exit status. Everything else is in
-//! [`cli`] (what can be said on the command line) and [`commands`] (what each command does).
+//! [`cli`] (what can be said on the command line), [`commands`] (what each command does) and [`cmd_serve`] (the server).
 
 mod blank_values;
 mod cli;

@@ -116,6 +116,7 @@ struct Incoming {
 }
 
 /// What ends a wait of the command.
+#[expect(clippy::large_enum_variant, reason = "a box would cost an allocation for each message")]
 enum Event {
     Received(Option<Result<Incoming, CommandError>>),
     Tick,

@@ -64,7 +64,7 @@ pub fn hold_for_change(
     store::sync_names(&*disk, paths)?;
     replay_journal(paths, remark)?;
     // Otherwise the next server would create again what the caller removes.
-    CreationJournal::new(disk, paths).recover()?;
+    CreationJournal::new(disk, paths).recover().map_err(store::Error::from)?;
     Ok(held)
 }
 
