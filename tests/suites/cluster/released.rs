@@ -90,13 +90,13 @@ fn continue_whole(cluster: &Cluster, fixture: &Fixture, level: u8) {
 }
 
 #[test]
-#[ignore = "long run: a variant of the encrypted clusters of 7e798bbd"]
+#[ignore = "long run: a sample opens one cluster of each format"]
 fn the_stopped_cluster_of_7e798bbd_opens_whole() {
     open_and_continue("rs-cluster-stopped", 1);
 }
 
 #[test]
-#[ignore = "long run: a variant of the encrypted clusters of 7e798bbd"]
+#[ignore = "long run: a sample opens one cluster of each format"]
 fn the_killed_cluster_of_7e798bbd_opens_whole() {
     open_and_continue("rs-cluster-killed", 1);
 }
@@ -107,55 +107,52 @@ fn the_killed_and_encrypted_cluster_of_7e798bbd_opens_whole() {
 }
 
 #[test]
-#[ignore = "long run: a variant of the encrypted clusters of 7e798bbd and c1f9ac26"]
+#[ignore = "long run: a sample opens one cluster of each format"]
 fn the_stopped_cluster_of_bfa9840d_opens_whole_and_its_work_is_finished() {
     open_and_continue("rs-cluster-bfa9840d-stopped", 2);
 }
 
 #[test]
-#[ignore = "long run: a variant of the encrypted clusters of 7e798bbd and c1f9ac26"]
+#[ignore = "long run: a sample opens one cluster of each format"]
 fn the_killed_cluster_of_bfa9840d_opens_whole_and_its_work_is_finished() {
     open_and_continue("rs-cluster-bfa9840d-killed", 2);
 }
 
 #[test]
-#[ignore = "long run: a variant of the encrypted clusters of 7e798bbd and c1f9ac26"]
 fn the_killed_and_encrypted_cluster_of_bfa9840d_opens_whole_and_its_work_is_finished() {
     open_and_continue("rs-cluster-bfa9840d-killed-sealed", 2);
 }
 
 #[test]
-#[ignore = "long run: a variant of the encrypted clusters of 7e798bbd and c1f9ac26"]
+#[ignore = "long run: a sample opens one cluster of each format"]
 fn the_stopped_cluster_of_c8804cb2_opens_whole_and_its_work_is_finished() {
     open_and_continue("rs-cluster-c8804cb2-stopped", 3);
 }
 
 #[test]
-#[ignore = "long run: a variant of the encrypted clusters of 7e798bbd and c1f9ac26"]
 fn the_killed_and_encrypted_cluster_of_c8804cb2_opens_whole_and_its_work_is_finished() {
     open_and_continue("rs-cluster-c8804cb2-killed-sealed", 3);
 }
 
 #[test]
-#[ignore = "long run: a variant of the encrypted clusters of 7e798bbd and c1f9ac26"]
+#[ignore = "long run: a sample opens one cluster of each format"]
 fn the_killed_cluster_of_0_5_0_opens_whole_and_its_work_is_finished() {
     open_and_continue("rs-cluster-0.5.0-killed", 4);
 }
 
 #[test]
-#[ignore = "long run: a variant of the encrypted clusters of 7e798bbd and c1f9ac26"]
 fn the_killed_and_encrypted_cluster_of_ab25beb0_opens_whole_and_its_work_is_finished() {
     open_and_continue("rs-cluster-ab25beb0-killed-sealed", 4);
 }
 
 #[test]
-#[ignore = "long run: a variant of the encrypted clusters of 7e798bbd and c1f9ac26"]
+#[ignore = "long run: a sample opens one cluster of each format"]
 fn the_killed_cluster_of_0_6_0_opens_whole_and_its_work_is_finished() {
     open_and_continue("rs-cluster-0.6.0-killed", 4);
 }
 
 #[test]
-#[ignore = "long run: a variant of the encrypted clusters of 7e798bbd and c1f9ac26"]
+#[ignore = "long run: a sample opens one cluster of each format"]
 fn the_killed_and_encrypted_cluster_of_0_7_0_opens_whole_and_its_work_is_finished() {
     open_and_continue("rs-cluster-0.7.0-killed-sealed", 4);
 }

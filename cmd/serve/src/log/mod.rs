@@ -158,7 +158,7 @@ fn is_ours(metadata: &Metadata<'_>) -> bool {
         || target.starts_with("jetstream")
         || target.starts_with("raft_group::node")
         || target == FATAL
-        || target.starts_with("nats_rs")
+        || target.starts_with(env!("CARGO_CRATE_NAME"))
 }
 
 fn severity_of(metadata: &Metadata<'_>) -> Severity {
