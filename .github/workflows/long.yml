@@ -20,7 +20,7 @@ jobs:
           # The tests of upgrades build the last release.
           fetch-depth: 0
           persist-credentials: false
-      - run: rustup toolchain install 1.100 && rustup default 1.100
+      - run: rustup toolchain install 1.100 --component clippy,rustfmt && rustup default 1.100
       - uses: actions/setup-node@v6
         with:
           node-version: 26

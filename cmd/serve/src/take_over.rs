@@ -31,7 +31,10 @@ pub(crate) fn take_over(store_dir: &Path, keys: &[String]) -> Result<Vec<String>
     let _held = store_lock::hold_for_change(&root.paths(), true, &mut |line| logged.push(line.to_owned()))
         .map_err(|error| describe(&error, error.hint()))?;
     let changer = Changer { root, keys: KeyRing::new(keys), new_key: None, now: Clock::real().wall() };
-    let Summary { losses, steps } = convert(&changer).map_err(|error| describe(&error, None))?;
+    let Summary { losses, steps } = convert(&changer).map_err(|error| {
+        let is_damaged = matches!(error, InspectError::Format { .. } | InspectError::Json { .. });
+        describe(&error, is_damaged.then_some("'nats-rs store verify' lists all damage"))
+    })?;
     let lines = losses.into_iter().map(|loss| format!("loses {loss}")).chain(steps);
     logged.extend(lines.map(|line| format!("The take-over from nats-server {line}")));
     Ok(logged)

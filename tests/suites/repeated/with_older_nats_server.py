@@ -1,4 +1,4 @@
-"""Runs all tests of the tools against an older release of nats-server.
+"""Runs the tests of the tools that a sample has against an older release of nats-server.
 
     tests/suites/repeated/with_older_nats_server.py TEST_PROGRAM RELEASE
 

@@ -15,6 +15,7 @@ use std::pin::{Pin, pin};
 use std::task::Poll;
 
 use clap::ValueEnum;
+pub use human_input::{escaped, escaped_line};
 use serde::Serialize;
 
 pub use self::columns::Columns;
@@ -303,26 +304,6 @@ pub fn to_yaml(value: &serde_json::Value) -> String {
 /// Makes text from outside harmless where it goes to a terminal.
 pub fn harmless(text: &str, style: Style) -> String {
     if style.is_terminal { escaped(text) } else { text.to_owned() }
-}
-
-/// Shows direction marks, and control characters other than line breaks and tabs, as escapes. They have the form of JSON, so that
-/// JSON stays what it is.
-///
-/// For what people read in any case, since pipes often end at a terminal, too.
-pub fn escaped(text: &str) -> String {
-    let is_harmful = |c: char| human_input::is_unprintable(c) && !matches!(c, '\n' | '\t');
-    // Without an early exit, the compiler compares many bytes at once.
-    let is_plain = text.bytes().fold(true, |is_plain, byte| is_plain & matches!(byte, b' '..=b'~' | b'\n'));
-    if is_plain || !text.contains(is_harmful) {
-        return text.to_owned();
-    }
-    let shown = |c: char| if is_harmful(c) { format!("\\u{:04x}", u32::from(c)) } else { c.to_string() };
-    text.chars().map(shown).collect()
-}
-
-/// As [`escaped`], and with escapes for line breaks and tabs, so that a user's text stays in its line or cell.
-pub fn escaped_line(text: &str) -> String {
-    escaped(text).replace('\n', "\\n").replace('\t', "\\t")
 }
 
 /// Writes text for people to standard error. Nothing is left to tell where that is closed.

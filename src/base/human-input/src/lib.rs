@@ -18,5 +18,5 @@ pub use error::Error;
 pub use list::{list, name, word};
 pub use nearest::nearest;
 pub use number::{LetterUnits, count, percent, size, size_with};
-pub use text::{TextError, is_unprintable, pasted, pem, text, text_bytes};
+pub use text::{TextError, escaped, escaped_line, is_unprintable, pasted, pem, text, text_bytes};
 pub use time::{duration, time};

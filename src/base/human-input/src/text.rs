@@ -29,6 +29,26 @@ pub fn is_unprintable(letter: char) -> bool {
         || matches!(letter, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
+/// Shows direction marks, and control characters other than line breaks and tabs, as escapes. They have the form of JSON, so that
+/// JSON stays what it is.
+///
+/// For what people read in any case, since pipes often end at a terminal, too.
+pub fn escaped(text: &str) -> String {
+    let is_harmful = |c: char| is_unprintable(c) && !matches!(c, '\n' | '\t');
+    // Without an early exit, the compiler compares many bytes at once.
+    let is_plain = text.bytes().fold(true, |is_plain, byte| is_plain & matches!(byte, b' '..=b'~' | b'\n'));
+    if is_plain || !text.contains(is_harmful) {
+        return text.to_owned();
+    }
+    let shown = |c: char| if is_harmful(c) { format!("\\u{:04x}", u32::from(c)) } else { c.to_string() };
+    text.chars().map(shown).collect()
+}
+
+/// As [`escaped`], and with escapes for line breaks and tabs, so that a user's text stays in its line or cell.
+pub fn escaped_line(text: &str) -> String {
+    escaped(text).replace('\n', "\\n").replace('\t', "\\t")
+}
+
 /// The text of a file without the byte order mark; ends of lines stay as they are.
 ///
 /// # Errors
