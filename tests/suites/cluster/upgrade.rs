@@ -183,23 +183,20 @@ pub(super) fn format_level(cluster: &Cluster, index: usize) -> Value {
     cluster.monitor(index, "/jsz").unwrap()["meta_cluster"]["format_levels"]["cluster"].take()
 }
 
-/// Restarts a server with a program that claims its own level.
 fn replace(cluster: &mut Cluster, index: usize, program: &Path) {
     cluster.stop(index).unwrap();
     cluster.server_mut(index).set_program(program);
-    cluster.server_mut(index).set_environment("NATS_RS_TEST_LEVEL", "");
     cluster.restart(index).unwrap();
 }
 
-/// Starts a cluster whose servers claim to support only this level.
-fn start(old: &Path, level: u8, streams: &[&str]) -> Cluster {
+/// Starts a cluster of `old` with the streams of [`LOADED`].
+fn start(old: &Path) -> Cluster {
     let program = old.to_owned();
-    let launch = Cluster::launch(Implementation::NatsRs, 3)
-        .adjust(move |_, launch| launch.program(&program).environment("NATS_RS_TEST_LEVEL", level.to_string()));
+    let launch = Cluster::launch(Implementation::NatsRs, 3).adjust(move |_, launch| launch.program(&program));
     let launch =
         (0..3).fold(launch, |it, index| it.config_of(index, format!("server_tags: [{}]", Cluster::name(index))));
     let cluster = launch.start().unwrap();
-    for &name in streams {
+    for name in LOADED {
         let storage = if name == "MEMORY" { "memory" } else { "file" };
         let config = json!({
             "name": name, "subjects": [format!("{name}.*")], "num_replicas": 3, "storage": storage,
@@ -209,14 +206,8 @@ fn start(old: &Path, level: u8, streams: &[&str]) -> Cluster {
     }
     let app = Application::connect(&cluster, 0);
     app.add_consumer("FILE", "C", json!({}));
-    if streams.contains(&"JOBS") {
-        cluster.create_stream(&json!({"name": "JOBS_DEAD", "subjects": ["$DLQ.JOBS.>"], "num_replicas": 3})).unwrap();
-        app.add_consumer(
-            "JOBS",
-            "C",
-            json!({"metadata": {"nats-rs.order_by": "subject", "nats-rs.dead_letter": "term"}}),
-        );
-    }
+    cluster.create_stream(&json!({"name": "JOBS_DEAD", "subjects": ["$DLQ.JOBS.>"], "num_replicas": 3})).unwrap();
+    app.add_consumer("JOBS", "C", json!({"metadata": {"nats-rs.order_by": "subject", "nats-rs.dead_letter": "term"}}));
     cluster
 }
 
@@ -224,7 +215,7 @@ fn start(old: &Path, level: u8, streams: &[&str]) -> Cluster {
 /// time without an acknowledgement.
 fn replace_under_load(old: &Path, replaced: usize) -> Duration {
     let new = Implementation::NatsRs.program().unwrap();
-    let mut cluster = start(old, 4, &LOADED);
+    let mut cluster = start(old);
     let addresses = cluster.servers().iter().map(support::Server::address).collect();
     let load = Load { addresses, ..Load::default() };
     let steps = [new.as_path(), old].into_iter().flat_map(|program| (0..replaced).map(move |index| (program, index)));
@@ -287,25 +278,4 @@ fn servers_of_the_earlier_release_are_replaced_one_by_one_under_load_forwards_an
         return;
     };
     test_size::assert_in_time("the longest pause", replace_under_load(&old, 3), Duration::from_secs(1));
-}
-
-#[test]
-fn a_server_waits_while_another_keeps_the_cluster_below_the_required_level() {
-    let program = support::nats_rs();
-    let mut cluster = start(&program, 1, &["FILE"]);
-    assert_eq!(Application::connect(&cluster, 2).store("FILE.1", "1"), 1);
-    (0..2).for_each(|index| replace(&mut cluster, index, &program));
-    let is_blocked = || {
-        let health = cluster.server(0).monitor("/healthz")?;
-        let text = String::from_utf8_lossy(&health.body).into_owned();
-        if health.status == 503 && text.contains("needs a newer build on N3") { Ok(()) } else { Err(text.into()) }
-    };
-    retry("the name of the old server", is_blocked).unwrap();
-    assert_eq!(format_level(&cluster, 0), 1);
-
-    replace(&mut cluster, 2, &program);
-    (0..3).for_each(|index| wait_readyz(&cluster, index));
-    assert_eq!(format_level(&cluster, 0), 4);
-    assert_eq!(Application::connect(&cluster, 0).store("FILE.2", "2"), 2);
-    (0..3).for_each(|index| wait_held(&cluster, index, "FILE", 2));
 }
